@@ -10,6 +10,8 @@ use crate::store::Store;
 const ROWS_MAX: u32 = 20;
 
 /// One row on which operations were merged at least once. A group of a single operation is not counted.
+///
+/// Only older versions hand operations to another process, as intents. The fields about intents stay because they are released.
 #[derive(Debug, Clone, PartialEq, Serialize, FromRow)]
 pub struct HotRowView {
     /// `target:KEY` or `counter:KEY`.
@@ -19,13 +21,13 @@ pub struct HotRowView {
     pub groups: u64,
     /// Operations in those groups.
     pub operations: u64,
-    /// Operations among them that another process applied.
+    /// Operations among them that an older version applied for another process.
     pub intents: u64,
     pub group_last: u32,
     pub group_max: u32,
-    /// How long an intent waits for its verdict, in milliseconds.
+    /// How long an intent of an older version waited for its verdict, in milliseconds.
     pub wait_ms: f64,
-    /// Intents that wait now, and the age of the oldest in milliseconds; `None` if there is none.
+    /// Intents of an older version that wait now, and the age of the oldest in milliseconds; `None` if there is none.
     pub waiting: u64,
     pub oldest_waiting_ms: Option<f64>,
     /// RFC 3339, in UTC.

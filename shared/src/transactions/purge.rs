@@ -90,7 +90,7 @@ const DELETE_OLD_DELIVERIES: &str = "/* purge.delete_old_deliveries */ \
     STRAIGHT_JOIN outbox x FORCE INDEX (PRIMARY) ON x.dedup_key = j.dedup_key \
     WHERE x.delivered_at < CURRENT_TIMESTAMP(6) - INTERVAL 7 DAY";
 
-/// Intents of a process that died. A running process removes its own intents.
+/// Only older versions write intents and verdicts. The purge removes the rows that they left.
 const FIND_EXPIRED_INTENTS: &str = "/* purge.find_expired_intents */ \
     SELECT i.row_key, i.intent_id FROM hot_row r STRAIGHT_JOIN hot_intent i FORCE INDEX (PRIMARY) ON i.row_key = r.row_key \
     WHERE i.expires_at <= CURRENT_TIMESTAMP(6) LIMIT ?";

@@ -25,15 +25,12 @@ pub async fn read(conn: &mut Conn, counter: &str, answered: u64, errors: &BTreeM
     let (value, sequence) = row.context("the counter is gone")?;
     let log: Option<(u64, i64, u64, u64, u64, u64)> = conn.exec_first(READ_LOG, (START, counter)).await?;
     let (applied, sum, last, gaps, breaks, groups) = log.context("a sum without a row")?;
-    let left: Option<u64> = conn.query_first("SELECT COUNT(*) FROM hot_intent").await?;
-    let left = left.unwrap_or(0);
     // An operation without an answer may have been applied; one with an answer must have been.
     let unanswered: u64 = errors.values().sum();
     let wrong = [
         (value != START + sum, format!("the value is {value}, and the log's sum makes it {}", START + sum)),
         (last != sequence || applied != sequence, format!("the row counts {sequence} operations, the log {applied}, its last is {last}")),
         (gaps > 0, format!("{gaps} sequence numbers are out of place")),
-        (left > 0 && errors.is_empty(), format!("{left} intents were left behind")),
         (breaks > 0, format!("{breaks} values do not follow from the one before")),
         (
             !(answered..=answered + unanswered).contains(&applied),
@@ -46,7 +43,7 @@ pub async fn read(conn: &mut Conn, counter: &str, answered: u64, errors: &BTreeM
 
 /// Empties the tables, so that every cell begins with empty ones.
 pub async fn close(conn: &mut Conn) -> Result<()> {
-    for table in ["hot_log", "hot_verdict", "hot_intent", "hot_permit", "hot_row", "hot_counter"] {
+    for table in ["hot_log", "hot_row", "hot_counter"] {
         conn.query_drop(format!("TRUNCATE TABLE {table}")).await?;
     }
     Ok(())
