@@ -23,6 +23,7 @@ pub mod proxy;
 pub mod reviewed;
 pub mod rows;
 pub mod shape;
+pub mod sqs;
 pub mod statements;
 pub mod steps;
 pub mod waits;

@@ -129,3 +129,15 @@ async fn an_unavailable_server_and_a_wrong_profile_are_explained() {
     let failing = with("[profile.a]\nurl = 'http://127.0.0.1:1'\ntoken_command = 'exit 7'", &["--profile", "a", "status"]).await;
     assert!(failing.code == Some(3) && failing.err.contains("exit 7"), "{failing:?}");
 }
+
+#[tokio::test]
+async fn a_request_in_an_idle_partition_lands_without_the_schedule() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[("ROUND_EVERY_S", "86400"), ("SWEEP_EVERY_S", "86400")]).await;
+    // The one scheduled round of the day runs at a random time. It could land one request, but not both.
+    for subject in ["ann@example.com", "ben@example.com"] {
+        let merged = server.run(&["--json", "grant", subject, "billing-db", "--wait"]).await;
+        assert_eq!((merged.code, &merged.json()["status"]), (Some(0), &json!("MERGED")), "{merged:?}");
+    }
+    assert_eq!(server.end().await, Some(0));
+}

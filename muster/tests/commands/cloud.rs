@@ -186,3 +186,37 @@ async fn a_server_with_queues_sends_events_and_settles_from_hints() {
     assert_eq!(merged["requested_by"], "developer@localhost", "{merged}");
     assert_eq!(server.end().await, Some(0));
 }
+
+#[tokio::test]
+async fn a_server_signs_events_with_the_key_and_region_of_its_profile() {
+    let journey = Journey::new().await;
+    let (aws, url) = Aws::start().await;
+    let folder = tempfile::tempdir().expect("a folder");
+    let file = |name: &str, text: &str| {
+        let path = folder.path().join(name);
+        std::fs::write(&path, text).expect("it can be written");
+        path.display().to_string()
+    };
+    let config = file("config", "[default]\nregion = us-east-2\n[profile prod]\nregion = eu-west-1\n");
+    let credentials = file(
+        "credentials",
+        "[default]\naws_access_key_id = AKIDOTHER\naws_secret_access_key = another-key\n\
+         [prod]\naws_access_key_id = AKIDEXAMPLE\naws_secret_access_key = a-secret-key\n",
+    );
+    let events = format!("{url}/000000000000/events");
+    let settings = [
+        ("EVENTS_QUEUE_URL", events.as_str()),
+        ("AWS_ENDPOINT_URL", url.as_str()),
+        ("AWS_PROFILE", "prod"),
+        ("AWS_CONFIG_FILE", config.as_str()),
+        ("AWS_SHARED_CREDENTIALS_FILE", credentials.as_str()),
+        // Even if the server does not read the profile, it must call only the stand-in.
+        ("AWS_EC2_METADATA_DISABLED", "true"),
+    ];
+    let server = Server::start(&journey, &settings).await;
+    assert_eq!(server.run(&["grant", "ann@example.com", "billing-db", "--wait"]).await.code, Some(0));
+    let has_events = |call: &Received| call.header("x-amz-target") == "AmazonSQS.SendMessageBatch" && call.json()["QueueUrl"] == events;
+    let sent = until("a call with events", async || aws.calls(has_events).into_iter().next()).await;
+    sent.assert_signed_for("sqs");
+    assert_eq!(server.end().await, Some(0));
+}

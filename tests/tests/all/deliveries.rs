@@ -1,6 +1,7 @@
 //! I9, the database's part: an effect has one holder at a time, and is recorded once.
 
 use muster_tests::probes::{At, Pause};
+use muster_tests::sqs::Sqs;
 use muster_tests::*;
 use serde_json::json;
 use shared::ids::BatchId;
@@ -227,4 +228,14 @@ async fn a_branch_is_deleted_only_after_all_its_runners_have_ended() {
     };
     assert!(!is_due(200).await);
     assert!(is_due(365).await);
+}
+
+#[tokio::test]
+async fn events_go_to_sqs_in_several_calls_at_once() {
+    // A sender that waits for an answer before its next call never gets one.
+    let sqs = Sqs::answering_after(3).await;
+    let events: Vec<(String, String)> = (0..30).map(|number| (format!("id-{number}"), format!("event {number}"))).collect();
+    let results = sqs.queue("events").send_batch(&events).await;
+    assert!(results.iter().all(Result::is_ok), "{results:?}");
+    assert_eq!((results.len(), sqs.entries("events").len()), (30, 30));
 }

@@ -1,10 +1,12 @@
 //! Hints of the webhook: how many looks they cause, and which are followed.
 
+use adapters::outbound::{Cloud, Outbound, reminder};
 use adapters::settlement::Progress;
 use local::gitlab::PipelinePlan;
 use muster_tests::deadline::until;
 use muster_tests::grant;
 use muster_tests::journey::{Journey, stop_at};
+use muster_tests::sqs::Sqs;
 use serde_json::{Value, json};
 
 /// Delivers hints to `settle` in one event of the queue; all must be acknowledged.
@@ -58,4 +60,28 @@ async fn a_hint_from_another_project_is_ignored() {
     journey.world.sql("UPDATE merge_partition SET project_id = NULL", ()).await;
     deliver(&journey, &[hint(8, &branch, 0)]).await;
     assert_ne!(journey.forge.calls(), [], "where the number is not known, the token decides");
+}
+
+#[tokio::test]
+async fn reminders_are_sent_with_delays_from_10_to_600_seconds() {
+    let sqs = Sqs::answering_after(1).await;
+    let cloud = Cloud::new(sqs.queue("events"), "never-invoked").reminding(Some(sqs.queue("mr-status")));
+    cloud.remind(Some(7), "a-branch").await;
+    let sent = sqs.entries("mr-status");
+    let delays_s: Vec<Option<u64>> = sent.iter().map(|entry| entry["DelaySeconds"].as_u64()).collect();
+    assert_eq!(delays_s, [10_u64, 25, 90, 240, 600].map(Some));
+    let body = reminder(Some(7), "a-branch");
+    assert!(sent.iter().all(|entry| entry["MessageBody"] == body), "{sent:?}");
+}
+
+/// Lambda stops a function that invokes itself through a queue after 16 times.
+#[tokio::test]
+async fn a_reminder_for_a_running_batch_sends_no_further_reminder() {
+    let (journey, branch) = armed().await;
+    let reminders = || journey.relay.outbound.types().iter().filter(|name| name.as_str() == "reminder").count();
+    assert_eq!(reminders(), 1, "only the opening of the merge request sends reminders");
+    let body: Value = serde_json::from_str(&reminder(Some(7), &branch)).expect("a reminder is JSON");
+    deliver(&journey, &[body]).await;
+    assert!(!journey.forge.calls().is_empty(), "the reminder causes a check of the merge request");
+    assert_eq!(reminders(), 1);
 }

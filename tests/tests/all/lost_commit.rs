@@ -2,7 +2,9 @@
 //!
 //! A real proxy cuts the connection, either before COMMIT arrives or after it was carried out.
 
-use muster_tests::proxy::Cut;
+use std::sync::Arc;
+
+use muster_tests::proxy::{Cut, Harm, Moment};
 use muster_tests::*;
 use shared::ids::BatchId;
 use shared::state::FailCause;
@@ -14,7 +16,7 @@ use shared::transactions::fail_as_ordered::FailAsOrdered;
 use shared::transactions::record_merge_request::RecordMergeRequestOutcome;
 use shared::transactions::record_render::RecordRenderOutcome;
 use shared::transactions::withdraw::WithdrawOutcome;
-use shared::{Guarded, StoreError};
+use shared::{Guarded, StoreError, StoreOptions};
 
 const CUTS: [Cut; 2] = [Cut::BeforeServer, Cut::AfterServer];
 
@@ -80,6 +82,26 @@ async fn an_admission_that_lost_every_commit_can_be_repeated() {
     let outcome = store.run(&transaction).await.expect("the network is whole again");
     assert!(matches!(&outcome, AdmitOutcome::Admitted(admission) if admission.operation == transaction.operation), "{outcome:?}");
     world.assert_invariants().await;
+}
+
+/// Error 1290: the server became read-only, for example in a failover. It has not committed.
+#[tokio::test]
+async fn a_commit_refused_by_a_read_only_server_is_not_unknown() {
+    let world = World::new().await.with_target("db", "default", Some(1)).await;
+    let before = world.snapshot().await;
+    // The proxy refuses the first statement of the packet. If statements are sent one by one, that is COMMIT itself.
+    for is_stepwise in [false, true] {
+        let change = |options: &mut StoreOptions| {
+            if is_stepwise {
+                options.probe = Some(Arc::new(probes::Stepwise));
+            }
+        };
+        let (store, _proxy) = world.store_harmed(Moment::Commit, Harm::Refused(1290), u32::MAX, change).await;
+        let error = store.run(&admit(grant("alice", "db"))).await.expect_err("every COMMIT is refused");
+        let is_clear = matches!(&error, StoreError::Unreachable(mysql_async::Error::Server(server)) if server.code == 1290);
+        assert!(is_clear && error.is_fault(), "stepwise: {is_stepwise}: {error:?}");
+        assert_eq!(world.snapshot().await, before, "stepwise: {is_stepwise}");
+    }
 }
 
 #[tokio::test]

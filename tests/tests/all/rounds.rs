@@ -134,6 +134,19 @@ async fn a_requested_round_waits_until_its_gathering_time_ends() {
 }
 
 #[tokio::test]
+async fn a_requested_round_claims_only_after_its_gathering_time() {
+    let journey = Journey::new().await;
+    journey.world.sql("UPDATE merge_partition SET gather_ms = 2000", ()).await;
+    assert!(asks(&journey, "alice", "db").await);
+    assert_eq!(followed(&journey, asked_event(&partition_key("default"))).await, [("default".to_owned(), "claimed".to_owned())]);
+    let until_claimed = "SELECT TIMESTAMPDIFF(MICROSECOND, x.created_at, b.created_at) DIV 1000 \
+                         FROM merge_batch b JOIN outbox x ON x.kind = 'start_round' AND x.batch_id IS NULL";
+    let waited_ms: i64 = journey.world.scalar(until_claimed, ()).await;
+    // The round and the database use different clocks, so the bound is a little lower.
+    assert!(waited_ms >= 1_900, "the round claimed after {waited_ms} ms");
+}
+
+#[tokio::test]
 async fn the_relay_starts_a_round_after_its_invocation_was_lost() {
     let journey = Journey::new().await;
     assert!(asks(&journey, "alice", "db").await);
