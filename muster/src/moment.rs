@@ -7,11 +7,13 @@ use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
 use time::{Date, OffsetDateTime, Time};
 
-/// `90s`, `30m`, `8h`, `30d`, `2w`, also with a space and a whole word: `8 hours`.
+/// `90s`, `30m`, `8h`, `30d`, `2w`, also with a space and a whole word: `8 hours`. A `+` may come before the number.
 pub fn duration(text: &str) -> Result<Duration, String> {
     let text = text.trim();
-    let (number, unit) = text.split_at(text.find(|one: char| !one.is_ascii_digit()).unwrap_or(text.len()));
-    let seconds = match unit.trim_start().to_ascii_lowercase().as_str() {
+    let unsigned = text.strip_prefix('+').unwrap_or(text);
+    let (number, unit) = unsigned.split_at(unsigned.find(|one: char| !one.is_ascii_digit()).unwrap_or(unsigned.len()));
+    let unit = unit.trim_start();
+    let seconds = match unit.to_ascii_lowercase().as_str() {
         // It may mean months.
         _ if unit == "M" => 0,
         "s" | "sec" | "secs" | "second" | "seconds" => 1,
@@ -91,10 +93,12 @@ mod tests {
 
     #[test]
     fn a_time_can_have_any_usual_form() {
-        for (text, seconds) in [("30m", 1_800), ("8H", 28_800), ("8 hours", 28_800), (" 1 day ", 86_400), ("2w", 1_209_600)] {
+        for (text, seconds) in
+            [("30m", 1_800), ("3 m", 180), ("+8h", 28_800), ("8H", 28_800), ("8 hours", 28_800), (" 1 day ", 86_400), ("2w", 1_209_600)]
+        {
             assert_eq!(duration(text).unwrap(), Duration::from_secs(seconds), "{text:?}");
         }
-        for wrong in ["", "m", "0s", "5", "-1h", "1.5h", "99999999999d", "8ü", "3 months", "3M", "ü"] {
+        for wrong in ["", "m", "0s", "5", "-1h", "1.5h", "99999999999d", "8ü", "3 months", "3M", "3 M", "+3M", "++8h", "+h", "ü"] {
             assert!(duration(wrong).is_err(), "{wrong:?}");
         }
         assert_eq!(until("2999-12-31").unwrap(), "3000-01-01T00:00:00Z");
