@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use crate::names::folded;
 use crate::number::{rounded, written};
 use crate::tree::{Id, Kind, Tree};
-use crate::values::{fits, holds_pairs, value_of};
+use crate::values::{as_map, fits, holds_pairs, value_of};
 
 /// The positions at which a word was in a list or map. An entry may be outdated, so each one is checked again.
 type Positions = HashMap<String, Vec<usize>>;
@@ -52,7 +52,7 @@ impl Index {
 
     /// The existing items of a list that have these pairs.
     pub fn holders(&mut self, tree: &Tree, list: Id, pairs: &Map<String, Value>) -> Vec<usize> {
-        let word = pairs.iter().find_map(|(key, value)| Some(pair_word(key, &word_of(value)?)));
+        let word = word_of_pairs(pairs);
         self.candidates(tree, list, word).into_iter().filter(|at| holds_pairs(tree, tree.items(list)[*at], pairs)).collect()
     }
 
@@ -165,9 +165,14 @@ fn word_of(wanted: &Value) -> Option<String> {
     match wanted {
         Value::String(text) => Some(text.clone()),
         Value::Bool(_) | Value::Number(_) => Some(wanted.to_string()),
-        Value::Object(pairs) => pairs.iter().find_map(|(key, value)| Some(pair_word(key, &word_of(value)?))),
+        Value::Object(pairs) => word_of_pairs(pairs),
         Value::Null | Value::Array(_) => None,
     }
+}
+
+/// The word of the first pair with a single value. The index has no words for the maps inside an item.
+fn word_of_pairs(pairs: &Map<String, Value>) -> Option<String> {
+    pairs.iter().filter(|(_, value)| as_map(value).is_none()).find_map(|(key, value)| Some(pair_word(key, &word_of(value)?)))
 }
 
 fn pair_word(key: &str, word: &str) -> String {
