@@ -58,7 +58,7 @@ impl Touched<'_> {
             (Self::Entry(_), _) | (_, Self::Entry(_)) => false,
             (Self::By(a, x), Self::By(b, y)) => a != b || same(x, y),
             (Self::By(key, value), Self::Pairs(pairs)) | (Self::Pairs(pairs), Self::By(key, value)) => {
-                pairs.get(*key).is_none_or(|held| held == *value)
+                pairs.get(*key).is_none_or(|held| same(held, *value))
             }
             (Self::Pairs(a), Self::Pairs(b)) => a.iter().all(|(key, value)| b.get(key).is_none_or(|held| held == value)),
         }

@@ -7,20 +7,21 @@ use crate::collide::collide;
 use crate::index::Index;
 use crate::locate::{Spot, locate};
 use crate::names::same_name;
-use crate::tree::{Kind, Tree};
-use crate::values::value_of;
+use crate::tree::{Id, Kind, Tree};
+use crate::values::{as_map, fits, value_of};
 use crate::{Action, Edit, Step};
 
-/// The position of the edit that adds the same entry again, in the same list. `None` also if another edit touches the entry: then the order
-/// of the edits counts.
-pub(crate) fn again(removal: &Edit, later: &[Edit]) -> Option<usize> {
+/// The position of the later edit that adds the entry again, if the edit at `removed_at` removes one. `None` also if any other edit touches
+/// the entry: then the order of the edits counts, and a revoke could confuse their inverses.
+pub(crate) fn again(edits: &[Edit], removed_at: usize) -> Option<usize> {
+    let removal = &edits[removed_at];
     let (list, name, pairs) = entry(removal).filter(|_| matches!(removal.action, Action::Remove { .. }))?;
-    let mut touching = later.iter().enumerate().filter(|(_, edit)| collide(edit, removal));
+    let mut touching = edits.iter().enumerate().filter(|(at, edit)| *at != removed_at && collide(edit, removal));
     let (Some((at, edit)), None) = (touching.next(), touching.next()) else { return None };
     let is_same = |(at, other, _)| at == list && same_name(name, other, edit.any_case);
     let is_added = matches!(edit.action, Action::Add { .. }) && edit.any_case == removal.any_case && entry(edit).is_some_and(is_same);
     // A removal that gives only the name means the whole entry.
-    (is_added && pairs.len() > 1).then_some(at)
+    (is_added && at > removed_at && pairs.len() > 1).then_some(at)
 }
 
 type Place<'e> = (&'e [Step], Option<usize>, &'e str);
@@ -32,7 +33,7 @@ fn entry(edit: &Edit) -> Option<(Place<'_>, &Value, &Map<String, Value>)> {
     Some(((&edit.at, edit.document, key), pairs.get(key)?, pairs))
 }
 
-/// Sets the pairs that differ between the removed and the added entry. Comments and other pairs of the entry stay. Returns the edits that
+/// Gives the entry in the file the pairs of the added entry. Comments and other pairs of the entry stay. Returns the edits that
 /// undo this. `None`: the file does not have exactly one such entry that can be changed, and nothing was done.
 pub(crate) fn exchange(tree: &mut Tree, index: &mut Index, document: usize, removal: &Edit, addition: &Edit) -> Option<Vec<Edit>> {
     let ((_, _, key), _, old) = entry(removal)?;
@@ -44,18 +45,17 @@ pub(crate) fn exchange(tree: &mut Tree, index: &mut Index, document: usize, remo
     let found = names.flat_map(|name| index.items(tree, list, &name).into_iter().map(|at| (name.clone(), at)).collect::<Vec<_>>());
     let [(Value::Object(name), at)] = &found.collect::<Vec<_>>()[..] else { return None };
     let item = tree.items(list)[*at];
-    if !matches!(tree.nodes[item].kind, Kind::Map(_)) || index.key(tree, item, "<<").is_some() {
+    if !is_own_map(tree, index, item) {
         return None;
     }
-    let removed = old.keys().filter(|key| !new.contains_key(*key)).map(|key| (key, Action::Unset));
-    let set = new.iter().filter(|(other, _)| *other != key).map(|(key, value)| (key, Action::Set(value.clone())));
-    let present = value_of(tree, item);
+    // The name keeps the spelling that it has in the file.
+    let [mut old, mut new] = [old.clone(), new.clone()];
+    old.remove(key);
+    new.remove(key);
+    let at = [&removal.at[..], &[Step::Item(name.clone())]].concat();
+    let place = Edit { at, create: false, any_case: false, ..removal.clone() };
     let (now, mut back) = (tree.now(), Vec::new());
-    for (pair, action) in removed.chain(set) {
-        let mut at = removal.at.clone();
-        at.extend([Step::Item(name.clone()), Step::Key(pair.clone())]);
-        let was = Some(present.get(pair).filter(|value| !value.is_null()).cloned());
-        let edit = Edit { at, action, was, format: removal.format, document: removal.document, create: false, any_case: false };
+    for edit in differences(tree, index, item, &place, &old, &new) {
         match change(tree, index, document, &edit) {
             Ok(undo) => back.splice(0..0, undo).for_each(drop),
             Err(_) => {
@@ -65,4 +65,34 @@ pub(crate) fn exchange(tree: &mut Tree, index: &mut Index, document: usize, remo
         }
     }
     Some(back)
+}
+
+/// The edits that change the map at `place` from the `old` pairs to the `new` pairs. Keys that neither names stay, also in inner maps.
+///
+/// A pair that is the same in both is still compared with the file: a person may have raised a right by hand.
+fn differences(tree: &Tree, index: &mut Index, map: Id, place: &Edit, old: &Map<String, Value>, new: &Map<String, Value>) -> Vec<Edit> {
+    let (no_pairs, mut edits) = (Map::new(), Vec::new());
+    for key in old.keys().filter(|key| !new.contains_key(*key)).chain(new.keys()) {
+        let (old, new) = (old.get(key), new.get(key));
+        let present = index.key(tree, map, key).map(|at| tree.pairs(map)[at].value);
+        if old == new && present.zip(new).is_some_and(|(present, new)| fits(tree, present, new)) {
+            continue;
+        }
+        let at = [&place.at[..], &[Step::Key(key.clone())]].concat();
+        let was = Some(present.map(|id| value_of(tree, id)).filter(|value| !value.is_null()));
+        let edit = Edit { at, action: new.cloned().map_or(Action::Unset, Action::Set), was, ..place.clone() };
+        match (present, old.map_or(Some(&no_pairs), as_map), new.and_then(as_map)) {
+            // A change to an empty map means that no right in it stays.
+            (Some(inner), Some(old), Some(new)) if !new.is_empty() && is_own_map(tree, index, inner) => {
+                edits.extend(differences(tree, index, inner, &edit, old, new));
+            }
+            _ => edits.push(edit),
+        }
+    }
+    edits
+}
+
+/// Whether a node is a map that gets no pairs through a merge key. A merge key could supply a removed right again.
+fn is_own_map(tree: &Tree, index: &mut Index, id: Id) -> bool {
+    matches!(tree.nodes[id].kind, Kind::Map(_)) && index.key(tree, id, "<<").is_none()
 }

@@ -115,7 +115,8 @@ impl Plan<'_> {
             if exchanged.contains(&at) {
                 continue;
             }
-            let again = exchange::again(edit, &edits[at + 1..]).map(|later| at + 1 + later);
+            // An addition with another format is applied separately, so that `open` refuses it.
+            let again = exchange::again(edits, at).filter(|again| self.format_of(&edits[*again]) == self.format_of(edit));
             let outcome = self.open(open, edit).and_then(|open| match again.and_then(|again| open.exchange(edit, &edits[again])) {
                 Some(back) => {
                     exchanged.extend(again);
@@ -142,9 +143,13 @@ impl Plan<'_> {
         Refusal { file: self.path.to_owned(), place: describe::place(&edit.at), cause }
     }
 
+    fn format_of(&self, edit: &Edit) -> Option<Format> {
+        edit.format.or_else(|| Format::of(self.path))
+    }
+
     /// The file, read once for all edits.
     fn open<'o>(&mut self, open: &'o mut Option<Open>, edit: &Edit) -> Result<&'o mut Open, Cause> {
-        let format = edit.format.or_else(|| Format::of(self.path)).ok_or(Cause::UnknownFormat)?;
+        let format = self.format_of(edit).ok_or(Cause::UnknownFormat)?;
         let first = *self.format.get_or_insert(format);
         if first != format {
             return Err(Cause::TwoFormats { other: first });

@@ -1,6 +1,6 @@
 //! Names of people, which two persons write with different letter case.
 
-use edits::{Edit, apply};
+use edits::{Cause, Edit, Format, apply, collide, inverse};
 use serde_json::{Value, json};
 
 fn edit(mut written: Value) -> Vec<Edit> {
@@ -105,4 +105,88 @@ fn edits_of_one_entry_are_applied_in_their_order() {
         json!({ "add": { "user": "ann", "role": "lead" }, "by": "user" }),
     ];
     assert_eq!(edited(text, &[[edit(old), by_role, edit(new)].concat()]), "members:\n  - {user: ann, role: lead}\n");
+}
+
+/// The edits of one request, exactly as written.
+fn request(written: Value) -> Vec<Edit> {
+    serde_json::from_value(written).expect("edits")
+}
+
+/// The removal and the addition that change the role of ann from dev to lead.
+fn promotion() -> [Vec<Edit>; 2] {
+    [("remove", "dev"), ("add", "lead")].map(|(action, role)| edit(json!({ action: { "user": "ann", "role": role }, "by": "user" })))
+}
+
+#[test]
+fn an_edit_that_spells_the_name_differently_touches_the_same_entry() {
+    let [old, new] = promotion();
+    let others = request(json!([
+        { "at": ["members"], "remove": { "user": "Ann" } },
+        { "at": ["members", { "user": "Ann" }, "role"], "unset": true },
+    ]));
+    for other in others {
+        let edits = [old.clone(), vec![other.clone()], new.clone()].concat();
+        assert_eq!(edited("members: [{user: Ann, role: dev}]\n", &[edits]), "members: [{user: ann, role: lead}]\n");
+        assert!(collide(&old[0], &other) && collide(&other, &old[0]));
+        assert!(!collide(&Edit { any_case: false, ..old[0].clone() }, &other));
+    }
+}
+
+#[test]
+fn a_map_inside_an_entry_keeps_the_keys_that_the_request_does_not_name() {
+    let file = |role: &str, perms: &str| format!("all: &all {{repo: admin}}\nmembers:\n  - {{user: ann, role: {role}, perms: {perms}}}\n");
+    let ann = |role: &str, perms: &Value| json!({ "user": "ann", "role": role, "perms": perms });
+    let [read, admin, ci] = [json!({ "repo": "read" }), json!({ "repo": "admin" }), json!({ "ci": "run" })];
+    for (before, old, new, after) in [
+        ("{repo: read, wiki: write}", &read, &read, "{repo: read, wiki: write}"),
+        ("{repo: admin, wiki: write}", &admin, &read, "{repo: read, wiki: write}"),
+        ("*all", &admin, &admin, "*all"),
+        // A person raised the right by hand.
+        ("{repo: admin, wiki: write}", &read, &read, "{repo: read, wiki: write}"),
+        ("[read, admin]", &json!(["read"]), &json!(["read"]), "[read]"),
+        // A right that only the old grant gave must end.
+        ("{repo: read, ci: run, wiki: write}", &json!({ "repo": "read", "ci": "run" }), &read, "{repo: read, wiki: write}"),
+        ("{<<: *all, repo: read, ci: run}", &json!({ "repo": "read", "ci": "run" }), &ci, "{ci: run}"),
+        ("{repo: read, wiki: write}", &read, &json!({}), "{}"),
+        ("{repo: read}", &read, &ci, "{ci: run}"),
+        ("{repo: admin}", &json!("all"), &ci, "{ci: run}"),
+    ] {
+        assert_eq!(changed(&file("dev", before), &ann("dev", old), &ann("lead", new)), file("lead", after), "{before}");
+    }
+    let block = "members:\n  - user: ann  # since May\n    role: dev\n    perms:\n      repo: read\n";
+    assert_eq!(changed(block, &ann("dev", &read), &ann("dev", &ci)), block.replace("repo: read", "ci: run"));
+}
+
+#[test]
+fn an_entry_is_found_by_a_map_inside_it() {
+    let text = "members:\n  - {user: ann, perms: {repo: read}}\n  - ben\n";
+    let ann = json!({ "perms": { "repo": "read" }, "user": "ann" });
+    assert_eq!(edited(text, &[request(json!([{ "at": ["members"], "remove": ann }]))]), "members:\n  - ben\n");
+    assert_eq!(edited(text, &[request(json!([{ "at": ["members"], "add": ann }]))]), text);
+    assert_eq!(edited(text, &[request(json!([{ "at": ["members", ann, "id"], "set": 7 }]))]), text.replace("}}", "}, id: 7}"));
+}
+
+#[test]
+fn an_earlier_edit_of_the_entry_has_the_only_inverse_at_its_place() {
+    let at = json!(["members", { "user": "ann" }, "role"]);
+    let grant = [request(json!([{ "at": at, "set": "x" }])), promotion().concat()].concat();
+    let text = "members:\n  - {user: ann, role: dev}\n";
+    let mut back = inverse("team.yaml", Some(text), &grant).expect("an inverse");
+    back.retain(|edit| edit.at == grant[0].at);
+    assert_eq!(back, request(json!([{ "at": at, "set": "dev", "was": "x" }])));
+    let [old, new] =
+        [("remove", "lead"), ("add", "dev")].map(|(action, role)| edit(json!({ action: { "user": "ann", "role": role }, "by": "user" })));
+    assert_eq!(edited(&edited(text, &[grant]), &[[old, new, back].concat()]), text);
+}
+
+#[test]
+fn the_format_of_the_addition_is_checked() {
+    let text = "members:\n  - {user: ann, role: dev, phone: 7}\n";
+    let mut edits = promotion().concat();
+    edits[1].format = Some(Format::Json);
+    let applied = apply("t.yaml", Some(text), &[edits.clone()]);
+    assert_eq!(applied.outcomes[0].as_ref().expect_err("a refusal").cause, Cause::TwoFormats { other: Format::Yaml });
+    assert_eq!(applied.text.as_deref(), Some(text));
+    edits[1].format = Some(Format::Yaml);
+    assert_eq!(edited(text, &[edits]), text.replace("dev", "lead"));
 }

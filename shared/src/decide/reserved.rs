@@ -114,6 +114,18 @@ mod tests {
     use serde_json::json;
 
     #[test]
+    fn a_name_in_any_case_touches_an_item_with_another_spelling() {
+        let touched = |edit: Value| Touched { path: "f".into(), places: Some(vec![serde_json::from_value(edit).unwrap()]) };
+        let by_name = touched(json!({ "at": ["members"], "add": { "user": "ann" }, "by": "user", "any_case": true }));
+        let by_pairs = touched(json!({ "at": ["members"], "remove": { "user": "Ann" } }));
+        for (first, second) in [(&by_name, &by_pairs), (&by_pairs, &by_name)] {
+            let mut reserved = Reserved::default();
+            reserved.insert(first);
+            assert!(reserved.touches(second));
+        }
+    }
+
+    #[test]
     fn reserved_paths_agree_with_a_comparison_of_all_pairs() {
         let written = [
             json!({ "at": ["members"], "add": "ann" }),

@@ -101,6 +101,23 @@ mod tests {
     }
 
     #[test]
+    fn a_revoke_restores_an_entry_that_the_grant_changed_twice() {
+        let text = "members:\n  - {user: ann, role: dev}\n";
+        let written = json!({ "edits": [
+            { "path": "a.yaml", "at": ["members", { "user": "ann" }, "role"], "set": "x" },
+            { "path": "a.yaml", "at": ["members"], "remove": { "user": "ann", "role": "dev" }, "by": "user" },
+            { "path": "a.yaml", "at": ["members"], "add": { "user": "ann", "role": "lead" }, "by": "user" },
+        ]});
+        let mut granted: Change = serde_json::from_value(written).unwrap();
+        let edits_of = |change: &Change| change.edits.iter().map(|file| file.edit.clone()).collect::<Vec<_>>();
+        let applied = edits::apply("a.yaml", Some(text), &[edits_of(&granted)]);
+        let inverse = applied.outcomes[0].clone().unwrap().inverse;
+        granted.undo = inverse.into_iter().map(|edit| FileEdit { path: "a.yaml".into(), edit }).collect();
+        let revoked = edits::apply("a.yaml", applied.text.as_deref(), &[edits_of(&undo(&granted).unwrap())]);
+        assert_eq!(revoked.text.as_deref(), Some(text), "{:?}", revoked.outcomes);
+    }
+
+    #[test]
     fn a_revoke_restores_a_table_deleted_with_its_last_entry() {
         let gone = json!({ "path": "a.toml", "at": ["limits", "ann"], "unset": true, "was": { "cpu": 2 } });
         let seen = json!({ "path": "a.toml", "at": ["limits", "ann"], "set": { "cpu": 2 }, "was": null, "create": true });
