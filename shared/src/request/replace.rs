@@ -3,7 +3,7 @@
 use sha2::{Digest, Sha256};
 
 use super::change::{Base, Change, FileChange, FileEdit, blob_id};
-use super::undo::{tells_its_opposite, undo};
+use super::undo::{tells_its_opposite, undo_part};
 
 /// Whether the new grant writes the same as the earlier one.
 pub fn is_same(granted: &Change, wanted: &Change) -> bool {
@@ -34,13 +34,7 @@ pub fn replace(granted: &Change, mut wanted: Change) -> Result<Change, Vec<Strin
         return Err(problems);
     }
     let stays = |edit: &FileEdit| wanted.edits.iter().any(|one| is_same_edit(one, edit)) && tells_its_opposite(edit);
-    let earlier = Change {
-        files: granted.files.iter().filter(|file| !is_written(&file.path)).cloned().collect(),
-        edits: granted.edits.iter().filter(|edit| !is_written(&edit.path) && !stays(edit)).cloned().collect(),
-        undo: granted.undo.clone(),
-        ..Change::default()
-    };
-    let back = undo(&earlier)?;
+    let back = undo_part(granted, |file| !is_written(&file.path), |edit| !is_written(&edit.path) && !stays(edit))?;
     wanted.instead_of = (back.paths() > 0).then(|| Box::new(back));
     Ok(wanted)
 }
@@ -63,6 +57,7 @@ fn base_over(own: &FileChange, given: Option<Base>) -> Option<Base> {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+    use crate::request::undo;
     use serde_json::{Value, json};
 
     fn change(written: &Value) -> Change {

@@ -9,8 +9,17 @@ use super::change::{Base, Change, FileChange, FileEdit, blob_id};
 /// A file that the grant created is deleted if it still has the content that the grant wrote. An added entry is removed, even if another
 /// request also added it: the access must end.
 pub fn undo(granted: &Change) -> Result<Change, Vec<String>> {
+    undo_part(granted, |_| true, |_| true)
+}
+
+/// As [`undo`], for the chosen files and edits. It needs the whole grant to find the stored inverse of each edit.
+pub(super) fn undo_part(
+    granted: &Change,
+    has_file: impl Fn(&FileChange) -> bool,
+    has_edit: impl Fn(&FileEdit) -> bool,
+) -> Result<Change, Vec<String>> {
     let (mut undone, mut problems) = (Change::default(), Vec::new());
-    for file in &granted.files {
+    for file in granted.files.iter().filter(|file| has_file(file)) {
         match (&file.content, &file.base) {
             (Some(content), None | Some(Base::Absent | Base::Written(_))) => {
                 let base = Some(Base::Written(blob_id(content)));
@@ -24,10 +33,12 @@ pub fn undo(granted: &Change) -> Result<Change, Vec<String>> {
             (None, _) => problems.push(format!("the grant deleted the file {:?}; send \"change\" with the content to restore", file.path)),
         }
     }
-    for FileEdit { path, edit } in granted.edits.iter().rev() {
-        let seen = granted.undo.iter().find(|seen| seen.path == *path && seen.edit.at == edit.at).map(|seen| &seen.edit);
-        let opposed = opposite(edit).map(|back| back.map(|back| Edit { create: seen.is_some_and(|seen| seen.create), ..back }));
-        match opposed.or_else(|| seen.map(|seen| Some(seen.clone()))) {
+    for (file, inverse) in granted.edits.iter().zip(inverses(granted)).rev().filter(|(file, _)| has_edit(file)) {
+        let FileEdit { path, edit } = file;
+        let takes_away = matches!(edit.action, Action::Remove { .. } | Action::Unset);
+        let create = takes_away && granted.undo.iter().any(|seen| is_same_place(seen, file) && seen.edit.create);
+        let opposed = opposite(edit).map(|back| back.map(|back| Edit { create, ..back }));
+        match opposed.or(inverse.map(Some)) {
             Some(edit) => undone.edits.extend(edit.map(|edit| FileEdit { path: path.clone(), edit })),
             None => problems.push(format!(
                 "the value in {path:?} before the grant ({}) is not known; send \"change\" with the edits that undo the grant, and give \
@@ -37,6 +48,39 @@ pub fn undo(granted: &Change) -> Result<Change, Vec<String>> {
         }
     }
     if problems.is_empty() { Ok(undone) } else { Err(problems) }
+}
+
+/// For each of the grant's own edits, its inverse, if it sets or unsets a key and the old value is known.
+///
+/// The stored inverses are in reverse order and include those of `instead_of`. An edit that changed nothing has none. So each edit, in the
+/// order of application, takes the oldest unused inverse at its place, if that one fits.
+fn inverses(granted: &Change) -> Vec<Option<Edit>> {
+    let is_of_key = |seen: &&FileEdit| matches!(seen.edit.action, Action::Set(_) | Action::Unset);
+    let stored: Vec<&FileEdit> = granted.undo.iter().filter(is_of_key).collect();
+    let mut unused = stored.clone();
+    let inverse = |file: &FileEdit| {
+        let after = match &file.edit.action {
+            Action::Set(value) => (!value.is_null()).then(|| value.clone()),
+            Action::Unset => None,
+            Action::Add { .. } | Action::Remove { .. } => return None,
+        };
+        let may_add_key = matches!((&file.edit.action, &file.edit.was), (Action::Set(_), None | Some(None)));
+        let fits = |back: &Edit| if back.action == Action::Unset { may_add_key } else { back.was.as_ref() == Some(&after) };
+        let oldest = unused.iter().rposition(|seen| is_same_place(seen, file));
+        if let Some(at) = oldest.filter(|at| fits(&unused[*at].edit)) {
+            return Some(unused.remove(at).edit.clone());
+        }
+        // The inverses at this place belong to other edits. So this edit found its own value, and the undo keeps it.
+        let is_known = stored.iter().any(|seen| is_same_place(seen, file));
+        is_known.then(|| Edit { was: Some(after), create: false, ..file.edit.clone() })
+    };
+    let mut all: Vec<Option<Edit>> = granted.all_edits().map(inverse).collect();
+    all.split_off(all.len() - granted.edits.len())
+}
+
+/// An edit may omit its document, and an inverse names it only in a file with several documents.
+fn is_same_place(a: &FileEdit, b: &FileEdit) -> bool {
+    a.path == b.path && a.edit.at == b.edit.at && a.edit.document.zip(b.edit.document).is_none_or(|(a, b)| a == b)
 }
 
 /// Checks whether a grant with this change may expire: then Muster must be able to undo it. Only the files are checked, because the old

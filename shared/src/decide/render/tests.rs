@@ -3,7 +3,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::*;
-use crate::request::Base;
+use crate::request::{Base, replace, undo};
 
 fn file(path: &str, content: Option<&str>, base: Option<Base>) -> FileChange {
     FileChange { path: path.into(), content: content.map(str::to_owned), base }
@@ -143,4 +143,57 @@ fn an_edit_that_changes_nothing_renders_no_file() {
     let (rendered, operations) =
         edits(&[json!([{ "path": "a/list.txt", "add": "ben" }]), json!([{ "path": "a/list.txt", "remove": "eve" }])]);
     assert_eq!(rendered, Rendered { idle: operations, ..Rendered::default() });
+}
+
+/// The text of `a/t.yaml` after this change, and the change as it is read from the store.
+fn after_round(text: &str, change: Change) -> (String, Change) {
+    let found = BaseFile { kind: Kind::File, blob_id: blob_id(text), sha256: None, text: Some(Ok(text.into())) };
+    let base = BTreeMap::from([("a/t.yaml".to_owned(), found)]);
+    let mut rendered = render(&[(OperationId::new(), change.clone())], &base, &["a/".to_owned()]);
+    assert!(rendered.expelled.is_empty(), "{:?}", rendered.expelled);
+    let stored = serde_json::to_value(rendered.learnt.pop().map_or(change, |(_, learnt)| learnt)).unwrap();
+    (rendered.files.pop().and_then(|file| file.content).unwrap_or_else(|| text.to_owned()), serde_json::from_value(stored).unwrap())
+}
+
+/// Renders each grant as a change of the one before it, then the revoke. A grant is a list of edits of the key `role`.
+fn assert_revoke_restores(start: &str, grants: &Value) {
+    let (mut text, mut granted) = (start.to_owned(), Change::default());
+    for mut edits in grants.as_array().unwrap().iter().cloned() {
+        for edit in edits.as_array_mut().unwrap() {
+            edit["path"] = json!("a/t.yaml");
+            edit["at"] = json!(["role"]);
+        }
+        let wanted = serde_json::from_value(json!({ "edits": edits })).unwrap();
+        (text, granted) = after_round(&text, replace(&granted, wanted).unwrap());
+    }
+    assert_eq!(after_round(&text, undo(&granted).unwrap()).0, start, "{grants}");
+}
+
+#[test]
+fn a_revoke_restores_a_key_that_the_grant_set_twice() {
+    for start in ["team: core\nrole: a\n", "team: core\n"] {
+        for (first, second) in [("b", "c"), ("b", "b"), ("a", "b"), ("b", "a")] {
+            assert_revoke_restores(start, &json!([[{ "set": first }, { "set": second }]]));
+        }
+    }
+}
+
+#[test]
+fn a_revoke_does_not_restore_the_value_of_a_replaced_grant() {
+    for grants in [
+        json!([[{ "set": "x" }], [{ "set": "a" }]]),
+        json!([[{ "set": "x" }], [{ "set": "b" }]]),
+        json!([[{ "set": "x" }], [{ "set": "a" }], [{ "set": "b" }]]),
+        json!([[{ "set": "b", "was": "a" }, { "set": "c" }], [{ "set": "b", "was": "a" }]]),
+    ] {
+        assert_revoke_restores("role: a\n", &grants);
+    }
+    assert_revoke_restores("team: core\n", &json!([[{ "set": "x" }], [{ "unset": true }]]));
+}
+
+#[test]
+fn a_revoke_restores_the_same_key_in_each_document() {
+    assert_revoke_restores("role: a\n---\nrole: b\n", &json!([[{ "set": "x", "document": 0 }, { "set": "x", "document": 1 }]]));
+    assert_revoke_restores("team: core\n---\nrole: b\n", &json!([[{ "set": "x" }]]));
+    assert_revoke_restores("role: a\n", &json!([[{ "set": "x", "document": 0 }]]));
 }
