@@ -1,28 +1,46 @@
-//! AWS configuration, from the environment variables that every AWS client reads.
+//! AWS configuration, from the environment variables and profile files that every AWS client reads.
 
 use aws_config::ecs::EcsCredentialsProvider;
 use aws_config::environment::EnvironmentVariableCredentialsProvider;
 use aws_config::meta::credentials::CredentialsProviderChain;
+use aws_config::meta::region::ProvideRegion;
+use aws_config::profile::{ProfileFileCredentialsProvider, ProfileFileRegionProvider};
+use aws_config::provider_config::ProviderConfig;
 use aws_config::{BehaviorVersion, Region, SdkConfig};
 use aws_sdk_sqs::config::SharedCredentialsProvider;
 
 use crate::config::variable;
 
-/// Profile files and instance metadata are not read: no function has them, the code for them adds half a megabyte,
-/// and a call without credentials would wait for a time-out.
-pub(crate) fn config() -> SdkConfig {
-    config_of(variable)
+/// The sources of credentials, in the order of other AWS clients. EC2's metadata service is used only if a profile says so
+/// (`credential_source = Ec2InstanceMetadata`): on other machines a call without credentials would wait for a time-out.
+/// If `profile` is given, it is the only source.
+pub fn credentials(profile: Option<&str>, region: Option<Region>) -> CredentialsProviderChain {
+    // A profile with a role needs the region for its call to STS.
+    let files = ProfileFileCredentialsProvider::builder().configure(&ProviderConfig::default().with_region(region));
+    if let Some(name) = profile {
+        return CredentialsProviderChain::first_try("Profile", files.profile_name(name).build());
+    }
+    CredentialsProviderChain::first_try("Environment", EnvironmentVariableCredentialsProvider::new())
+        .or_else("Profile", files.build())
+        .or_else("Container", EcsCredentialsProvider::builder().build())
+}
+
+/// Variables have priority, so a function on Lambda reads no file.
+pub(crate) async fn config() -> SdkConfig {
+    let given = config_of(variable);
+    let region = match given.region() {
+        Some(region) => Some(region.clone()),
+        None => ProfileFileRegionProvider::new().region().await,
+    };
+    let credentials = SharedCredentialsProvider::new(credentials(None, region.clone()));
+    given.into_builder().region(region).credentials_provider(credentials).build()
 }
 
 fn config_of(variable: impl Fn(&str) -> Option<String>) -> SdkConfig {
     let given = |name| variable(name).filter(|value| !value.is_empty());
     let is_true = |name| given(name).is_some_and(|value| value.eq_ignore_ascii_case("true"));
-    let by_container = EcsCredentialsProvider::builder().build();
-    let credentials = CredentialsProviderChain::first_try("Environment", EnvironmentVariableCredentialsProvider::new())
-        .or_else("Container", by_container);
     let mut builder = SdkConfig::builder()
         .behavior_version(BehaviorVersion::v2026_01_12())
-        .credentials_provider(SharedCredentialsProvider::new(credentials))
         .region(given("AWS_REGION").or_else(|| given("AWS_DEFAULT_REGION")).map(Region::new))
         .use_fips(is_true("AWS_USE_FIPS_ENDPOINT"))
         .use_dual_stack(is_true("AWS_USE_DUALSTACK_ENDPOINT"));

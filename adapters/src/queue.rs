@@ -70,7 +70,7 @@ impl Queue {
     }
 
     async fn client(&self) -> &Client {
-        let building = async || client(&aws::config());
+        let building = async || client(&aws::config().await);
         self.client.get_or_init(building).await
     }
 

@@ -41,7 +41,7 @@ impl Rounds {
     async fn client(&self) -> &Client {
         let building = async || {
             let limits = TimeoutConfig::builder().connect_timeout(CONNECT_LIMIT).operation_timeout(OPERATION_LIMIT).build();
-            Client::from_conf(aws_sdk_lambda::config::Builder::from(&aws::config()).timeout_config(limits).build())
+            Client::from_conf(aws_sdk_lambda::config::Builder::from(&aws::config().await).timeout_config(limits).build())
         };
         self.client.get_or_init(building).await
     }

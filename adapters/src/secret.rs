@@ -32,7 +32,10 @@ impl DatabaseSecret {
     }
 
     async fn text(&self) -> Result<String, String> {
-        let config = self.config.clone().unwrap_or_else(aws::config);
+        let config = match &self.config {
+            Some(config) => config.clone(),
+            None => aws::config().await,
+        };
         let limits = TimeoutConfig::builder().connect_timeout(CONNECT_LIMIT).operation_timeout(OPERATION_LIMIT).build();
         let client = Client::from_conf(aws_sdk_secretsmanager::config::Builder::from(&config).timeout_config(limits).build());
         let answer = client.get_secret_value().secret_id(&self.key.secret).send().await;
