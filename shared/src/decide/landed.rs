@@ -4,6 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::{Action, Edit};
+
 use crate::decide::render::{BaseFile, BaseFiles, Expelled};
 use crate::ids::OperationId;
 use crate::request::{Change, FileChange, blob_id};
@@ -78,7 +80,7 @@ fn keeps_lines(start: &str, ours: &str, now: &str) -> bool {
 
 /// For each member with edits that are missing on the branch, a file that lacks them.
 fn unheld_edits<'m>(members: &'m [(OperationId, Change)], now: &BaseFiles) -> BTreeMap<&'m OperationId, &'m str> {
-    let mut by_path: BTreeMap<&str, (Vec<&OperationId>, Vec<Vec<edits::Edit>>)> = BTreeMap::new();
+    let mut by_path: BTreeMap<&str, (Vec<&OperationId>, Vec<Vec<Edit>>)> = BTreeMap::new();
     for (operation, change) in members {
         // In the files that the change edits, its own edits are compared. In all other files, the earlier grant's edits must be undone.
         let mut wanted = change.instead_of.as_deref().map(Change::edits_by_path).unwrap_or_default();
@@ -86,7 +88,7 @@ fn unheld_edits<'m>(members: &'m [(OperationId, Change)], now: &BaseFiles) -> BT
         for (path, edits) in wanted {
             let (operations, lists) = by_path.entry(path).or_default();
             operations.push(operation);
-            lists.push(edits.into_iter().map(without_was).collect());
+            lists.push(comparable(&edits));
         }
     }
     let mut unheld = BTreeMap::new();
@@ -106,9 +108,13 @@ fn unheld_edits<'m>(members: &'m [(OperationId, Change)], now: &BaseFiles) -> BT
     unheld
 }
 
-/// `was` describes the file before the change, so it is not compared.
-fn without_was(edit: edits::Edit) -> edits::Edit {
-    edits::Edit { was: None, ..edit }
+/// The edits that describe the file after the change: without `was`, and without values that a later edit of the same key overwrites.
+fn comparable(edits: &[Edit]) -> Vec<Edit> {
+    let overwrites = |later: &Edit, edit: &Edit| {
+        matches!(later.action, Action::Set(_) | Action::Unset) && later.at == edit.at && later.document == edit.document
+    };
+    let last = edits.iter().enumerate().filter(|(at, edit)| !edits[at + 1..].iter().any(|later| overwrites(later, edit)));
+    last.map(|(_, edit)| Edit { was: None, ..edit.clone() }).collect()
 }
 
 #[cfg(test)]
@@ -135,6 +141,14 @@ mod tests {
         assert!(lost(ann(), &[("t.txt", "ben\n")], &[("t.txt", "ben\n")]));
         assert!(lost(ann(), &[("t.txt", "ben\n")], &[]));
         assert!(!lost(json!({ "edits": [{ "path": "t.txt", "remove": "ann" }] }), &[("t.txt", "ann\n")], &[]));
+    }
+
+    #[test]
+    fn only_the_last_value_of_a_key_must_be_on_the_branch() {
+        let set = |value: &str| json!({ "path": "t.yaml", "at": ["role"], "set": value });
+        let twice = || json!({ "edits": [set("b"), set("c")] });
+        assert!(!lost(twice(), &[("t.yaml", "role: a\n")], &[("t.yaml", "role: c\n")]));
+        assert!(lost(twice(), &[("t.yaml", "role: a\n")], &[("t.yaml", "role: b\n")]));
     }
 
     #[test]
