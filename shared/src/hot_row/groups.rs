@@ -55,7 +55,7 @@ pub enum Unanswered<E> {
     /// In every rerun, other transactions changed the rows that the operation depends on.
     #[error("other transactions changed the same rows during each attempt; nothing was done")]
     Lost,
-    /// Another process tried the operation, and the database refused this operation only.
+    /// Never returned. It exists so that programs that name it still compile.
     #[error("the database refused the operation; nothing was done, and the log of the process contains the reason")]
     Expelled,
 }
@@ -266,6 +266,8 @@ async fn lead<W: Work>(inner: Arc<Inner<W>>) {
         let group = Drawn { waiting: Arc::clone(&inner.waiting), group_max: inner.limits.group_max, members: OnceLock::new() };
         let result = caught(inner.work.apply(&group)).await;
         group.answer(result);
+        // The answered callers run first. If they send another operation at once, it joins the next group instead of the one after it.
+        tokio::task::yield_now().await;
     }
 }
 

@@ -237,3 +237,17 @@ async fn thousands_of_operations_each_get_their_own_result() {
     assert!(refused.iter().all(|operation| taken.binary_search(operation).is_err()));
     assert!(applied.len() as i64 >= OPERATIONS / 3, "those with time were answered");
 }
+
+#[tokio::test]
+async fn a_caller_that_sends_again_at_once_joins_the_next_group() {
+    let row = row(false);
+    row.lock.close();
+    let groups = groups(&row, 10, 10);
+    let its_groups = groups.clone();
+    let twice = tokio::spawn(async move { (its_groups.submit(1, later()).await.ok(), its_groups.submit(3, later()).await.ok()) });
+    pass(&row.drawn).await;
+    let _waiting = submitted(&groups, 2).await;
+    row.commit.close();
+    assert_eq!(twice.await.expect("no panic"), (Some(10), Some(30)));
+    assert_eq!(*locked(&row.groups), [vec![1], vec![2, 3]]);
+}
