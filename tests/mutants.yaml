@@ -2270,3 +2270,17 @@
   text: "IF(EXISTS"
   replacement: "IF(NOT EXISTS"
   killers: [ops::forgetting::a_request_sent_during_forget_keeps_its_requester]
+
+- id: S-admit-count-limited
+  what: "the waiting requests of a caller with a limit are counted"
+  statement: admit.read_backlogs
+  text: "w.is_limited = 0 OR"
+  replacement: "TRUE OR"
+  killers: [neighbours::turns::a_withdrawn_request_does_not_count_for_the_limit]
+
+- id: S-admit-count-unlimited
+  what: "the waiting requests of a caller without a limit are not counted"
+  statement: admit.read_backlogs
+  text: "w.is_limited = 0 OR "
+  replacement: ""
+  killers: [growth::waiting_requests_are_counted_only_for_a_caller_with_a_limit]

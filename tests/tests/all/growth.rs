@@ -2,10 +2,12 @@
 
 mod table;
 
+use muster_tests::commands::{admit, admit_group, grant, revoke};
 use muster_tests::{World, statements};
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Params, Value};
 use shared::audit::INVARIANTS;
+use shared::transactions::admit::{Member, admit_one};
 
 /// Number of rows that the session has read so far.
 async fn read_so_far(session: &mut Conn) -> u64 {
@@ -61,7 +63,7 @@ async fn an_admission_reads_as_many_rows_behind_more_requests_of_its_caller() {
         let world = World::with_waiting(requests).await;
         let caller: String = world.scalar("SELECT requested_by FROM merge_batch_request LIMIT 1", ()).await;
         world.analyze().await;
-        let callers = serde_json::json!([{ "p": caller, "t": "db", "f": "db" }]).to_string();
+        let callers = serde_json::json!([{ "p": caller, "l": 1, "t": "db", "f": "db" }]).to_string();
         *count = reads(&world, &statement.sql, (callers,)).await;
     }
     assert_eq!(counts[0], counts[1]);
@@ -105,4 +107,23 @@ async fn purge_reads_the_outbox_once_for_all_contents() {
         *count = reads(&settled(requests, true).await, &statement.sql, ("", 2_000, 200)).await;
     }
     assert_linear("purge.find_ended_contents", counts);
+}
+
+#[tokio::test]
+async fn waiting_requests_are_counted_only_for_a_caller_with_a_limit() {
+    const WAITING: u64 = 300;
+    let world = World::new().await.with_target("db", "default", None).await;
+    let _ = world.run(&admit_group((0..WAITING).map(|number| grant(&format!("person-{number}"), "db")))).await;
+    world.sql("UPDATE merge_partition SET waiting_max = ?", (WAITING + 10,)).await;
+    let store = world.store_patient(1);
+    let read = async || -> u64 {
+        let row = store.first::<(String, u64)>("SHOW SESSION STATUS LIKE 'Handler_read_next'", ()).await;
+        row.expect("a status").expect("one row").1
+    };
+    for (request, is_operator) in [(grant("ann", "db"), true), (revoke("bob", "db"), false)] {
+        let before = read().await;
+        let _ = admit_one(&store, Member { is_operator, ..admit(request).member() }, false).await.expect("an outcome");
+        let rows = read().await.saturating_sub(before);
+        assert!(rows < WAITING / 2, "{rows} rows were read; the caller is an operator: {is_operator}");
+    }
 }

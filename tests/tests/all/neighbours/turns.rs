@@ -78,3 +78,15 @@ async fn a_partition_limits_waiting_requests_and_priority_per_caller() {
     assert_eq!((taken, outcomes.last()), (1, Some(&AdmitOutcome::TooManyWaiting { waiting_max: 2 })));
     world.assert_invariants().await;
 }
+
+#[tokio::test]
+async fn a_withdrawn_request_does_not_count_for_the_limit() {
+    let world = World::new().await;
+    world.sql("UPDATE merge_partition SET waiting_max = 3", ()).await;
+    world.admitted(grant("first", "db")).await;
+    let second = world.admitted(grant("second", "db")).await;
+    world.admitted(grant("third", "db")).await;
+    let _ = world.run(&withdraw(&second)).await;
+    assert!(matches!(world.run(&admit(grant("fourth", "db"))).await, AdmitOutcome::Admitted(_)));
+    assert_eq!(world.run(&admit(grant("fifth", "db"))).await, AdmitOutcome::TooManyWaiting { waiting_max: 3 });
+}
