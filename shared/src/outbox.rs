@@ -4,15 +4,13 @@ use serde_json::{Value, json};
 
 use crate::error::StoreError;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey};
+use crate::packet;
 use crate::state::{Action, BatchStatus, OperationStatus};
 use crate::tx::{Statement, Tx};
 
 /// A branch is kept for five minutes longer than the longest time-out of a function. Until its deletion, the branch stops a frozen runner
 /// that continues.
 pub const DELETE_BRANCH_DELAY_S: u32 = 60 + 5 * 60;
-
-/// Most rows in one INSERT.
-const CHUNK: usize = 200;
 
 /// Longer than the longest function time-out (60 s), so that a lease never ends before its holder.
 pub(crate) const LEASE_S: u32 = 90;
@@ -165,34 +163,20 @@ pub fn request_event(status: OperationStatus) -> Option<&'static str> {
 
 const INSERT_NEW_EFFECTS: &str = "/* outbox.insert_new_effects */ \
     INSERT INTO outbox (dedup_key, kind, partition_key, batch_id, operation_id, payload, due_at) \
-    SELECT j.dedup_key, j.kind, j.partition_key, j.batch_id, j.operation_id, j.payload, \
-           CURRENT_TIMESTAMP(6) + INTERVAL j.due_in_s SECOND \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
-        dedup_key VARCHAR(191) PATH '$.k', kind VARCHAR(32) PATH '$.d', partition_key VARCHAR(64) PATH '$.p', \
-        batch_id BIGINT UNSIGNED PATH '$.b', operation_id VARCHAR(36) PATH '$.o', \
-        payload LONGTEXT PATH '$.l', due_in_s INT PATH '$.s')) AS j";
+    VALUES (?, ?, ?, ?, ?, ?, CURRENT_TIMESTAMP(6) + INTERVAL ? SECOND)";
 
-/// The statements that record these effects, each with the number of its rows.
-pub(crate) fn insert(effects: &[Effect]) -> impl Iterator<Item = (usize, Statement)> + '_ {
-    effects.chunks(CHUNK).map(|chunk| {
-        let row = |effect: &Effect| {
-            json!({
-                "k": effect.dedup_key, "d": effect.kind, "p": effect.partition, "b": effect.batch.map(|id| id.0),
-                "o": effect.operation, "l": effect.payload.to_string(), "s": effect.due_in_s,
-            })
-        };
-        let rows: Vec<Value> = chunk.iter().map(row).collect();
-        (chunk.len(), (INSERT_NEW_EFFECTS, (Value::Array(rows).to_string(),).into()))
-    })
+/// The statements that record these effects.
+pub(crate) fn insert(effects: &[Effect]) -> Vec<Statement> {
+    let row = |Effect { dedup_key, kind, partition, batch, operation, payload, due_in_s }: &Effect| {
+        (dedup_key, kind, partition, *batch, operation.as_ref(), payload.to_string(), due_in_s).into()
+    };
+    packet::insert(INSERT_NEW_EFFECTS, effects.iter().map(row))
 }
 
 impl Tx<'_> {
     /// Records intended effects, last in the order of locks. A key that already exists means that the causing row's
     /// version was not raised, and rolls the transaction back.
     pub async fn emit(&mut self, effects: &[Effect]) -> Result<(), StoreError> {
-        for (count, (sql, params)) in insert(effects) {
-            self.write_exactly(count, sql, params).await?;
-        }
-        Ok(())
+        self.together(insert(effects)).await.map(drop)
     }
 }

@@ -117,7 +117,8 @@ impl Proxy {
         until("the end of all connections", async || (self.line.open.load(Ordering::SeqCst) == 0).then_some(())).await;
     }
 
-    /// Packets that clients have sent: the trips to the server.
+    /// Round trips of the clients' transactions. Logins and the preparation of statements do not count, because a pause of a slow machine
+    /// may cause a new connection.
     pub fn trips(&self) -> u32 {
         self.line.asked.load(Ordering::SeqCst)
     }
@@ -125,6 +126,14 @@ impl Proxy {
     /// Number of planned faults that have not occurred yet.
     pub fn left(&self) -> u32 {
         self.plan.left.load(Ordering::SeqCst)
+    }
+}
+
+fn is_trip(command: &[u8]) -> bool {
+    match command {
+        [COM_QUERY, text @ ..] => !text.starts_with(b"SET SESSION") && !text.starts_with(b"SELECT @@"),
+        [COM_STMT_EXECUTE, ..] => true,
+        _ => false,
     }
 }
 
@@ -151,8 +160,10 @@ async fn carry(client: TcpStream, server: &str, plan: &Plan, line: &Line) -> io:
             },
             packet = ask.next(&mut from_client) => {
                 let mut packet = packet?;
-                line.asked.fetch_add(1, Ordering::SeqCst);
                 let is_first = std::mem::replace(&mut is_new, false);
+                if !is_first && is_trip(&packet[HEADER..]) {
+                    line.asked.fetch_add(1, Ordering::SeqCst);
+                }
                 let is_here = match &packet[HEADER..] {
                     _ if is_first => plan.moment == Moment::Handshake,
                     // The end of a transaction, alone or after other statements. The next statement belongs to another transaction.

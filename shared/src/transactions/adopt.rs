@@ -181,7 +181,7 @@ impl Adopt {
         let record = |one: &&Present| (format!("adopt:{}", one.operation), actor, &self.reason, partition, &one.operation).into();
         rows.extend(insert(INSERT_RECORDS, accesses.iter().map(record)));
         let events: Vec<Effect> = accesses.iter().map(|one| self.event(one)).collect();
-        rows.extend(outbox::insert(&events).map(|(_, statement)| statement));
+        rows.extend(outbox::insert(&events));
         rows.extend(self.seats(targets));
         Ok(rows)
     }

@@ -86,7 +86,7 @@ async fn lock_gate_and(
     further: Vec<Statement>,
 ) -> Result<Option<(BatchRow, std::vec::IntoIter<Vec<Row>>)>, StoreError> {
     let locks = [(LOCK_GATE, (batch,).into()), (LOCK_BATCH, (batch,).into())];
-    let mut answers = tx.begin_with(locks.into_iter().chain(further).collect()).await?.into_iter();
+    let mut answers = tx.together(locks.into_iter().chain(further).collect()).await?.into_iter();
     let gate = answers.next().unwrap_or_default();
     let Some(row) = typed::<BatchRow>(LOCK_BATCH, answers.next().unwrap_or_default())?.pop() else { return Ok(None) };
     if gate.is_empty() {

@@ -247,7 +247,7 @@ impl Claim {
         writes.extend(history.chunks(CHUNK).map(|chunk| (RECORD_MEMBERS, (batch, json!(chunk).to_string()).into())));
         let effects =
             [Effect::on_batch(kind::OPEN_MERGE_REQUEST, &causing), Effect::publish_batch("batch.claimed", &causing, BatchStatus::Running)];
-        writes.extend(outbox::insert(&effects).map(|(_, statement)| statement));
+        writes.extend(outbox::insert(&effects));
         writes
     }
 }

@@ -13,7 +13,8 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey};
 use crate::outbox::LEASE_S;
 pub use crate::outbox::LeaseToken;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::packet::EXPECT_KEPT;
+use crate::tx::{Decision, Guarded, Tx, commit, refuse, typed};
 
 pub(crate) use record::DELIVER_LEASED_ROW;
 pub use record::{DeliveryOutcome, RecordDeliveries, RecordDeliveriesOutcome};
@@ -124,29 +125,31 @@ impl Guarded for LeaseDeliveries {
                 return refuse(mine);
             }
         }
-        let mut due: Vec<(String,)> = match &self.scope {
-            Scope::Batch(batch) => tx.rows(FIND_DUE_EFFECTS_OF_BATCH, (*batch, *batch, self.most)).await?,
-            Scope::Partition(partition) => tx.rows(FIND_DUE_EFFECTS, (partition, self.most)).await?,
-            Scope::Events => tx.rows(FIND_DUE_EVENTS, (self.most,)).await?,
+        let (find, params) = match &self.scope {
+            Scope::Batch(batch) => (FIND_DUE_EFFECTS_OF_BATCH, (*batch, *batch, self.most).into()),
+            Scope::Partition(partition) => (FIND_DUE_EFFECTS, (partition, self.most).into()),
+            Scope::Events => (FIND_DUE_EVENTS, (self.most,).into()),
         };
+        let mut due: Vec<(String,)> = typed(find, tx.look(vec![(find, params)]).await?.pop().unwrap_or_default())?;
         if due.is_empty() {
             return refuse(Vec::new());
         }
         due.sort_unstable();
-        let mut leased = Vec::new();
-        for chunk in due.chunks(LOCKED_AT_ONCE) {
+        let locks = due.chunks(LOCKED_AT_ONCE).map(|chunk| {
             let keys: Vec<Value> = (0..LOCKED_AT_ONCE).map(|at| chunk[at.min(chunk.len() - 1)].0.as_str().into()).collect();
-            leased.extend(tx.rows::<Delivery>(LOCK_FREE_DUE_ROWS, keys).await?);
-        }
+            (LOCK_FREE_DUE_ROWS, keys.into())
+        });
+        let locked = tx.together(locks.collect()).await?;
+        let leased: Vec<Delivery> = typed(LOCK_FREE_DUE_ROWS, locked.into_iter().flatten().collect())?;
         if leased.is_empty() {
             return refuse(leased);
         }
         let keys = json!(leased.iter().map(|one| &one.key).collect::<Vec<_>>()).to_string();
-        tx.write_exactly(leased.len(), LEASE_LOCKED_ROWS, (keys, self.token, LEASE_S)).await?;
+        tx.commit_with(vec![(LEASE_LOCKED_ROWS, (keys, self.token, LEASE_S).into()), (EXPECT_KEPT, (leased.len(),).into())]).await?;
         commit(leased)
     }
 
-    /// BEGIN is sent with the read of the due effects, because most passes find none and end there.
+    /// Most passes find no due effect. They end after one read, without BEGIN and ROLLBACK.
     fn begins_with_first(&self) -> bool {
         true
     }

@@ -211,7 +211,7 @@ pub async fn end(
         writes.extend([(NOTE_IDLE_OPEN_MEMBERS, (json!(chunk).to_string(), batch.id).into()), (EXPECT_KEPT, (chunk.len(),).into())]);
     }
     effects.extend(events(batch, &ends));
-    writes.extend(outbox::insert(&effects).map(|(_, statement)| statement));
+    writes.extend(outbox::insert(&effects));
     seats::end(tx, writes, &seats_of(&ends)).await
 }
 

@@ -6,8 +6,9 @@
 
 use crate::error::StoreError;
 use crate::ids::BatchId;
-use crate::outbox::{Effect, kind};
-use crate::transactions::batch_row::lock_gate_of;
+use crate::outbox::{self, Effect, kind};
+use crate::state::BatchStatus;
+use crate::transactions::batch_row::{Written, lock_and_write};
 use crate::transactions::deliveries::{DELIVER_LEASED_ROW, LeaseToken};
 use crate::tx::{Decision, Guarded, Tx, commit, refuse};
 
@@ -51,25 +52,28 @@ impl Guarded for RecordMergeRequest {
     }
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<RecordMergeRequestOutcome>, StoreError> {
-        let Some(row) = lock_gate_of(tx, self.batch).await? else { return refuse(RecordMergeRequestOutcome::UnknownBatch) };
         let columns = (self.iid, &self.url, &self.head_sha, self.batch);
-        if tx.write(STORE_FIRST_MERGE_REQUEST, columns).await? == 1 {
-            tx.emit(&[Effect::on_batch(kind::ARM_MERGE, &row.after_write())]).await?;
-            self.mark_delivered(tx).await?;
-            return commit(RecordMergeRequestOutcome::Recorded);
-        }
-        let may_run_on = row.status == crate::state::BatchStatus::Running && row.fail_code.is_none();
-        if row.mr_iid == Some(self.iid) && may_run_on {
-            self.mark_delivered(tx).await?;
-            return commit(RecordMergeRequestOutcome::AlreadyRecorded);
-        }
-        let stored_late = tx.write(STORE_LATE_MERGE_REQUEST, columns).await? == 1;
-        // If no row changed, the withdrawal was emitted before, or the sweep withdraws the merge request as an orphan.
-        if stored_late {
-            tx.emit(&[Effect::withdraw_merge_request(&row.after_write(), Some(self.iid))]).await?;
-        }
-        self.mark_delivered(tx).await?;
-        commit(RecordMergeRequestOutcome::Preempted)
+        let write = (STORE_FIRST_MERGE_REQUEST, columns.into());
+        let Some(Written { row, is_changed, .. }) = lock_and_write(tx, self.batch, write, Vec::new()).await? else {
+            return refuse(RecordMergeRequestOutcome::UnknownBatch);
+        };
+        let may_run_on = row.status == BatchStatus::Running && row.fail_code.is_none();
+        let (outcome, effect) = if is_changed {
+            (RecordMergeRequestOutcome::Recorded, Some(Effect::on_batch(kind::ARM_MERGE, &row.after_write())))
+        } else if row.mr_iid == Some(self.iid) && may_run_on {
+            (RecordMergeRequestOutcome::AlreadyRecorded, None)
+        } else {
+            let stored_late = tx.write(STORE_LATE_MERGE_REQUEST, columns).await? == 1;
+            // If no row changed, the withdrawal was emitted before, or the sweep withdraws the merge request as an orphan.
+            let withdrawal = stored_late.then(|| Effect::withdraw_merge_request(&row.after_write(), Some(self.iid)));
+            (RecordMergeRequestOutcome::Preempted, withdrawal)
+        };
+        let mut last = outbox::insert(effect.as_slice());
+        let (key, lease) = &self.delivery;
+        // If the lease has expired, another process holds the row and finds the merge request stored.
+        last.push((DELIVER_LEASED_ROW, (key, *lease).into()));
+        tx.commit_with(last).await?;
+        commit(outcome)
     }
 
     fn outcome_name(outcome: &RecordMergeRequestOutcome) -> &'static str {
@@ -79,13 +83,5 @@ impl Guarded for RecordMergeRequest {
             RecordMergeRequestOutcome::Preempted => "preempted",
             RecordMergeRequestOutcome::UnknownBatch => "unknown_batch",
         }
-    }
-}
-
-impl RecordMergeRequest {
-    async fn mark_delivered(&self, tx: &mut Tx<'_>) -> Result<(), StoreError> {
-        let (key, lease) = &self.delivery;
-        // If the lease has expired, another process holds the row and finds the merge request stored.
-        tx.write(DELIVER_LEASED_ROW, (key, *lease)).await.map(drop)
     }
 }

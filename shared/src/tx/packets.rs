@@ -37,8 +37,8 @@ impl Tx<'_> {
         self.answers(Packet::default(), reads).await
     }
 
-    /// Begins the transaction, and runs its first statements in the same trip. Returns the rows of each.
-    pub(crate) async fn begin_with(&mut self, first: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
+    /// Runs statements in one trip, with BEGIN if the transaction has not begun. Returns the rows of each.
+    pub(crate) async fn together(&mut self, first: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
         let mut packet = Packet::default();
         if std::mem::replace(&mut self.is_begun, true) {
             return self.answers(packet, first).await;
@@ -155,9 +155,15 @@ impl Tx<'_> {
         if self.is_alone {
             return self.check_open();
         }
-        match self.end(Vec::new()).await? {
+        self.commit_with(Vec::new()).await
+    }
+
+    /// As [`Tx::end`], for writes that cannot lose a race because their rows are locked.
+    pub(crate) async fn commit_with(&mut self, last: Vec<Statement>) -> Result<(), StoreError> {
+        match self.end(last).await? {
             Ended::Committed => Ok(()),
-            Ended::Duplicate(_) | Ended::GuardLost => Err(StoreError::corrupt(format!("the COMMIT of {} met a guard", self.transaction))),
+            Ended::Duplicate(key) => Err(StoreError::corrupt(format!("{} met a duplicate of the key {key}", self.transaction))),
+            Ended::GuardLost => Err(StoreError::corrupt(format!("a guard of {} failed for a locked row", self.transaction))),
         }
     }
 }

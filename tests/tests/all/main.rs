@@ -75,6 +75,7 @@ mod storm;
 mod sweeping;
 mod target_races;
 mod template;
+mod trips;
 mod verdicts;
 mod versions;
 mod withdraw;

@@ -58,7 +58,7 @@ async fn an_access_fails_after_three_rejected_expiry_revokes() {
 /// Most requests of one batch.
 const MOST_MEMBERS: usize = 1_000;
 /// Rows per statement: for members, and for the outbox.
-const CHUNKS: [usize; 2] = [500, 200];
+const CHUNKS: [usize; 2] = [500, 1_000];
 
 /// How often the statement ran for one member and for a thousand.
 fn times(few: &probes::Count, many: &probes::Count, statement: &str) -> (u32, u32) {

@@ -106,7 +106,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Sta
     rows.extend(replace::records(admitted));
     rows.extend(overtake::records(admitted));
     let effects = [effects(admitted), adopt::effects(admitted), replace::effects(admitted), overtake::effects(admitted)].concat();
-    rows.extend(outbox::insert(&effects).map(|(_, statement)| statement));
+    rows.extend(outbox::insert(&effects));
     rows.extend(admitted.iter().filter(|one| one.asks_round).map(|one| outbox::asked_round(&one.partition, &one.member.operation)));
     rows.extend(keys(admitted));
     rows.extend(guards(admitted, ground));
