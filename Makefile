@@ -8,7 +8,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test accept test-mariadb storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-hot-row bench-kernel bench-growth bench-edits check-template check-python deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
+.PHONY: help run demo watch test accept test-mariadb storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits check-template check-python deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -83,9 +83,13 @@ bench-hot-row: ## Measure operations on a popular row, merged and plain, with a 
 	@cargo build --quiet --profile bench-run --package muster-bench
 	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin hot-row -- $(ARGS)
 
-bench-admission: ## Measure grants of a popular target: in groups, alone, plain, as released before; writes docs/benchmarks (15 minutes)
+bench-admission: bench-landing ## Measure grants of a popular target: in groups, alone, plain, as released before; writes docs/benchmarks (15 minutes)
 	@cargo build --quiet --profile bench-run --package muster-bench
-	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin admission -- $(ARGS)
+	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin admission -- --landing .muster/landing.json $(ARGS)
+
+bench-landing: ## Measure the time from a POST to MERGED in an idle partition, with and without webhooks; two minutes
+	@$(MUSTER) tools nextest
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=landing::seconds_from_post_to_merged)'
 
 bench-kernel: ## Compare admissions and claims with the least work of the database; writes docs/benchmarks/kernel.md
 	@cargo build --quiet --profile bench-run --package muster-bench

@@ -4,6 +4,7 @@ mod api;
 mod asking;
 mod cloud;
 mod events;
+mod landing;
 mod page;
 mod running;
 mod signing_in;

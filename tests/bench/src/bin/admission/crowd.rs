@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use muster_bench::numbers::percentile;
+use muster_bench::server::Servers;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
@@ -29,8 +30,10 @@ struct Order {
 struct Tally {
     /// Latency of each call that began within the time, in µs.
     latencies: Vec<u32>,
-    /// Requests admitted within the time.
+    /// Requests that these calls admitted.
     admitted: u64,
+    /// From the start to the last answer.
+    took: Duration,
     errors: BTreeMap<String, u64>,
 }
 
@@ -38,6 +41,7 @@ impl Tally {
     fn add(&mut self, other: Self) {
         self.latencies.extend(other.latencies);
         self.admitted += other.admitted;
+        self.took = self.took.max(other.took);
         for (error, count) in other.errors {
             *self.errors.entry(error).or_default() += count;
         }
@@ -49,9 +53,11 @@ pub struct Cell {
     /// Grants a second.
     pub rate: f64,
     pub p95_ms: f64,
+    /// Processor time of the source for one grant. `None`: the source runs on another machine.
+    pub server_ms: Option<f64>,
 }
 
-pub async fn measure(url: &str, mode: Mode, callers: usize, seconds: f64) -> Result<Cell> {
+pub async fn measure(servers: &mut Servers, url: &str, mode: Mode, callers: usize, seconds: f64) -> Result<Cell> {
     let processes = mode.processes(callers);
     let mut workers = Vec::new();
     for process in 0..processes {
@@ -61,6 +67,9 @@ pub async fn measure(url: &str, mode: Mode, callers: usize, seconds: f64) -> Res
     for worker in &mut workers {
         worker.is_ready().await?;
     }
+    // Otherwise the replica would take processor time from this cell for the work of the cell before.
+    servers.catch_up().await?;
+    let before = servers.counts().await?.cpu_us;
     for worker in &mut workers {
         worker.input.write_all(b"go\n").await.context("a process of the benchmark went away")?;
     }
@@ -72,7 +81,9 @@ pub async fn measure(url: &str, mode: Mode, callers: usize, seconds: f64) -> Res
         eprintln!("  {count} × {error}");
     }
     tally.latencies.sort_unstable();
-    Ok(Cell { rate: tally.admitted as f64 / seconds, p95_ms: f64::from(percentile(&tally.latencies, 95.0)) / 1_000.0 })
+    let admitted = tally.admitted as f64;
+    let server_ms = servers.counts().await?.cpu_us.zip(before).map(|(after, before)| (after - before) as f64 / 1_000.0 / admitted);
+    Ok(Cell { rate: admitted / tally.took.as_secs_f64(), p95_ms: f64::from(percentile(&tally.latencies, 95.0)) / 1_000.0, server_ms })
 }
 
 /// This program, started again as another process.
@@ -119,8 +130,7 @@ pub fn work() -> Result<()> {
     let callers = runtime.block_on(async { warmed(Caller::connect(&order.url, order.mode, order.callers).await?).await })?;
     println!("ready");
     next()?;
-    let until = Instant::now() + Duration::from_secs_f64(order.seconds);
-    let tally = runtime.block_on(run(callers, until));
+    let tally = runtime.block_on(run(callers, Duration::from_secs_f64(order.seconds)));
     serde_json::to_writer(io::stdout().lock(), &tally)?;
     println!();
     Ok(io::stdout().flush()?)
@@ -135,22 +145,23 @@ async fn warmed(callers: Vec<Caller>) -> Result<Vec<Caller>> {
     asking.join_all().await.into_iter().map(|caller| caller.map_err(anyhow::Error::msg)).collect()
 }
 
-async fn run(callers: Vec<Caller>, until: Instant) -> Tally {
+async fn run(callers: Vec<Caller>, time: Duration) -> Tally {
+    let start = Instant::now();
     let mut running = JoinSet::new();
     for mut caller in callers {
         running.spawn(async move {
             let mut tally = Tally::default();
-            while Instant::now() < until {
+            while start.elapsed() < time {
                 let begun = Instant::now();
                 match caller.ask().await {
                     Ok(admitted) => {
                         tally.latencies.push(u32::try_from(begun.elapsed().as_micros()).unwrap_or(u32::MAX));
-                        tally.admitted += if Instant::now() <= until { admitted } else { 0 };
+                        tally.admitted += admitted;
                     }
                     Err(error) => *tally.errors.entry(error).or_default() += 1,
                 }
             }
-            tally
+            Tally { took: start.elapsed(), ..tally }
         });
     }
     let mut whole = Tally::default();

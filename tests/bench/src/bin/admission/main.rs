@@ -1,6 +1,7 @@
 //! Grants of one popular target: `make bench-admission`. The introduction in [`page`] says what is measured and how.
 //!
-//! `--quick`: a few cells, and no file is written. `--rounds N`, `--seconds S`.
+//! `--quick`: a few cells, and no file is written. `--rounds N`, `--seconds S`. `--landing FILE`: the result of
+//! `make bench-landing`, which is added to the figures.
 
 mod caller;
 mod crowd;
@@ -55,7 +56,12 @@ async fn measure() -> Result<()> {
     let is_quick = flags.has("--quick");
     let rounds: usize = flags.value("--rounds", if is_quick { 1 } else { 3 })?;
     let seconds: f64 = flags.value("--seconds", if is_quick { 0.5 } else { 1.0 })?;
+    let landing: String = flags.value("--landing", String::new())?;
     flags.end()?;
+    let landings: Vec<page::Landing> = match landing.as_str() {
+        "" => Vec::new(),
+        file => serde_json::from_slice(&std::fs::read(file).with_context(|| format!("{file} cannot be read"))?)?,
+    };
     let (delays, callers) = if is_quick { (&DELAYS[1..2], &[1, 8, 128][..]) } else { (&DELAYS[..], &CALLERS[..]) };
 
     let addresses = Addresses::read()?;
@@ -71,7 +77,7 @@ async fn measure() -> Result<()> {
     for round in 1..=rounds {
         for (delay, _, url) in &networks {
             for (callers, mode) in callers.iter().flat_map(|callers| Mode::ALL.map(|mode| (*callers, mode))) {
-                let cell = crowd::measure(url, mode, callers, seconds).await?;
+                let cell = crowd::measure(&mut servers, url, mode, callers, seconds).await?;
                 eprintln!(
                     "{round}/{rounds}  {delay} ms  {callers:>3} callers  {:<22} {:>7.0} grants/s  p95 {:>8.1} ms",
                     mode.name(),
@@ -80,7 +86,6 @@ async fn measure() -> Result<()> {
                 );
                 results.add((*delay, callers, mode), cell);
             }
-            servers.catch_up().await?;
         }
     }
     let trips = networks.iter().map(|(delay, trip, _)| format!("{delay} ms: {trip:.2} ms")).collect::<Vec<_>>().join("; ");
@@ -94,7 +99,7 @@ async fn measure() -> Result<()> {
         servers.description().await?,
         format!("{rounds} rounds of {seconds} s a cell; a trip with what is added to it, as measured: {trips}"),
     ];
-    let (text, json) = page::page(&results, &around, delays, callers);
+    let (text, json) = page::page(&results, &landings, &around, delays, callers);
     println!("{text}");
     if !is_quick {
         report::write("admission.md", &text)?;

@@ -2,6 +2,7 @@
 
 use muster_bench::numbers::{Spread, short};
 use muster_bench::report::Table;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::Results;
@@ -18,23 +19,26 @@ API; each asks again as soon as it is answered. A network in between adds a time
 - *one process*, *four processes*: the callers share them
 - *one call with all*: `POST /requests/batch` with as many requests as there are callers
 - *release 858aef2*: the statements of that version for one grant, one after another; 17 trips
-- *plain transaction*: the seat, then the same rows, one statement a trip; 12 trips
+- *plain transaction*: the seat, then the same rows, one statement a trip; 13 trips
 - *one-row INSERT*: one row of one column on autocommit, without the target
 
-All values are medians of the rounds. A ratio is taken within a round, between cells that were measured in turn.
+All values are medians of the rounds. A ratio is taken within a round, between cells that were measured in turn. If a figure covers
+several cells, the worst one counts. *POST to MERGED* is the median of five requests to a debug build of `muster serve` with the GitLab stand-in; its
+baseline is the pipeline's own time.
 ";
 
-const BOUNDS: &str = "\
-The processor bounds the missed figures, because servers, network and callers share its cores:
+const BOUNDS: &str = "[SCALING.md](../SCALING.md#what-limits-admissions) says what limits the missed figures, and what was tried.\n";
 
-- A single grant waits for two trips. But the work of the database on its rows, and the commit with the replica's acknowledgement, take longer than
-  both trips together.
-- Grants of many callers have one commit for a group, but still ten rows each. The last column shows how many rows of one column this machine inserts.
-- If each caller has a process, nothing is merged, and each grant has a commit of its own. Merging requests of several processes in the database was
-  tried, and was slower than a plain transaction.
-";
+/// The time from a POST to MERGED, as `make bench-landing` writes it.
+#[derive(Deserialize)]
+pub struct Landing {
+    name: String,
+    median_s: f64,
+    pipeline_s: f64,
+    goal_s: f64,
+}
 
-type Measure = fn(&Cell) -> f64;
+type Measure = fn(&Cell) -> Option<f64>;
 
 /// A goal: one mode compared with another, at these delays and numbers of callers; the worst result counts.
 struct Goal {
@@ -55,8 +59,9 @@ fn sooner(one: &Cell, other: &Cell) -> f64 {
     other.p95_ms / one.p95_ms
 }
 
-const RATE: Measure = |cell| cell.rate;
-const P95: Measure = |cell| cell.p95_ms;
+const RATE: Measure = |cell| Some(cell.rate);
+const P95: Measure = |cell| Some(cell.p95_ms);
+const SERVER: Measure = |cell| cell.server_ms;
 const ALL: &[usize] = &[1, 2, 8, 20, 32, 128];
 
 const GOALS: [Goal; 7] = [
@@ -118,8 +123,8 @@ const GOALS: [Goal; 7] = [
     },
 ];
 
-fn median(cells: &[Cell], value: impl Fn(&Cell) -> f64) -> Option<f64> {
-    Spread::of(cells.iter().map(value)).map(|spread| spread.median)
+fn median(cells: &[Cell], value: Measure) -> Option<f64> {
+    Spread::of(cells.iter().filter_map(value)).map(|spread| spread.median)
 }
 
 /// The result with the worst delay and number of callers: value, baseline and ratio.
@@ -134,24 +139,31 @@ fn reached(goal: &Goal, results: &Results) -> Option<(f64, f64, f64)> {
     measured.min_by(|one, other| one.2.total_cmp(&other.2))
 }
 
-pub fn page(results: &Results, around: &[String], delays: &[u64], callers: &[usize]) -> (String, Value) {
+pub fn page(results: &Results, landings: &[Landing], around: &[String], delays: &[u64], callers: &[usize]) -> (String, Value) {
     let mut text = format!("{INTRODUCTION}\n");
     for line in around {
         text += &format!("- {line}\n");
     }
-    let mut figures = Table::new(["figure", "to reach", "measured", "reached", "", "against"]);
+    let mut figures = Table::new(["figure", "to reach", "measured", "reached", "value", "baseline"]);
     let mut list = Vec::new();
-    for goal in &GOALS {
-        let Some((value, baseline, ratio)) = reached(goal, results) else { continue };
-        let met = (ratio * 100.0).round() >= goal.least * 100.0;
+    let mut add = |name: &str, (value, baseline, ratio): (f64, f64, f64), (sign, goal): (char, f64), met: bool| {
         let is_met = if met { "yes" } else { "**no**" };
-        figures.row([goal.name, &format!("≥ {}×", goal.least), &format!("{}×", short(ratio)), is_met, &short(value), &short(baseline)]);
+        figures.row([name, &format!("{sign} {goal}×"), &format!("{}×", short(ratio)), is_met, &short(value), &short(baseline)]);
         let rounded = |value: f64| (value * 100.0).round() / 100.0;
-        list.push(json!({ "name": goal.name, "value": rounded(value), "baseline": rounded(baseline), "ratio": rounded(ratio), "goal": goal.least, "met": met }));
+        let (value, baseline, ratio) = (rounded(value), rounded(baseline), rounded(ratio));
+        list.push(json!({ "name": name, "value": value, "baseline": baseline, "ratio": ratio, "goal": goal, "met": met }));
+    };
+    for goal in &GOALS {
+        let Some(measured @ (_, _, ratio)) = reached(goal, results) else { continue };
+        add(goal.name, measured, ('≥', goal.least), (ratio * 100.0).round() >= goal.least * 100.0);
+    }
+    for Landing { name, median_s, pipeline_s, goal_s } in landings {
+        add(name, (*median_s, *pipeline_s, median_s / pipeline_s), ('≤', goal_s / pipeline_s), median_s <= goal_s);
     }
     text += &format!("\n{}\n{BOUNDS}", figures.text());
     for delay in delays {
-        for (what, value) in [("Grants a second", RATE), ("95th percentile of a call, in ms", P95)] {
+        let server = (Some(delay) == delays.first()).then_some(("Processor time of the source for a grant, in ms", SERVER));
+        for (what, value) in [("Grants a second", RATE), ("95th percentile of a call, in ms", P95)].into_iter().chain(server) {
             let mut table = Table::new(std::iter::once("callers".to_owned()).chain(Mode::ALL.map(|mode| mode.name().to_owned())));
             for callers in callers {
                 let cells = Mode::ALL.map(|mode| median(results.cells(*delay, *callers, mode), value).map_or("—".to_owned(), short));

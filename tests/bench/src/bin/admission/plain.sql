@@ -14,6 +14,8 @@ INSERT INTO operation_content (operation_id, content) VALUES (:operation, :conte
 
 INSERT INTO request_path (operation_id, path, partition_key, deletes) VALUES (:operation, :path, 'default', 0)
 
+INSERT INTO spelling (kind, folded, spelled) VALUES (1, :operation, :operation)
+
 INSERT INTO binding (subject_id, target_key, status, operation_id) VALUES (:operation, 'popular', 1, :operation)
 
 INSERT INTO binding_history (subject_id, target_key, operation_id, to_status, actor) VALUES (:operation, 'popular', :operation, 1, 'bench')

@@ -14,8 +14,9 @@ pub fn table(results: &Results) -> Table {
         ("one process, 128 clients: P95 lower than 4 trips", 40.0, results.ratio(OneProcess, Trips, 128, less_waiting)),
         ("one process, 1,024 clients: TPS against 4 trips", 120.0, tps(OneProcess, 1_024)),
         ("4 processes, 128 clients: TPS against 4 trips", 30.0, tps(FourProcesses, 128)),
-        ("one operation per process, 128 clients: TPS against 4 trips", 7.0, tps(OneEach, 128)),
-        ("one operation per process, 1,024 clients: TPS against 4 trips", 9.0, tps(OneEach, 1_024)),
+        // Operations of different processes are not merged. They should cost no more than plain transactions.
+        ("one operation per process, 128 clients: TPS against 4 trips", 0.95, tps(OneEach, 128)),
+        ("one operation per process, 1,024 clients: TPS against 4 trips", 0.95, tps(OneEach, 1_024)),
     ];
     for (figure, wanted, measured) in at_least {
         row(&mut table, figure, wanted, measured);
