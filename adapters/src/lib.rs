@@ -2,7 +2,7 @@
 //!
 //! Nothing here changes state directly. The answer of a forge or a queue becomes the input of the next guarded transaction in `shared`.
 
-pub mod aws;
+mod aws;
 pub mod config;
 pub mod contents;
 pub mod deadline;

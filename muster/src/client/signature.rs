@@ -1,9 +1,13 @@
 //! Signs requests for AWS with the usual credentials: variables, profile files, containers.
+//!
+//! EC2's metadata service is used only if a profile says so (`credential_source = Ec2InstanceMetadata`): on other
+//! machines a command without credentials would wait for a time-out.
 
-use aws_config::Region;
+use aws_config::ecs::EcsCredentialsProvider;
+use aws_config::environment::EnvironmentVariableCredentialsProvider;
 use aws_config::meta::credentials::CredentialsProviderChain;
 use aws_config::meta::region::ProvideRegion;
-use aws_config::profile::ProfileFileRegionProvider;
+use aws_config::profile::{ProfileFileCredentialsProvider, ProfileFileRegionProvider};
 use aws_credential_types::provider::ProvideCredentials;
 use aws_sigv4::http_request::{SignableBody, SignableRequest, SigningSettings, sign};
 use aws_sigv4::sign::v4;
@@ -24,9 +28,9 @@ impl Signer {
     /// # Errors
     /// If no region is known.
     pub async fn find(profile: Option<&str>, region: Option<String>) -> Result<Self, Failure> {
-        let mut place = ProfileFileRegionProvider::builder();
+        let (mut keys, mut place) = (ProfileFileCredentialsProvider::builder(), ProfileFileRegionProvider::builder());
         if let Some(name) = profile {
-            place = place.profile_name(name);
+            (keys, place) = (keys.profile_name(name), place.profile_name(name));
         }
         let given = region.or_else(|| variable("AWS_REGION")).or_else(|| variable("AWS_DEFAULT_REGION"));
         let region = match given {
@@ -36,7 +40,14 @@ impl Signer {
         let region = region.ok_or_else(|| {
             Failure::new(Kind::Usage, "no AWS region is known: set AWS_REGION, or `region` in your profile in profiles.toml")
         })?;
-        let credentials = adapters::aws::credentials(profile, Some(Region::new(region.clone())));
+        let files = keys.build();
+        // A named profile wins over all other settings.
+        let credentials = match profile {
+            Some(_) => CredentialsProviderChain::first_try("Profile", files),
+            None => CredentialsProviderChain::first_try("Environment", EnvironmentVariableCredentialsProvider::new())
+                .or_else("Profile", files)
+                .or_else("Container", EcsCredentialsProvider::builder().build()),
+        };
         Ok(Self { credentials, region })
     }
 
