@@ -11,18 +11,14 @@ use aws_sdk_sqs::config::SharedCredentialsProvider;
 
 use crate::config::variable;
 
-/// The sources of credentials, in the order of other AWS clients. EC2's metadata service is used only if a profile says so
-/// (`credential_source = Ec2InstanceMetadata`): on other machines a call without credentials would wait for a time-out.
-/// If `profile` is given, it is the only source.
-pub fn credentials(profile: Option<&str>, region: Option<Region>) -> CredentialsProviderChain {
+/// Profile files come last: an error in them ends the chain, and must not hide the container's role. EC2's metadata service is used only if
+/// a profile says so (`credential_source = Ec2InstanceMetadata`): on other machines a call without credentials would wait for a time-out.
+fn credentials(region: Option<Region>) -> CredentialsProviderChain {
     // A profile with a role needs the region for its call to STS.
-    let files = ProfileFileCredentialsProvider::builder().configure(&ProviderConfig::default().with_region(region));
-    if let Some(name) = profile {
-        return CredentialsProviderChain::first_try("Profile", files.profile_name(name).build());
-    }
+    let files = ProfileFileCredentialsProvider::builder().configure(&ProviderConfig::default().with_region(region)).build();
     CredentialsProviderChain::first_try("Environment", EnvironmentVariableCredentialsProvider::new())
-        .or_else("Profile", files.build())
         .or_else("Container", EcsCredentialsProvider::builder().build())
+        .or_else("Profile", files)
 }
 
 /// Variables have priority, so a function on Lambda reads no file.
@@ -32,7 +28,7 @@ pub(crate) async fn config() -> SdkConfig {
         Some(region) => Some(region.clone()),
         None => ProfileFileRegionProvider::new().region().await,
     };
-    let credentials = SharedCredentialsProvider::new(credentials(None, region.clone()));
+    let credentials = SharedCredentialsProvider::new(credentials(region.clone()));
     given.into_builder().region(region).credentials_provider(credentials).build()
 }
 
