@@ -15,13 +15,18 @@ use crate::{Action, Edit, Step};
 /// the entry: then the order of the edits counts, and a revoke could confuse their inverses.
 pub(crate) fn again(edits: &[Edit], removed_at: usize) -> Option<usize> {
     let removal = &edits[removed_at];
-    let (list, name, pairs) = entry(removal).filter(|_| matches!(removal.action, Action::Remove { .. }))?;
+    let (_, _, pairs) = entry(removal).filter(|_| matches!(removal.action, Action::Remove { .. }))?;
     let mut touching = edits.iter().enumerate().filter(|(at, edit)| *at != removed_at && collide(edit, removal));
     let (Some((at, edit)), None) = (touching.next(), touching.next()) else { return None };
-    let is_same = |(at, other, _)| at == list && same_name(name, other, edit.any_case);
-    let is_added = matches!(edit.action, Action::Add { .. }) && edit.any_case == removal.any_case && entry(edit).is_some_and(is_same);
     // A removal that gives only the name means the whole entry.
-    (is_added && at > removed_at && pairs.len() > 1).then_some(at)
+    (adds_again(edit, removal) && at > removed_at && pairs.len() > 1).then_some(at)
+}
+
+/// Whether `edit` adds an entry with the name that `removal` removes, in the same list.
+pub(crate) fn adds_again(edit: &Edit, removal: &Edit) -> bool {
+    let Some(((list, name, _), (other_list, other, _))) = entry(removal).zip(entry(edit)) else { return false };
+    let is_same = list == other_list && edit.any_case == removal.any_case && same_name(name, other, edit.any_case);
+    is_same && matches!((&removal.action, &edit.action), (Action::Remove { .. }, Action::Add { .. }))
 }
 
 type Place<'e> = (&'e [Step], Option<usize>, &'e str);

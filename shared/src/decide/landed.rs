@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edits::{Action, Edit};
+use edits::Edit;
 
 use crate::decide::render::{BaseFile, BaseFiles, Expelled};
 use crate::ids::OperationId;
@@ -88,7 +88,7 @@ fn unheld_edits<'m>(members: &'m [(OperationId, Change)], now: &BaseFiles) -> BT
         for (path, edits) in wanted {
             let (operations, lists) = by_path.entry(path).or_default();
             operations.push(operation);
-            lists.push(comparable(&edits));
+            lists.push(edits::lasting(&edits));
         }
     }
     let mut unheld = BTreeMap::new();
@@ -106,15 +106,6 @@ fn unheld_edits<'m>(members: &'m [(OperationId, Change)], now: &BaseFiles) -> BT
         unheld.extend(lost.map(|(operation, _)| (operation, path)));
     }
     unheld
-}
-
-/// The edits that describe the file after the change: without `was`, and without values that a later edit of the same key overwrites.
-fn comparable(edits: &[Edit]) -> Vec<Edit> {
-    let overwrites = |later: &Edit, edit: &Edit| {
-        matches!(later.action, Action::Set(_) | Action::Unset) && later.at == edit.at && later.document == edit.document
-    };
-    let last = edits.iter().enumerate().filter(|(at, edit)| !edits[at + 1..].iter().any(|later| overwrites(later, edit)));
-    last.map(|(_, edit)| Edit { was: None, ..edit.clone() }).collect()
 }
 
 #[cfg(test)]
@@ -149,6 +140,22 @@ mod tests {
         let twice = || json!({ "edits": [set("b"), set("c")] });
         assert!(!lost(twice(), &[("t.yaml", "role: a\n")], &[("t.yaml", "role: c\n")]));
         assert!(lost(twice(), &[("t.yaml", "role: a\n")], &[("t.yaml", "role: b\n")]));
+    }
+
+    #[test]
+    fn an_entry_that_was_removed_and_added_again_counts_as_merged() {
+        let edit = |action: &str, entry: Value| json!({ "path": "t.yaml", "at": ["members"], action: entry, "by": "user" });
+        let inside = json!({ "path": "t.yaml", "at": ["members", { "user": "ann" }, "role"], "set": "x" });
+        let add = edit("add", json!({ "user": "ann", "role": "lead" }));
+        let before = [("t.yaml", "members:\n  - {user: ann, role: dev}\n")];
+        let after = [("t.yaml", "members:\n  - {user: ann, role: lead}\n  - {user: ben, role: dev}\n")];
+        for edits in [
+            json!([edit("remove", json!({ "user": "ann" })), add]),
+            json!([inside, edit("remove", json!({ "user": "ann", "role": "dev" })), add]),
+        ] {
+            assert!(!lost(json!({ "edits": edits }), &before, &after), "{edits}");
+            assert!(lost(json!({ "edits": edits }), &before, &before), "{edits}");
+        }
     }
 
     #[test]

@@ -1,9 +1,10 @@
 //! Changes an existing access: one commit removes what the earlier grant wrote, and writes the change of the new grant.
 
+use edits::Action;
 use sha2::{Digest, Sha256};
 
 use super::change::{Base, Change, FileChange, FileEdit, blob_id};
-use super::undo::{tells_its_opposite, undo_part};
+use super::undo::{is_same_place, tells_its_opposite, undo_part};
 
 /// Whether the new grant writes the same as the earlier one.
 pub fn is_same(granted: &Change, wanted: &Change) -> bool {
@@ -33,7 +34,12 @@ pub fn replace(granted: &Change, mut wanted: Change) -> Result<Change, Vec<Strin
     if !problems.is_empty() {
         return Err(problems);
     }
-    let stays = |edit: &FileEdit| wanted.edits.iter().any(|one| is_same_edit(one, edit)) && tells_its_opposite(edit);
+    // Several edits of one key are undone together, because the undo of each expects the value that it wrote.
+    let shares_key = |edit: &FileEdit| {
+        matches!(edit.edit.action, Action::Set(_) | Action::Unset)
+            && granted.edits.iter().filter(|one| is_same_place(one, edit)).count() > 1
+    };
+    let stays = |edit: &FileEdit| wanted.edits.iter().any(|one| is_same_edit(one, edit)) && tells_its_opposite(edit) && !shares_key(edit);
     let back = undo_part(granted, |file| !is_written(&file.path), |edit| !is_written(&edit.path) && !stays(edit))?;
     wanted.instead_of = (back.paths() > 0).then(|| Box::new(back));
     Ok(wanted)
@@ -62,6 +68,14 @@ mod tests {
 
     fn change(written: &Value) -> Change {
         serde_json::from_value(written.clone()).unwrap()
+    }
+
+    #[test]
+    fn all_edits_of_one_key_are_undone_together() {
+        let set = |value: &str, was: &str| json!({ "path": "t.yaml", "at": ["role"], "set": value, "was": was });
+        let granted = change(&json!({ "edits": [set("b", "a"), set("c", "b")] }));
+        let replaced = replace(&granted, granted.clone()).unwrap();
+        assert_eq!(json!(replaced.instead_of), json!({ "edits": [set("b", "c"), set("a", "b")] }));
     }
 
     fn replaced(granted: &Value, wanted: &Value) -> Result<Value, Vec<String>> {

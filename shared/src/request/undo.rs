@@ -79,7 +79,7 @@ fn inverses(granted: &Change) -> Vec<Option<Edit>> {
 }
 
 /// An edit may omit its document, and an inverse names it only in a file with several documents.
-fn is_same_place(a: &FileEdit, b: &FileEdit) -> bool {
+pub(super) fn is_same_place(a: &FileEdit, b: &FileEdit) -> bool {
     a.path == b.path && a.edit.at == b.edit.at && a.edit.document.zip(b.edit.document).is_none_or(|(a, b)| a == b)
 }
 
