@@ -2002,7 +2002,7 @@
   statement: counters.lock_counter
   text: " FOR UPDATE"
   replacement: ""
-  killers: [hot_row::operations_of_many_processes_form_one_ordered_chain]
+  killers: [hot_row_library::a_group_locks_its_counter_from_the_read_to_the_write]
 
 - id: S-counter-as-read
   what: "the counter is set only as it was read"

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use muster_tests::World;
+use muster_tests::probes::{At, Pause};
 use muster_tests::proxy::{Harm, Moment};
 use mysql_async::prelude::Queryable;
 use serde::{Deserialize, Serialize};
@@ -46,6 +47,25 @@ async fn a_single_counter_operation_takes_one_round_trip() {
         assert_eq!(counters.add(&stock, OperationId::new(), -1, deadline()).await.expect("a verdict"), verdict);
         assert_eq!(network.trips() - before, 1, "{verdict:?}");
     }
+}
+
+#[tokio::test]
+async fn a_group_locks_its_counter_from_the_read_to_the_write() {
+    let world = World::empty().await;
+    let pause = Pause::new("merge_additions", At::Named("counters.set_read_counter"));
+    let counters = Counters::new(world.store_probed(pause.clone()), Merging::default());
+    let stock = CounterKey::parse("stock").expect("a key");
+    counters.create(&stock, Counter { value: 2, low: 0, high: 9, sequence: 0 }).await.expect("created");
+    let take = async || counters.add(&stock, OperationId::new(), -1, deadline()).await.expect("a verdict");
+    let unlocked = async {
+        pause.reached().await;
+        let rows = world.rows::<i64>("SELECT value FROM hot_counter FOR UPDATE SKIP LOCKED", ()).await;
+        pause.release();
+        rows.len()
+    };
+    // The test has one thread, so both operations wait before the leader runs.
+    let verdicts = tokio::join!(take(), take(), unlocked);
+    assert_eq!(verdicts, (Verdict::Applied { sequence: 1, after: 1 }, Verdict::Applied { sequence: 2, after: 0 }, 0));
 }
 
 /// A bank account in its own table.

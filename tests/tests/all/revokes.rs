@@ -45,15 +45,16 @@ async fn revokes_in_status(world: &World) -> Value {
 
 #[tokio::test]
 async fn the_next_batch_after_a_failure_has_only_the_revokes() {
-    for cause in [FailCause::Content, FailCause::Infrastructure] {
+    // A single grant is tried alone next. Its limit must not separate the revokes.
+    for (cause, grants) in [(FailCause::Content, 5), (FailCause::Content, 1), (FailCause::Infrastructure, 5)] {
         let world = World::new().await;
         with_accesses(&world, &["ann", "ben"]).await;
-        for number in 0..5 {
+        for number in 0..grants {
             world.admitted(grant(&format!("subject-{number}"), "db")).await;
         }
         let mut revokes = vec![world.admitted(revoke("ann", "db")).await, world.admitted(revoke("ben", "db")).await];
         let (batch, members) = next(&world).await;
-        assert_eq!(members.len(), 7);
+        assert_eq!(members.len(), grants + 2);
         let _ = world.run(&begin_fail(batch, cause)).await;
         let _ = world.run(&fail(batch, "settler")).await;
         let (batch, mut members) = next(&world).await;
