@@ -16,6 +16,7 @@ import os
 import pathlib
 import queue
 import signal
+import socket
 import statistics
 import subprocess
 import sys
@@ -121,6 +122,10 @@ def start(binary: pathlib.Path, name: str) -> list[float]:
     event, is_right = EVENTS[name]
     runtime = Runtime(event)
     threading.Thread(target=runtime.serve_forever, daemon=True).start()
+    # Stands for GitLab and SQS. It does not listen, so it refuses each call, and no other program can have its port.
+    refusing = socket.socket()
+    refusing.bind(("127.0.0.1", 0))
+    absent = f"http://127.0.0.1:{refusing.getsockname()[1]}"
     environment = {
         "PATH": os.environ["PATH"],
         "AWS_LAMBDA_RUNTIME_API": f"127.0.0.1:{runtime.server_port}",
@@ -135,11 +140,12 @@ def start(binary: pathlib.Path, name: str) -> list[float]:
         "DEV_PRINCIPAL": "cold-start",
         "DATABASE_URL": encrypted(os.environ["DATABASE_URL"]),
         "DATABASE_CA": "rds",
-        "GITLAB_URL": "http://127.0.0.1:9",
+        "AWS_ENDPOINT_URL": absent,
+        "GITLAB_URL": absent,
         "GITLAB_TOKEN": "none",
         "WEBHOOK_TOKEN": "none-of-the-callers",
-        "MR_STATUS_QUEUE_URL": "http://127.0.0.1:9/000000000000/mr-status",
-        "EVENTS_QUEUE_URL": "http://127.0.0.1:9/000000000000/events",
+        "MR_STATUS_QUEUE_URL": f"{absent}/000000000000/mr-status",
+        "EVENTS_QUEUE_URL": f"{absent}/000000000000/events",
         "CLAIM_ROUND_FUNCTION": "claim-round",
     }
     began = time.perf_counter()
@@ -164,6 +170,7 @@ def start(binary: pathlib.Path, name: str) -> list[float]:
         process.communicate()
         runtime.shutdown()
         runtime.server_close()
+        refusing.close()
     return [1000 * seconds for seconds in (marks[1] - marks[0], marks[2] - marks[1], marks[4] - marks[3], ended - asked)]
 
 
