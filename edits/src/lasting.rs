@@ -1,8 +1,8 @@
 //! The edits of a request whose results are still in the file after its last edit.
 
-use crate::collide::collide;
 use crate::exchange::{adds_again, again};
-use crate::{Action, Edit};
+use crate::names::same_name;
+use crate::{Action, Edit, Step};
 
 /// The edits to apply again in order to check that a file has the result of `edits`. They have no `was`, which describes the file before.
 pub fn lasting(edits: &[Edit]) -> Vec<Edit> {
@@ -12,9 +12,15 @@ pub fn lasting(edits: &[Edit]) -> Vec<Edit> {
 
 fn is_overwritten(edits: &[Edit], at: usize) -> bool {
     let edit = &edits[at];
-    edits[at + 1..].iter().filter(|later| later.document == edit.document).any(|later| match later.action {
+    edits[at + 1..].iter().filter(|later| later.document == edit.document).any(|later| match &later.action {
         Action::Set(_) | Action::Unset => edit.at.starts_with(&later.at),
-        Action::Remove { .. } => edit.at.len() > later.at.len() && collide(edit, later),
+        // Only an edit that selects its entry by pairs of the removed one. Any other selector may mean an entry that stays.
+        Action::Remove { value, .. } => match edit.at.strip_prefix(&later.at[..]) {
+            Some([Step::Item(pairs), ..]) => {
+                pairs.iter().all(|(key, selected)| value.get(key).is_some_and(|removed| same_name(selected, removed, later.any_case)))
+            }
+            _ => false,
+        },
         // A change in place stays, because it also checks that the old pairs are gone.
         Action::Add { .. } => adds_again(later, edit) && again(edits, at).is_none(),
     })

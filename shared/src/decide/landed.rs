@@ -159,6 +159,16 @@ mod tests {
     }
 
     #[test]
+    fn a_removal_does_not_hide_a_missing_edit_of_another_entry() {
+        let change = json!({ "edits": [
+            { "path": "t.yaml", "at": ["members", { "group": "ops" }, "role"], "set": "lead" },
+            { "path": "t.yaml", "at": ["members"], "remove": { "user": "ann" }, "by": "user" },
+        ]});
+        assert!(lost(change.clone(), &[], &[("t.yaml", "members:\n  - {group: ops, role: dev}\n")]));
+        assert!(!lost(change, &[], &[("t.yaml", "members:\n  - {group: ops, role: lead}\n")]));
+    }
+
+    #[test]
     fn an_operator_can_accept_a_created_file_with_other_content() {
         let members = [(OperationId::new(), serde_json::from_value(json!([{ "path": "t", "content": "a" }])).unwrap())];
         let missing = |now: &[(&str, &str)], judged| missing(&members, &BaseFiles::new(), &files(now), judged).len();
