@@ -678,7 +678,7 @@
 
 - id: R-render-twins
   what: "a path that differs from another by letter case only is refused"
-  file: adapters/src/contents.rs
+  file: pipeline/src/contents.rs
   text: "twins(&left, &base, &names)"
   replacement: "Vec::<Expelled>::new()"
   killers: [obstructions::a_path_that_differs_by_case_rejects_only_its_own_request]

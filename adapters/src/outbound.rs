@@ -1,63 +1,11 @@
 //! What Muster sends to AWS: domain events, follow-up rounds, and reminders to look at a batch later.
 
-use std::future::Future;
-
+pub use pipeline::outbound::*;
 use shared::ids::PartitionKey;
 
 use crate::queue::{Queue, QueueError};
 use crate::rounds::Rounds;
 pub use crate::rounds::follow_up_event;
-
-/// Kind of a hint that Muster sends to itself. It is ignored if the batch has ended by then.
-pub const REMINDER: &str = "reminder";
-
-/// Publishes events and starts rounds, at least once each.
-pub trait Outbound: Send + Sync {
-    /// Publishes `(id, body)` pairs. Returns one result for each, in their order, or an error if none was sent.
-    fn publish(&self, events: &[(String, String)]) -> impl Future<Output = Result<Vec<Result<(), String>>, String>> + Send;
-
-    /// Starts a round of one partition and does not wait for it.
-    fn start_round(&self, partition: &PartitionKey) -> impl Future<Output = Result<(), String>> + Send;
-
-    /// Sends `settle` several reminders within the next minutes to look at the batch of this branch, because GitLab's
-    /// webhook may not come. If they are lost, the sweep looks at the batch.
-    fn remind(&self, project_id: Option<u64>, branch: &str) -> impl Future<Output = ()> + Send;
-
-    /// The queues that Muster uses, and the problems of each in full sentences; nothing is sent.
-    fn queues(&self) -> impl Future<Output = Vec<(&'static str, Vec<String>)>> + Send;
-}
-
-impl<E: Outbound> Outbound for &E {
-    async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String> {
-        (**self).publish(events).await
-    }
-
-    async fn start_round(&self, partition: &PartitionKey) -> Result<(), String> {
-        (**self).start_round(partition).await
-    }
-
-    async fn remind(&self, project_id: Option<u64>, branch: &str) {
-        (**self).remind(project_id, branch).await;
-    }
-
-    async fn queues(&self) -> Vec<(&'static str, Vec<String>)> {
-        (**self).queues().await
-    }
-}
-
-/// The events that the first receiver has accepted, for the next receiver. The readers of a queue recognize a repeated event by its id, but
-/// people do not. So events go to queues first, and to people last.
-pub fn taken(events: &[(String, String)], results: &[Result<(), String>]) -> Vec<(String, String)> {
-    events.iter().zip(results).filter(|(_, result)| result.is_ok()).map(|(event, _)| event.clone()).collect()
-}
-
-/// The result of each event for both receivers: an event is published when both have accepted it. `sent` contains the results of the second
-/// receiver for the events of [`taken`], in their order.
-pub fn with_notices(results: Vec<Result<(), String>>, sent: Vec<Result<(), String>>) -> Vec<Result<(), String>> {
-    let mut sent = sent.into_iter();
-    let unsaid = || Err("the next receiver's answer does not say whether it accepted this event".to_owned());
-    results.into_iter().map(|result| result.and_then(|()| sent.next().unwrap_or_else(unsaid))).collect()
-}
 
 fn in_words(results: Vec<Result<(), QueueError>>) -> Vec<Result<(), String>> {
     results.into_iter().map(|result| result.map_err(|error| error.to_string())).collect()
@@ -78,15 +26,6 @@ pub struct Cloud {
     /// `mr-status`, for a function that opens merge requests.
     reminders: Option<Queue>,
     rounds: Rounds,
-}
-
-/// Seconds after the opening of a merge request at which `settle` looks at it, with or without a webhook. The sweep
-/// also looks each minute.
-pub const LOOKS_AFTER_S: [u32; 5] = [10, 25, 90, 240, 600];
-
-/// The hint that makes `settle` look at the batch of this branch, unless it has ended.
-pub fn reminder(project_id: Option<u64>, branch: &str) -> String {
-    serde_json::json!({ "v": 1, "project_id": project_id.unwrap_or(0), "source_branch": branch, "kind": REMINDER }).to_string()
 }
 
 impl Cloud {
@@ -148,21 +87,5 @@ impl Outbound for Cloud {
         if let Err(error) = reminders.send_later(&reminder(project_id, branch), &LOOKS_AFTER_S).await {
             tracing::warn!(event = "reminder_lost", branch, %error);
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_receiver_gets_only_events_that_the_queue_has_accepted() {
-        let events = ["a", "b", "c", "d"].map(|id| (id.to_owned(), "{}".to_owned()));
-        let no = |why: &str| Err(why.to_owned());
-        let results = vec![Ok(()), no("full"), Ok(()), Ok(())];
-        assert_eq!(taken(&events, &results), [events[0].clone(), events[2].clone(), events[3].clone()]);
-        let all = with_notices(results, vec![Ok(()), no("away")]);
-        assert_eq!(all[..3], [Ok(()), no("full"), no("away")]);
-        assert!(all[3].is_err(), "it has no result, so it may not have arrived");
     }
 }

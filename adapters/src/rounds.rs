@@ -6,7 +6,8 @@ use aws_config::timeout::TimeoutConfig;
 use aws_sdk_lambda::Client;
 use aws_sdk_lambda::primitives::Blob;
 use aws_sdk_lambda::types::InvocationType;
-use serde_json::{Value, json};
+pub use pipeline::rounds::{asked_event, follow_up_event};
+use serde_json::Value;
 use shared::ids::PartitionKey;
 use tokio::sync::{OnceCell, mpsc};
 
@@ -69,14 +70,4 @@ impl Rounds {
         let explain = |error| format!("the function {} could not be invoked ({}); Muster tries again", self.function, causes(&error));
         answer.map(drop).map_err(explain)
     }
-}
-
-/// The event that makes `claim-round` start a follow-up round: like a schedule's, for one partition.
-pub fn follow_up_event(partition: &PartitionKey) -> Value {
-    json!({ "source": "muster", "detail-type": "Follow-up Round", "detail": { "partition": partition } })
-}
-
-/// The same for a round that a request asked for: it does nothing if another process has started that round.
-pub fn asked_event(partition: &PartitionKey) -> Value {
-    json!({ "source": "muster", "detail-type": "Follow-up Round", "detail": { "partition": partition, "asked": true } })
 }

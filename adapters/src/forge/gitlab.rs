@@ -26,7 +26,6 @@ mod refusal;
 mod reply;
 mod route;
 mod token;
-mod trailer;
 mod wire;
 mod withdraw;
 
@@ -40,7 +39,7 @@ use tokio::sync::OnceCell;
 use super::{
     ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, FileContent, FolderEntry, Forge, ForgeCondition,
     ForgeError, JobFailure, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, TargetHealth,
-    TokenTerm,
+    TokenTerm, trailer,
 };
 pub use address::BadGitLabOptions;
 use client::Client;

@@ -1,10 +1,10 @@
 //! The line of a commit message that names the commit's batch.
 
 /// Name of the trailer in our commit, merge and squash messages.
-pub(super) const TRAILER: &str = "Muster-Batch";
+pub const TRAILER: &str = "Muster-Batch";
 
 /// Whether one whole line says `Muster-Batch: <token>`, with exactly this token.
-pub(super) fn carries(message: &str, token_hex: &str) -> bool {
+pub fn carries(message: &str, token_hex: &str) -> bool {
     let expected = format!("{TRAILER}: {token_hex}");
     message.lines().any(|line| line.trim_end() == expected)
 }

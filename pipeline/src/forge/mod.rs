@@ -1,0 +1,137 @@
+//! What Muster asks of a forge, in Muster's own terms.
+//!
+//! Every call is idempotent: if it is repeated after a lost answer, it finds the result of the first call. Only an implementation
+//! (in the crate `adapters`) contains status codes, field names and error texts.
+
+mod error;
+mod facts;
+mod files;
+mod merging;
+pub mod timely;
+pub mod trailer;
+
+use std::collections::BTreeMap;
+use std::future::Future;
+
+pub use error::ForgeError;
+pub use facts::{Approvals, JobFailure, Mergeability, MrFacts, MrState, PipelineState, TargetHealth};
+pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FolderEntry, PathQuery};
+pub use merging::{ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, MergeRequestPlan, MergeRequestRef, OpenMergeRequest};
+use serde::Serialize;
+pub use shared::decide::render::Kind;
+
+/// One project and target branch on the forge.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ProjectRef {
+    /// Path of the project, such as `acme/access`.
+    pub path: String,
+    /// The forge's number of the project, known after a preflight; survives a rename of the path.
+    pub id: Option<u64>,
+    pub target_branch: String,
+}
+
+/// Result of a preflight.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Preflight {
+    pub project_id: u64,
+    /// Settings that prevent merges or replace our commit, in full sentences. No partition is set up with them.
+    pub refusals: Vec<String>,
+    /// Settings that hinder or endanger merging, in full sentences; empty if all is well.
+    pub problems: Vec<String>,
+}
+
+/// Expiry of our token.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct TokenTerm {
+    /// `YYYY-MM-DD`; `None` if it does not expire or the forge does not say.
+    pub expires_at: Option<String>,
+    /// Whole days by the forge's clock; negative once it has expired.
+    pub days_left: Option<i64>,
+}
+
+type Answer<T> = Result<T, ForgeError>;
+
+pub use shared::transactions::note_forge::{Budget, ForgeCondition};
+
+/// A forge. All calls carry their own time limits (connect 3 s, whole call 15 s by default).
+pub trait Forge: Send + Sync {
+    /// The forge's address, by which processes identify it when they share its state.
+    fn place(&self) -> &str;
+
+    /// The forge's state, as far as the calls of this process show it.
+    fn condition(&self) -> ForgeCondition;
+
+    /// Applies a hold that another process found.
+    fn heed(&self, condition: &ForgeCondition);
+
+    /// Commit id of the target branch's head.
+    fn target_head(&self, project: &ProjectRef) -> impl Future<Output = Answer<String>> + Send;
+
+    /// The members of `paths` that exist at `commit`, folders included; at most ⌈paths / 100⌉ calls.
+    fn existing_paths(
+        &self,
+        project: &ProjectRef,
+        commit: &str,
+        paths: &[PathQuery],
+    ) -> impl Future<Output = Answer<BTreeMap<String, ExistingFile>>> + Send;
+
+    /// The entries of a folder at `commit`; empty if there is no such folder. One call for a hundred entries.
+    fn list_folder(
+        &self,
+        project: &ProjectRef,
+        commit: &str,
+        folder: &str,
+        depth: Depth,
+    ) -> impl Future<Output = Answer<Vec<FolderEntry>>> + Send;
+
+    /// Content of a file that [`existing_paths`](Self::existing_paths) found at `commit` with this blob id; one call.
+    fn read_file(&self, project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> impl Future<Output = Answer<FileContent>> + Send;
+
+    /// Makes the branch with its one commit, or adopts the one that an earlier attempt made.
+    fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> impl Future<Output = Answer<CommitAnswer>> + Send;
+
+    /// Opens the branch's one merge request, or adopts the existing one in any state.
+    fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> impl Future<Output = Answer<MergeRequestRef>> + Send;
+
+    /// Sets auto-merge, or merges if nothing is left to wait for; only for `head_sha`.
+    fn arm_or_merge(
+        &self,
+        project: &ProjectRef,
+        iid: u64,
+        head_sha: &str,
+        merge_message: &str,
+    ) -> impl Future<Output = Answer<ArmAnswer>> + Send;
+
+    /// Cancels auto-merge and reads again: the answer is the state after that.
+    fn disarm(&self, project: &ProjectRef, iid: u64) -> impl Future<Output = Answer<MrFacts>> + Send;
+
+    /// Cancels auto-merge, closes, cancels a running pipeline, and reads again: the answer is the state after that.
+    fn withdraw(&self, project: &ProjectRef, iid: u64) -> impl Future<Output = Answer<MrFacts>> + Send;
+
+    /// The merge request, read by itself: by `iid` if known, else the one of `branch`; `None` if there is none.
+    fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> impl Future<Output = Answer<Option<MrFacts>>> + Send;
+
+    /// Asks Git, not the merge request, whether the batch's work is reachable from the target branch.
+    fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> impl Future<Output = Answer<Containment>> + Send;
+
+    /// Result of the target branch's own last finished pipeline at or before `commit`, and of the newest one.
+    fn target_health(&self, project: &ProjectRef, commit: &str) -> impl Future<Output = Answer<TargetHealth>> + Send;
+
+    /// Why a failed pipeline failed.
+    fn job_failure(&self, project: &ProjectRef, pipeline: u64) -> impl Future<Output = Answer<JobFailure>> + Send;
+
+    /// Runs the failed jobs of a pipeline again. Jobs that already run are left alone.
+    fn run_again(&self, project: &ProjectRef, pipeline: u64) -> impl Future<Output = Answer<()>> + Send;
+
+    /// Open merge requests with a source branch that begins with `prefix`.
+    fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> impl Future<Output = Answer<Vec<OpenMergeRequest>>> + Send;
+
+    /// Removes a branch. If it is already gone, that is success.
+    fn delete_branch(&self, project: &ProjectRef, branch: &str) -> impl Future<Output = Answer<()>> + Send;
+
+    /// Reads the project's settings and our own rights.
+    fn preflight(&self, project: &ProjectRef) -> impl Future<Output = Answer<Preflight>> + Send;
+
+    /// Expiry of our token; one call.
+    fn token_term(&self) -> impl Future<Output = Answer<TokenTerm>> + Send;
+}

@@ -1,0 +1,14 @@
+//! The outbox pipeline: the relay performs a batch's effects, and the settlement finds out how the batch ended.
+//!
+//! This crate knows the traits [`forge::Forge`] and [`outbound::Outbound`], but no forge, no HTTP and no AWS. It changes no state directly.
+//! The answer of a forge becomes the input of the next guarded transaction in `shared`.
+
+pub mod contents;
+pub mod deadline;
+pub mod forge;
+pub mod outbound;
+pub mod relay;
+pub mod rounds;
+pub mod settlement;
+pub mod side_by_side;
+pub mod survey;
