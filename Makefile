@@ -8,7 +8,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test accept test-mariadb storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits check-template check-python deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
+.PHONY: help run demo watch test accept test-mariadb test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -27,7 +27,7 @@ watch: ## Start everything with hot reload of the functions (cargo lambda watch)
 test: ## Run all tests against a real MySQL (DATABASE_URL is used if set)
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --no-tests=fail $(ARGS)
-	@if grep -rqsE '^\s*//[/!] ```(rust)?$$' --include='*.rs' shared pipeline adapters functions local; then cargo test --quiet --workspace --doc; fi
+	@if grep -rqsE '^\s*//[/!] ```(rust)?$$' --include='*.rs' shared pipeline adapters functions servers local; then cargo test --quiet --workspace --doc; fi
 
 # The second run writes the guarantees from the points that the first run writes.
 accept: ## Write the reviewed output that tests compare with the code (plans, locks, tables in docs); ARGS=plans: only one
@@ -39,6 +39,14 @@ accept: ## Write the reviewed output that tests compare with the code (plans, lo
 test-mariadb: ## Run the tests of the database against a real MariaDB 10.11 (MARIADB_URL is used if set)
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mariadb -- cargo nextest run --workspace --profile mariadb --no-tests=fail $(ARGS)
+
+test-gitea: ## Run the forge's contract and the journeys against a real Gitea and MySQL; some minutes
+	@$(MUSTER) tools nextest
+	@cargo build --quiet --bin muster
+	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo nextest run --workspace --test gitea --profile gitea --no-tests=fail $(ARGS)
+
+gitea-races: ## Race closes and hang-ups against merges on a real Gitea, RACES times (200); ten minutes
+	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test gitea -- --ignored --exact --nocapture races::no_request_differs_from_git_after_a_race
 
 storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once; some minutes
 	@$(MUSTER) tools nextest
@@ -118,6 +126,11 @@ check-template: ## Check template.yaml offline: cfn-lint, SAM, SAM's output, che
 check-python: ## Check the format and types of the scripts in local/python, and lint them
 	@$(MUSTER) tools python
 	@cd local/python && ../../.muster/venv/bin/ruff check --quiet && ../../.muster/venv/bin/ruff format --check --quiet && ../../.muster/venv/bin/mypy --no-error-summary .
+
+# With --workspace and --all-targets, third-party crates keep their features. So only `muster` is checked again after clippy.
+check-without-demo: ## Check that `muster` compiles without its feature `demo`, and then contains no local server
+	@cargo clippy --quiet --workspace --all-targets --no-default-features -- -D warnings
+	@crates=$$(cargo tree --package muster --no-default-features --edges normal --prefix none) && ! echo "$$crates" | grep -E '^(servers|local) '
 
 # It also needs the AWS CLI 2 and curl.
 deploy-guide: ## Run the commands of docs/DEPLOY.md against a local cloud that enforces IAM

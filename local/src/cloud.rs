@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use serde_json::Value;
+use servers::supervised::Supervised;
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 use tokio::time::{Instant, sleep};
 
 use crate::places::{self, RunFolder, free_port};
-use crate::supervised::Supervised;
 use crate::{environment, tools};
 
 const REGION: &str = "eu-west-1";

@@ -4,22 +4,18 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use rand::distr::{Alphanumeric, SampleString};
 use serde_json::{Value, json};
+pub use servers::sample::{PROJECT, PROJECT_ID, TARGET_BRANCH, secret, start_stand_in};
 
 use crate::cloud::{Cloud, Roles};
 use crate::functions::FUNCTIONS;
-use crate::gitlab::{Options, PipelinePlan, StandIn, Webhook};
+use crate::gitlab::{StandIn, Webhook};
 use crate::places::{self, RunFolder};
 use crate::progress::say;
 use crate::{environment, migrations, mysql};
 
 /// Name of the deployed stack; every function's name starts with it.
 const STACK: &str = "muster";
-/// The project of the stand-in forge.
-pub const PROJECT: &str = "acme/access";
-pub const PROJECT_ID: u64 = 42;
-pub const TARGET_BRANCH: &str = "main";
 /// The name of every caller.
 const DEV_PRINCIPAL: &str = "developer@localhost";
 /// Duration of a pipeline in the stand-in.
@@ -191,31 +187,4 @@ async fn start_forge() -> Result<Forge> {
     let (stand_in, folder, token) = start_stand_in(PIPELINE_TAKES).await?;
     say(format!("GitLab's stand-in serves {PROJECT} on {}", stand_in.url()));
     Ok(Forge { url: stand_in.url(), token, stand_in: Some((stand_in, folder)) })
-}
-
-/// The stand-in for GitLab on a free port, with the folder of its repository and its token.
-///
-/// # Errors
-/// If the repository cannot be created, or no port is free.
-pub async fn start_stand_in(pipeline_takes: Duration) -> Result<(StandIn, RunFolder, String)> {
-    let token = secret();
-    let folder = RunFolder::create("repository")?;
-    let stand_in = StandIn::start(Options {
-        repository: folder.path().join("access.git"),
-        project: PROJECT.to_owned(),
-        project_id: PROJECT_ID,
-        target_branch: TARGET_BRANCH.to_owned(),
-        token: token.clone(),
-        webhook: None,
-        pipeline: PipelinePlan::pass(pipeline_takes),
-        bind: ([127, 0, 0, 1], 0).into(),
-    })
-    .await?;
-    Ok((stand_in, folder, token))
-}
-
-/// A random secret for the parts of one run.
-#[must_use]
-pub fn secret() -> String {
-    Alphanumeric.sample_string(&mut rand::rng(), 32)
 }

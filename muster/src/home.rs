@@ -4,7 +4,8 @@ use std::fs;
 use std::path::PathBuf;
 
 use anyhow::{Context, Result};
-use local::environment::variable;
+
+use crate::environment::variable;
 
 /// Folder of a demo's MySQL and repositories: `MUSTER_CACHE`, else a folder in the user's cache.
 pub fn cache() -> Result<PathBuf> {
@@ -29,6 +30,7 @@ fn user_folder(variable_name: &str, below_home: &str) -> Option<PathBuf> {
 }
 
 /// Stores the address of the running demo for commands in other terminals.
+#[cfg(all(feature = "demo", unix))]
 pub fn note_demo(url: &str) -> Result<()> {
     let path = cache()?.join(DEMO);
     fs::write(&path, url).with_context(|| format!("cannot write {}", path.display()))
@@ -39,6 +41,7 @@ pub fn demo() -> Option<String> {
     fs::read_to_string(cache().ok()?.join(DEMO)).ok().filter(|url| !url.is_empty())
 }
 
+#[cfg(all(feature = "demo", unix))]
 pub fn forget_demo() {
     if let Ok(cache) = cache() {
         let _ = fs::remove_file(cache.join(DEMO));

@@ -5,7 +5,9 @@
 
 mod client;
 mod commands;
+mod environment;
 mod home;
+mod interrupt;
 mod logs;
 mod moment;
 mod near;

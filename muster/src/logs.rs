@@ -2,9 +2,10 @@
 
 use std::str::FromStr;
 
-use local::environment::variable;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
+
+use crate::environment::variable;
 
 /// `RUST_LOG` sets the level. The default for a person shows only warnings.
 pub fn init(for_a_person: bool) {

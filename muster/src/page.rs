@@ -9,12 +9,12 @@ use axum::body::{Body, Bytes};
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, Response, StatusCode};
 use axum::routing::{get, post};
-use local::interrupt::Interrupts;
 use serde_json::{Map, Value, json};
 use tokio::sync::RwLock;
 
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client, Connection};
+use crate::interrupt::Interrupts;
 use crate::screen::tell;
 use crate::serve::http::{from_lambda, json as answer, refusal};
 use crate::serve::listen;

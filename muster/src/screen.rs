@@ -2,10 +2,10 @@
 
 use std::io::{IsTerminal, Write};
 
-use local::environment::variable;
 use serde_json::Value;
 
 use crate::client::failure::Failure;
+use crate::environment::variable;
 
 /// Blanks between two columns on a terminal.
 const GAP: usize = 2;

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use adapters::config::Secret;
-use local::environment::variable;
 use reqwest::Url;
 use serde::Deserialize;
 
 use super::failure::{Failure, Kind};
 use super::functions::Functions;
 use super::signature::Signer;
+use crate::environment::variable;
 use crate::home;
 use crate::near::nearest;
 

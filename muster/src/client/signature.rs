@@ -11,12 +11,12 @@ use aws_config::profile::{ProfileFileCredentialsProvider, ProfileFileRegionProvi
 use aws_credential_types::provider::ProvideCredentials;
 use aws_sigv4::http_request::{SignableBody, SignableRequest, SigningSettings, sign};
 use aws_sigv4::sign::v4;
-use local::environment::variable;
 use reqwest::Request;
 use reqwest::header::{HeaderName, HeaderValue};
 use time::OffsetDateTime;
 
 use super::failure::{Failure, Kind};
+use crate::environment::variable;
 
 #[derive(Debug)]
 pub struct Signer {

@@ -200,7 +200,7 @@ pub async fn migrate(options: MigrateOptions) -> Result<ExitCode> {
         Some(path) => std::fs::read(&path).with_context(|| format!("cannot read the certificate authorities in {}", path.display()))?,
         None => Vec::new(),
     };
-    match local::migrations::apply_trusting(&options.database, &authorities).await?.as_slice() {
+    match migrations::apply_trusting(&options.database, &authorities).await?.as_slice() {
         [] => put("the schema is up to date\n"),
         names => put(&format!("applied {}\n", names.join(", "))),
     }

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use local::gitlab::{StandIn, Webhook};
-use local::places::{self, RunFolder};
-use local::stack::{self, PROJECT, TARGET_BRANCH};
-use local::{migrations, mysql};
 use serde_json::json;
+use servers::gitlab::{StandIn, Webhook};
+use servers::mysql;
+use servers::places::{self, RunFolder};
+use servers::sample::{self, PROJECT, TARGET_BRANCH};
 
 use super::Server;
 use super::sign_in::LOCAL_CALLER;
@@ -41,8 +41,8 @@ pub async fn start(database: Option<&str>) -> Result<Demo> {
         }
     };
     migrations::apply(&database_url).await?;
-    let (forge, repository, token) = stack::start_stand_in(PIPELINE_TAKES).await?;
-    Ok(Demo { database_url, database: server, forge, token, webhook_token: stack::secret(), _repository: repository })
+    let (forge, repository, token) = sample::start_stand_in(PIPELINE_TAKES).await?;
+    Ok(Demo { database_url, database: server, forge, token, webhook_token: sample::secret(), _repository: repository })
 }
 
 impl Demo {

@@ -1,5 +1,6 @@
 //! `muster serve`: one process that does the work of the six functions, through the same handlers.
 
+#[cfg_attr(not(all(feature = "demo", unix)), path = "no_demo.rs")]
 mod demo;
 pub mod http;
 mod operate;
@@ -22,12 +23,12 @@ use adapters::relay::Relay;
 use adapters::rounds::Rounds;
 use admit::AdmitState;
 use anyhow::{Context, Result, bail};
-use local::interrupt::Interrupts;
 use notify::Notifier;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use webhook::WebhookState;
 
+use crate::interrupt::Interrupts;
 use crate::logs;
 use crate::screen::tell;
 use http::Doors;
@@ -78,7 +79,7 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
     let demo = if options.demo {
         tokio::select! {
             demo = demo::start(options.database.as_deref()) => Some(demo?),
-            interrupt = interrupts.next() => return Ok(ExitCode::from(interrupt.exit_code())),
+            code = interrupts.next() => return Ok(ExitCode::from(code)),
         }
     } else {
         None
@@ -117,6 +118,7 @@ struct Server {
     /// Callers do not sign in.
     is_open: bool,
     takes_webhooks: bool,
+    #[cfg_attr(not(all(feature = "demo", unix)), expect(dead_code, reason = "only the demo reads it"))]
     works: Arc<Works>,
     stop: watch::Sender<bool>,
     tasks: Vec<tokio::task::JoinHandle<()>>,
@@ -204,11 +206,11 @@ async fn schema(settings: &Settings) -> Result<()> {
         shared::Tls::AsAddressed => Vec::new(),
     };
     if settings.migrate {
-        let applied = local::migrations::apply_trusting(url, &authorities).await?;
+        let applied = migrations::apply_trusting(url, &authorities).await?;
         tracing::info!(event = "migrated", applied = applied.len());
         return Ok(());
     }
-    match local::migrations::missing(url, &authorities).await?.as_slice() {
+    match migrations::missing(url, &authorities).await?.as_slice() {
         [] => Ok(()),
         missing => bail!(
             "the database lacks {} of this version's migrations, from V{} on: start with --migrate, or run `muster migrate` first",

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use adapters::config::{AdmitConfig, ConfigError, NotifyConfig, OperatorRule, RunnerConfig, WebhookConfig};
 use anyhow::{Context, Result, bail};
-use local::environment::variable;
 use serde::Deserialize;
 
 use super::sign_in::tokens::{Token, new_secret};
+use crate::environment::variable;
 use crate::near::nearest;
 
 /// The claim by which `serve` marks a caller as an operator for the handlers.

@@ -1,7 +1,7 @@
 //! A MySQL or MariaDB server for this process: fetched if the machine has none, started empty, and ended with the process.
 
 mod datadir;
-pub(crate) mod debian;
+pub mod debian;
 mod program;
 mod replicated;
 

@@ -1,0 +1,10 @@
+//! Servers that a demo or a test starts on this machine. They listen on loopback, and end with the process that started them.
+//!
+//! `muster` contains this crate only with its feature `demo`. Errors are `anyhow`, because a person reads them on the terminal.
+
+pub mod environment;
+pub mod gitlab;
+pub mod mysql;
+pub mod places;
+pub mod sample;
+pub mod supervised;
