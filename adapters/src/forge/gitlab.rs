@@ -26,6 +26,7 @@ mod refusal;
 mod reply;
 mod route;
 mod token;
+pub mod webhook;
 mod wire;
 mod withdraw;
 

@@ -3,11 +3,11 @@
 //! Every authentic delivery is answered with 2xx, even an unreadable one: GitLab disables a hook that fails often,
 //! and a lost hint only costs time, because the sweep asks the forge itself.
 
-mod authentic;
-mod event;
 mod hint;
 
 use adapters::config::WebhookConfig;
+use adapters::forge::gitlab::webhook::event;
+use adapters::forge::webhook::Ignored;
 use adapters::problem::{PROBLEM_JSON, Problem, ProblemType};
 use adapters::queue::Queue;
 use lambda_http::http::header::{ALLOW, CONTENT_TYPE, HeaderValue};
@@ -16,8 +16,7 @@ use lambda_http::{Body, Request};
 use serde_json::json;
 use time::OffsetDateTime;
 
-pub use authentic::Secrets;
-use event::{Event, Ignored};
+pub use adapters::forge::gitlab::webhook::Secrets;
 use hint::Hint;
 
 const NOT_AUTHENTIC: ProblemType = ProblemType { status: 401, name: "not-authentic", title: "The delivery is not authentic" };
@@ -63,7 +62,7 @@ async fn receive(state: &WebhookState, request: &Request) -> Result<Response<Bod
              last five minutes; set the same secret in GitLab's webhook and in Muster's WEBHOOK_TOKEN, and check the clock",
         ));
     }
-    let event = match Event::read(request.body().as_ref()) {
+    let event = match event::read(request.body().as_ref()) {
         Ok(event) => event,
         Err(ignored) => return Ok(accepted(&ignored)),
     };

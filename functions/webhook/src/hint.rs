@@ -1,12 +1,11 @@
 //! The message to `settle`: it says where to look, and nothing else.
 
+use adapters::forge::webhook::Event;
 use lambda_http::http::HeaderMap;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use time::OffsetDateTime;
 use time::macros::format_description;
-
-use crate::event::Event;
 
 /// Version of the message's form.
 const VERSION: u32 = 1;

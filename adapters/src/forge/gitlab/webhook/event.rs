@@ -3,58 +3,28 @@
 use serde_json::Value;
 use shared::ids::BRANCH_ROOT;
 
-/// A change of a merge request, or of a pipeline of one.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Event {
-    pub kind: &'static str,
-    pub project_id: u64,
-    /// `None`: the event is about the pipeline of a branch, and names no merge request.
-    pub mr_iid: Option<u64>,
-    pub source_branch: String,
-}
+use crate::forge::webhook::{Event, Ignored};
 
-/// Why an authentic delivery causes no hint.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Ignored {
-    NoJson,
-    OtherKind,
-    NoMergeRequest,
-    OtherBranch,
-}
-
-impl Ignored {
-    pub fn reason(self) -> &'static str {
-        match self {
-            Self::NoJson => "the body is not a JSON object",
-            Self::OtherKind => "only merge request and pipeline events are followed",
-            Self::NoMergeRequest => "the event names no merge request, project and source branch",
-            Self::OtherBranch => "the source branch is not one of Muster's",
-        }
+pub fn read(body: &[u8]) -> Result<Event, Ignored> {
+    let body: Value = serde_json::from_slice(body).ok().filter(Value::is_object).ok_or(Ignored::NoJson)?;
+    let (kind, merge_request) = match body["object_kind"].as_str() {
+        Some("merge_request") => ("merge_request", &body["object_attributes"]),
+        // The event of a branch's pipeline names no merge request, so the branch identifies its batch.
+        Some("pipeline") if body["merge_request"].is_null() => return of_branch(&body),
+        Some("pipeline") => ("pipeline", &body["merge_request"]),
+        _ => return Err(Ignored::OtherKind),
+    };
+    // The project of the merge request, not the fork from which it may come.
+    let project_id = number(&merge_request["target_project_id"]).or_else(|| number(&body["project"]["id"]));
+    let (Some(project_id), Some(mr_iid), Some(branch)) =
+        (project_id, number(&merge_request["iid"]), merge_request["source_branch"].as_str())
+    else {
+        return Err(Ignored::NoMergeRequest);
+    };
+    if !branch.starts_with(BRANCH_ROOT) {
+        return Err(Ignored::OtherBranch);
     }
-}
-
-impl Event {
-    pub fn read(body: &[u8]) -> Result<Self, Ignored> {
-        let body: Value = serde_json::from_slice(body).ok().filter(Value::is_object).ok_or(Ignored::NoJson)?;
-        let (kind, merge_request) = match body["object_kind"].as_str() {
-            Some("merge_request") => ("merge_request", &body["object_attributes"]),
-            // The event of a branch's pipeline names no merge request, so the branch identifies its batch.
-            Some("pipeline") if body["merge_request"].is_null() => return of_branch(&body),
-            Some("pipeline") => ("pipeline", &body["merge_request"]),
-            _ => return Err(Ignored::OtherKind),
-        };
-        // The project of the merge request, not the fork from which it may come.
-        let project_id = number(&merge_request["target_project_id"]).or_else(|| number(&body["project"]["id"]));
-        let (Some(project_id), Some(mr_iid), Some(branch)) =
-            (project_id, number(&merge_request["iid"]), merge_request["source_branch"].as_str())
-        else {
-            return Err(Ignored::NoMergeRequest);
-        };
-        if !branch.starts_with(BRANCH_ROOT) {
-            return Err(Ignored::OtherBranch);
-        }
-        Ok(Self { kind, project_id, mr_iid: Some(mr_iid), source_branch: branch.to_owned() })
-    }
+    Ok(Event { kind, project_id, mr_iid: Some(mr_iid), source_branch: branch.to_owned() })
 }
 
 fn of_branch(body: &Value) -> Result<Event, Ignored> {
@@ -80,7 +50,7 @@ mod tests {
     const BRANCH: &str = "muster/default/0123456789abcdef0123456789abcdef";
 
     fn read(body: &Value) -> Result<Event, Ignored> {
-        Event::read(body.to_string().as_bytes())
+        super::read(body.to_string().as_bytes())
     }
 
     #[test]
@@ -118,6 +88,6 @@ mod tests {
         assert_eq!(read(&json!({"object_kind": "push"})), Err(Ignored::OtherKind));
         assert_eq!(read(&json!({})), Err(Ignored::OtherKind));
         assert_eq!(read(&json!([])), Err(Ignored::NoJson));
-        assert_eq!(Event::read(b"\xff"), Err(Ignored::NoJson));
+        assert_eq!(super::read(b"\xff"), Err(Ignored::NoJson));
     }
 }

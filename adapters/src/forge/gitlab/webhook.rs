@@ -3,13 +3,15 @@
 //! A secret of the form `whsec_<base64>` signs deliveries by the Standard Webhooks specification (GitLab from 19.1). Any other
 //! secret is the shared token that GitLab sends with each delivery. Two secrets of either kind are valid while they are rotated.
 
+pub mod event;
 mod signature;
 
-use adapters::config::Secret;
-use lambda_http::http::HeaderMap;
+use reqwest::header::HeaderMap;
 use sha2::{Digest, Sha256};
 use subtle::{Choice, ConstantTimeEq};
 
+use crate::config::Secret;
+use crate::forge::webhook::only;
 use signature::SigningKey;
 
 const TOKEN_HEADER: &str = "x-gitlab-token";
@@ -35,7 +37,7 @@ impl Secrets {
     }
 
     /// `now`: seconds since 1970. The time of a signed delivery may be up to five minutes earlier or later.
-    pub(crate) fn vouch_for(&self, headers: &HeaderMap, body: &[u8], now: i64) -> bool {
+    pub fn vouch_for(&self, headers: &HeaderMap, body: &[u8], now: i64) -> bool {
         self.know_the_token_of(headers) || signature::is_signed(headers, body, &self.keys, now)
     }
 
@@ -49,19 +51,10 @@ impl Secrets {
     }
 }
 
-/// A header's value, if the header was sent once.
-fn only<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h [u8]> {
-    let mut values = headers.get_all(name).iter();
-    match (values.next(), values.next()) {
-        (Some(value), None) => Some(value.as_bytes()),
-        _ => None,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
-    use lambda_http::http::HeaderValue;
+    use reqwest::header::HeaderValue;
 
     use super::*;
 

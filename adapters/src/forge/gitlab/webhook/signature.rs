@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::alphabet::STANDARD;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use hmac::{Hmac, KeyInit, Mac};
-use lambda_http::http::HeaderMap;
+use reqwest::header::HeaderMap;
 use sha2::Sha256;
 use subtle::Choice;
 
@@ -80,7 +80,7 @@ fn is_recent(timestamp: &[u8], now: i64) -> bool {
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
-    use lambda_http::http::HeaderValue;
+    use reqwest::header::HeaderValue;
 
     use super::*;
 
