@@ -3,12 +3,9 @@
 //! Only this module and its children contain GitLab's status codes, field names and error texts. The code that reads a text also interprets
 //! it. A value that this version does not know means: wait.
 
-mod address;
 mod approvals;
 mod arming;
 mod branches;
-mod circuit;
-mod client;
 mod commits;
 mod contains;
 mod files;
@@ -19,11 +16,8 @@ mod merge;
 mod merge_requests;
 mod pipelines;
 mod preflight;
-mod probe;
 mod push_rules;
-mod rate_limit;
 mod refusal;
-mod reply;
 mod route;
 mod token;
 pub mod webhook;
@@ -33,29 +27,20 @@ mod withdraw;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use tokio::sync::OnceCell;
 
+use super::http::{Api, client, reply};
 use super::{
     ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, FileContent, FolderEntry, Forge, ForgeCondition,
     ForgeError, JobFailure, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, TargetHealth,
     TokenTerm, trailer,
 };
-pub use address::BadGitLabOptions;
+pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;
-pub use probe::{CallProbe, Moment};
 
-/// Address, token and time limits of a GitLab instance.
-pub struct GitLabOptions {
-    /// Such as `https://gitlab.example.com`, with the path GitLab is served under if it has one.
-    pub base_url: String,
-    /// A personal, group or project access token with scope `api`.
-    pub token: String,
-    pub connect_timeout: Duration,
-    /// Limit of one whole call, its body included.
-    pub call_timeout: Duration,
-}
+const API: Api = Api { root: "api/v4", token_header: "private-token", token_prefix: "" };
 
 /// A GitLab instance. All its calls share one pool of connections.
 pub struct GitLab {
@@ -70,7 +55,7 @@ impl GitLab {
     /// # Errors
     /// The base URL is not an `http` or `https` URL, or the token cannot stand in a header.
     pub fn new(options: GitLabOptions) -> Result<Self, BadGitLabOptions> {
-        Ok(Self { client: Client::new(options)?, our_user: OnceCell::new() })
+        Ok(Self { client: Client::new(API, options)?, our_user: OnceCell::new() })
     }
 
     /// The same, with a probe that watches each call.

@@ -1,6 +1,10 @@
 //! The forges that Muster works with. Each has one folder with its client and its webhook reader.
 
 pub mod gitlab;
+mod http;
 pub mod webhook;
 
+pub use http::ForgeOptions;
+pub use http::address::BadForgeOptions;
+pub use http::probe::{CallProbe, Moment};
 pub use pipeline::forge::*;

@@ -1,26 +1,13 @@
 //! Paths and query strings of the API, percent-encoded.
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-
 use crate::forge::ProjectRef;
-
-/// RFC 3986's unreserved characters stay; a `/` within a name must become `%2F`.
-const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
-
-pub(super) fn encoded(text: &str) -> String {
-    utf8_percent_encode(text, RESERVED).to_string()
-}
+pub(super) use crate::forge::http::encoding::{encoded, with_query};
 
 /// `projects/<id or path>/<rest>`. The id is used if it is known, because it survives a rename.
 pub(super) fn of_project(project: &ProjectRef, rest: &str) -> String {
     let name = project.id.map_or_else(|| encoded(&project.path), |id| id.to_string());
     let slash = if rest.is_empty() { "" } else { "/" };
     format!("projects/{name}{slash}{rest}")
-}
-
-pub(super) fn with_query(route: &str, pairs: &[(&str, &str)]) -> String {
-    let query: Vec<String> = pairs.iter().map(|(name, value)| format!("{}={}", encoded(name), encoded(value))).collect();
-    format!("{route}?{}", query.join("&"))
 }
 
 #[cfg(test)]

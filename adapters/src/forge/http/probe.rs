@@ -1,4 +1,4 @@
-//! Points of a call to GitLab at which tests end or freeze the process.
+//! Points of a call to the forge at which tests end or freeze the process.
 
 /// A moment of one HTTP call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! One answer of GitLab, and its error text in each form that a body has.
+//! One answer of the forge, and its error text in each form that a body has.
 
 use std::time::SystemTime;
 
@@ -12,13 +12,13 @@ const TEXT_CHARS: usize = 500;
 
 /// An answer for the caller to interpret: 2xx, 400, 404, 405, 406, 409, 413, 422 and unexpected ones.
 #[derive(Debug)]
-pub(super) struct Reply {
+pub(crate) struct Reply {
     pub call: &'static str,
     pub status: u16,
     pub body: Vec<u8>,
     /// Query string of the next page, if there is one.
     pub next_page: Option<String>,
-    /// Time of GitLab's clock.
+    /// Time of the forge's clock.
     pub clock: Option<SystemTime>,
 }
 
@@ -57,11 +57,11 @@ impl Reply {
 }
 
 /// The error page or login page of a proxy, which does not come from the API.
-pub(super) fn is_html(body: &[u8]) -> bool {
+pub(crate) fn is_html(body: &[u8]) -> bool {
     body.trim_ascii_start().first() == Some(&b'<')
 }
 
-pub(super) fn words(body: &[u8]) -> String {
+pub(crate) fn words(body: &[u8]) -> String {
     if is_html(body) {
         return "an HTML page instead of the API's JSON".to_owned();
     }

@@ -1,7 +1,7 @@
-//! One budget for all calls of a process. If GitLab asks us to wait, or is down, all calls stop at once. The
+//! One budget for all calls of a process. If the forge asks us to wait, or is down, all calls stop at once. The
 //! processes share this state through the database.
 //!
-//! Otherwise a sweep over many batches would call an unavailable GitLab for each of them, 15 s at a time. It would also use up a rate limit
+//! Otherwise a sweep over many batches would call an unavailable the forge for each of them, 15 s at a time. It would also use up a rate limit
 //! that other functions need.
 
 use std::sync::{Mutex, PoisonError};
@@ -11,15 +11,15 @@ use shared::state::ForgeState;
 
 use crate::forge::{Budget, ForgeCondition, ForgeError};
 
-/// After this many consecutive calls with an unknown effect, GitLab counts as down.
+/// After this many consecutive calls with an unknown effect, the forge counts as down.
 const FAILURES_MAX: u32 = 8;
-/// Longest hold. After it, one call finds out whether GitLab still asks us to wait; its limits count by the minute.
+/// Longest hold. After it, one call finds out whether the forge still asks us to wait; its limits count by the minute.
 const HOLD_MAX: Duration = Duration::from_secs(600);
-/// While GitLab is down, one call in this time finds out whether it is back.
+/// While the forge is down, one call in this time finds out whether it is back.
 const PAUSE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
-pub(super) struct Circuit(Mutex<State>);
+pub(crate) struct Circuit(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -115,7 +115,7 @@ impl Circuit {
             return;
         }
         if why == Why::Down {
-            // After this hold, one more failure is enough to hold again, as in the process that found GitLab down.
+            // After this hold, one more failure is enough to hold again, as in the process that found the forge down.
             state.failures = state.failures.max(FAILURES_MAX - 1);
         }
         state.open = Some(Hold { until, why, detail: known.detail.clone().unwrap_or_default() });

@@ -1,4 +1,4 @@
-//! Reads how long GitLab asks us to wait. Any of its headers may be missing.
+//! Reads how long the forge asks us to wait. Any of its headers may be missing.
 
 use std::time::SystemTime;
 
@@ -12,7 +12,7 @@ const DEFAULT_S: u64 = 30;
 const LONGEST_S: u64 = 3_600;
 
 /// Seconds to wait, at least 1. Dates are compared with the answer's own `Date`, so our clock does not matter.
-pub(super) fn retry_after_s(headers: &HeaderMap) -> u64 {
+pub(crate) fn retry_after_s(headers: &HeaderMap) -> u64 {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok()).map(str::trim);
     let date = |name: &str| text(name).and_then(|value| httpdate::parse_http_date(value).ok());
     let until = |at: SystemTime| {
@@ -30,13 +30,13 @@ pub(super) fn retry_after_s(headers: &HeaderMap) -> u64 {
     seconds.clamp(1, LONGEST_S)
 }
 
-/// Time of GitLab's clock, with which its dates are compared.
-pub(super) fn clock(headers: &HeaderMap) -> Option<SystemTime> {
+/// Time of the forge's clock, with which its dates are compared.
+pub(crate) fn clock(headers: &HeaderMap) -> Option<SystemTime> {
     headers.get(DATE)?.to_str().ok().and_then(|value| httpdate::parse_http_date(value.trim()).ok())
 }
 
-/// What is left of the rate limit; `None` unless GitLab sends both numbers.
-pub(super) fn budget(headers: &HeaderMap) -> Option<Budget> {
+/// What is left of the rate limit; `None` unless the forge sends both numbers.
+pub(crate) fn budget(headers: &HeaderMap) -> Option<Budget> {
     let number = |name: &str| headers.get(name)?.to_str().ok()?.trim().parse::<u32>().ok();
     Some(Budget { left: number("ratelimit-remaining")?, limit: number("ratelimit-limit")? })
 }

@@ -1,4 +1,4 @@
-//! One HTTP call to GitLab: its limits, its secret, and the answers that mean the same for every call.
+//! One HTTP call to the forge: its limits, its secret, and the answers that mean the same for every call.
 
 mod contents;
 
@@ -11,12 +11,12 @@ use reqwest::{Method, Response, Url};
 use serde::Serialize;
 use tokio::sync::OnceCell;
 
-use super::GitLabOptions;
-use super::address::{BadGitLabOptions, base_url};
+use super::address::{BadForgeOptions, base_url};
 use super::circuit::Circuit;
 use super::probe::{CallProbe, Moment};
 use super::rate_limit::{budget, clock, retry_after_s};
 use super::reply::{Reply, is_html, words};
+use super::{Api, ForgeOptions};
 use crate::forge::ForgeError;
 
 /// Largest body we take into memory.
@@ -31,11 +31,12 @@ enum Taken {
     TooLarge,
 }
 
-pub(super) struct Client {
+pub(crate) struct Client {
     /// Created by the first call: reading the machine's root certificates costs a cold start several milliseconds.
     http: OnceCell<reqwest::Client>,
     /// Ends with a slash.
     base: Url,
+    api: Api,
     token: HeaderValue,
     connect_timeout: Duration,
     call_timeout: Duration,
@@ -45,18 +46,19 @@ pub(super) struct Client {
 }
 
 impl Client {
-    pub fn new(options: GitLabOptions) -> Result<Self, BadGitLabOptions> {
-        let base = base_url(&options.base_url)?;
-        let mut token = HeaderValue::from_str(&options.token).map_err(|_| BadGitLabOptions::Token)?;
-        if token.is_empty() {
-            return Err(BadGitLabOptions::Token);
+    pub fn new(api: Api, options: ForgeOptions) -> Result<Self, BadForgeOptions> {
+        let base = base_url(&options.base_url, api.root)?;
+        let mut token = HeaderValue::from_str(&format!("{}{}", api.token_prefix, options.token)).map_err(|_| BadForgeOptions::Token)?;
+        if options.token.is_empty() {
+            return Err(BadForgeOptions::Token);
         }
         // Keeps the token out of every debug text.
         token.set_sensitive(true);
-        let GitLabOptions { connect_timeout, call_timeout, .. } = options;
+        let ForgeOptions { connect_timeout, call_timeout, .. } = options;
         Ok(Self {
             http: OnceCell::new(),
             base,
+            api,
             token,
             connect_timeout,
             call_timeout,
@@ -132,15 +134,15 @@ impl Client {
         result
     }
 
-    /// `route` is relative to `/api/v4/`, except `graphql`, which has no version.
+    /// `route` is relative to the API's root, except `graphql`, which has no version.
     async fn send(&self, call: &'static str, method: Method, route: &str, body: Option<Vec<u8>>) -> Result<Response, ForgeError> {
-        let prefix = if route == "graphql" { "api/" } else { "api/v4/" };
-        let url = self.base.join(&format!("{prefix}{route}")).map_err(|error| ForgeError::Unexpected {
+        let prefix = if route == "graphql" { "api" } else { self.api.root };
+        let url = self.base.join(&format!("{prefix}/{route}")).map_err(|error| ForgeError::Unexpected {
             call,
             status: 0,
             detail: format!("its URL is not valid: {error}"),
         })?;
-        let mut request = self.http(call).await?.request(method, url).header("private-token", self.token.clone());
+        let mut request = self.http(call).await?.request(method, url).header(self.api.token_header, self.token.clone());
         if let Some(body) = body {
             request = request.header(CONTENT_TYPE, "application/json").body(body);
         }
@@ -186,7 +188,7 @@ fn judge(call: &'static str, status: u16, headers: &HeaderMap, body: Vec<u8>) ->
             let to = headers.get(LOCATION).and_then(|value| value.to_str().ok()).unwrap_or("an unnamed place");
             Err(ForgeError::NotFound { what: format!("the project under this name: it has moved to {to}") })
         }
-        // A proxy refuses a large body with its own page. That says something about the body, not about reaching GitLab.
+        // A proxy refuses a large body with its own page. That says something about the body, not about reaching the forge.
         413 => Ok(Reply { call, status, body, next_page: None, clock: clock(headers) }),
         _ if is_html(&body) => Err(ForgeError::Unreachable { detail: said() }),
         401 => Err(ForgeError::Unauthorized { detail: said() }),

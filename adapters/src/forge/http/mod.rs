@@ -1,0 +1,30 @@
+//! What the HTTP clients of all forges share: address, token, time limits, the circuit, and the answers that mean the same everywhere.
+
+pub(crate) mod address;
+mod circuit;
+pub(crate) mod client;
+pub(crate) mod encoding;
+pub(crate) mod probe;
+mod rate_limit;
+pub(crate) mod reply;
+
+use std::time::Duration;
+
+/// Address, token and time limits of a forge.
+pub struct ForgeOptions {
+    /// Such as `https://git.example.com`, with the path that the forge is served under if it has one.
+    pub base_url: String,
+    pub token: String,
+    pub connect_timeout: Duration,
+    /// Limit of one whole call, its body included.
+    pub call_timeout: Duration,
+}
+
+/// Where a forge serves its API, and how it takes the token.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Api {
+    /// Such as `api/v4`.
+    pub root: &'static str,
+    pub token_header: &'static str,
+    pub token_prefix: &'static str,
+}
