@@ -15,7 +15,7 @@ pub trait Outbound: Send + Sync {
     /// Starts a round of one partition and does not wait for it.
     fn start_round(&self, partition: &PartitionKey) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// Sends `settle` several reminders within the next minutes to look at the batch of this branch, because GitLab's
+    /// Sends `settle` several reminders within the next minutes to look at the batch of this branch, because the forge's
     /// webhook may not come. If they are lost, the sweep looks at the batch.
     fn remind(&self, project_id: Option<u64>, branch: &str) -> impl Future<Output = ()> + Send;
 

@@ -6,9 +6,11 @@
 
 mod branch;
 mod circuit;
+mod description;
 mod merge;
 mod message;
 mod open;
+mod own_merge;
 mod publish;
 mod record;
 

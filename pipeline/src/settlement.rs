@@ -6,6 +6,7 @@
 mod convictions;
 mod deciding;
 mod look;
+mod waiting;
 
 use std::time::{Duration, Instant};
 
@@ -13,30 +14,32 @@ use shared::StoreError;
 use shared::decide::settlement::{MergeRequestState, Next};
 use shared::ids::{BatchId, Principal};
 use shared::read::batch::{self, Batch, UNBLOCKED};
-use shared::state::{BatchStatus, FailCause};
+use shared::state::FailCause;
 use shared::store::Store;
 use shared::transactions::batch_row::SettleOutcome;
 use shared::transactions::block::Block;
 use shared::transactions::command::{Command, REASON_MAX};
 use shared::transactions::deliveries::clip;
 use shared::transactions::fail::Fail;
-use shared::transactions::note_progress::NoteProgress;
 use shared::transactions::pause::{Pause, Rounds};
-use shared::transactions::rearm::{Rearm, RepeatedEffect};
 use shared::transactions::reconcile_late_merge::{ReconcileLateMerge, ReconcileLateMergeOutcome};
 use shared::transactions::succeed::{Missing, Succeed};
 
-use crate::forge::{Forge, MrFacts, MrState, PipelineState};
+use crate::forge::{Forge, ForgeWords, MrFacts, MrState, Rerun};
 use crate::outbound::Outbound;
-use crate::relay::{Relay, RelayReport, begin_fail, project_of, signature};
+use crate::relay::{Relay, begin_fail, project_of, signature};
 use deciding::{Decided, decide_fully};
 pub use look::{Held, Look, carried, held_now, look};
 use look::{Observed, observe, report};
+pub(crate) use waiting::WAITS_FOR_PEOPLE;
+use waiting::wait;
 
 /// Step of a batch whose target branch is red without the batch.
 const WAITS_FOR_TARGET: &str = "waits_for_target";
 /// Step of a batch whose failed jobs run once more.
 pub(crate) const RUN_AGAIN: &str = "pipeline_run_again";
+/// Code of a batch that is made again, because only a new commit gets a new pipeline.
+const CANNOT_RERUN: &str = "pipeline_cannot_rerun";
 /// Steps in one call: begin to fail, withdraw, fail, and a few lost races between them.
 const STEPS_MAX: u32 = 8;
 /// How long a caller that settles one batch waits for an effect that is due again soon.
@@ -79,8 +82,7 @@ pub async fn settle<F: Forge, E: Outbound>(
             Step::Ended(progress) => return Ok(progress),
             Step::Wait(step) => {
                 let done = wait(relay, &batch, &observed, step, patience, deadline).await?;
-                // A withdrawal has just been performed: the state after it decides how the failure ends.
-                if batch.is_failing() && done.delivered > 0 {
+                if done.delivered > 0 && may_be_decided(relay, &batch).await? {
                     continue;
                 }
                 return Ok(if observed.merge_request == MergeRequestState::Unreachable {
@@ -109,17 +111,25 @@ enum Step {
 
 async fn act<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, observed: &Observed, decided: Decided) -> Result<Step, StoreError> {
     let store = &relay.store;
-    let message = |code: &str| clip(&explain(code, observed.facts.as_ref(), decided.said.as_deref()));
+    let message = |code: &str| clip(&explain(relay.forge.words(), code, observed.facts.as_ref(), decided.said.as_deref()));
     let (outcome, progress) = match decided.next {
         Next::Wait | Next::AskTarget | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => return Ok(Step::Wait(None)),
         Next::WaitForTarget => return Ok(Step::Wait(Some(WAITS_FOR_TARGET))),
-        Next::RunAgain => return Ok(Step::Wait(run_again(relay, batch, observed.facts.as_ref()).await)),
+        Next::RunAgain => match run_again(&relay.forge, batch, observed.facts.as_ref()).await {
+            Some(Rerun::Started) => return Ok(Step::Wait(Some(RUN_AGAIN))),
+            Some(Rerun::Impossible) => {
+                (store.run(&begin_fail(batch.id, FailCause::Infrastructure, CANNOT_RERUN, message(CANNOT_RERUN))).await?, None)
+            }
+            // The old run must not be judged before there is a new one.
+            None => return Ok(Step::Wait(batch.is_unblocked().then_some(UNBLOCKED))),
+        },
         Next::Ended => return Ok(Step::Ended(Progress::Ended)),
         Next::LateMerge => {
             reconcile(store, batch, decided.merge_sha.unwrap_or_default()).await?;
             return Ok(Step::Flipped(Some(Progress::Ended)));
         }
         Next::Succeed => {
+            close_if_open(&relay.forge, batch, observed.facts.as_ref()).await;
             let members = decided.missing;
             if !members.is_empty() {
                 // The members with a change on the target branch are MERGED. The other members wait for a person.
@@ -148,20 +158,31 @@ async fn act<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, observed
     })
 }
 
-/// Runs the failed jobs again. GitLab remembers how often each job has run, so nothing is stored before: a second
-/// call, or one after a lost answer, finds them running. Returns the step that follows.
-async fn run_again<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, facts: Option<&MrFacts>) -> Option<&'static str> {
-    let pipeline = facts.and_then(|facts| facts.pipeline_id)?;
-    match relay.forge.run_again(&project_of(batch), pipeline).await {
-        Ok(()) => {
-            tracing::info!(event = "pipeline_run_again", batch = %batch.id, pipeline);
-            Some(RUN_AGAIN)
-        }
-        Err(error) => {
-            report(&error, batch);
-            // The old run must not be judged before there is a new one.
-            batch.is_unblocked().then_some(UNBLOCKED)
-        }
+/// Runs the failed jobs again. The forge remembers how often each job has run, so nothing is stored before: a second
+/// call, or one after a lost answer, finds them running. `None`: the forge did not answer.
+async fn run_again<F: Forge>(forge: &F, batch: &Batch, facts: Option<&MrFacts>) -> Option<Rerun> {
+    let facts = facts?;
+    let rerun = forge.run_again(&project_of(batch), facts).await.inspect_err(|error| report(error, batch)).ok()?;
+    if rerun == Rerun::Started {
+        tracing::info!(event = "pipeline_run_again", batch = %batch.id, pipeline = facts.pipeline_id);
+    }
+    Some(rerun)
+}
+
+/// Whether the effects that were just performed may have decided the batch: a withdrawal, or a merge by Muster.
+async fn may_be_decided<F: Forge, E>(relay: &Relay<F, E>, before: &Batch) -> Result<bool, StoreError> {
+    if before.is_failing() || relay.forge.has_auto_merge() {
+        return Ok(before.is_failing());
+    }
+    Ok(batch::find(&relay.store, before.id).await?.is_some_and(|now| now.is_failing() || now.state().is_merge_uncertain()))
+}
+
+/// A merge that was cut off can leave its merge request open. If this call fails, the sweep closes the merge request.
+async fn close_if_open<F: Forge>(forge: &F, batch: &Batch, facts: Option<&MrFacts>) {
+    if let Some(facts) = facts.filter(|facts| facts.state == MrState::Opened && !forge.has_auto_merge())
+        && let Err(error) = forge.withdraw(&project_of(batch), facts.iid).await
+    {
+        report(&error, batch);
     }
 }
 
@@ -196,68 +217,9 @@ pub async fn reconcile(store: &Store, batch: &Batch, merge_sha: String) -> Resul
     }
 }
 
-/// The batch cannot be settled yet: records new progress, repeats effects that were undone on the forge, and performs due effects.
-async fn wait<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    batch: &Batch,
-    observed: &Observed,
-    step: Option<&'static str>,
-    patience: Duration,
-    deadline: Instant,
-) -> Result<RelayReport, StoreError> {
-    if let Some(facts) = &observed.facts
-        && batch.may_proceed()
-    {
-        let _ = relay.store.run(&NoteProgress { batch: batch.id, step: step.unwrap_or_else(|| step_of(facts)) }).await?;
-    }
-    // An effect that was undone on the forge is performed again, unless it is already pending.
-    if let Some(facts) = observed.facts.as_ref().filter(|facts| facts.state == MrState::Opened)
-        && let Some(effect) = repeated_effect(batch, facts)
-    {
-        let _ = relay.store.run(&Rearm { batch: batch.id, effect }).await?;
-    }
-    relay.drive_batch(batch.id, patience, deadline).await
-}
-
-/// The effect that an open merge request needs, by the state of its batch.
-fn repeated_effect(batch: &Batch, facts: &MrFacts) -> Option<RepeatedEffect> {
-    match batch.status {
-        _ if batch.is_failing() => Some(RepeatedEffect::Withdraw { iid: facts.iid }),
-        // If the pipeline ended badly, the merge request is not armed. After a new run it is armed again.
-        BatchStatus::Running if facts.pipeline.has_ended_badly() => None,
-        BatchStatus::Running if !facts.armed && batch.mr_iid.is_some() => Some(RepeatedEffect::Arm),
-        BatchStatus::Blocked if facts.armed => Some(RepeatedEffect::Disarm),
-        BatchStatus::Running | BatchStatus::Blocked | BatchStatus::Succeeded | BatchStatus::Failed => None,
-    }
-}
-
-/// While a step `waits_…` lasts, no limit runs.
-fn step_of(facts: &MrFacts) -> &'static str {
-    match (facts.state, facts.pipeline) {
-        (MrState::Locked, _) => "merging",
-        (MrState::Merged, _) => "merged",
-        (MrState::Closed, _) => "closed",
-        (_, PipelineState::Failed) => "pipeline_failed",
-        (_, PipelineState::FailedOnTrain) => "pipeline_failed_on_train",
-        (_, PipelineState::Canceled) => "pipeline_canceled",
-        (_, PipelineState::Skipped) => "pipeline_skipped",
-        _ if facts.mergeability.lacks_approval() => match facts.approvals.as_ref().map_or(0, |approvals| approvals.given) {
-            0 => "waits_for_approval",
-            1 => "waits_for_approval_after_1",
-            2 => "waits_for_approval_after_2",
-            _ => "waits_for_approval_after_3_or_more",
-        },
-        _ if facts.mergeability.awaited().is_some() => "waits_for_people",
-        (_, PipelineState::Absent) => "pipeline_absent",
-        (_, PipelineState::Underway) => "pipeline_underway",
-        (_, PipelineState::Passed) => "pipeline_passed",
-        (_, PipelineState::Manual) => "pipeline_manual",
-    }
-}
-
 /// Explains a verdict to a person, with its evidence.
-fn explain(code: &str, facts: Option<&MrFacts>, said: Option<&str>) -> String {
-    let Some(facts) = facts else { return format!("{code}: the batch has no merge request") };
+fn explain(words: ForgeWords, code: &str, facts: Option<&MrFacts>, said: Option<&str>) -> String {
+    let Some(facts) = facts else { return format!("{code}: the batch has no {}", words.merge_request) };
     let mut text = format!("{code}: {}", facts.url);
     if let Some(url) = &facts.pipeline_url {
         text += &format!(", pipeline {url}");

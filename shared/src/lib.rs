@@ -8,6 +8,7 @@ mod columns;
 pub mod decide;
 mod dialect;
 pub mod error;
+pub mod forge_words;
 pub mod hot_row;
 pub mod ids;
 pub mod layout;

@@ -10,6 +10,7 @@ mod commits;
 mod contains;
 mod files;
 mod folders;
+mod holds;
 mod hooks;
 mod jobs;
 mod merge;
@@ -33,14 +34,20 @@ use tokio::sync::OnceCell;
 
 use super::http::{Api, client, reply};
 use super::{
-    ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, FileContent, FolderEntry, Forge, ForgeCondition,
-    ForgeError, JobFailure, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, TargetHealth,
-    TokenTerm, trailer,
+    ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry, Forge,
+    ForgeCondition, ForgeError, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest,
+    PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, trailer,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;
 
-const API: Api = Api { root: "api/v4", token_header: "private-token", token_prefix: "" };
+const API: Api = Api {
+    root: "api/v4",
+    token_header: "private-token",
+    token_prefix: "",
+    token_needs: "FORGE_TOKEN (or GITLAB_TOKEN) must be valid and have the scope `api`, and its user must be at least a Developer of the \
+                  project",
+};
 
 /// A GitLab instance. All its calls share one pool of connections.
 pub struct GitLab {
@@ -77,7 +84,16 @@ impl fmt::Debug for GitLab {
     }
 }
 
+/// GitLab names the pipeline with each of its results.
+fn pipeline_of(facts: &MrFacts) -> Result<u64, ForgeError> {
+    facts.pipeline_id.ok_or_else(|| ForgeError::Busy { detail: format!("merge request !{} names no pipeline yet", facts.iid) })
+}
+
 impl Forge for GitLab {
+    fn features(&self) -> Features {
+        Features { words: ForgeWords::GITLAB, has_auto_merge: true, description_bytes_max: 500_000 }
+    }
+
     fn place(&self) -> &str {
         self.client.base()
     }
@@ -123,6 +139,10 @@ impl Forge for GitLab {
         merge::arm_or_merge(self, project, iid, head_sha, merge_message).await
     }
 
+    async fn merge(&self, _: &ProjectRef, _: u64, _: &str, _: &str) -> Result<MergeAnswer, ForgeError> {
+        Err(ForgeError::Refused { detail: "on GitLab, Muster merges only through auto-merge".to_owned() })
+    }
+
     async fn disarm(&self, project: &ProjectRef, iid: u64) -> Result<MrFacts, ForgeError> {
         withdraw::disarm(self, project, iid).await
     }
@@ -143,12 +163,12 @@ impl Forge for GitLab {
         pipelines::target_health(&self.client, project, commit).await
     }
 
-    async fn job_failure(&self, project: &ProjectRef, pipeline: u64) -> Result<JobFailure, ForgeError> {
-        jobs::failure(&self.client, project, pipeline).await
+    async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> Result<JobFailure, ForgeError> {
+        jobs::failure(&self.client, project, pipeline_of(facts)?).await
     }
 
-    async fn run_again(&self, project: &ProjectRef, pipeline: u64) -> Result<(), ForgeError> {
-        jobs::run_again(&self.client, project, pipeline).await
+    async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> Result<Rerun, ForgeError> {
+        jobs::run_again(&self.client, project, pipeline_of(facts)?).await.map(|()| Rerun::Started)
     }
 
     async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> Result<Vec<OpenMergeRequest>, ForgeError> {

@@ -174,7 +174,7 @@ async fn a_draft_merges_after_the_person_removes_the_draft_mark() {
     let world = World::with(PipelinePlan::pass(Duration::from_millis(5))).await;
     let (head, iid) = world.proposed().await;
     world.edit(iid, serde_json::json!({"title": "Draft: Grant 1 access"})).await;
-    let held = world.facts_until(iid, |facts| facts.mergeability == Mergeability::Held("draft_status".to_owned())).await;
+    let held = world.facts_until(iid, |facts| matches!(&facts.mergeability, Mergeability::Held(hold) if hold.word == "draft_status")).await;
     assert!(held.mergeability.awaited().unwrap().contains("draft"));
     assert_eq!(world.arm(iid, &head).await.unwrap(), ArmAnswer::Armed);
     world.edit(iid, serde_json::json!({"title": "Grant 1 access"})).await;

@@ -1,4 +1,4 @@
-use adapters::forge::{Forge, ForgeError, JobFailure, PipelineState, TargetHealth};
+use adapters::forge::{Forge, ForgeError, JobFailure, MrFacts, PipelineState, TargetHealth};
 use local::gitlab::{Fault, FaultEffect, PipelinePlan, PipelineStatus};
 
 use crate::world::World;
@@ -44,9 +44,9 @@ async fn an_error_while_reading_pipelines_does_not_mean_green() {
 }
 
 /// The pipeline of a new merge request, after it has failed.
-async fn failed(world: &World) -> (u64, u64) {
+async fn failed(world: &World) -> (u64, MrFacts) {
     let (_, iid) = world.proposed().await;
-    (iid, world.facts_until(iid, |facts| facts.pipeline == PipelineState::Failed).await.pipeline_id.unwrap())
+    (iid, world.facts_until(iid, |facts| facts.pipeline == PipelineState::Failed).await)
 }
 
 #[tokio::test]
@@ -54,9 +54,9 @@ async fn only_a_script_failure_blames_the_content() {
     for (reason, is_script) in [("script_failure", true), ("ci_quota_exceeded", false), ("a_reason_of_tomorrow", false)] {
         let world = World::with(PipelinePlan::fail(std::time::Duration::from_millis(5))).await;
         world.standin.set_knobs(|knobs| knobs.job_failure_reason = reason.to_owned());
-        let (_, pipeline) = failed(&world).await;
+        let (_, facts) = failed(&world).await;
         let expected = if is_script { JobFailure::Script { runs: 1 } } else { JobFailure::Infrastructure { reasons: reason.to_owned() } };
-        assert_eq!(world.gitlab.job_failure(&world.project, pipeline).await.unwrap(), expected);
+        assert_eq!(world.gitlab.job_failure(&world.project, &facts).await.unwrap(), expected);
     }
 }
 
@@ -65,24 +65,24 @@ async fn only_a_script_failure_blames_the_content() {
 async fn a_branch_pipeline_counts_for_its_merge_request() {
     let world = World::with(PipelinePlan::fail(std::time::Duration::from_millis(5))).await;
     world.standin.set_knobs(|knobs| knobs.branch_pipelines = true);
-    let (_, pipeline) = failed(&world).await;
-    assert_eq!(world.gitlab.job_failure(&world.project, pipeline).await.unwrap(), JobFailure::Script { runs: 1 });
+    let (_, facts) = failed(&world).await;
+    assert_eq!(world.gitlab.job_failure(&world.project, &facts).await.unwrap(), JobFailure::Script { runs: 1 });
 }
 
 #[tokio::test]
 async fn retried_jobs_are_counted_and_can_pass() {
     let world = World::with(PipelinePlan::fail(std::time::Duration::from_millis(5))).await;
-    let (iid, pipeline) = failed(&world).await;
-    world.gitlab.run_again(&world.project, pipeline).await.unwrap();
+    let (iid, facts) = failed(&world).await;
+    world.gitlab.run_again(&world.project, &facts).await.unwrap();
     world.facts_until(iid, |facts| facts.pipeline == PipelineState::Failed).await;
-    assert_eq!(world.gitlab.job_failure(&world.project, pipeline).await.unwrap(), JobFailure::Script { runs: 2 });
+    assert_eq!(world.gitlab.job_failure(&world.project, &facts).await.unwrap(), JobFailure::Script { runs: 2 });
 
     let world = World::with(PipelinePlan::pass(std::time::Duration::from_millis(5))).await;
     world.standin.set_knobs(|knobs| knobs.flaky_pipelines = 1);
-    let (iid, pipeline) = failed(&world).await;
-    world.gitlab.run_again(&world.project, pipeline).await.unwrap();
+    let (iid, facts) = failed(&world).await;
+    world.gitlab.run_again(&world.project, &facts).await.unwrap();
     world.facts_until(iid, |facts| facts.pipeline == PipelineState::Passed).await;
-    assert_eq!(world.gitlab.job_failure(&world.project, pipeline).await.unwrap(), JobFailure::Running);
+    assert_eq!(world.gitlab.job_failure(&world.project, &facts).await.unwrap(), JobFailure::Running);
 }
 
 #[tokio::test]

@@ -11,11 +11,9 @@ pub enum ForgeError {
     /// Resource lock, mergeability still checked, source branch not yet visible…
     #[error("the forge is busy with this object ({detail}); Muster tries again later")]
     Busy { detail: String },
-    #[error(
-        "the forge refuses Muster's token ({detail}); GITLAB_TOKEN must be valid and have the scope `api`, and its user must be at least \
-         a Developer of the project"
-    )]
-    Unauthorized { detail: String },
+    /// `needs`: the rights that a token needs on this forge.
+    #[error("the forge refuses Muster's token ({detail}); {needs}")]
+    Unauthorized { detail: String, needs: &'static str },
     #[error("the forge does not know {what}; check the partition's project and target branch")]
     NotFound { what: String },
     /// The refusal is about us, our account, a quota or a rule for all commits: other content would not help.
@@ -27,6 +25,11 @@ pub enum ForgeError {
 }
 
 impl ForgeError {
+    /// Whether the forge may have done, or may still do, what the call asked for.
+    pub fn may_have_had_effect(&self) -> bool {
+        matches!(self, Self::Unreachable { .. } | Self::Unexpected { .. })
+    }
+
     /// Whether the same call may succeed if it is made again.
     pub fn is_transient(&self) -> bool {
         matches!(self, Self::Unreachable { .. } | Self::RateLimited { .. } | Self::Busy { .. })

@@ -51,32 +51,31 @@ pub enum Mergeability {
     /// Conflicts with the target branch.
     Conflict,
     NeedsRebase,
-    /// Needs a person or a setting. The text is the forge's own word for it.
-    Held(String),
+    /// The forge does not say whether it still checks or has found a conflict, and the target branch has changed one of our files.
+    MaybeConflict,
+    /// Needs a person or a setting.
+    Held(Hold),
+}
+
+/// Why the forge holds a merge request.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Hold {
+    /// The forge's own word for it.
+    pub word: String,
+    /// What people must do, such as `people approve it`; `None` if nothing is needed from them.
+    pub awaited: Option<String>,
+    pub lacks_approval: bool,
 }
 
 impl Mergeability {
     pub fn lacks_approval(&self) -> bool {
-        matches!(self, Self::Held(word) if matches!(word.as_str(), "not_approved" | "code_owners_approval" | "security_policy_violations"))
+        matches!(self, Self::Held(hold) if hold.lacks_approval)
     }
 
     /// What people must do before the forge merges it; `None` if nothing is needed from them.
-    pub fn awaited(&self) -> Option<&'static str> {
-        let Self::Held(word) = self else { return None };
-        Some(match word.as_str() {
-            "not_approved" => "people approve it",
-            "code_owners_approval" => "code owners approve it",
-            "security_policy_violations" => "people approve it as a security policy requires",
-            "draft_status" => "a person marks it as ready: it is a draft",
-            "discussions_not_resolved" => "people resolve its open threads",
-            "requested_changes" => "a reviewer withdraws the request for changes",
-            "merge_request_blocked" => "the merge requests that block it are merged",
-            "jira_association_missing" => "a person names a Jira issue in its title or description",
-            "locked_paths" | "locked_lfs_files" => "people unlock the files that it changes",
-            "status_checks_must_pass" => "the external status checks of the project pass",
-            "title_regex" => "a person gives it a title that the project accepts",
-            _ => return None,
-        })
+    pub fn awaited(&self) -> Option<&str> {
+        let Self::Held(hold) = self else { return None };
+        hold.awaited.as_deref()
     }
 }
 
@@ -99,7 +98,7 @@ pub struct MrFacts {
     /// It is closed and its source branch is gone: the forge closes it in the name of the user who deletes the branch.
     pub branch_deleted: bool,
     pub pipeline: PipelineState,
-    /// Number of the pipeline that `pipeline` describes.
+    /// Number of the pipeline that `pipeline` describes, if the forge has such numbers.
     pub pipeline_id: Option<u64>,
     pub pipeline_url: Option<String>,
     pub mergeability: Mergeability,
@@ -108,6 +107,14 @@ pub struct MrFacts {
     pub merge_commit_sha: Option<String>,
     pub squash_commit_sha: Option<String>,
     pub merge_error: Option<String>,
+}
+
+impl MrFacts {
+    /// Whether its pipeline has passed, and a merge waits for nothing but the forge's own check.
+    pub fn is_due_to_merge(&self) -> bool {
+        self.pipeline == PipelineState::Passed
+            && matches!(self.mergeability, Mergeability::Ready | Mergeability::Unchecked | Mergeability::MaybeConflict)
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -125,10 +132,20 @@ pub enum JobFailure {
         /// Runs of the job that has run least often.
         runs: u64,
     },
+    /// As `Script`, on a forge that cannot run a job again.
+    ScriptWithoutRerun,
     /// Runners, quotas, time limits or the forge itself: no verdict on the content.
     Infrastructure { reasons: String },
     /// The failed jobs run again, so no job is failed.
     Running,
+}
+
+/// Result of the order to run failed jobs again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rerun {
+    Started,
+    /// Only a new commit gets a new pipeline.
+    Impossible,
 }
 
 /// State of the target branch by its own pipelines.

@@ -26,6 +26,8 @@ pub enum CommitAnswer {
     Foreign { head_sha: String },
     /// The forge permanently refuses a file or path of this commit. Other refusals are [`ForgeError::Refused`].
     Refused { reason: String },
+    /// The forge answers other calls, but did not make this commit within the time limit.
+    TooSlow,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,6 +51,10 @@ pub enum ArmAnswer {
     Merged,
     /// Auto-merge is set for our head.
     Armed,
+    /// Without auto-merge: checks or people are awaited. The settlement orders the merge when they are done.
+    Waits,
+    /// Without auto-merge: Muster can merge now.
+    Ready,
     /// Not yet possible: ask again later.
     NotYet {
         reason: String,
@@ -61,6 +67,25 @@ pub enum ArmAnswer {
     /// The head of the branch is not the commit that we made.
     ForeignHead {
         head_sha: String,
+    },
+}
+
+/// A clear answer to a call to merge. Each answer except `Merged` means that this call has changed nothing.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum MergeAnswer {
+    Merged,
+    /// The merge request has changed since it was read: read it again.
+    NotYet {
+        reason: String,
+    },
+    Conflict,
+    NeedsRebase,
+    NeedsPeople {
+        reason: String,
+    },
+    /// A rule of the target branch forbids the change of a file.
+    ContentRefused {
+        reason: String,
     },
 }
 

@@ -6,6 +6,7 @@
 mod error;
 mod facts;
 mod files;
+mod forward;
 mod merging;
 pub mod timely;
 pub mod trailer;
@@ -14,11 +15,14 @@ use std::collections::BTreeMap;
 use std::future::Future;
 
 pub use error::ForgeError;
-pub use facts::{Approvals, JobFailure, Mergeability, MrFacts, MrState, PipelineState, TargetHealth};
+pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, PipelineState, Rerun, TargetHealth};
 pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FolderEntry, PathQuery};
-pub use merging::{ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, MergeRequestPlan, MergeRequestRef, OpenMergeRequest};
+pub use merging::{
+    ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, MergeAnswer, MergeRequestPlan, MergeRequestRef, OpenMergeRequest,
+};
 use serde::Serialize;
 pub use shared::decide::render::Kind;
+pub use shared::forge_words::ForgeWords;
 
 /// One project and target branch on the forge.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,12 +53,32 @@ pub struct TokenTerm {
     pub days_left: Option<i64>,
 }
 
-type Answer<T> = Result<T, ForgeError>;
+/// The differences between forges that the pipeline must know.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Features {
+    pub words: ForgeWords,
+    /// It has an auto-merge that merges only the commit for which it was set. Without that, Muster merges by itself.
+    pub has_auto_merge: bool,
+    /// Longest description of a merge request.
+    pub description_bytes_max: usize,
+}
+
+pub type Answer<T> = Result<T, ForgeError>;
 
 pub use shared::transactions::note_forge::{Budget, ForgeCondition};
 
 /// A forge. All calls carry their own time limits (connect 3 s, whole call 15 s by default).
 pub trait Forge: Send + Sync {
+    fn features(&self) -> Features;
+
+    fn words(&self) -> ForgeWords {
+        self.features().words
+    }
+
+    fn has_auto_merge(&self) -> bool {
+        self.features().has_auto_merge
+    }
+
     /// The forge's address, by which processes identify it when they share its state.
     fn place(&self) -> &str;
 
@@ -67,7 +91,7 @@ pub trait Forge: Send + Sync {
     /// Commit id of the target branch's head.
     fn target_head(&self, project: &ProjectRef) -> impl Future<Output = Answer<String>> + Send;
 
-    /// The members of `paths` that exist at `commit`, folders included; at most ⌈paths / 100⌉ calls.
+    /// The members of `paths` that exist at `commit`, folders included.
     fn existing_paths(
         &self,
         project: &ProjectRef,
@@ -75,7 +99,7 @@ pub trait Forge: Send + Sync {
         paths: &[PathQuery],
     ) -> impl Future<Output = Answer<BTreeMap<String, ExistingFile>>> + Send;
 
-    /// The entries of a folder at `commit`; empty if there is no such folder. One call for a hundred entries.
+    /// The entries of a folder at `commit`; empty if there is no such folder. One call returns a hundred entries or more.
     fn list_folder(
         &self,
         project: &ProjectRef,
@@ -93,7 +117,8 @@ pub trait Forge: Send + Sync {
     /// Opens the branch's one merge request, or adopts the existing one in any state.
     fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> impl Future<Output = Answer<MergeRequestRef>> + Send;
 
-    /// Sets auto-merge, or merges if nothing is left to wait for; only for `head_sha`.
+    /// Sets auto-merge, or merges if nothing is left to wait for; only for `head_sha`. A forge without auto-merge only reads, and answers
+    /// [`ArmAnswer::Ready`] when the required checks have passed.
     fn arm_or_merge(
         &self,
         project: &ProjectRef,
@@ -101,6 +126,15 @@ pub trait Forge: Send + Sync {
         head_sha: &str,
         merge_message: &str,
     ) -> impl Future<Output = Answer<ArmAnswer>> + Send;
+
+    /// Merges now, only if the head is `head_sha`. The caller got [`ArmAnswer::Ready`], and has recorded the attempt.
+    fn merge(
+        &self,
+        project: &ProjectRef,
+        iid: u64,
+        head_sha: &str,
+        merge_message: &str,
+    ) -> impl Future<Output = Answer<MergeAnswer>> + Send;
 
     /// Cancels auto-merge and reads again: the answer is the state after that.
     fn disarm(&self, project: &ProjectRef, iid: u64) -> impl Future<Output = Answer<MrFacts>> + Send;
@@ -117,11 +151,11 @@ pub trait Forge: Send + Sync {
     /// Result of the target branch's own last finished pipeline at or before `commit`, and of the newest one.
     fn target_health(&self, project: &ProjectRef, commit: &str) -> impl Future<Output = Answer<TargetHealth>> + Send;
 
-    /// Why a failed pipeline failed.
-    fn job_failure(&self, project: &ProjectRef, pipeline: u64) -> impl Future<Output = Answer<JobFailure>> + Send;
+    /// Why the pipeline of this merge request failed.
+    fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> impl Future<Output = Answer<JobFailure>> + Send;
 
-    /// Runs the failed jobs of a pipeline again. Jobs that already run are left alone.
-    fn run_again(&self, project: &ProjectRef, pipeline: u64) -> impl Future<Output = Answer<()>> + Send;
+    /// Runs the failed jobs of this merge request's pipeline again. Jobs that already run are left alone.
+    fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> impl Future<Output = Answer<Rerun>> + Send;
 
     /// Open merge requests with a source branch that begins with `prefix`.
     fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> impl Future<Output = Answer<Vec<OpenMergeRequest>>> + Send;

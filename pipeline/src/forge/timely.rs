@@ -1,14 +1,9 @@
 //! A forge whose calls end with the invocation that makes them.
 
-use std::collections::BTreeMap;
 use std::future::Future;
 use std::time::Instant;
 
-use super::{
-    Answer, ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, FileContent, FolderEntry, Forge,
-    ForgeCondition, ForgeError, JobFailure, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef,
-    TargetHealth, TokenTerm,
-};
+use super::{Answer, Features, Forge, ForgeCondition, ForgeError};
 use crate::deadline::FORGE_GRACE;
 
 /// Each call has its own limit, but one method may make several calls. Together they could outlast the function,
@@ -41,7 +36,17 @@ impl<'f, F: Forge> Timely<'f, F> {
     }
 }
 
+macro_rules! in_time {
+    ($timely:ident, $($call:tt)+) => {
+        $timely.in_time($timely.forge.$($call)+).await
+    };
+}
+
 impl<F: Forge> Forge for Timely<'_, F> {
+    fn features(&self) -> Features {
+        self.forge.features()
+    }
+
     fn place(&self) -> &str {
         self.forge.place()
     }
@@ -54,75 +59,5 @@ impl<F: Forge> Forge for Timely<'_, F> {
         self.forge.heed(condition);
     }
 
-    async fn target_head(&self, project: &ProjectRef) -> Answer<String> {
-        self.in_time(self.forge.target_head(project)).await
-    }
-
-    async fn existing_paths(&self, project: &ProjectRef, commit: &str, paths: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
-        self.in_time(self.forge.existing_paths(project, commit, paths)).await
-    }
-
-    async fn list_folder(&self, project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> Answer<Vec<FolderEntry>> {
-        self.in_time(self.forge.list_folder(project, commit, folder, depth)).await
-    }
-
-    async fn read_file(&self, project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> Answer<FileContent> {
-        self.in_time(self.forge.read_file(project, commit, path, blob_id)).await
-    }
-
-    async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> Answer<CommitAnswer> {
-        self.in_time(self.forge.ensure_commit(project, plan)).await
-    }
-
-    async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> Answer<MergeRequestRef> {
-        self.in_time(self.forge.ensure_merge_request(project, plan)).await
-    }
-
-    async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> Answer<ArmAnswer> {
-        self.in_time(self.forge.arm_or_merge(project, iid, head_sha, merge_message)).await
-    }
-
-    async fn disarm(&self, project: &ProjectRef, iid: u64) -> Answer<MrFacts> {
-        self.in_time(self.forge.disarm(project, iid)).await
-    }
-
-    async fn withdraw(&self, project: &ProjectRef, iid: u64) -> Answer<MrFacts> {
-        self.in_time(self.forge.withdraw(project, iid)).await
-    }
-
-    async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> Answer<Option<MrFacts>> {
-        self.in_time(self.forge.observe(project, branch, iid)).await
-    }
-
-    async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Answer<Containment> {
-        self.in_time(self.forge.target_contains(project, carried)).await
-    }
-
-    async fn target_health(&self, project: &ProjectRef, commit: &str) -> Answer<TargetHealth> {
-        self.in_time(self.forge.target_health(project, commit)).await
-    }
-
-    async fn job_failure(&self, project: &ProjectRef, pipeline: u64) -> Answer<JobFailure> {
-        self.in_time(self.forge.job_failure(project, pipeline)).await
-    }
-
-    async fn run_again(&self, project: &ProjectRef, pipeline: u64) -> Answer<()> {
-        self.in_time(self.forge.run_again(project, pipeline)).await
-    }
-
-    async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> Answer<Vec<OpenMergeRequest>> {
-        self.in_time(self.forge.open_with_prefix(project, prefix)).await
-    }
-
-    async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> Answer<()> {
-        self.in_time(self.forge.delete_branch(project, branch)).await
-    }
-
-    async fn preflight(&self, project: &ProjectRef) -> Answer<Preflight> {
-        self.in_time(self.forge.preflight(project)).await
-    }
-
-    async fn token_term(&self) -> Answer<TokenTerm> {
-        self.in_time(self.forge.token_term()).await
-    }
+    crate::forward_forge_calls!(in_time);
 }

@@ -9,6 +9,11 @@ pub fn carries(message: &str, token_hex: &str) -> bool {
     message.lines().any(|line| line.trim_end() == expected)
 }
 
+/// The token in the last trailer of a message.
+pub fn token_of(message: &str) -> Option<&str> {
+    message.lines().rev().find_map(|line| line.trim_end().strip_prefix(TRAILER)?.strip_prefix(": "))
+}
+
 #[cfg(test)]
 mod tests {
     use super::carries;

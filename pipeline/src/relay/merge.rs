@@ -8,7 +8,7 @@ use shared::transactions::note_progress::NoteProgress;
 
 use super::open::trailer;
 use super::{Effected, Performed, Relay, message, project_of};
-use crate::forge::{ArmAnswer, Forge, MrState, PipelineState};
+use crate::forge::{ArmAnswer, Forge, MrState, PipelineState, Rerun};
 use crate::outbound::Outbound;
 use crate::settlement::RUN_AGAIN;
 
@@ -22,8 +22,9 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
             // If the pipeline failed or was cancelled before, it runs again, and the new run decides.
             let facts = self.forge.observe(&project_of(&batch), &batch.branch(), Some(iid)).await?;
             let ended = facts.filter(|facts| matches!(facts.pipeline, PipelineState::Failed | PipelineState::Canceled));
-            if let Some(pipeline) = ended.and_then(|facts| facts.pipeline_id) {
-                self.forge.run_again(&project_of(&batch), pipeline).await?;
+            if let Some(facts) = ended
+                && self.forge.run_again(&project_of(&batch), &facts).await? == Rerun::Started
+            {
                 let _ = self.store.run(&NoteProgress { batch: batch.id, step: RUN_AGAIN }).await?;
             }
         }
@@ -44,7 +45,8 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
                 tracing::info!(event = "arming_refused", batch = %batch.id, iid, reason);
                 Ok(Performed::Done)
             }
-            ArmAnswer::Closed => Ok(Performed::Done),
+            ArmAnswer::Ready => self.merge(&batch, iid, head_sha, &message).await,
+            ArmAnswer::Waits | ArmAnswer::Closed => Ok(Performed::Done),
             ArmAnswer::ForeignHead { head_sha } => {
                 let message = clip(&format!(
                     "the head of {} is {head_sha}, which is not Muster's commit, so Muster does not merge it",
@@ -77,14 +79,15 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
             return Ok(Performed::Done);
         }
         let left = if facts.state == MrState::Opened { self.forge.withdraw(&project, facts.iid).await? } else { facts };
+        let word = self.forge.words().merge_request;
         match left.state {
             MrState::Merged | MrState::Closed => Ok(Performed::Done),
             MrState::Opened => Ok(Performed::Later {
                 delay_s: None,
-                why: "the forge did not close the merge request; check that the user of Muster's token may close it".into(),
+                why: format!("the forge did not close the {word}; check that the user of Muster's token may close it"),
             }),
             MrState::Locked | MrState::Unknown => {
-                Ok(Performed::Later { delay_s: None, why: "a merge is in progress, so the merge request cannot be closed".into() })
+                Ok(Performed::Later { delay_s: None, why: format!("a merge may be in progress, so the state of the {word} is not final") })
             }
         }
     }

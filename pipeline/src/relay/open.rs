@@ -8,24 +8,28 @@ use shared::decide::render::{Members, Rendered, RenderedFile, render};
 use shared::decide::words::words;
 use shared::ids::ClaimToken;
 use shared::read::batch::{self, Batch};
+use shared::read::requesters::requested;
+use shared::state::FailCause;
 use shared::transactions::block::Block;
 use shared::transactions::deliveries::{Delivery, LeaseToken, clip};
+use shared::transactions::fail::COMMIT_TOO_SLOW;
 use shared::transactions::record_merge_request::{RecordMergeRequest, RecordMergeRequestOutcome};
 use shared::transactions::record_render::{RecordRender, RecordRenderOutcome};
 use shared::transactions::succeed::{ALREADY_APPLIED, Missing, Succeed};
 
-use super::{EffectError, Effected, Performed, Relay, message, project_of, signature};
+use super::description::description;
+use super::{EffectError, Effected, Performed, Relay, begin_fail, message, project_of, signature};
 use crate::contents::{base, first_rendering};
+use crate::forge::trailer::TRAILER;
 use crate::forge::{CommitAnswer, CommitPlan, FileAction, Forge, MergeRequestPlan, ProjectRef};
 use crate::outbound::Outbound;
 
-/// Requests listed in a description, and files; the rest is counted.
-const NAMED_REQUESTS: usize = 100;
-const NAMED_FILES: usize = 100;
+/// A commit of at most this many files is rarely slow because of its size, so it is tried a second time.
+const SMALL_COMMIT_FILES: usize = 50;
 
 /// The trailer by which a commit on the target branch is found as that of a batch.
 pub fn trailer(token: ClaimToken) -> String {
-    format!("Muster-Batch: {}", token.hex())
+    format!("{TRAILER}: {}", token.hex())
 }
 
 /// Result of rendering.
@@ -70,6 +74,7 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
                 tracing::error!(event = "alarm", alarm = "foreign_head", batch = %batch.id, head_sha, held = held.name());
                 return Ok(Performed::Done);
             }
+            CommitAnswer::TooSlow => return self.make_smaller(&batch, members.len(), plan.actions.len(), delivery).await,
             CommitAnswer::Refused { reason } => {
                 self.blame_content(&batch, "commit_refused", &format!("the forge refused the commit: {reason}")).await?;
                 return Ok(Performed::Done);
@@ -79,7 +84,9 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
         if !batch::find(&self.store, batch.id).await?.is_some_and(|now| now.may_proceed()) {
             return Ok(Performed::Done);
         }
-        let request = merge_request_plan(&batch, &head_sha, &members, title(&message), &changes);
+        let requested = requested(&self.store, batch.id).await?;
+        let description = description(&batch, &requested, &members, &changes, self.forge.features().description_bytes_max);
+        let request = MergeRequestPlan { branch: batch.branch(), head_sha: head_sha.clone(), title: title(&message), description };
         let opened = self.forge.ensure_merge_request(&project, &request).await?;
         let record =
             RecordMergeRequest { batch: batch.id, iid: opened.iid, url: opened.url, head_sha, delivery: (delivery.key.clone(), token) };
@@ -89,6 +96,19 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
             }
             RecordMergeRequestOutcome::UnknownBatch => Ok(Performed::GiveUp { why: format!("the batch {} does not exist", batch.id) }),
         }
+    }
+
+    /// Fails a batch whose commit took too long, so that smaller batches follow. No request is blamed.
+    async fn make_smaller(&self, batch: &Batch, members: usize, files: usize, delivery: &Delivery) -> Effected {
+        let why = format!("{} did not make the commit in time (files: {files})", self.forge.words().name);
+        if members == 1 || files == 1 || (files <= SMALL_COMMIT_FILES && delivery.attempts < 2) {
+            return Ok(Performed::Later { delay_s: None, why });
+        }
+        let message = format!("{why}; smaller batches follow");
+        let _ = self.store.run(&begin_fail(batch.id, FailCause::Infrastructure, COMMIT_TOO_SLOW, message)).await?;
+        // The batch has no merge request, so no webhook starts its settlement.
+        self.outbound.remind(batch.project_id, &batch.branch()).await;
+        Ok(Performed::Done)
     }
 
     /// Renders the batch on its start commit, which is stored first.
@@ -134,31 +154,4 @@ fn action(file: RenderedFile) -> FileAction {
         (Some(content), true) => FileAction::Update { path: file.path, content },
         (None, _) => FileAction::Delete { path: file.path },
     }
-}
-
-fn merge_request_plan(batch: &Batch, head_sha: &str, members: &Members, title: String, changes: &[String]) -> MergeRequestPlan {
-    let mut description =
-        format!("Opened by Muster for batch {} of partition `{}`. Merged when its pipeline passes.\n\n", batch.id, batch.partition);
-    for (operation, _) in members.iter().take(NAMED_REQUESTS) {
-        description += &format!("- `{operation}`\n");
-    }
-    if members.len() > NAMED_REQUESTS {
-        description += &format!("- and {} more\n", members.len() - NAMED_REQUESTS);
-    }
-    description += &fenced(changes);
-    description += &format!("\n{}\n", trailer(batch.token));
-    MergeRequestPlan { branch: batch.branch(), head_sha: head_sha.to_owned(), title, description }
-}
-
-/// Formats the changes as code, in which the forge interprets neither mentions nor commands. No line can end the code block, because each
-/// line begins with a path.
-fn fenced(changes: &[String]) -> String {
-    let mut text = "\n~~~text\n".to_owned();
-    for change in changes.iter().take(NAMED_FILES) {
-        text += &format!("{change}\n");
-    }
-    if changes.len() > NAMED_FILES {
-        text += &format!("and {} more files\n", changes.len() - NAMED_FILES);
-    }
-    text + "~~~\n"
 }

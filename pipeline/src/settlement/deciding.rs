@@ -40,9 +40,11 @@ pub(super) async fn decide_fully<F: Forge, E: Outbound>(
                 (merge_sha, missing) = (landed.commit, landed.missing);
             }
             Next::AskJobs if asked.jobs.is_none() => {
-                let Some(pipeline) = observed.facts.as_ref().and_then(|facts| facts.pipeline_id) else { return Ok(unknown()) };
-                match relay.forge.job_failure(&project_of(batch), pipeline).await {
+                let Some(facts) = &observed.facts else { return Ok(unknown()) };
+                match relay.forge.job_failure(&project_of(batch), facts).await {
                     Ok(JobFailure::Script { runs }) => asked.jobs = Some(Jobs::Script { runs }),
+                    // No further run is possible, so it counts as if all runs were used.
+                    Ok(JobFailure::ScriptWithoutRerun) => asked.jobs = Some(Jobs::Script { runs: u64::MAX }),
                     Ok(JobFailure::Running) => asked.jobs = Some(Jobs::Running),
                     Ok(JobFailure::Infrastructure { reasons }) => {
                         asked.jobs = Some(Jobs::Infrastructure);

@@ -13,6 +13,11 @@ use crate::forge::{Carried, Containment, Forge, ForgeError, Mergeability, MrFact
 use crate::outbound::Outbound;
 use crate::relay::{Relay, project_of};
 
+/// Step of a batch while the forge does not say whether it checks the merge request or has found a conflict.
+pub(super) const CONFLICT_SUSPECTED: &str = "conflict_suspected";
+/// After this time in that step, it is a conflict. Gitea's check takes up to 6 s, and the first reminder comes after 10 s.
+const CONFLICT_CERTAIN_S: i64 = 8;
+
 /// The merge request as the decision reads it, with the facts behind it.
 pub(super) struct Observed {
     pub merge_request: MergeRequestState,
@@ -50,6 +55,9 @@ fn state_of(batch: &Batch, facts: &MrFacts) -> MergeRequestState {
             },
             stuck: match facts.mergeability {
                 Mergeability::Conflict => Some(Stuck::Conflict),
+                Mergeability::MaybeConflict if batch.step == CONFLICT_SUSPECTED && batch.step_age_s >= CONFLICT_CERTAIN_S => {
+                    Some(Stuck::Conflict)
+                }
                 Mergeability::NeedsRebase => Some(Stuck::NeedsRebase),
                 Mergeability::Held(_) if facts.mergeability.awaited().is_some() => Some(Stuck::Person),
                 _ => None,
@@ -99,7 +107,9 @@ impl Landed {
 pub async fn look<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch) -> Result<Look, StoreError> {
     let observed = observe(&relay.forge, batch).await;
     let Landed { on_target, commit, missing } = ask_target(relay, batch, observed.facts.as_ref()).await?;
-    Ok(Look { merge_request: observed.merge_request, on_target, commit, missing, url: observed.facts.map(|facts| facts.url) })
+    let is_merging = batch.state().is_merge_uncertain() && commit.is_none();
+    let merge_request = if is_merging { MergeRequestState::Locked } else { observed.merge_request };
+    Ok(Look { merge_request, on_target, commit, missing, url: observed.facts.map(|facts| facts.url) })
 }
 
 pub(super) async fn ask_target<F: Forge, E: Outbound>(

@@ -35,7 +35,9 @@ pub fn problems(template: &str) -> Vec<String> {
     let literal = PLACES.iter().fold(template.to_owned(), |text, place| text.replace(place, ""));
     check(literal.contains(['{', '}']), "contains a brace that belongs to none of {approval_refs}, {count}, {partition} and {batch_id}");
     let lower = template.to_lowercase().replace(['_', '-'], " ");
-    check(lower.contains("[skip ci]") || lower.contains("[ci skip]"), "contains [skip ci], so no pipeline would check a batch");
+    for mark in ["[skip ci]", "[ci skip]", "[no ci]", "[skip actions]", "[actions skip]", "skip checks:"] {
+        check(lower.contains(mark), &format!("contains {mark}, so no pipeline would check a batch"));
+    }
     check(lower.contains("muster batch:"), "contains the line Muster-Batch, which Muster writes itself");
     problems
 }
@@ -115,6 +117,7 @@ mod tests {
             ("a\tb", "control character"),
             ("{subject_id}", "brace"),
             ("x [ci-skip]", "pipeline"),
+            ("x [Skip Actions]", "pipeline"),
             ("x\n\nMuster-Batch: 1", "Muster-Batch"),
         ] {
             let found = problems(template);

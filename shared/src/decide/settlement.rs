@@ -6,13 +6,16 @@
 mod facts;
 
 use crate::state::{BatchStatus, FailCause};
-pub use facts::{Asked, BatchState, Jobs, MergeRequestState, OnTarget, Overdue, Pipeline, Stuck, Target};
+pub use facts::{Asked, BatchState, Jobs, MERGE_UNCERTAIN_S, MergeRequestState, OnTarget, Overdue, Pipeline, Stuck, Target};
 
 /// Code of a batch that is on the target branch with other content than was rendered: its partition is paused.
 const MERGED_OTHER_CONTENT: &str = "merged_other_content";
 
 /// Code of a batch if its pipeline failed by its content.
 pub const PIPELINE_FAILED: &str = "pipeline_failed";
+
+/// A call to merge has ended after this time, with or without an answer.
+const MERGE_CALL_S: i64 = 20;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Next {
@@ -44,6 +47,20 @@ pub enum Next {
 
 /// Decides one step. If the result is a question, call this function again with the answer.
 pub fn decide(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> Next {
+    let Some(age_s) = batch.merge_attempt_age_s.filter(|_| batch.status.is_active()) else { return by_status(batch, merge_request, asked) };
+    // After a call to merge, the forge can call a merge request open or closed although its commit reaches the target branch.
+    match (merge_request, asked.on_target) {
+        (MergeRequestState::Unreachable, _) => Next::Wait,
+        // The forge first writes the branch, and then marks the merge request as merged.
+        (MergeRequestState::Opened { .. }, _) if age_s < MERGE_CALL_S => Next::Wait,
+        (_, None) => Next::AskTarget,
+        (_, Some(OnTarget::Yes | OnTarget::OtherContent)) => by_status(batch, &MergeRequestState::Merged, asked),
+        (_, Some(OnTarget::No | OnTarget::Unknown)) if batch.is_merge_uncertain() => Next::Wait,
+        (_, Some(OnTarget::No | OnTarget::Unknown)) => by_status(batch, merge_request, asked),
+    }
+}
+
+fn by_status(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> Next {
     match (batch.status, batch.failing) {
         (BatchStatus::Succeeded, _) => Next::Ended,
         (BatchStatus::Failed, _) => after_failure(merge_request, asked),

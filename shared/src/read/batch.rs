@@ -7,6 +7,7 @@ use crate::decide::render::Members;
 use crate::decide::settlement::{BatchState, Overdue};
 use crate::error::StoreError;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
+use crate::layout::Layout;
 use crate::request::{Change, undo};
 use crate::state::BatchStatus;
 use crate::store::Store;
@@ -28,10 +29,15 @@ pub struct Batch {
     pub start_sha: Option<String>,
     pub head_sha: Option<String>,
     pub step: String,
+    /// Seconds since the step began.
+    pub step_age_s: i64,
+    /// As in [`BatchState`].
+    pub merge_attempt_age_s: Option<i64>,
     pub project: String,
     pub project_id: Option<u64>,
     pub target_branch: String,
     pub allowed_prefixes: Vec<String>,
+    pub layout: Layout,
     pub members: usize,
     /// Template for the text of its commits; `None`: Muster's own text.
     pub message_template: Option<String>,
@@ -73,6 +79,7 @@ impl Batch {
             infra_attempts: self.infra_attempts,
             infra_attempts_max: self.infra_attempts_max,
             overdue: self.overdue,
+            merge_attempt_age_s: self.merge_attempt_age_s,
             members: self.members as u64,
             unblocked: self.is_unblocked(),
             job_retries: self.job_retries,
@@ -86,11 +93,14 @@ const READ_BATCH: &str = "/* batch.read_batch */ \
            CASE WHEN LEFT(b.step, 6) = 'waits_' THEN 0 \
                 WHEN b.mr_iid IS NULL AND b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.not_started_s SECOND THEN 1 \
                 WHEN b.progress_at < CURRENT_TIMESTAMP(6) - INTERVAL p.no_progress_s SECOND THEN 2 \
-                WHEN b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.total_s SECOND THEN 3 ELSE 0 END AS overdue, b.version \
+                WHEN b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.total_s SECOND THEN 3 ELSE 0 END AS overdue, b.version, \
+           TIMESTAMPDIFF(SECOND, b.progress_at, CURRENT_TIMESTAMP(6)) AS step_age_s, \
+           TIMESTAMPDIFF(SECOND, b.merge_attempt_at, CURRENT_TIMESTAMP(6)) AS merge_attempt_age_s \
     FROM merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?";
 
 const READ_PROJECT: &str = "/* batch.read_project */ \
-    SELECT project, project_id, target_branch, allowed_prefixes, infra_attempts, job_retries, convictions, message_template \
+    SELECT project, project_id, target_branch, allowed_prefixes, infra_attempts, job_retries, convictions, message_template, \
+           path_template, entry_template \
     FROM merge_partition WHERE partition_key = ?";
 
 const COUNT_CLAIMED_ROWS: &str = "/* batch.count_claimed_rows */ \
@@ -107,10 +117,6 @@ const LIST_ACTIVE: &str = "/* batch.list_active */ \
 
 const LIST_MEMBERS_NOT_EXPELLED: &str = "/* batch.list_members_not_expelled */ \
     SELECT operation_id FROM merge_batch_member WHERE batch_id = ? AND (outcome IS NULL OR outcome <> 6) ORDER BY position";
-
-const LIST_APPROVAL_REFS: &str = "/* batch.list_approval_refs */ \
-    SELECT o.approval_ref FROM merge_batch_member m JOIN operation o ON o.operation_id = m.operation_id \
-    WHERE m.batch_id = ? AND (m.outcome IS NULL OR m.outcome <> 6) AND o.approval_ref IS NOT NULL ORDER BY m.position";
 
 const READ_CONTENTS: &str = "/* batch.read_contents */ \
     SELECT c.operation_id, c.content FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
@@ -143,6 +149,8 @@ struct BatchRow {
     start_sha: Option<String>,
     head_sha: Option<String>,
     step: String,
+    step_age_s: i64,
+    merge_attempt_age_s: Option<i64>,
     /// Number of the limit that has passed; 0: none.
     overdue: usize,
     version: u64,
@@ -159,6 +167,8 @@ struct ProjectRow {
     job_retries: u64,
     convictions: u64,
     message_template: Option<String>,
+    path_template: String,
+    entry_template: Option<String>,
 }
 
 /// `None`: there is no such batch.
@@ -179,11 +189,15 @@ pub async fn find(store: &Store, batch: BatchId) -> Result<Option<Batch>, StoreE
         start_sha: row.start_sha,
         head_sha: row.head_sha,
         step: row.step,
+        step_age_s: row.step_age_s,
+        merge_attempt_age_s: row.merge_attempt_age_s,
         project: settings.project,
         project_id: settings.project_id,
         target_branch: settings.target_branch,
         allowed_prefixes: serde_json::from_str(&settings.allowed_prefixes)
             .map_err(|why| StoreError::corrupt(format!("allowed prefixes of {partition}: {why}")))?,
+        layout: Layout::stored(&settings.path_template, settings.entry_template.as_deref())
+            .map_err(|why| StoreError::corrupt(format!("entry template of {partition}: {why}")))?,
         partition,
         members,
         message_template: settings.message_template,
@@ -216,7 +230,7 @@ pub async fn active_batches(store: &Store) -> Result<Vec<BatchId>, StoreError> {
 
 /// The approvals that the requesters of a batch named, in their order in the batch.
 pub async fn approval_refs(store: &Store, batch: BatchId) -> Result<Vec<String>, StoreError> {
-    Ok(store.rows::<(String,)>(LIST_APPROVAL_REFS, (batch,)).await?.into_iter().map(|(given,)| given).collect())
+    Ok(super::requesters::requested(store, batch).await?.into_iter().filter_map(|one| one.approval_ref).collect())
 }
 
 /// The change of every member that was not expelled, in their order in the batch.

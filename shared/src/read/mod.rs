@@ -18,6 +18,7 @@ pub mod ops_show;
 pub mod partitions;
 pub mod plan;
 pub mod rejected;
+pub mod requesters;
 pub mod requests;
 pub mod spellings;
 pub mod status;

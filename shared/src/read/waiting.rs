@@ -72,8 +72,11 @@ const READ_PATHS_OF_WAITING: &str = "/* claim.read_paths_of_waiting */ \
     STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id WHERE p.path NOT LIKE '/%'";
 
 /// Whether the partition's last batch consisted of suspects: the next one then takes fresh requests.
+/// What earlier batches mean for this one: whether the last one had suspects, and the lower limit after a commit that was too slow.
 const READ_LAST_WAS_SUSPECTS: &str = "/* claim.read_last_was_suspects */ \
-    SELECT suspect_of IS NOT NULL FROM merge_batch FORCE INDEX (idx_partition_created) \
+    SELECT suspect_of IS NOT NULL, \
+           (SELECT reduced_max_requests FROM merge_partition WHERE partition_key = ? AND reduced_until > CURRENT_TIMESTAMP(6)) \
+    FROM merge_batch FORCE INDEX (idx_partition_created) \
     WHERE partition_key = ? AND id <> ? ORDER BY created_at DESC, id DESC LIMIT 1";
 
 /// A row of the waiting set.
@@ -213,6 +216,8 @@ pub struct Seen {
     pub candidates: Vec<Candidate>,
     pub touched: BTreeMap<OperationId, Vec<Touched>>,
     pub chosen: Chosen,
+    /// The limits that applied. They are lower than the given ones after a commit that was too slow.
+    pub limits: ClaimLimits,
 }
 
 /// Reads the oldest requests. Some of them may have to wait for others, so it reads more if the round is not full. `batch`: the new batch.
@@ -227,7 +232,9 @@ pub(crate) async fn look<R: Rows + Send>(
         Claimable::All => READ_OLDEST_WAITING,
         Claimable::Revokes => READ_OLDEST_REVOKES,
     };
-    let last_was_suspects = rows.read::<(i64,)>(READ_LAST_WAS_SUSPECTS, (partition, batch).into()).await?.first() == Some(&(1,));
+    let earlier = rows.read::<(bool, Option<usize>)>(READ_LAST_WAS_SUSPECTS, (partition, partition, batch).into()).await?.pop();
+    let (last_was_suspects, reduced) = earlier.unwrap_or_default();
+    let limits = ClaimLimits { max_requests: limits.max_requests.min(reduced.unwrap_or(usize::MAX)), ..limits };
     let mut window = (limits.max_requests * WINDOW_FACTOR).min(WINDOW_MAX);
     let mut touched = BTreeMap::new();
     loop {
@@ -245,7 +252,7 @@ pub(crate) async fn look<R: Rows + Send>(
         add_touched(&mut touched, read)?;
         let chosen = choose(&candidates, &touched, limits, last_was_suspects);
         if chosen.is_full || is_all || window == LOOKED_AT_MAX {
-            return Ok(Seen { candidates, touched, chosen });
+            return Ok(Seen { candidates, touched, chosen, limits });
         }
         window = LOOKED_AT_MAX;
     }

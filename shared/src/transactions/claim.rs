@@ -220,7 +220,7 @@ impl Claim {
         let seen = look(tx, &self.partition, batch, limits, claimable).await?;
         if seen.chosen.suspect_of.is_none() && early.is(&seen.chosen.members) {
             // It is the turn of the new requests, but they are held back. A bisection does not wait for them.
-            return Ok(choose(&seen.candidates, &seen.touched, limits, false));
+            return Ok(choose(&seen.candidates, &seen.touched, seen.limits, false));
         }
         Ok(seen.chosen)
     }

@@ -1,10 +1,11 @@
 //! Second step of failing: the merge request is final and not merged, so the batch ends as FAILED.
 //!
-//! Guard: the batch is RUNNING or BLOCKED and `begin_fail` has said why.
+//! Guard: the batch is RUNNING or BLOCKED, `begin_fail` has said why, and no merge of it is uncertain.
 //! Refusals: `Preempted`, `UnknownBatch`.
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
 use crate::decide::bisect::Members;
+use crate::decide::settlement::MERGE_UNCERTAIN_S;
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{Effect, kind};
@@ -23,7 +24,16 @@ pub struct Fail {
 const FAIL_FAILING_BATCH: &str = "/* fail.fail_failing_batch */ \
     UPDATE merge_batch SET status = 3, code = fail_code, settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, step = 'failed', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status IN (1, 4) AND fail_code IS NOT NULL";
+    WHERE id = ? AND status IN (1, 4) AND fail_code IS NOT NULL \
+      AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)";
+
+/// Code of a batch whose commit took the forge too long.
+pub const COMMIT_TOO_SLOW: &str = "commit_too_slow";
+
+/// The limit ends by itself, because a forge may be slow only for a short time.
+const REDUCE_BATCHES: &str = "/* fail.reduce_batches */ \
+    UPDATE merge_partition SET reduced_max_requests = ?, reduced_until = CURRENT_TIMESTAMP(6) + INTERVAL 30 MINUTE, version = version + 1 \
+    WHERE partition_key = ?";
 
 impl Guarded for Fail {
     const NAME: &'static str = "fail";
@@ -34,7 +44,7 @@ impl Guarded for Fail {
     }
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SettleOutcome>, StoreError> {
-        let write = (FAIL_FAILING_BATCH, (&self.by, self.batch).into());
+        let write = (FAIL_FAILING_BATCH, (&self.by, self.batch, MERGE_UNCERTAIN_S).into());
         let settling = match settling::begin(tx, self.batch, write, &self.by).await? {
             Ok(settling) => settling,
             Err(outcome) => return refuse(outcome),
@@ -83,11 +93,13 @@ pub(super) async fn end_members(
     effects.extend([Effect::publish_batch("batch.failed", &batch, BatchStatus::Failed), Effect::delete_branch(&batch)]);
     let is_outdated = reason.cause == FailCause::Infrastructure && reason.code.as_deref().is_some_and(|code| OUTDATED.contains(&code));
     let waits = ends.iter().any(|end| end.outcome == MemberOutcome::Requeued);
-    if (is_outdated && waits) || ends.iter().any(leaves_suspect) || others_wait(partition, reason.cause) {
+    let is_too_slow = reason.code.as_deref() == Some(COMMIT_TOO_SLOW);
+    let writes = if is_too_slow { vec![(REDUCE_BATCHES, (ends.len().div_ceil(2), &batch.partition).into())] } else { Vec::new() };
+    if ((is_outdated || is_too_slow) && waits) || ends.iter().any(leaves_suspect) || others_wait(partition, reason.cause) {
         // The waiting requests do not wait for the schedule, nor does a change that is to be rendered on the branch's new head.
         effects.push(Effect::on_batch(kind::START_ROUND, &batch));
     }
-    if members::end(tx, &batch, by, ends, OfBatch { effects, ..OfBatch::default() }).await? {
+    if members::end(tx, &batch, by, ends, OfBatch { writes, effects, ..OfBatch::default() }).await? {
         commit(SettleOutcome::Settled)
     } else {
         rerun(SettleOutcome::Preempted { status: row.status })

@@ -3,10 +3,11 @@
 //! In all other cases `begin_fail` and `fail` end a batch, after Git was asked. Here an operator has checked that the batch is not on the
 //! target branch. If it merges nevertheless, it is reconciled as a late merge.
 //!
-//! Guard: the batch is RUNNING or BLOCKED, failing or not, at the version that the operator was shown.
+//! Guard: the batch is RUNNING or BLOCKED, failing or not, at the version that the operator was shown. No merge of it is uncertain.
 //! Refusals: `Preempted`, `UnknownBatch`.
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
+use crate::decide::settlement::MERGE_UNCERTAIN_S;
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::Effect;
@@ -35,7 +36,8 @@ const FAIL_ACTIVE_BATCH_OF_VERSION: &str = "/* fail_as_ordered.fail_active_batch
     UPDATE merge_batch SET status = 3, code = ?, fail_code = ?, fail_cause = ?, message = ?, \
         fail_at = COALESCE(fail_at, CURRENT_TIMESTAMP(6)), settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, step = 'failed', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status IN (1, 4) AND version = ?";
+    WHERE id = ? AND status IN (1, 4) AND version = ? \
+      AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)";
 
 impl Guarded for FailAsOrdered {
     const NAME: &'static str = "fail_as_ordered";
@@ -46,7 +48,7 @@ impl Guarded for FailAsOrdered {
     }
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SettleOutcome>, StoreError> {
-        let columns = (&self.code, &self.code, self.cause, &self.message, &self.by, self.batch, self.version);
+        let columns = (&self.code, &self.code, self.cause, &self.message, &self.by, self.batch, self.version, MERGE_UNCERTAIN_S);
         let settling = match settling::begin(tx, self.batch, (FAIL_ACTIVE_BATCH_OF_VERSION, columns.into()), &self.by).await? {
             Ok(settling) => settling,
             Err(outcome) => return refuse(outcome),

@@ -15,6 +15,7 @@ pub mod fail_as_ordered;
 pub mod forget;
 pub mod members;
 pub mod note_forge;
+pub mod note_merge_attempt;
 pub mod note_progress;
 pub mod pause;
 pub mod purge;

@@ -75,6 +75,8 @@ commands! {
     RecordDeliveries: "record_deliveries",
     Rearm: "rearm",
     NoteProgress: "note_progress",
+    BeginMerge: "note_merge_attempt",
+    MergeRefused: "note_merge_attempt",
     NoteForge: "note_forge",
     Pause: "pause",
     /// Closes the partition.

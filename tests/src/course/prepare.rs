@@ -7,6 +7,7 @@ use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::batch_row::SettleOutcome;
 use shared::transactions::command::CommandOutcome;
 use shared::transactions::deliveries::{LeaseDeliveries, Scope};
+use shared::transactions::note_merge_attempt::{Attempt, NoteMergeAttempt, NoteMergeAttemptOutcome};
 use shared::transactions::record_merge_request::RecordMergeRequestOutcome;
 use shared::transactions::withdraw::WithdrawOutcome;
 
@@ -111,6 +112,10 @@ impl Command {
                     let leased = world.run(&LeaseDeliveries { scope, most: 100, token: cast.lease() }).await;
                     assert_eq!(leased.len(), found, "three admissions and the claim; its merge request");
                 }
+            }
+            Self::MergeRefused => {
+                let begins = NoteMergeAttempt { batch: cast.batch, token: cast.lease(), attempt: Attempt::Begins };
+                assert_eq!(world.run(&begins).await, NoteMergeAttemptOutcome::Noted);
             }
             Self::Rearm => {
                 let outcome = world.run(&record_merge_request(cast.batch, cast.iid())).await;

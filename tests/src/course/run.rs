@@ -19,6 +19,7 @@ use shared::transactions::fail_as_ordered::FailAsOrdered;
 use shared::transactions::forget::rows::{ForgetRows, Place};
 use shared::transactions::forget::{EndForgetting, Forget};
 use shared::transactions::note_forge::{ForgeCondition, NoteForge};
+use shared::transactions::note_merge_attempt::{Attempt, NoteMergeAttempt};
 use shared::transactions::note_progress::NoteProgress;
 use shared::transactions::pause::{Pause, Rounds};
 use shared::transactions::purge::{Purge, PurgeContents, PurgeDated};
@@ -96,6 +97,8 @@ impl Command {
             Self::RecordDeliveries => spawned(store, RecordDeliveries { token: cast.lease(), outcomes: outcomes(cast) }),
             Self::Rearm => spawned(store, Rearm { batch, effect: RepeatedEffect::Arm }),
             Self::NoteProgress => spawned(store, NoteProgress { batch, step: "pipeline_underway" }),
+            Self::BeginMerge => spawned(store, NoteMergeAttempt { batch, token: LeaseToken(token(&own).0), attempt: Attempt::Begins }),
+            Self::MergeRefused => spawned(store, NoteMergeAttempt { batch, token: cast.lease(), attempt: Attempt::Refused }),
             Self::NoteForge => {
                 let detail = Some("asked to wait".to_owned());
                 let condition = ForgeCondition { state: ForgeState::Limited, hold_s: 60, detail, budget: None };

@@ -17,13 +17,14 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 17] = [
+const STATELESS: [&str; 18] = [
     "begin_fail",
     "end_forgetting",
     "forget",
     "forget_rows",
     "lease_deliveries",
     "note_forge",
+    "note_merge_attempt",
     "note_progress",
     "pause",
     "purge",

@@ -187,6 +187,8 @@ each_command!(
     results_of_effects_are_recorded_once_or_not_at_all: RecordDeliveries,
     an_effect_is_repeated_once_or_not_at_all: Rearm,
     a_new_step_is_noted_once_or_not_at_all: NoteProgress,
+    a_merge_attempt_is_noted_once_or_not_at_all: BeginMerge,
+    a_refused_merge_is_noted_once_or_not_at_all: MergeRefused,
     a_limit_of_the_forge_is_noted_whole_or_not_at_all: NoteForge,
     a_partition_is_paused_once_or_not_at_all: Pause,
     a_partition_is_closed_once_or_not_at_all: SetPartition,

@@ -98,6 +98,8 @@ each_command!(
     a_record_of_results_and_every_other: RecordDeliveries,
     rearming_and_every_other: Rearm,
     a_new_step_and_every_other: NoteProgress,
+    a_merge_attempt_and_every_other: BeginMerge,
+    a_refused_merge_and_every_other: MergeRefused,
     a_note_of_a_forge_and_every_other: NoteForge,
     a_pause_and_every_other: Pause,
     the_closing_of_a_partition_and_every_other: SetPartition,

@@ -117,6 +117,8 @@ each_command!(
     a_killed_record_of_results_is_there_whole_or_not_at_all: RecordDeliveries,
     a_killed_rearming_is_there_whole_or_not_at_all: Rearm,
     a_killed_note_of_a_step_is_there_whole_or_not_at_all: NoteProgress,
+    a_killed_note_of_a_merge_attempt_is_there_whole_or_not_at_all: BeginMerge,
+    a_killed_note_of_a_refused_merge_is_there_whole_or_not_at_all: MergeRefused,
     a_killed_note_of_a_forge_is_there_whole_or_not_at_all: NoteForge,
     a_killed_pause_is_there_whole_or_not_at_all: Pause,
     a_killed_change_of_a_partition_is_there_whole_or_not_at_all: SetPartition,

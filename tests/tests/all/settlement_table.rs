@@ -59,6 +59,7 @@ fn plain(status: BatchStatus, failing: bool) -> BatchState {
         infra_attempts: 0,
         infra_attempts_max: 5,
         overdue: None,
+        merge_attempt_age_s: None,
         members: 2,
         unblocked: false,
         job_retries: 1,

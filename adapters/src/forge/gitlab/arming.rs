@@ -80,6 +80,7 @@ pub(super) async fn board(gitlab: &GitLab, project: &ProjectRef, iid: u64, head_
 
 #[cfg(test)]
 mod tests {
+    use super::super::holds::held;
     use super::*;
 
     #[test]
@@ -87,7 +88,7 @@ mod tests {
         for (mergeability, pipeline, expected) in [
             (Mergeability::Ready, PipelineState::Underway, Way::Arm),
             (Mergeability::Waiting, PipelineState::Underway, Way::Arm),
-            (Mergeability::Held("not_approved".into()), PipelineState::Passed, Way::Arm),
+            (held("not_approved"), PipelineState::Passed, Way::Arm),
             (Mergeability::Ready, PipelineState::Passed, Way::Merge),
             (Mergeability::Ready, PipelineState::Manual, Way::Merge),
             (Mergeability::Ready, PipelineState::Absent, Way::MergeIfNoneComes),

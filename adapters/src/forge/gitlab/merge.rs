@@ -54,7 +54,7 @@ pub(super) async fn arm_or_merge(
 /// This token has just read the merge request. So it is valid, and lacks the right to merge here.
 fn may_not_merge(error: ForgeError, project: &ProjectRef) -> ForgeError {
     match error {
-        ForgeError::Unauthorized { detail } => ForgeError::Refused {
+        ForgeError::Unauthorized { detail, .. } => ForgeError::Refused {
             detail: format!(
                 "the user of Muster's token may not merge into {} ({detail}); allow this user to merge into the protected branch",
                 project.target_branch
@@ -117,7 +117,7 @@ fn refused(facts: &MrFacts, reply: &Reply) -> ArmAnswer {
 
 fn not_yet(facts: &MrFacts, reply: &Reply) -> String {
     let status = match &facts.mergeability {
-        Mergeability::Held(word) => format!("held by the forge: {word}"),
+        Mergeability::Held(hold) => format!("held by the forge: {}", hold.word),
         Mergeability::Unchecked => UNCHECKED.to_owned(),
         Mergeability::Waiting | Mergeability::Ready | Mergeability::Conflict | Mergeability::NeedsRebase => {
             format!("the forge answered {} {}", reply.status, reply.text())
@@ -151,7 +151,7 @@ fn settled(facts: &MrFacts, project: &ProjectRef, head_sha: &str) -> Option<ArmA
     match &facts.mergeability {
         Mergeability::Conflict => never(format!("it conflicts with {}", facts.target_branch)),
         Mergeability::NeedsRebase => never(format!("{} has new commits, and the project merges only by fast-forward", facts.target_branch)),
-        Mergeability::Held(word) if word == "commits_status" => never("its source branch is missing or has no commits".to_owned()),
+        Mergeability::Held(hold) if hold.word == "commits_status" => never("its source branch is missing or has no commits".to_owned()),
         _ if facts.armed => Some(ArmAnswer::Armed),
         // The project does not require pipelines to pass, so GitLab would merge. Muster does not.
         Mergeability::Ready if matches!(facts.pipeline, PipelineState::Failed | PipelineState::FailedOnTrain | PipelineState::Canceled) => {
@@ -160,12 +160,13 @@ fn settled(facts: &MrFacts, project: &ProjectRef, head_sha: &str) -> Option<ArmA
         // GitLab would refuse now, and the attempt costs two calls.
         Mergeability::Unchecked => not_yet(UNCHECKED),
         // Auto-merge can be set while people still have something to do. GitLab says whether it can.
-        Mergeability::Ready | Mergeability::Waiting | Mergeability::Held(_) => None,
+        Mergeability::Ready | Mergeability::Waiting | Mergeability::MaybeConflict | Mergeability::Held(_) => None,
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::holds::held;
     use super::*;
 
     const HEAD: &str = "1111111111111111111111111111111111111111";
@@ -227,10 +228,10 @@ mod tests {
         }
         assert!(matches!(decided(MrFacts { head_sha: None, ..opened() }), Some(ArmAnswer::NotYet { .. })));
         assert!(matches!(decided(MrFacts { mergeability: Mergeability::Unchecked, ..opened() }), Some(ArmAnswer::NotYet { .. })));
-        for mergeability in [Mergeability::Conflict, Mergeability::NeedsRebase, Mergeability::Held("commits_status".into())] {
+        for mergeability in [Mergeability::Conflict, Mergeability::NeedsRebase, held("commits_status")] {
             assert!(matches!(decided(MrFacts { mergeability, ..opened() }), Some(ArmAnswer::Never { .. })));
         }
-        for mergeability in [Mergeability::Ready, Mergeability::Waiting, Mergeability::Held("not_approved".into())] {
+        for mergeability in [Mergeability::Ready, Mergeability::Waiting, held("not_approved")] {
             assert_eq!(decided(MrFacts { mergeability, ..opened() }), None);
         }
         assert_eq!(decided(MrFacts { armed: true, ..opened() }), Some(ArmAnswer::Armed));

@@ -44,7 +44,7 @@ pub(super) async fn problems(client: &Client) -> Result<Vec<String>, ForgeError>
     };
     let reply = match read(client).await {
         Ok(reply) => reply,
-        Err(ForgeError::Unauthorized { detail }) => return Ok(unreadable(detail)),
+        Err(ForgeError::Unauthorized { detail, .. }) => return Ok(unreadable(detail)),
         Err(error) => return Err(error),
     };
     match reply.status {

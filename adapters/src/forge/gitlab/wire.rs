@@ -3,6 +3,7 @@
 
 use serde::Deserialize;
 
+use super::holds::held;
 use crate::forge::{Mergeability, MrFacts, MrState, PipelineState};
 
 #[derive(Debug, Deserialize)]
@@ -135,7 +136,7 @@ impl MergeRequest {
             (Some("mergeable"), _) => Mergeability::Ready,
             (Some("conflict"), _) if known => Mergeability::Conflict,
             (Some("need_rebase"), _) => Mergeability::NeedsRebase,
-            (Some(word), _) if NEEDS_A_PERSON.contains(&word) => Mergeability::Held(word.to_owned()),
+            (Some(word), _) if NEEDS_A_PERSON.contains(&word) => held(word),
             (Some("preparing" | "unchecked" | "checking"), _) => Mergeability::Unchecked,
             (Some(_), _) => Mergeability::Waiting,
             // Servers before 15.6 have only the old field.
@@ -265,8 +266,8 @@ mod tests {
 
     #[test]
     fn a_held_merge_request_keeps_gitlabs_status() {
-        let held = with(json!({"detailed_merge_status": "not_approved"})).mergeability();
-        assert_eq!(held, Mergeability::Held("not_approved".into()));
+        let found = with(json!({"detailed_merge_status": "not_approved"})).mergeability();
+        assert_eq!(found, held("not_approved"));
     }
 
     #[test]

@@ -5,11 +5,9 @@ use reqwest::Url;
 /// The forge cannot be called with these options; nothing was sent.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum BadForgeOptions {
-    #[error(
-        "GITLAB_URL is {given:?}, which is not an http or https URL; give the address of your GitLab, such as https://gitlab.example.com"
-    )]
+    #[error("the address is {given:?}, which is not an http or https URL; give the address of your forge, such as https://git.example.com")]
     BaseUrl { given: String },
-    #[error("GITLAB_TOKEN is empty or has characters that cannot stand in a header; give a token with scope `api`")]
+    #[error("the token is empty or has characters that cannot stand in a header; copy it from the forge again")]
     Token,
 }
 

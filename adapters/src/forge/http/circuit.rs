@@ -200,7 +200,7 @@ mod tests {
         let (circuit, now) = (Circuit::default(), Instant::now());
         for _ in 0..2 * FAILURES_MAX {
             circuit.note(now, Some(&unreachable()));
-            circuit.note(now, Some(&ForgeError::Unauthorized { detail: "401".into() }));
+            circuit.note(now, Some(&ForgeError::Unauthorized { detail: "401".into(), needs: "" }));
         }
         assert_eq!(circuit.admit(now), Ok(()));
     }

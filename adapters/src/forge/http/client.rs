@@ -105,6 +105,10 @@ impl Client {
         self.whole(call, Method::PUT, route, Some(json(call, body)?)).await
     }
 
+    pub async fn patch(&self, call: &'static str, route: &str, body: &impl Serialize) -> Result<Reply, ForgeError> {
+        self.whole(call, Method::PATCH, route, Some(json(call, body)?)).await
+    }
+
     pub async fn delete(&self, call: &'static str, route: &str) -> Result<Reply, ForgeError> {
         self.whole(call, Method::DELETE, route, None).await
     }
@@ -124,7 +128,7 @@ impl Client {
         self.circuit.admit(Instant::now())?;
         let asking = async {
             let response = self.send(call, method, route, body).await?;
-            take_body(call, self.call_timeout, response).await
+            take_body(call, self.api.token_needs, self.call_timeout, response).await
         };
         self.noted(asking.await)
     }
@@ -164,7 +168,7 @@ impl Client {
     }
 }
 
-async fn take_body(call: &'static str, limit: Duration, mut response: Response) -> Result<Taken, ForgeError> {
+async fn take_body(call: &'static str, needs: &'static str, limit: Duration, mut response: Response) -> Result<Taken, ForgeError> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(|error| lost(limit, error))? {
         if body.len() + chunk.len() > BODY_LIMIT {
@@ -172,11 +176,11 @@ async fn take_body(call: &'static str, limit: Duration, mut response: Response) 
         }
         body.extend_from_slice(&chunk);
     }
-    judge(call, response.status().as_u16(), response.headers(), body).map(Taken::Whole)
+    judge(call, needs, response.status().as_u16(), response.headers(), body).map(Taken::Whole)
 }
 
 /// Interprets the answers that mean the same for every call.
-fn judge(call: &'static str, status: u16, headers: &HeaderMap, body: Vec<u8>) -> Result<Reply, ForgeError> {
+fn judge(call: &'static str, needs: &'static str, status: u16, headers: &HeaderMap, body: Vec<u8>) -> Result<Reply, ForgeError> {
     let said = || {
         let reply = Reply { call, status, body: body.clone(), next_page: None, clock: None };
         format!("{status} {}", reply.text()).trim_end().to_owned()
@@ -184,16 +188,16 @@ fn judge(call: &'static str, status: u16, headers: &HeaderMap, body: Vec<u8>) ->
     match status {
         429 => Err(ForgeError::RateLimited { retry_after_s: retry_after_s(headers) }),
         408 | 500.. => Err(ForgeError::Unreachable { detail: said() }),
-        301 | 308 => {
+        301 | 307 | 308 => {
             let to = headers.get(LOCATION).and_then(|value| value.to_str().ok()).unwrap_or("an unnamed place");
             Err(ForgeError::NotFound { what: format!("the project under this name: it has moved to {to}") })
         }
         // A proxy refuses a large body with its own page. That says something about the body, not about reaching the forge.
         413 => Ok(Reply { call, status, body, next_page: None, clock: clock(headers) }),
         _ if is_html(&body) => Err(ForgeError::Unreachable { detail: said() }),
-        401 => Err(ForgeError::Unauthorized { detail: said() }),
+        401 => Err(ForgeError::Unauthorized { detail: said(), needs }),
         403 if words(&body).contains("read-only") => Err(ForgeError::Unreachable { detail: said() }),
-        403 => Err(ForgeError::Unauthorized { detail: said() }),
+        403 => Err(ForgeError::Unauthorized { detail: said(), needs }),
         _ => Ok(Reply { call, status, body, next_page: next_page(headers), clock: clock(headers) }),
     }
 }
@@ -207,8 +211,15 @@ fn next_page(headers: &HeaderMap) -> Option<String> {
     target.split_once('?').map(|(_, query)| query.to_owned())
 }
 
+const NO_ANSWER: &str = "no answer within";
+
+/// Whether the time limit of Muster or of a proxy ended the call.
+pub(crate) fn is_timeout(error: &ForgeError) -> bool {
+    matches!(error, ForgeError::Unreachable { detail } if [NO_ANSWER, "408", "504", "524"].iter().any(|start| detail.starts_with(start)))
+}
+
 fn lost(limit: Duration, error: reqwest::Error) -> ForgeError {
-    let detail = if error.is_timeout() { format!("no answer within {} s", limit.as_secs_f32()) } else { chain(error) };
+    let detail = if error.is_timeout() { format!("{NO_ANSWER} {} s", limit.as_secs_f32()) } else { chain(error) };
     ForgeError::Unreachable { detail }
 }
 
@@ -237,46 +248,4 @@ fn json(call: &'static str, body: &impl Serialize) -> Result<Vec<u8>, ForgeError
 }
 
 #[cfg(test)]
-mod tests {
-    #![allow(clippy::unwrap_used)]
-
-    use super::*;
-
-    fn judged(status: u16, body: &str) -> Result<Reply, ForgeError> {
-        judge("x", status, &HeaderMap::new(), body.as_bytes().to_vec())
-    }
-
-    #[test]
-    fn status_and_body_determine_the_common_errors() {
-        use ForgeError::{RateLimited, Unauthorized, Unreachable};
-        assert!(matches!(judged(408, r#"{"error":"Request timed out"}"#), Err(Unreachable { .. })));
-        assert!(matches!(judged(500, ""), Err(Unreachable { .. })));
-        assert!(matches!(judged(502, "<html>"), Err(Unreachable { .. })));
-        assert!(matches!(judged(200, "<html>sign in</html>"), Err(Unreachable { .. })));
-        assert!(matches!(judged(404, "<html>"), Err(Unreachable { .. })));
-        assert!(matches!(judged(401, r#"{"message":"401 Unauthorized"}"#), Err(Unauthorized { .. })));
-        assert!(matches!(judged(403, r#"{"error":"insufficient_scope"}"#), Err(Unauthorized { .. })));
-        let read_only = r#"{"message":"You cannot perform write operations on a read-only instance"}"#;
-        assert!(matches!(judged(403, read_only), Err(Unreachable { .. })));
-        assert_eq!(judged(429, "Retry later").unwrap_err(), RateLimited { retry_after_s: 30 });
-        for status in [200, 201, 204, 400, 404, 405, 406, 409, 413, 422] {
-            assert_eq!(judged(status, r#"{"message":"m"}"#).unwrap().status, status);
-        }
-        assert_eq!(judged(413, "<html>413</html>").unwrap().status, 413);
-    }
-
-    #[test]
-    fn a_redirect_of_a_renamed_project_is_not_followed() {
-        let headers = HeaderMap::from_iter([(LOCATION, HeaderValue::from_static("https://h/api/v4/projects/7"))]);
-        let error = judge("x", 301, &headers, Vec::new()).unwrap_err();
-        assert!(matches!(&error, ForgeError::NotFound { what } if what.contains("projects/7")), "{error}");
-    }
-
-    #[test]
-    fn the_next_page_comes_from_the_link_header_without_its_host() {
-        let link = r#"<https://inner.example/api/v4/x?page=1&per_page=2>; rel="first", <https://inner.example/api/v4/x?page=3&per_page=2>; rel="next""#;
-        let headers = HeaderMap::from_iter([(LINK, HeaderValue::from_static(link))]);
-        assert_eq!(next_page(&headers).as_deref(), Some("page=3&per_page=2"));
-        assert_eq!(next_page(&HeaderMap::new()), None);
-    }
-}
+mod tests;

@@ -27,4 +27,6 @@ pub(crate) struct Api {
     pub root: &'static str,
     pub token_header: &'static str,
     pub token_prefix: &'static str,
+    /// The rights that the token needs, as a sentence.
+    pub token_needs: &'static str,
 }

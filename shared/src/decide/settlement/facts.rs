@@ -12,6 +12,8 @@ pub struct BatchState {
     pub infra_attempts: u64,
     pub infra_attempts_max: u64,
     pub overdue: Option<Overdue>,
+    /// Seconds since Muster's last call to merge began. `None`: there was no call, or the forge refused it.
+    pub merge_attempt_age_s: Option<i64>,
     pub members: u64,
     /// An operator has unblocked it, and its failed pipeline has not run again yet.
     pub unblocked: bool,
@@ -19,6 +21,17 @@ pub struct BatchState {
     pub job_retries: u64,
     /// After this many convictions in a row, without a success between them, the pipeline is considered broken.
     pub convictions: u64,
+}
+
+/// For this time after a call to merge began, the forge may still put the commit on the target branch. It is twice the time limit of the
+/// function that makes the call.
+pub const MERGE_UNCERTAIN_S: i64 = 120;
+
+impl BatchState {
+    /// Whether a merge by Muster may still reach the target branch.
+    pub fn is_merge_uncertain(&self) -> bool {
+        self.merge_attempt_age_s.is_some_and(|age_s| age_s < MERGE_UNCERTAIN_S)
+    }
 }
 
 /// Which of the three time limits has passed.

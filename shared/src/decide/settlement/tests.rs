@@ -17,6 +17,7 @@ fn batch(status: BatchStatus, failing: bool) -> BatchState {
         infra_attempts: 0,
         infra_attempts_max: 5,
         overdue: None,
+        merge_attempt_age_s: None,
         members: 1,
         unblocked: false,
         job_retries: 1,
@@ -197,4 +198,19 @@ fn a_time_limit_blocks_a_locked_merge_instead_of_ending_it() {
     assert_eq!(act(&overdue, &MergeRequestState::Locked, OnTarget::No), Next::Block { code: "locked_past_deadline" });
     assert_eq!(act(&overdue, &MergeRequestState::Merged, OnTarget::No), Next::Block { code: "merged_not_on_target" });
     assert_eq!(act(&batch(BatchStatus::Running, false), &MergeRequestState::Locked, OnTarget::No), Next::Wait);
+}
+
+#[test]
+fn after_a_call_to_merge_only_git_ends_the_batch_until_the_result_is_certain() {
+    for (status, failing) in [BatchStatus::Running, BatchStatus::Blocked].into_iter().flat_map(|status| [(status, false), (status, true)]) {
+        for merge_request in merge_request_states().into_iter().filter(|state| *state != MergeRequestState::Unreachable) {
+            let plain = BatchState { overdue: Some(Overdue::Total), ..batch(status, failing) };
+            let after = |age_s, answer| act(&BatchState { merge_attempt_age_s: Some(age_s), ..plain.clone() }, &merge_request, answer);
+            let is_open = matches!(merge_request, MergeRequestState::Opened { .. });
+            let found = [after(0, OnTarget::Yes), after(20, OnTarget::Yes), after(119, OnTarget::No), after(120, OnTarget::No)];
+            let at_once = if is_open { Next::Wait } else { Next::Succeed };
+            let expected = [at_once, Next::Succeed, Next::Wait, act(&plain, &merge_request, OnTarget::No)];
+            assert_eq!(found, expected, "{plain:?} {merge_request:?}");
+        }
+    }
 }

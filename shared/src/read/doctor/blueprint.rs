@@ -15,10 +15,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V12__changes_in_place.sql"),
     include_str!("../../../../migrations/V13__lists_of_accesses.sql"),
     include_str!("../../../../migrations/V14__persons_who_are_forgotten.sql"),
+    include_str!("../../../../migrations/V15__merges_by_muster.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 14;
+pub const VERSION: i64 = 15;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

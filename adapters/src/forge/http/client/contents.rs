@@ -39,7 +39,7 @@ impl Client {
     async fn each_chunk(&self, call: &'static str, route: &str, mut take: impl FnMut(&[u8]) + Send) -> Result<(), ForgeError> {
         let mut response = self.send(call, Method::GET, route, None).await?;
         if !response.status().is_success() {
-            return match take_body(call, self.call_timeout, response).await? {
+            return match take_body(call, self.api.token_needs, self.call_timeout, response).await? {
                 Taken::Whole(reply) => Err(reply.unexpected()),
                 Taken::TooLarge => Err(too_large(call)),
             };

@@ -1,0 +1,128 @@
+//! The description of a merge request: who asked for what, and which files change.
+//!
+//! Text from requesters stands only in code, where a forge shows no links, mentions or HTML, and runs no commands.
+
+use serde_json::Value;
+use shared::decide::render::Members;
+use shared::ids::{SubjectId, TargetKey};
+use shared::layout::Layout;
+use shared::layout::attributes::attributes;
+use shared::read::batch::Batch;
+use shared::read::requesters::Requested;
+use shared::request::{Change, Request};
+use shared::state::Action;
+
+use super::open::trailer;
+
+/// Most files that are listed; the rest is counted.
+const NAMED_FILES: usize = 100;
+/// Longest text in a cell of the table, in characters.
+const CELL_MAX: usize = 255;
+/// A forge closes or reopens an issue if its number follows a word with one of these parts. GitLab does so also in code.
+const ISSUE_VERBS: [&str; 5] = ["clos", "fix", "resolv", "implement", "reopen"];
+
+const HEADING: &str = "| Action | Subject | Target | Role | Ends (UTC) | Requested by | Approval | Request |\n|-|-|-|-|-|-|-|-|\n";
+
+/// The text has less than `bytes_max` bytes, and always ends with the trailer.
+pub(super) fn description(batch: &Batch, requested: &[Requested], members: &Members, changes: &[String], bytes_max: usize) -> String {
+    let rows = requested.iter().map(|one| {
+        let change = members.iter().find(|(operation, _)| *operation == one.operation_id);
+        row(one, change.and_then(|(_, change)| role(&batch.layout, one, change)).as_deref())
+    });
+    let rows = listed(rows, requested.len(), bytes_max / 4 * 3, "requests");
+    // No line can end the code block, because each line has a path, a colon and more text.
+    let files = listed(changes.iter().take(NAMED_FILES).map(|line| inert(line)), changes.len(), bytes_max / 5, "files");
+    format!(
+        "Opened by Muster for batch {} of partition `{}`. Merged when its pipeline passes.\n\n{HEADING}{rows}\n~~~text\n{files}~~~\n\n{}\n",
+        batch.id,
+        batch.partition,
+        trailer(batch.token)
+    )
+}
+
+/// The first lines that fit into `bytes_max`, and the number of the others.
+fn listed(lines: impl Iterator<Item = String>, total: usize, bytes_max: usize, what: &str) -> String {
+    let (mut text, mut left) = (String::new(), total);
+    for line in lines {
+        if text.len() + line.len() >= bytes_max {
+            break;
+        }
+        text = text + &line + "\n";
+        left -= 1;
+    }
+    if left == 0 { text } else { format!("{text}\nand {left} more {what}\n") }
+}
+
+fn row(one: &Requested, role: Option<&str>) -> String {
+    let action = match one.action {
+        Action::Grant if one.changes => "change",
+        Action::Grant => "grant",
+        Action::Revoke => "**revoke**",
+    };
+    let cells = [
+        action.to_owned(),
+        code(&one.subject_id),
+        code(&one.target_key),
+        code(role.unwrap_or_default()),
+        one.ends_at.clone().unwrap_or_default(),
+        code(&one.requested_by),
+        code(one.approval_ref.as_deref().unwrap_or_default()),
+        code(one.operation_id.as_str()),
+    ];
+    format!("| {} |", cells.join(" | "))
+}
+
+/// The role that a grant writes, by the partition's layout or by its own change.
+fn role(layout: &Layout, one: &Requested, change: &Change) -> Option<String> {
+    if one.action == Action::Revoke {
+        return None;
+    }
+    let request = Request::found(SubjectId::parse(one.subject_id.clone()).ok()?, TargetKey::parse(one.target_key.clone()).ok()?);
+    let of_own_change = || attributes(change, &one.subject_id, &one.target_key)?.remove("role");
+    Some(match layout.attributes_of(change, &request).remove("role").or_else(of_own_change)? {
+        Value::String(text) => text,
+        other => other.to_string(),
+    })
+}
+
+/// Code in a cell of a table. A backtick would end the code, and a bar would end the cell, so similar characters replace them.
+fn code(text: &str) -> String {
+    let more = if text.chars().count() > CELL_MAX { "…" } else { "" };
+    let text = inert(&text.chars().take(CELL_MAX).collect::<String>()).replace('`', "'").replace('|', "¦");
+    if text.trim().is_empty() { String::new() } else { format!("`{text}{more}`") }
+}
+
+/// One line that closes no issue, and that does not change the direction of the text after it.
+fn inert(text: &str) -> String {
+    let is_hidden = |character: char| character.is_control() || matches!(character, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let is_verb = |word: &str| ISSUE_VERBS.iter().any(|verb| word.to_lowercase().contains(verb));
+    let line = text.replace(is_hidden, "\u{fffd}");
+    // The forges look for a plain space after the verb, and a no-break space looks the same.
+    line.split_inclusive(' ').map(|word| if is_verb(word) { word.replace(' ', "\u{a0}") } else { word.to_owned() }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_requesters_text_cannot_leave_its_cell_or_close_an_issue() {
+        for (given, written) in [
+            ("CHG-1 @all <b>", "`CHG-1 @all <b>`"),
+            ("a` | [x](y) `", "`a' ¦ [x](y) '`"),
+            ("a\n/merge\r\u{202e}", "`a\u{fffd}/merge\u{fffd}\u{fffd}`"),
+            ("Fixes #12, (closes: #13", "`Fixes\u{a0}#12, (closes:\u{a0}#13`"),
+            ("  ", ""),
+        ] {
+            assert_eq!(code(given), written);
+        }
+        assert_eq!(code(&"ä".repeat(300)), format!("`{}…`", "ä".repeat(CELL_MAX)));
+    }
+
+    #[test]
+    fn lines_that_do_not_fit_are_counted() {
+        let lines = || ["one", "two", "three"].map(str::to_owned).into_iter();
+        assert_eq!(listed(lines(), 3, 14, "files"), "one\ntwo\nthree\n");
+        assert_eq!(listed(lines(), 3, 7, "files"), "one\n\nand 2 more files\n");
+    }
+}

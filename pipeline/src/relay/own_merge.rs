@@ -1,0 +1,68 @@
+//! Merges a batch on a forge without auto-merge. The database records the attempt before the forge hears of it.
+
+use shared::StoreError;
+use shared::decide::settlement::{Next, infrastructure};
+use shared::read::batch::Batch;
+use shared::state::FailCause;
+use shared::transactions::block::Block;
+use shared::transactions::deliveries::{LeaseToken, clip};
+use shared::transactions::note_merge_attempt::{Attempt, NoteMergeAttempt, NoteMergeAttemptOutcome};
+use shared::transactions::note_progress::NoteProgress;
+
+use super::{Effected, Performed, Relay, begin_fail, project_of};
+use crate::forge::{Containment, Forge, MergeAnswer};
+use crate::outbound::Outbound;
+use crate::settlement::{WAITS_FOR_PEOPLE, carried};
+
+impl<F: Forge, E: Outbound> Relay<F, E> {
+    /// If the result of the call is unknown, the effect ends. The settlement asks Git, and orders a new attempt when that is safe.
+    pub(super) async fn merge(&self, batch: &Batch, iid: u64, head_sha: &str, message: &str) -> Effected {
+        let project = project_of(batch);
+        // A merge that was cut off can leave the merge request open, with its commit on the target branch.
+        let has_landed = match carried(&self.store, batch, None).await? {
+            Some(carried) => self.forge.target_contains(&project, &carried).await? != Containment::No,
+            None => false,
+        };
+        // The attempt is recorded in that case too, because it makes the settlement ask Git about an open merge request.
+        let begins = NoteMergeAttempt { batch: batch.id, token: LeaseToken::random(), attempt: Attempt::Begins };
+        let is_allowed = self.store.run(&begins).await? == NoteMergeAttemptOutcome::Noted;
+        if !is_allowed || has_landed {
+            return Ok(Performed::Done);
+        }
+        let answer = match self.forge.merge(&project, iid, head_sha, message).await {
+            Err(error) if error.may_have_had_effect() => {
+                tracing::warn!(event = "merge_uncertain", batch = %batch.id, iid, %error);
+                self.outbound.remind(batch.project_id, &batch.branch()).await;
+                return Ok(Performed::Done);
+            }
+            answer => answer,
+        };
+        if answer != Ok(MergeAnswer::Merged) {
+            let _ = self.store.run(&NoteMergeAttempt { attempt: Attempt::Refused, ..begins }).await?;
+        }
+        match answer? {
+            MergeAnswer::Merged => {}
+            MergeAnswer::NotYet { reason } => return Ok(Performed::Later { delay_s: None, why: reason }),
+            MergeAnswer::Conflict => self.make_again(batch, "conflict").await?,
+            MergeAnswer::NeedsRebase => self.make_again(batch, "needs_rebase").await?,
+            MergeAnswer::NeedsPeople { reason } => {
+                tracing::info!(event = "arming_refused", batch = %batch.id, iid, reason);
+                let _ = self.store.run(&NoteProgress { batch: batch.id, step: WAITS_FOR_PEOPLE }).await?;
+            }
+            MergeAnswer::ContentRefused { reason } => {
+                self.blame_content(batch, "commit_refused", &format!("the forge refused to merge the commit: {reason}")).await?;
+            }
+        }
+        Ok(Performed::Done)
+    }
+
+    /// The batch is outdated, and only the answer to the merge shows that. Its members wait again, unless this was their last attempt.
+    async fn make_again(&self, batch: &Batch, code: &'static str) -> Result<(), StoreError> {
+        let message = clip(&format!("{code}: {}", batch.mr_url.as_deref().unwrap_or_default()));
+        let _ = match infrastructure(&batch.state(), code) {
+            Next::Block { code } => self.store.run(&Block { batch: batch.id, code: code.into(), message }).await?,
+            _ => self.store.run(&begin_fail(batch.id, FailCause::Infrastructure, code, message)).await?,
+        };
+        Ok(())
+    }
+}

@@ -1,0 +1,84 @@
+//! What the settlement does for a batch that cannot end yet.
+
+use std::time::{Duration, Instant};
+
+use shared::StoreError;
+use shared::read::batch::Batch;
+use shared::state::BatchStatus;
+use shared::transactions::note_progress::{NoteProgress, NoteProgressOutcome};
+use shared::transactions::rearm::{Rearm, RepeatedEffect};
+
+use super::look::{CONFLICT_SUSPECTED, Observed};
+use crate::forge::{Forge, Mergeability, MrFacts, MrState, PipelineState};
+use crate::outbound::Outbound;
+use crate::relay::{Relay, RelayReport};
+
+/// Step of a batch that needs something other than an approval from people.
+pub(crate) const WAITS_FOR_PEOPLE: &str = "waits_for_people";
+
+/// The batch cannot be settled yet: records new progress, repeats effects that were undone on the forge, and performs due effects.
+pub(super) async fn wait<F: Forge, E: Outbound>(
+    relay: &Relay<F, E>,
+    batch: &Batch,
+    observed: &Observed,
+    step: Option<&'static str>,
+    patience: Duration,
+    deadline: Instant,
+) -> Result<RelayReport, StoreError> {
+    if let Some(facts) = &observed.facts
+        && batch.may_proceed()
+    {
+        let step = step.unwrap_or_else(|| step_of(batch, facts));
+        let is_new = relay.store.run(&NoteProgress { batch: batch.id, step }).await? == NoteProgressOutcome::Moved;
+        if is_new && step == CONFLICT_SUSPECTED {
+            // No webhook reports the end of the forge's check.
+            relay.outbound.remind(batch.project_id, &batch.branch()).await;
+        }
+    }
+    // An effect that was undone on the forge is performed again, unless it is already pending.
+    if let Some(facts) = observed.facts.as_ref().filter(|facts| facts.state == MrState::Opened)
+        && let Some(effect) = repeated_effect(batch, facts, relay.forge.has_auto_merge())
+    {
+        let _ = relay.store.run(&Rearm { batch: batch.id, effect }).await?;
+    }
+    relay.drive_batch(batch.id, patience, deadline).await
+}
+
+/// The effect that an open merge request needs, by the state of its batch.
+fn repeated_effect(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> Option<RepeatedEffect> {
+    let needs_arming = if has_auto_merge { !facts.armed } else { facts.is_due_to_merge() && !batch.state().is_merge_uncertain() };
+    match batch.status {
+        _ if batch.is_failing() => Some(RepeatedEffect::Withdraw { iid: facts.iid }),
+        // If the pipeline ended badly, the merge request is not armed. After a new run it is armed again.
+        BatchStatus::Running if facts.pipeline.has_ended_badly() => None,
+        BatchStatus::Running if needs_arming && batch.mr_iid.is_some() => Some(RepeatedEffect::Arm),
+        BatchStatus::Blocked if facts.armed => Some(RepeatedEffect::Disarm),
+        BatchStatus::Running | BatchStatus::Blocked | BatchStatus::Succeeded | BatchStatus::Failed => None,
+    }
+}
+
+/// While a step `waits_…` lasts, no limit runs.
+fn step_of(batch: &Batch, facts: &MrFacts) -> &'static str {
+    match (facts.state, facts.pipeline) {
+        (MrState::Locked, _) => "merging",
+        (MrState::Merged, _) => "merged",
+        _ if batch.state().is_merge_uncertain() => "merging",
+        (MrState::Closed, _) => "closed",
+        (_, PipelineState::Failed) => "pipeline_failed",
+        (_, PipelineState::FailedOnTrain) => "pipeline_failed_on_train",
+        (_, PipelineState::Canceled) => "pipeline_canceled",
+        (_, PipelineState::Skipped) => "pipeline_skipped",
+        _ if facts.mergeability == Mergeability::MaybeConflict => CONFLICT_SUSPECTED,
+        _ if facts.mergeability.lacks_approval() => match facts.approvals.as_ref().map_or(0, |approvals| approvals.given) {
+            0 => "waits_for_approval",
+            1 => "waits_for_approval_after_1",
+            2 => "waits_for_approval_after_2",
+            _ => "waits_for_approval_after_3_or_more",
+        },
+        _ if facts.mergeability.awaited().is_some() => WAITS_FOR_PEOPLE,
+        (_, PipelineState::Absent) => "pipeline_absent",
+        (_, PipelineState::Underway) => "pipeline_underway",
+        (_, PipelineState::Passed) => "pipeline_passed",
+        (_, PipelineState::Manual) => "pipeline_manual",
+    }
+}

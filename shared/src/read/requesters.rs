@@ -1,0 +1,33 @@
+//! Who asked for what in a batch. The text of its commit and of its merge request is made from this.
+
+use mysql_async::prelude::FromRow;
+
+use crate::error::StoreError;
+use crate::ids::{BatchId, OperationId};
+use crate::state::Action;
+use crate::store::Store;
+
+#[derive(Debug, Clone, FromRow)]
+pub struct Requested {
+    pub operation_id: OperationId,
+    pub action: Action,
+    /// A grant that changes an existing access.
+    pub changes: bool,
+    pub subject_id: String,
+    pub target_key: String,
+    pub requested_by: String,
+    /// Such as `2027-01-31 09:00`, in UTC.
+    pub ends_at: Option<String>,
+    pub approval_ref: Option<String>,
+}
+
+const LIST_REQUESTED: &str = "/* batch.list_requested_not_expelled */ \
+    SELECT o.operation_id, o.action, o.changes, o.subject_id, o.target_key, o.requested_by, \
+           DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i') AS ends_at, o.approval_ref \
+    FROM merge_batch_member m JOIN operation o ON o.operation_id = m.operation_id \
+    WHERE m.batch_id = ? AND (m.outcome IS NULL OR m.outcome <> 6) ORDER BY m.position";
+
+/// The members that were not expelled, in their order in the batch.
+pub async fn requested(store: &Store, batch: BatchId) -> Result<Vec<Requested>, StoreError> {
+    store.rows(LIST_REQUESTED, (batch,)).await
+}
