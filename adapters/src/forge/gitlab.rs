@@ -36,7 +36,7 @@ use super::http::{Api, client, reply};
 use super::{
     ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry, Forge,
     ForgeCondition, ForgeError, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest,
-    PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, trailer,
+    PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, git, trailer,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;
@@ -156,7 +156,7 @@ impl Forge for GitLab {
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Result<Containment, ForgeError> {
-        contains::target_contains(&self.client, project, carried).await
+        git::target_contains(&contains::Repository { client: &self.client, project }, carried).await
     }
 
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> Result<TargetHealth, ForgeError> {

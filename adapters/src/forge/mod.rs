@@ -1,9 +1,13 @@
 //! The forges that Muster works with. Each has one folder with its client and its webhook reader.
 
+mod any;
+mod git;
+pub mod gitea;
 pub mod gitlab;
 mod http;
 pub mod webhook;
 
+pub use any::{AnyForge, ForgeKind};
 pub use http::ForgeOptions;
 pub use http::address::BadForgeOptions;
 pub use http::probe::{CallProbe, Moment};

@@ -3,22 +3,18 @@
 //! GitLab has no compare-and-swap for the head of a branch. The name of the branch makes the write idempotent: it is a
 //! function of the claim token, and without `force` the API refuses a branch that exists. Such a branch is read and adopted.
 
-use std::collections::BTreeMap;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 
 use super::branches;
 use super::client::Client;
-use super::contains::differing_paths;
-use super::files::blob_id_of;
+use super::contains::Repository;
 use super::refusal::{CommitRefusal, of_commit};
 use super::reply::Reply;
 use super::route::of_project;
-use super::trailer::carries;
 use super::wire::Commit;
-use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ProjectRef};
+use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ProjectRef, git};
 
 #[derive(Serialize)]
 struct NewCommit<'a> {
@@ -99,20 +95,7 @@ async fn adopt(client: &Client, project: &ProjectRef, plan: &CommitPlan) -> Resu
         404 => return Err(branches::unknown_project(project)),
         _ => return Err(reply.unexpected()),
     };
-    let ours = carries(commit.message(), &plan.token_hex) && commit.parents() == [plan.start_sha.as_str()];
-    if ours && differing_paths(client, project, &head_sha, &expected(plan)).await?.is_empty() {
-        return Ok(CommitAnswer::Committed { head_sha });
-    }
-    Ok(CommitAnswer::Foreign { head_sha })
-}
-
-/// Blob id of each path after the plan; `None` where it is gone.
-fn expected(plan: &CommitPlan) -> BTreeMap<String, Option<String>> {
-    let after = |action: &FileAction| match action {
-        FileAction::Create { path, content } | FileAction::Update { path, content } => (path.clone(), Some(blob_id_of(content.as_bytes()))),
-        FileAction::Delete { path } => (path.clone(), None),
-    };
-    plan.actions.iter().map(after).collect()
+    git::adopt(&Repository { client, project }, plan, commit.into()).await
 }
 
 fn written(action: &FileAction) -> Action<'_> {

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use serde_json::json;
-use sha1::Digest as _;
 
 use super::branches::unknown_project;
 use super::client::Client;
 use super::refusal::is_passing;
 use super::reply::Reply;
 use super::route::{encoded, of_project, with_query};
+use crate::forge::git::file_content;
 use crate::forge::{EDITED_BYTES_MAX, ExistingFile, FileContent, ForgeError, Kind, PathQuery, ProjectRef};
 
 /// GitLab's largest page.
@@ -101,18 +101,8 @@ async fn sha256_of(client: &Client, project: &ProjectRef, commit: &str, path: Op
     client.sha256_of("read a file", &raw(project, commit, path)).await.map(Some)
 }
 
-/// Blob id that the file's content would have in Git; `None` if it is larger than any file of ours.
-pub(super) async fn blob_id_of_content(
-    client: &Client,
-    project: &ProjectRef,
-    commit: &str,
-    path: &str,
-) -> Result<Option<String>, ForgeError> {
-    Ok(client.bytes_of("read a file", &raw(project, commit, path), EDITED_BYTES_MAX).await?.map(|content| blob_id_of(&content)))
-}
-
 /// With `lfs`, GitLab answers with the content of the file instead of the pointer that Git stores.
-fn raw(project: &ProjectRef, commit: &str, path: &str) -> String {
+pub(super) fn raw(project: &ProjectRef, commit: &str, path: &str) -> String {
     with_query(&of_project(project, &format!("repository/files/{}/raw", encoded(path))), &[("ref", commit), ("lfs", "true")])
 }
 
@@ -125,22 +115,7 @@ pub(super) async fn read_file(
 ) -> Result<FileContent, ForgeError> {
     const CALL: &str = "read a file";
     let route = of_project(project, &format!("repository/files/{}/raw", encoded(path)));
-    let Some(content) = client.bytes_of(CALL, &with_query(&route, &[("ref", commit)]), EDITED_BYTES_MAX).await? else {
-        return Ok(FileContent::TooLarge);
-    };
-    // The login page of a proxy comes with status 200, too.
-    if blob_id_of(&content) != blob_id {
-        return Err(ForgeError::Unreachable { detail: format!("the answer to {CALL:?} is not the file's content") });
-    }
-    Ok(String::from_utf8(content).map_or(FileContent::NotText, FileContent::Text))
-}
-
-/// Git's object id of a blob with this content.
-pub(super) fn blob_id_of(content: &[u8]) -> String {
-    let mut hash = sha1::Sha1::new();
-    hash.update(format!("blob {}\0", content.len()));
-    hash.update(content);
-    hex::encode(hash.finalize())
+    file_content(client.bytes_of(CALL, &with_query(&route, &[("ref", commit)]), EDITED_BYTES_MAX).await?, blob_id)
 }
 
 /// `None` if GitLab shows no project with this path.

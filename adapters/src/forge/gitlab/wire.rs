@@ -4,7 +4,7 @@
 use serde::Deserialize;
 
 use super::holds::held;
-use crate::forge::{Mergeability, MrFacts, MrState, PipelineState};
+use crate::forge::{Mergeability, MrFacts, MrState, PipelineState, git};
 
 #[derive(Debug, Deserialize)]
 pub(super) struct Commit {
@@ -15,11 +15,13 @@ pub(super) struct Commit {
     parent_ids: Option<Vec<String>>,
 }
 
-impl Commit {
-    pub fn message(&self) -> &str {
-        self.message.as_deref().unwrap_or_default()
+impl From<Commit> for git::Commit {
+    fn from(found: Commit) -> Self {
+        Self { id: found.id, message: found.message.unwrap_or_default(), parents: found.parent_ids.unwrap_or_default() }
     }
+}
 
+impl Commit {
     pub fn parents(&self) -> &[String] {
         self.parent_ids.as_deref().unwrap_or_default()
     }

@@ -1,0 +1,154 @@
+//! Questions to Git that are the same on every forge: is a batch on the target branch, and has a commit our content?
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sha1::Digest as _;
+
+use super::trailer::carries;
+use super::{Answer, Carried, CommitAnswer, CommitPlan, Containment, ExistingFile, FileAction, FileContent, ForgeError, Kind, PathQuery};
+
+/// Commits of the target branch that are searched for our trailer.
+const SEARCHED_MAX: usize = 5_000;
+
+#[derive(Debug, Clone)]
+pub(super) struct Commit {
+    pub id: String,
+    pub message: String,
+    pub parents: Vec<String>,
+}
+
+/// One repository and its target branch, as a forge's API shows them.
+pub(super) trait Git: Sync {
+    /// The commit, if the target branch contains it.
+    fn reachable(&self, id: &str) -> impl Future<Output = Answer<Option<Commit>>> + Send;
+
+    /// One page of the target's commits after `start`, the newest first, and the query of the next page.
+    fn commits_since(&self, start: &str, page: Option<&str>) -> impl Future<Output = Answer<(Vec<Commit>, Option<String>)>> + Send;
+
+    fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> impl Future<Output = Answer<BTreeMap<String, ExistingFile>>> + Send;
+
+    /// A file's content, also if Git LFS stores it. `None`: it is larger than any file of ours.
+    fn content(&self, commit: &str, path: &str) -> impl Future<Output = Answer<Option<Vec<u8>>>> + Send;
+}
+
+/// Checks the commits that the forge names as the merge. If there are none, searches the target's commits since the start. The content is
+/// compared at the commit that brought the work to the branch. A merge can change the content of our own commit, and later commits can
+/// change it at the branch's head.
+pub(super) async fn target_contains(git: &impl Git, carried: &Carried) -> Answer<Containment> {
+    let mut landed_by = None;
+    for id in &carried.landed_as {
+        let Some(commit) = git.reachable(id).await? else { continue };
+        let is_ours = is_ours(&commit, carried) || commit.parents.iter().any(|parent| Some(parent) == carried.head_sha.as_ref());
+        let outermost = landed_by.get_or_insert(commit.id);
+        if is_ours {
+            return judged(git, carried, outermost).await;
+        }
+    }
+    search(git, carried).await
+}
+
+fn is_ours(commit: &Commit, carried: &Carried) -> bool {
+    Some(&commit.id) == carried.head_sha.as_ref() || carries(&commit.message, &carried.token_hex)
+}
+
+/// Searches the newest commits first, so that a merge comes before the commits that it merged.
+async fn search(git: &impl Git, carried: &Carried) -> Answer<Containment> {
+    let mut merged_by: BTreeMap<String, String> = BTreeMap::new();
+    let mut judged_at = BTreeSet::new();
+    let (mut other, mut page, mut searched) = (None, None, 0);
+    while searched < SEARCHED_MAX {
+        let (commits, next) = git.commits_since(&carried.start_sha, page.as_deref()).await?;
+        searched += commits.len().max(1);
+        for commit in commits {
+            merged_by.extend(commit.parents.iter().skip(1).map(|parent| (parent.clone(), commit.id.clone())));
+            if !is_ours(&commit, carried) {
+                continue;
+            }
+            let landed_by = merged_by.get(&commit.id).unwrap_or(&commit.id);
+            if !judged_at.insert(landed_by.clone()) {
+                continue;
+            }
+            match judged(git, carried, landed_by).await? {
+                yes @ Containment::Yes { .. } => return Ok(yes),
+                found => other = other.or(Some(found)),
+            }
+        }
+        if next.is_none() {
+            return Ok(other.unwrap_or(Containment::No));
+        }
+        page = next;
+    }
+    // The search for the merge ends after so many commits. It is still possible to check whether our own commit is on the branch.
+    if let Some(head) = &carried.head_sha
+        && git.reachable(head).await?.is_some()
+    {
+        return judged(git, carried, head).await;
+    }
+    let start = &carried.start_sha;
+    let detail = format!("after {start} the branch has more commits than Muster reads, so it is unknown whether the batch is among them");
+    Err(ForgeError::Unexpected { call: "list commits", status: 200, detail })
+}
+
+/// Compares the content at a commit of the target branch with the batch.
+pub(super) async fn judged(git: &impl Git, carried: &Carried, commit: &str) -> Answer<Containment> {
+    let paths = differing_paths(git, commit, &carried.blobs).await?;
+    let commit = commit.to_owned();
+    Ok(if paths.is_empty() { Containment::Yes { commit } } else { Containment::OtherContent { commit, paths } })
+}
+
+/// Adopts the head of our branch if it is the commit that this plan would make.
+pub(super) async fn adopt(git: &impl Git, plan: &CommitPlan, head: Commit) -> Answer<CommitAnswer> {
+    let after = |action: &FileAction| match action {
+        FileAction::Create { path, content } | FileAction::Update { path, content } => (path.clone(), Some(blob_id_of(content.as_bytes()))),
+        FileAction::Delete { path } => (path.clone(), None),
+    };
+    let expected = plan.actions.iter().map(after).collect();
+    let is_ours = carries(&head.message, &plan.token_hex) && head.parents == [plan.start_sha.as_str()];
+    if is_ours && differing_paths(git, &head.id, &expected).await?.is_empty() {
+        return Ok(CommitAnswer::Committed { head_sha: head.id });
+    }
+    Ok(CommitAnswer::Foreign { head_sha: head.id })
+}
+
+/// Paths whose blob at the commit is not the expected one (`None`: absent). A file in Git LFS is compared by its
+/// content, because its blob is a pointer that the forge wrote instead of ours.
+async fn differing_paths(git: &impl Git, commit: &str, expected: &BTreeMap<String, Option<String>>) -> Answer<Vec<String>> {
+    let queries: Vec<PathQuery> = expected.keys().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
+    let found = git.existing_paths(commit, &queries).await?;
+    let mut differing = Vec::new();
+    for (path, wanted) in expected {
+        // A folder at the path means that there is no file.
+        let is_there = found.get(path).filter(|file| file.kind != Kind::Folder).map(|file| &file.blob_id);
+        if is_there == wanted.as_ref() {
+            continue;
+        }
+        let is_pointer = match (is_there, wanted) {
+            (Some(_), Some(wanted)) if differing.is_empty() => {
+                git.content(commit, path).await?.is_some_and(|content| blob_id_of(&content) == *wanted)
+            }
+            _ => false,
+        };
+        if !is_pointer {
+            differing.push(path.clone());
+        }
+    }
+    Ok(differing)
+}
+
+/// The content of the blob, from the body of an answer. `None`: the body was too large.
+pub(super) fn file_content(body: Option<Vec<u8>>, blob_id: &str) -> Answer<FileContent> {
+    let Some(content) = body else { return Ok(FileContent::TooLarge) };
+    // The login page of a proxy comes with status 200, too.
+    if blob_id_of(&content) != blob_id {
+        return Err(ForgeError::Unreachable { detail: "the answer to \"read a file\" is not the file's content".to_owned() });
+    }
+    Ok(String::from_utf8(content).map_or(FileContent::NotText, FileContent::Text))
+}
+
+/// Git's object id of a blob with this content.
+pub(super) fn blob_id_of(content: &[u8]) -> String {
+    let mut hash = sha1::Sha1::new();
+    hash.update(format!("blob {}\0", content.len()));
+    hash.update(content);
+    hex::encode(hash.finalize())
+}

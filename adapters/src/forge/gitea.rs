@@ -1,0 +1,197 @@
+//! Gitea and Forgejo, over the routes of the REST API that both have.
+//!
+//! Only this module and its children contain Gitea's status codes, field names and error texts. Muster never sets Gitea's auto-merge,
+//! because that also merges a commit that another writer pushes later.
+
+mod checks;
+mod commits;
+mod facts;
+mod history;
+mod merge;
+mod preflight;
+mod pulls;
+mod repository;
+mod trees;
+mod wire;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use tokio::sync::OnceCell;
+
+use super::git::Git;
+use super::http::Api;
+use super::http::client::Client;
+use super::{
+    Answer, ArmAnswer, BadForgeOptions, CallProbe, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features,
+    FileContent, FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef,
+    MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
+};
+
+const API: Api = Api {
+    root: "api/v1",
+    token_header: "authorization",
+    token_prefix: "token ",
+    token_needs: "FORGE_TOKEN must be valid and have the scopes `write:repository` and `read:issue`, and its user must have write access \
+                  to the repository",
+};
+
+/// A merge that began before a pull request was closed still reaches the target branch. That took up to 11 s on an overloaded server.
+const CLOSE_DELAY: Duration = Duration::from_secs(30);
+
+/// A Gitea or Forgejo server. All its calls share one pool of connections.
+pub struct Gitea {
+    client: Client,
+    close_delay: Duration,
+    repositories: repository::Remembered,
+    /// Most items in one page of a list, read once.
+    page_size: OnceCell<usize>,
+}
+
+impl Gitea {
+    /// Makes no call, so that a function can start while Gitea is down.
+    ///
+    /// # Errors
+    /// The address is not an `http` or `https` URL, or the token cannot stand in a header.
+    pub fn new(options: ForgeOptions) -> Result<Self, BadForgeOptions> {
+        let repositories = repository::Remembered::default();
+        Ok(Self { client: Client::new(API, options)?, close_delay: CLOSE_DELAY, repositories, page_size: OnceCell::new() })
+    }
+
+    /// Sets how long a closed pull request that could be merged counts as [`Locked`](super::MrState::Locked).
+    #[must_use]
+    pub fn with_close_delay(self, close_delay: Duration) -> Self {
+        Self { close_delay, ..self }
+    }
+
+    /// The same, with a probe that watches each call.
+    #[must_use]
+    pub fn probed(mut self, probe: Arc<dyn CallProbe>) -> Self {
+        self.client.probe = Some(probe);
+        self
+    }
+
+    /// How many calls were sent to Gitea so far, lost ones included.
+    pub fn calls(&self) -> u64 {
+        self.client.calls()
+    }
+}
+
+impl fmt::Debug for Gitea {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Gitea").field("base", &self.client.base()).finish_non_exhaustive()
+    }
+}
+
+impl Forge for Gitea {
+    fn features(&self) -> Features {
+        Features { words: ForgeWords::GITEA, has_auto_merge: false, description_bytes_max: 500_000 }
+    }
+
+    fn place(&self) -> &str {
+        self.client.base()
+    }
+
+    fn condition(&self) -> ForgeCondition {
+        self.client.circuit.condition(Instant::now())
+    }
+
+    fn heed(&self, condition: &ForgeCondition) {
+        self.client.circuit.heed(Instant::now(), condition);
+    }
+
+    async fn target_head(&self, project: &ProjectRef) -> Answer<String> {
+        Ok(self.repository(project).await?.target().await?.commit.id)
+    }
+
+    async fn existing_paths(&self, project: &ProjectRef, commit: &str, paths: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+        self.repository(project).await?.existing_paths(commit, paths).await
+    }
+
+    async fn list_folder(&self, project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> Answer<Vec<FolderEntry>> {
+        self.repository(project).await?.list_folder(commit, folder, depth).await
+    }
+
+    async fn read_file(&self, project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> Answer<FileContent> {
+        self.repository(project).await?.read_file(commit, path, blob_id).await
+    }
+
+    async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> Answer<CommitAnswer> {
+        self.repository(project).await?.ensure_commit(plan).await
+    }
+
+    async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> Answer<MergeRequestRef> {
+        self.repository(project).await?.ensure_pull(plan).await
+    }
+
+    async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, _: &str) -> Answer<ArmAnswer> {
+        let facts = self.repository(project).await?.facts(iid).await?;
+        Ok(merge::readiness(&facts, &project.target_branch, head_sha))
+    }
+
+    async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> Answer<MergeAnswer> {
+        self.repository(project).await?.merge(iid, head_sha, merge_message).await
+    }
+
+    async fn disarm(&self, project: &ProjectRef, iid: u64) -> Answer<MrFacts> {
+        let repository = self.repository(project).await?;
+        repository.cancel_auto_merge(iid).await?;
+        repository.facts(iid).await
+    }
+
+    async fn withdraw(&self, project: &ProjectRef, iid: u64) -> Answer<MrFacts> {
+        let repository = self.repository(project).await?;
+        repository.cancel_auto_merge(iid).await?;
+        repository.close(iid).await?;
+        repository.facts(iid).await
+    }
+
+    async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> Answer<Option<MrFacts>> {
+        let repository = self.repository(project).await?;
+        let number = match iid {
+            Some(iid) => Some(iid),
+            None => repository.pull_of(branch).await?.map(|pull| pull.number),
+        };
+        let Some(number) = number else { return Ok(None) };
+        repository.facts(number).await.map(Some)
+    }
+
+    async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Answer<Containment> {
+        self.repository(project).await?.target_contains(carried).await
+    }
+
+    async fn target_health(&self, project: &ProjectRef, commit: &str) -> Answer<TargetHealth> {
+        self.repository(project).await?.target_health(commit).await
+    }
+
+    async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> Answer<JobFailure> {
+        let repository = self.repository(project).await?;
+        let Some(head) = &facts.head_sha else { return Ok(JobFailure::Running) };
+        Ok(repository.checks(head, &repository.target().await?.required_checks()).await?.failure())
+    }
+
+    /// The API has no route for this.
+    async fn run_again(&self, _: &ProjectRef, _: &MrFacts) -> Answer<Rerun> {
+        Ok(Rerun::Impossible)
+    }
+
+    async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> Answer<Vec<OpenMergeRequest>> {
+        self.repository(project).await?.open_with_prefix(prefix).await
+    }
+
+    async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> Answer<()> {
+        self.repository(project).await?.delete_branch(branch).await
+    }
+
+    async fn preflight(&self, project: &ProjectRef) -> Answer<Preflight> {
+        self.repositories.forget();
+        self.repository(project).await?.preflight().await
+    }
+
+    /// Gitea's tokens do not expire.
+    async fn token_term(&self) -> Answer<TokenTerm> {
+        Ok(TokenTerm::default())
+    }
+}

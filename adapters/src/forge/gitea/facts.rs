@@ -1,0 +1,130 @@
+//! Reads the state of one pull request. Gitea keeps its parts in five places: pull request, target branch, statuses, reviews and timeline.
+
+use std::collections::BTreeMap;
+use std::convert::identity;
+use std::time::SystemTime;
+
+use serde::Deserialize;
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
+use super::repository::{Repository, parsed};
+use super::wire::{Branch, FAST_FORWARD_ONLY, Pull, User};
+use crate::forge::{Answer, Approvals, Hold, Mergeability, MrFacts, MrState, PipelineState};
+
+#[derive(Deserialize)]
+struct Event {
+    #[serde(rename = "type")]
+    kind: String,
+    user: Option<User>,
+}
+
+#[derive(Deserialize)]
+struct Review {
+    user: Option<User>,
+    state: String,
+    /// The branch's rules count this reviewer.
+    official: bool,
+    dismissed: bool,
+}
+
+const AUTO_MERGE_SET: &str = "pull_scheduled_merge";
+const APPROVED: &str = "APPROVED";
+const CHANGES_REQUESTED: &str = "REQUEST_CHANGES";
+
+impl Repository<'_> {
+    pub async fn facts(&self, number: u64) -> Answer<MrFacts> {
+        let reply = self.get("read the pull request", &format!("pulls/{number}")).await?;
+        let pull: Pull = parsed(&reply)?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))?;
+        let target = self.target().await?;
+        let checks = self.checks(&pull.head.sha, &target.required_checks()).await?;
+        let state = match pull.state.as_str() {
+            _ if pull.merged => MrState::Merged,
+            "open" => MrState::Opened,
+            // A close does not stop a merge that has begun, and Gitea does not show such a merge.
+            "closed" if pull.mergeable && checks.state() == PipelineState::Passed && self.was_just_closed(&pull, reply.clock) => {
+                MrState::Locked
+            }
+            "closed" => MrState::Closed,
+            _ => MrState::Unknown,
+        };
+        let (is_open, is_closed) = (state == MrState::Opened, state == MrState::Closed);
+        let (mergeability, approvals) = if is_open { self.mergeability(&pull, &target).await? } else { (Mergeability::Waiting, None) };
+        let events = if is_open || is_closed { self.timeline(number).await? } else { Vec::new() };
+        let last = |kinds: &[&str]| events.iter().rfind(|event| kinds.contains(&event.kind.as_str()));
+        let closer = last(&["close"]).filter(|_| is_closed).and_then(|event| event.user.clone());
+        Ok(MrFacts {
+            iid: pull.number,
+            url: pull.html_url,
+            state,
+            armed: is_open && last(&[AUTO_MERGE_SET, "pull_cancel_scheduled_merge"]).is_some_and(|event| event.kind == AUTO_MERGE_SET),
+            // Muster is the author of its pull requests. So the token needs no right to read its own user.
+            closed_by_us: closer.is_some() && closer == pull.user,
+            closed_by: closer.map(|user| user.login),
+            branch_deleted: is_closed && pull.head.reference != pull.head.label && !was_closed_before_deletion(&events),
+            source_branch: pull.head.label,
+            target_branch: pull.base.label,
+            head_sha: Some(pull.head.sha).filter(|sha| !sha.is_empty()),
+            pipeline: checks.state(),
+            pipeline_id: None,
+            pipeline_url: checks.url(self.gitea.client.base()),
+            mergeability,
+            approvals,
+            merge_commit_sha: pull.merge_commit_sha.filter(|sha| pull.merged && !sha.is_empty()),
+            squash_commit_sha: None,
+            merge_error: None,
+        })
+    }
+
+    /// `now` is the time of the server's clock.
+    fn was_just_closed(&self, pull: &Pull, now: Option<SystemTime>) -> bool {
+        let closed_at = pull.closed_at.as_deref().and_then(|text| OffsetDateTime::parse(text, &Rfc3339).ok());
+        closed_at.zip(now).is_some_and(|(closed_at, now)| now.duration_since(closed_at.into()).unwrap_or_default() < self.gitea.close_delay)
+    }
+
+    /// Gitea removes comments on code from a page after it has cut the page, so only an empty page ends this list.
+    async fn timeline(&self, number: u64) -> Answer<Vec<Event>> {
+        self.list("read the timeline", &format!("issues/{number}/timeline"), 1, identity).await
+    }
+
+    async fn mergeability(&self, pull: &Pull, target: &Branch) -> Answer<(Mergeability, Option<Approvals>)> {
+        if pull.draft {
+            return Ok((held("draft", "a person marks it as ready: it is a draft", false), None));
+        }
+        if !pull.mergeable && self.differ_in_files_of(&pull.head.sha, &pull.merge_base, &target.commit.id).await? {
+            return Ok((Mergeability::MaybeConflict, None));
+        }
+        // Gitea would answer the merge with 500.
+        if self.settings.merge_style() == Some(FAST_FORWARD_ONLY) && pull.merge_base != target.commit.id {
+            return Ok((Mergeability::NeedsRebase, None));
+        }
+        let verdicts = self.verdicts(pull.number).await?;
+        let given = verdicts.iter().filter(|state| *state == APPROVED).count() as u64;
+        Ok(if verdicts.iter().any(|state| state == CHANGES_REQUESTED) {
+            (held("requested changes", "a reviewer withdraws the request for changes", false), None)
+        } else if given < target.required_approvals {
+            let missing = vec![format!("{} of the reviewers of {}", target.required_approvals - given, self.target_branch)];
+            (held("not enough approvals", "people approve it", true), Some(Approvals { given, missing }))
+        } else {
+            (if pull.mergeable { Mergeability::Ready } else { Mergeability::Unchecked }, None)
+        })
+    }
+
+    /// The last approval or request for changes of each reviewer who counts.
+    async fn verdicts(&self, number: u64) -> Answer<Vec<String>> {
+        // Gitea removes the unfinished reviews of other users from a page, so only an empty page ends this list.
+        let reviews: Vec<Review> = self.list("list reviews", &format!("pulls/{number}/reviews"), 1, identity).await?;
+        let verdicts = reviews.into_iter().filter(|review| [APPROVED, CHANGES_REQUESTED].contains(&review.state.as_str()));
+        let last: BTreeMap<String, Review> = verdicts.filter_map(|review| Some((review.user.clone()?.login, review))).collect();
+        Ok(last.into_values().filter(|review| review.official && !review.dismissed).map(|review| review.state).collect())
+    }
+}
+
+/// Gitea offers a button that deletes the branch of a closed pull request. The close is then still a person's decision.
+fn was_closed_before_deletion(events: &[Event]) -> bool {
+    events.iter().rev().take_while(|event| event.kind != "close").any(|event| event.kind == "delete_branch")
+}
+
+fn held(word: &str, awaited: &str, lacks_approval: bool) -> Mergeability {
+    Mergeability::Held(Hold { word: word.to_owned(), awaited: Some(awaited.to_owned()), lacks_approval })
+}

@@ -1,0 +1,73 @@
+//! Reads commits. Gitea can call a pull request open or closed while its commit is on the target branch, so only they show a merge.
+
+use std::collections::BTreeMap;
+
+use super::repository::{Repository, parsed};
+use super::wire;
+use crate::forge::git::{self, Commit, Git};
+use crate::forge::{Answer, Carried, Containment, ExistingFile, PathQuery};
+
+/// Without these parameters Gitea computes the diff of each commit, and checks its signature.
+const BRIEF: &str = "stat=false&verification=false";
+
+impl Git for Repository<'_> {
+    async fn reachable(&self, id: &str) -> Answer<Option<Commit>> {
+        let head = self.target().await?.commit.id;
+        let route = format!("commits?sha={id}&not={head}&limit=1&files=false&{BRIEF}");
+        match self.find::<Vec<wire::Commit>>("list commits", &route).await? {
+            Some(not_on_target) if not_on_target.is_empty() => self.commit(id).await.map(Some),
+            _ => Ok(None),
+        }
+    }
+
+    async fn commits_since(&self, start: &str, page: Option<&str>) -> Answer<(Vec<Commit>, Option<String>)> {
+        let query = match page {
+            Some(query) => query.to_owned(),
+            // The head's id keeps the pages stable, and no tag with the branch's name can replace it.
+            None => match self.target().await?.commit.id {
+                head if head == start => return Ok((Vec::new(), None)),
+                head => format!("sha={head}&not={start}&limit={}&files=false&{BRIEF}", self.gitea.page_size().await?),
+            },
+        };
+        let reply = self.get("list commits", &format!("commits?{query}")).await?;
+        let commits: Vec<wire::Commit> = parsed(&reply)?.ok_or_else(|| self.lacks(&format!("the commits after {start}")))?;
+        Ok((commits.into_iter().map(Commit::from).collect(), reply.next_page))
+    }
+
+    async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+        self.files(commit, paths).await
+    }
+
+    async fn content(&self, commit: &str, path: &str) -> Answer<Option<Vec<u8>>> {
+        self.bytes("media", commit, path).await
+    }
+}
+
+impl Repository<'_> {
+    pub async fn target_contains(&self, carried: &Carried) -> Answer<Containment> {
+        match (git::target_contains(self, carried).await?, carried.landed_as.first()) {
+            // A squash by a person can lose our trailer. Then the content of the commit that Gitea names decides.
+            (Containment::No, Some(named)) if self.reachable(named).await?.is_some() => git::judged(self, carried, named).await,
+            (found, _) => Ok(found),
+        }
+    }
+
+    pub async fn commit(&self, id: &str) -> Answer<Commit> {
+        self.read_commit(id, false).await.map(Commit::from)
+    }
+
+    /// Whether a file that the commit `ours` changes is different in two other commits.
+    pub async fn differ_in_files_of(&self, ours: &str, one: &str, other: &str) -> Answer<bool> {
+        if one == other {
+            return Ok(false);
+        }
+        let files = self.read_commit(ours, true).await?.files.unwrap_or_default();
+        let paths = files.iter().map(|file| file.filename.as_str()).collect();
+        Ok(self.entries(one, &paths).await? != self.entries(other, &paths).await?)
+    }
+
+    async fn read_commit(&self, id: &str, with_files: bool) -> Answer<wire::Commit> {
+        let found = self.find("read a commit", &format!("git/commits/{id}?files={with_files}&{BRIEF}")).await?;
+        found.ok_or_else(|| self.lacks(&format!("commit {id}")))
+    }
+}

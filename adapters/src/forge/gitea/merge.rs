@@ -1,0 +1,61 @@
+//! Merges a pull request with the id of its head, after its required checks have passed.
+
+use serde_json::json;
+
+use super::repository::{Repository, write_error};
+use crate::forge::{Answer, ArmAnswer, ForgeError, MergeAnswer, Mergeability, MrFacts, MrState};
+
+pub(super) const NO_MERGE_STYLE: &str = "the repository allows no merge style; allow one in its settings, under \"Pull Requests\"";
+
+/// Muster checks the statuses itself, because Gitea merges a red commit if the branch has lost its protection.
+pub(super) fn readiness(facts: &MrFacts, target_branch: &str, head_sha: &str) -> ArmAnswer {
+    match (facts.state, &facts.head_sha) {
+        (MrState::Merged, _) => ArmAnswer::Merged,
+        (MrState::Closed | MrState::Locked, _) => ArmAnswer::Closed,
+        (MrState::Unknown, _) | (_, None) => ArmAnswer::NotYet { reason: "Gitea does not show the state of the pull request".to_owned() },
+        _ if facts.target_branch != target_branch => {
+            ArmAnswer::Never { reason: format!("its target branch is {} instead of {target_branch}", facts.target_branch) }
+        }
+        (_, Some(head)) if head != head_sha => ArmAnswer::ForeignHead { head_sha: head.clone() },
+        _ if !facts.is_due_to_merge() => ArmAnswer::Waits,
+        _ if facts.mergeability == Mergeability::Ready => ArmAnswer::Ready,
+        _ => ArmAnswer::NotYet { reason: "Gitea checks the pull request for conflicts".to_owned() },
+    }
+}
+
+impl Repository<'_> {
+    pub async fn merge(&self, number: u64, head_sha: &str, message: &str) -> Answer<MergeAnswer> {
+        let style = self.settings.merge_style().ok_or_else(|| ForgeError::Refused { detail: NO_MERGE_STYLE.to_owned() })?;
+        let (title, rest) = message.split_once('\n').unwrap_or((message, ""));
+        // The branch stays, because it stops a frozen runner from making the commit again.
+        let body = json!({
+            "Do": style, "head_commit_id": head_sha, "MergeTitleField": title, "MergeMessageField": rest, "delete_branch_after_merge": false,
+        });
+        let reply = self.gitea.client.post("merge the pull request", &self.route(&format!("pulls/{number}/merge")), &body).await?;
+        match reply.status {
+            200 => Ok(MergeAnswer::Merged),
+            404 => Ok(MergeAnswer::NotYet { reason: "the pull request is closed".to_owned() }),
+            // A conflict that Gitea had not noticed comes as Git's output, without a message.
+            409 if String::from_utf8_lossy(&reply.body).contains("CONFLICT") => Ok(MergeAnswer::Conflict),
+            405 | 409 => refusal(reply.text()),
+            _ => Err(write_error(&reply)),
+        }
+    }
+}
+
+/// Gitea's refusals have no code, only a text.
+fn refusal(reason: String) -> Answer<MergeAnswer> {
+    let text = reason.to_lowercase();
+    let says = |parts: &[&str]| parts.iter().any(|part| text.contains(part));
+    if says(&["try again later", "out of date", "status checks", "already merged"]) || text.is_empty() {
+        Ok(MergeAnswer::NotYet { reason })
+    } else if says(&["behind the base"]) {
+        Ok(MergeAnswer::NeedsRebase)
+    } else if says(&["approvals", "requested changes", "review requests", "work in progress"]) {
+        Ok(MergeAnswer::NeedsPeople { reason })
+    } else if says(&["protected files"]) {
+        Ok(MergeAnswer::ContentRefused { reason })
+    } else {
+        Err(ForgeError::Refused { detail: reason })
+    }
+}

@@ -1,0 +1,166 @@
+//! One repository on Gitea: its name, its settings, and the reads below its route.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+
+use super::Gitea;
+use super::wire::{Branch, Settings};
+use crate::forge::http::encoding::encoded;
+use crate::forge::http::reply::Reply;
+use crate::forge::{Answer, ForgeError, ProjectRef};
+
+/// How long the name and settings of a repository are used without a new read.
+const REMEMBERED_FOR: Duration = Duration::from_secs(10);
+/// Most pages of one list.
+const PAGES_MAX: usize = 200;
+
+type ByProject = BTreeMap<(String, Option<u64>), (Instant, Arc<Settings>)>;
+
+/// The settings that were read last.
+#[derive(Default)]
+pub(super) struct Remembered(Mutex<ByProject>);
+
+impl Remembered {
+    fn all(&self) -> MutexGuard<'_, ByProject> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub fn forget(&self) {
+        self.all().clear();
+    }
+}
+
+pub(super) struct Repository<'g> {
+    pub gitea: &'g Gitea,
+    pub settings: Arc<Settings>,
+    pub target_branch: &'g str,
+}
+
+impl Gitea {
+    pub(super) async fn repository<'g>(&'g self, project: &'g ProjectRef) -> Answer<Repository<'g>> {
+        let key = (project.path.clone(), project.id);
+        let known = self.repositories.all().get(&key).filter(|(read_at, _)| read_at.elapsed() < REMEMBERED_FOR).cloned();
+        let settings = match known {
+            Some((_, settings)) => settings,
+            None => {
+                let settings = Arc::new(self.settings(project).await?);
+                self.repositories.all().insert(key, (Instant::now(), settings.clone()));
+                settings
+            }
+        };
+        Ok(Repository { gitea: self, settings, target_branch: &project.target_branch })
+    }
+
+    /// The name and the stored number must mean the same repository. The number alone could come from another server.
+    async fn settings(&self, project: &ProjectRef) -> Answer<Settings> {
+        const CALL: &str = "read the repository";
+        let unknown = |more: &str| ForgeError::NotFound { what: format!("the repository {}{more}", project.path) };
+        if project.path.split('/').count() != 2 {
+            return Err(unknown(": on Gitea a name has the form owner/repository"));
+        }
+        let reply = match (self.client.get(CALL, &format!("repos/{}", encoded_path(&project.path))).await, project.id) {
+            // The client reports the redirect after a rename in this way.
+            (Err(ForgeError::NotFound { .. }), Some(id)) => self.client.get(CALL, &format!("repositories/{id}")).await?,
+            (reply, _) => reply?,
+        };
+        let settings: Settings = parsed(&reply)?.ok_or_else(|| unknown(", or Muster's user may not see it"))?;
+        match project.id {
+            Some(id) if id != settings.id => Err(unknown(&format!(" with the number {id}: another repository has this name now"))),
+            _ => Ok(settings),
+        }
+    }
+
+    pub(super) async fn page_size(&self) -> Answer<usize> {
+        #[derive(Deserialize)]
+        struct Limits {
+            max_response_items: usize,
+        }
+        let read = async || {
+            let reply = self.client.get("read the API's limits", "settings/api").await?;
+            Ok(parsed::<Limits>(&reply)?.ok_or_else(|| reply.unexpected())?.max_response_items.clamp(1, 50))
+        };
+        self.page_size.get_or_try_init(read).await.copied()
+    }
+}
+
+impl Repository<'_> {
+    pub fn route(&self, rest: &str) -> String {
+        format!("repos/{}/{rest}", encoded_path(&self.settings.full_name))
+    }
+
+    pub async fn get(&self, call: &'static str, rest: &str) -> Answer<Reply> {
+        match self.gitea.client.get(call, &self.route(rest)).await {
+            Err(ForgeError::NotFound { .. }) => {
+                self.gitea.repositories.forget();
+                Err(ForgeError::Busy { detail: format!("the repository {} was just renamed", self.settings.full_name) })
+            }
+            reply => reply,
+        }
+    }
+
+    /// `None`: Gitea does not know it.
+    pub async fn find<T: DeserializeOwned>(&self, call: &'static str, rest: &str) -> Answer<Option<T>> {
+        parsed(&self.get(call, rest).await?)
+    }
+
+    /// All items of a list. Some lists name no next page, so the list ends with the first page that has fewer than `full` items.
+    pub async fn list<P: DeserializeOwned, T>(
+        &self,
+        call: &'static str,
+        rest: &str,
+        full: usize,
+        items: fn(P) -> Option<Vec<T>>,
+    ) -> Answer<Vec<T>> {
+        let (size, mut all) = (self.gitea.page_size().await?, Vec::new());
+        let joint = if rest.contains('?') { '&' } else { '?' };
+        for page in 1..=PAGES_MAX {
+            let reply = self.get(call, &format!("{rest}{joint}limit={size}&page={page}")).await?;
+            let found = items(parsed(&reply)?.ok_or_else(|| reply.unexpected())?).unwrap_or_default();
+            let is_last = found.len() < full;
+            all.extend(found);
+            if is_last {
+                return Ok(all);
+            }
+        }
+        Err(ForgeError::Unexpected { call, status: 200, detail: format!("the list has more than {PAGES_MAX} pages") })
+    }
+
+    pub async fn branch(&self, name: &str) -> Answer<Option<Branch>> {
+        self.find("read a branch", &format!("branches/{}", encoded_path(name))).await
+    }
+
+    pub async fn target(&self) -> Answer<Branch> {
+        self.branch(self.target_branch).await?.ok_or_else(|| self.lacks(&format!("branch {}", self.target_branch)))
+    }
+
+    pub fn lacks(&self, what: &str) -> ForgeError {
+        ForgeError::NotFound { what: format!("{what} of {}", self.settings.full_name) }
+    }
+}
+
+/// `None`: the status is 404.
+pub(super) fn parsed<T: DeserializeOwned>(reply: &Reply) -> Answer<Option<T>> {
+    match reply.status {
+        200..300 => reply.parse().map(Some),
+        404 => Ok(None),
+        _ => Err(reply.unexpected()),
+    }
+}
+
+/// The error for an answer to a write, if the caller has no rule for it.
+pub(super) fn write_error(reply: &Reply) -> ForgeError {
+    match reply.status {
+        // The repository is archived.
+        423 => ForgeError::Refused { detail: reply.text() },
+        _ => reply.unexpected(),
+    }
+}
+
+/// Slashes stay, because some proxies refuse or decode `%2F`.
+pub(super) fn encoded_path(path: &str) -> String {
+    path.split('/').map(encoded).collect::<Vec<_>>().join("/")
+}

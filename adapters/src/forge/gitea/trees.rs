@@ -1,0 +1,158 @@
+//! Reads files and folders from Git's trees. Gitea's route for many files silently stops at 30 files, and Forgejo does not have it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures_util::future::try_join_all;
+use serde::Deserialize;
+
+use super::repository::{Repository, encoded_path};
+use crate::forge::git::file_content;
+use crate::forge::{Answer, Depth, EDITED_BYTES_MAX, ExistingFile, FileContent, FolderEntry, Kind, PathQuery};
+
+const CALLS_AT_ONCE: usize = 4;
+/// If the paths are in more subfolders of one folder, a list of all its levels may need fewer calls than a list of each subfolder.
+const FEW_SUBFOLDERS: usize = 3;
+const READ_FILE: &str = "read a file";
+
+#[derive(Deserialize)]
+struct Page {
+    tree: Option<Vec<Entry>>,
+    /// Older servers also call the last page `truncated`, so only this number shows the end.
+    total_count: usize,
+}
+
+#[derive(Deserialize)]
+struct Entry {
+    path: String,
+    mode: String,
+    sha: String,
+}
+
+/// A folder at one commit.
+struct Tree {
+    /// Empty, or the folder's path and a slash.
+    prefix: String,
+    id: String,
+}
+
+impl Tree {
+    fn root(commit: &str) -> Self {
+        Self { prefix: String::new(), id: commit.to_owned() }
+    }
+
+    fn of(entry: &FolderEntry) -> Option<Self> {
+        (entry.kind == Kind::Folder).then(|| Self { prefix: format!("{}/", entry.path), id: entry.blob_id.clone() })
+    }
+
+    /// The paths that are inside this folder, relative to it.
+    fn inner<'p>(&'p self, paths: &'p BTreeSet<&'p str>) -> impl Iterator<Item = &'p str> {
+        paths.range(self.prefix.as_str()..).map_while(|path| path.strip_prefix(&self.prefix))
+    }
+}
+
+impl Repository<'_> {
+    /// The entries at these paths. It lists only folders on the way to them, and a path is absent only if its folder's list lacks it.
+    pub async fn entries(&self, commit: &str, paths: &BTreeSet<&str>) -> Answer<BTreeMap<String, FolderEntry>> {
+        let mut found = BTreeMap::new();
+        let mut unread = if paths.is_empty() { Vec::new() } else { vec![Tree::root(commit)] };
+        while !unread.is_empty() {
+            let trees = unread.split_off(unread.len().saturating_sub(CALLS_AT_ONCE));
+            let lists: Vec<_> = trees.iter().map(|tree| self.list_towards(tree, paths)).collect();
+            for (entries, depth) in try_join_all(lists).await? {
+                if depth != Depth::All {
+                    unread.extend(entries.iter().filter_map(Tree::of).filter(|tree| tree.inner(paths).next().is_some()));
+                }
+                found.extend(
+                    entries.into_iter().filter(|entry| paths.contains(entry.path.as_str())).map(|entry| (entry.path.clone(), entry)),
+                );
+            }
+        }
+        Ok(found)
+    }
+
+    /// Lists one level of the folder, or all levels if that needs fewer calls to find the paths.
+    async fn list_towards(&self, tree: &Tree, paths: &BTreeSet<&str>) -> Answer<(Vec<FolderEntry>, Depth)> {
+        let subfolders = tree.inner(paths).filter_map(|path| Some(path.split_once('/')?.0)).collect::<BTreeSet<_>>().len();
+        if subfolders > FEW_SUBFOLDERS {
+            let (first, pages) = self.page(tree, Depth::All, 1).await?;
+            if pages <= subfolders {
+                return Ok((self.with_later_pages(tree, Depth::All, first, pages).await?, Depth::All));
+            }
+        }
+        Ok((self.list_tree(tree, Depth::One).await?, Depth::One))
+    }
+
+    async fn list_tree(&self, tree: &Tree, depth: Depth) -> Answer<Vec<FolderEntry>> {
+        let (first, pages) = self.page(tree, depth, 1).await?;
+        let pages = if let Depth::Calls(most) = depth { pages.min(most) } else { pages };
+        self.with_later_pages(tree, depth, first, pages).await
+    }
+
+    async fn with_later_pages(&self, tree: &Tree, depth: Depth, mut entries: Vec<FolderEntry>, pages: usize) -> Answer<Vec<FolderEntry>> {
+        for page in 2..=pages {
+            entries.extend(self.page(tree, depth, page).await?.0);
+        }
+        Ok(entries)
+    }
+
+    /// The entries of one page, and how many pages of this size the list has.
+    async fn page(&self, tree: &Tree, depth: Depth, page: usize) -> Answer<(Vec<FolderEntry>, usize)> {
+        let route = format!("git/trees/{}?recursive={}&per_page=1000&page={page}", tree.id, depth == Depth::All);
+        let reply = self.get("list a folder", &route).await?;
+        let page: Page = match reply.status {
+            200 => reply.parse()?,
+            400 | 404 => return Err(self.lacks(&format!("commit or tree {}", tree.id))),
+            _ => return Err(reply.unexpected()),
+        };
+        let entry =
+            |one: Entry| FolderEntry { path: format!("{}{}", tree.prefix, one.path), kind: Kind::of_mode(&one.mode), blob_id: one.sha };
+        // Older servers fill the last page with empty entries.
+        let entries: Vec<FolderEntry> = page.tree.into_iter().flatten().filter(|one| !one.path.is_empty()).map(entry).collect();
+        let pages = page.total_count.div_ceil(entries.len().max(1));
+        Ok((entries, pages))
+    }
+
+    pub async fn list_folder(&self, commit: &str, folder: &str, depth: Depth) -> Answer<Vec<FolderEntry>> {
+        let tree = match folder.trim_end_matches('/') {
+            "" => Some(Tree::root(commit)),
+            folder => self.entries(commit, &BTreeSet::from([folder])).await?.get(folder).and_then(Tree::of),
+        };
+        let Some(tree) = tree else { return Ok(Vec::new()) };
+        self.list_tree(&tree, depth).await
+    }
+
+    pub async fn files(&self, commit: &str, queries: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+        let paths = queries.iter().map(|query| query.path.as_str()).collect();
+        let hashed: BTreeSet<&str> = queries.iter().filter(|query| query.hash).map(|query| query.path.as_str()).collect();
+        let entries: Vec<FolderEntry> = self.entries(commit, &paths).await?.into_values().collect();
+        let mut found = BTreeMap::new();
+        for some in entries.chunks(CALLS_AT_ONCE) {
+            let files: Vec<_> = some.iter().map(|entry| self.file(commit, entry, hashed.contains(entry.path.as_str()))).collect();
+            found.extend(try_join_all(files).await?);
+        }
+        Ok(found)
+    }
+
+    async fn file(&self, commit: &str, entry: &FolderEntry, hash: bool) -> Answer<(String, ExistingFile)> {
+        let sha256 = match entry.kind {
+            Kind::File if hash => Some(self.gitea.client.sha256_of(READ_FILE, &self.file_route("media", commit, &entry.path)).await?),
+            _ => None,
+        };
+        Ok((entry.path.clone(), ExistingFile { kind: entry.kind, blob_id: entry.blob_id.clone(), sha256 }))
+    }
+
+    pub async fn read_file(&self, commit: &str, path: &str, blob_id: &str) -> Answer<FileContent> {
+        file_content(self.bytes("raw", commit, path).await?, blob_id)
+    }
+
+    /// `None`: the file is larger than any file of ours.
+    pub async fn bytes(&self, form: &str, commit: &str, path: &str) -> Answer<Option<Vec<u8>>> {
+        self.gitea.client.bytes_of(READ_FILE, &self.file_route(form, commit, path), EDITED_BYTES_MAX).await
+    }
+
+    /// The form `raw` gives the blob. The form `media` gives the content of a file in Git LFS instead of its pointer.
+    fn file_route(&self, form: &str, commit: &str, path: &str) -> String {
+        // The commit stands before the path. With the parameter `ref`, Gitea could take the path's first folder for a branch.
+        self.route(&format!("{form}/{commit}/{}", encoded_path(path)))
+    }
+}

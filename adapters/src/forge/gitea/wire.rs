@@ -1,0 +1,140 @@
+//! Gitea's JSON, as far as several modules read it. Gitea writes an empty list as null.
+
+use serde::Deserialize;
+
+use crate::forge::git;
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Settings {
+    pub id: u64,
+    /// `owner/name`.
+    pub full_name: String,
+    pub archived: bool,
+    pub mirror: bool,
+    pub has_pull_requests: bool,
+    pub permissions: Permissions,
+    pub object_format_name: Option<String>,
+    default_merge_style: String,
+    allow_merge_commits: bool,
+    allow_squash_merge: bool,
+    allow_rebase: bool,
+    allow_rebase_explicit: bool,
+    #[serde(default)]
+    allow_fast_forward_only_merge: bool,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Permissions {
+    pub push: bool,
+}
+
+pub(super) const FAST_FORWARD_ONLY: &str = "fast-forward-only";
+
+impl Settings {
+    /// The repository's default style if it is allowed, else the first allowed one.
+    pub fn merge_style(&self) -> Option<&'static str> {
+        let styles = [
+            ("merge", self.allow_merge_commits),
+            ("squash", self.allow_squash_merge),
+            ("rebase", self.allow_rebase),
+            ("rebase-merge", self.allow_rebase_explicit),
+            (FAST_FORWARD_ONLY, self.allow_fast_forward_only_merge),
+        ];
+        let allowed = styles.into_iter().filter_map(|(style, is_allowed)| is_allowed.then_some(style));
+        allowed.min_by_key(|style| *style != self.default_merge_style)
+    }
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Branch {
+    pub commit: BranchHead,
+    pub required_approvals: u64,
+    pub enable_status_check: bool,
+    status_check_contexts: Option<Vec<String>>,
+    pub user_can_merge: bool,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct BranchHead {
+    pub id: String,
+}
+
+impl Branch {
+    /// The patterns that the branch's protection names.
+    pub fn named_checks(&self) -> &[String] {
+        self.status_check_contexts.as_deref().filter(|_| self.enable_status_check).unwrap_or_default()
+    }
+
+    /// Patterns of the checks that must pass. If the branch names none, all checks must pass, and there must be one.
+    pub fn required_checks(&self) -> Vec<String> {
+        if self.named_checks().is_empty() { vec!["*".to_owned()] } else { self.named_checks().to_vec() }
+    }
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Commit {
+    sha: String,
+    commit: CommitText,
+    parents: Option<Vec<Parent>>,
+    pub files: Option<Vec<ChangedFile>>,
+}
+
+#[derive(Debug, Deserialize)]
+struct CommitText {
+    message: String,
+}
+
+#[derive(Debug, Deserialize)]
+struct Parent {
+    sha: String,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct ChangedFile {
+    pub filename: String,
+}
+
+impl From<Commit> for git::Commit {
+    fn from(found: Commit) -> Self {
+        Self {
+            id: found.sha,
+            message: found.commit.message,
+            parents: found.parents.into_iter().flatten().map(|parent| parent.sha).collect(),
+        }
+    }
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Pull {
+    pub number: u64,
+    pub html_url: String,
+    pub user: Option<User>,
+    pub state: String,
+    pub merged: bool,
+    /// False for a conflict, for a draft, and while Gitea checks. It ignores statuses and approvals.
+    pub mergeable: bool,
+    #[serde(default)]
+    pub draft: bool,
+    pub merge_base: String,
+    pub merge_commit_sha: Option<String>,
+    pub closed_at: Option<String>,
+    pub head: Side,
+    pub base: Side,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Side {
+    /// The branch's name, also after its deletion.
+    pub label: String,
+    /// `refs/pull/<number>/head` after the branch's deletion.
+    #[serde(rename = "ref")]
+    pub reference: String,
+    pub sha: String,
+    /// Negative if the repository was deleted.
+    pub repo_id: i64,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+pub(super) struct User {
+    pub login: String,
+}
