@@ -21,8 +21,7 @@ const GLAB: Source = Source {
 /// # Errors
 /// If there is none and it cannot be fetched.
 pub fn program() -> Result<PathBuf> {
-    let path = environment::variable("PATH").unwrap_or_default();
-    if let Some(found) = std::env::split_paths(&path).map(|folder| folder.join("glab")).find(|path| path.is_file()) {
+    if let Some(found) = environment::program("glab") {
         return Ok(found);
     }
     let root = places::muster()?.join(GLAB.folder);

@@ -22,6 +22,7 @@ usage: cargo run -q -p local -- COMMAND
   with-mariadb -- PROGRAM ARGUMENTS… the same with a MariaDB: the one of MARIADB_URL, or a fresh one
   with-replicated-mysql -- PROGRAM ARGUMENTS…
                                      the same with our schema and a semi-synchronous replica, whose address is REPLICA_URL
+  with-gitea -- PROGRAM ARGUMENTS…   run a program with a fresh Gitea; TEST_GITEA has its address and tokens as JSON
   tools SET…                         make sure that pinned tools are in .muster/venv: stack, lint, python, lambda, nextest, clients,
                                      fuzz, browser, deny
   mutants [ID…]                      try the mutants of tests/mutants.yaml, or those whose ids begin so, against their killers
@@ -51,6 +52,7 @@ async fn run() -> Result<ExitCode> {
         ["with-mysql", "--", program, arguments @ ..] => with_server::run(Brand::MySql, program, arguments).await,
         ["with-mariadb", "--", program, arguments @ ..] => with_server::run(Brand::MariaDb, program, arguments).await,
         ["with-replicated-mysql", "--", program, arguments @ ..] => with_server::run_replicated(program, arguments).await,
+        ["with-gitea", "--", program, arguments @ ..] => with_server::run_with_gitea(program, arguments).await,
         ["tools", sets @ ..] => {
             tools::ensure(sets)?;
             Ok(ExitCode::SUCCESS)

@@ -1,4 +1,4 @@
-//! Runs a program with a database: the given one, or a server that ends with the program.
+//! Runs a program with a database or a Gitea: the given one, or a server that ends with the program.
 
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::{Command as Plain, ExitCode, ExitStatus};
@@ -6,7 +6,7 @@ use std::process::{Command as Plain, ExitCode, ExitStatus};
 use anyhow::{Context, Result};
 use local::interrupt::{Interrupt, Interrupts};
 use local::mysql::{self, Brand};
-use local::{environment, migrations};
+use local::{environment, gitea, migrations};
 use tokio::process::{Child, Command};
 
 /// Runs the program with the server's address as DATABASE_URL, for either brand.
@@ -40,6 +40,17 @@ pub async fn run_replicated(program: &str, arguments: &[&str]) -> Result<ExitCod
     let addresses = [("DATABASE_URL", servers.source.url.as_str()), ("REPLICA_URL", servers.replica.url.as_str())];
     let outcome = until_it_ends(program, arguments, &addresses).await;
     servers.stop().await?;
+    Ok(exit_code(outcome?))
+}
+
+/// Runs the program with a Gitea, which all its processes reach through `Gitea::from_environment`.
+pub async fn run_with_gitea(program: &str, arguments: &[&str]) -> Result<ExitCode> {
+    if environment::variable(gitea::VARIABLE).is_some() {
+        return Ok(exit_code(until_it_ends(program, arguments, &[]).await?));
+    }
+    let server = gitea::Server::start().await?;
+    let outcome = until_it_ends(program, arguments, &[(gitea::VARIABLE, &server.gitea.to_variable()?)]).await;
+    server.stop().await?;
     Ok(exit_code(outcome?))
 }
 

@@ -2,7 +2,9 @@
 //!
 //! `muster` contains this crate only with its feature `demo`. Errors are `anyhow`, because a person reads them on the terminal.
 
+mod conda;
 pub mod environment;
+pub mod gitea;
 pub mod gitlab;
 pub mod mysql;
 pub mod places;

@@ -50,7 +50,7 @@ pub fn lock_reviewed() -> Result<Lock> {
     lock("reviewed.lock")
 }
 
-fn lock(name: &str) -> Result<Lock> {
+pub(crate) fn lock(name: &str) -> Result<Lock> {
     let path = muster()?.join(name);
     let file = File::create(&path).with_context(|| format!("cannot open the lock {}", path.display()))?;
     file.lock().with_context(|| format!("cannot lock {}", path.display()))?;

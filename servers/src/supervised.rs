@@ -48,9 +48,14 @@ impl Supervised {
     /// Starts `command`, which keeps its files in `folder`, and in `scratch` those that cannot be there. Its output
     /// goes to `server.log` in the folder.
     pub fn start(command: &Plain, folder: &Path, scratch: &Path) -> Result<Self> {
+        Self::start_in(Plain::new("sh"), command, folder, scratch)
+    }
+
+    /// As [`Self::start`]. `shell` is an `sh` without arguments. The server gets its user, its variables and its working folder.
+    pub fn start_in(shell: Plain, command: &Plain, folder: &Path, scratch: &Path) -> Result<Self> {
         let path = folder.join(LOG);
         let log = File::options().create(true).append(true).open(&path).with_context(|| format!("cannot write {}", path.display()))?;
-        let mut shell = Command::new("sh");
+        let mut shell = Command::from(shell);
         shell
             .args(["-c", GUARD, "muster-guard"])
             .args([folder, scratch])

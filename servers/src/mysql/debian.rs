@@ -4,13 +4,12 @@
 //! resolve all dependencies, including the C library, so the result runs on any older system. It needs no root.
 
 use std::fs;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
 
-use crate::places;
+use crate::{environment, places};
 
 /// A download and its origin.
 pub struct Source {
@@ -33,8 +32,8 @@ pub const MYSQL: Source = Source {
     suite: "sid",
     wanted: &["mysql-server-core", "mysql-client-core", "libc6"],
     megabytes: 55,
-    otherwise: "Install MySQL 8.0.16 or later so that `mysqld` is on PATH, or set DATABASE_URL to a running \
-                one (mysql://user:password@host:port/database).",
+    otherwise: "Install MySQL 8.0.16 or later so that `mysqld` is on PATH, for example with `brew install mysql` or \
+                `pixi global install mysql-server`. Or set DATABASE_URL to a running one (mysql://user:password@host:port/database).",
 };
 
 /// From the release that has MariaDB 10.11.
@@ -48,6 +47,12 @@ pub const MARIADB: Source = Source {
 };
 
 const KEYRING: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
+
+/// Whether this machine is a Debian with apt and a mirror.
+#[must_use]
+pub fn can_fetch(source: &Source) -> bool {
+    mirror(source).is_ok()
+}
 
 /// Downloads and unpacks into `root`, which exists only when it is complete.
 pub fn unpack(source: &'static Source, root: &Path) -> Result<()> {
@@ -160,7 +165,7 @@ impl Apt {
             "-qq".to_owned(),
         ];
         fs::create_dir_all(folder.join("none"))?;
-        if effective_user_is_root() {
+        if environment::is_root() {
             // apt's own unprivileged user could not write into our folder.
             options.push("-oAPT::Sandbox::User=root".to_owned());
         }
@@ -214,9 +219,4 @@ impl Apt {
 /// Whether only the client's scripts need this package.
 fn is_unneeded(name: &str) -> bool {
     name.starts_with("perl") || name.starts_with("libperl") || name.starts_with("libgdbm") || name.starts_with("gcc-")
-}
-
-/// Whether files that we create belong to root.
-pub fn effective_user_is_root() -> bool {
-    fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0)
 }

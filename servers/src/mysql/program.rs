@@ -1,4 +1,4 @@
-//! Chooses the server program: the machine's MySQL, or one unpacked into `.muster`.
+//! Chooses the server program: the machine's MySQL, or one that is fetched into `.muster`.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -7,10 +7,12 @@ use std::process::Command;
 use anyhow::{Context, Result, bail};
 
 use super::debian;
-use crate::{environment, places};
+use crate::{conda, environment, places};
 
 /// The oldest MySQL that enforces CHECK constraints.
 const OLDEST: Version = Version(8, 0, 16);
+const FROM_CONDA: conda::Package =
+    conda::Package { name: "MySQL", spec: "mysql-server=9", program: "mysqld", otherwise: debian::MYSQL.otherwise };
 
 /// Two servers with one protocol and almost the same SQL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,7 +79,8 @@ impl Program {
                 command.arg(format!("--character-sets-dir={}", self.share().join("charsets").display())).arg("--performance-schema=ON")
             }
         };
-        if we_are_root() {
+        // `mysqld` refuses to run as root without this option.
+        if environment::is_root() {
             command.arg("--user=root");
         }
         command
@@ -128,8 +131,8 @@ impl fmt::Display for Run {
     }
 }
 
-/// The machine's own MySQL if it is new enough, else the unpacked one, which is fetched if necessary. MariaDB is
-/// always the fetched one, because tests need exactly one version of it.
+/// The machine's own MySQL if it is new enough, else Debian's, else conda-forge's. Debian comes first, because the reviewed plans of
+/// the tests come from its version. MariaDB is always Debian's, because tests need exactly one version of it.
 pub fn find_or_fetch(brand: Brand) -> Result<Program> {
     if brand == Brand::MySql {
         for path in installed() {
@@ -142,6 +145,9 @@ pub fn find_or_fetch(brand: Brand) -> Result<Program> {
     let source = brand.source();
     let root = places::muster()?.join(source.folder);
     if !root.exists() {
+        if brand == Brand::MySql && !debian::can_fetch(source) {
+            return Program::ask(brand, Run::Installed(conda::install(&FROM_CONDA)?));
+        }
         debian::unpack(source, &root)?;
     }
     let loader = debian::loader(&root)?;
@@ -169,11 +175,6 @@ fn version(text: &str) -> Option<(Brand, Version)> {
         (Ok(major), Ok(minor), Ok(patch)) => Some((brand, Version(major, minor, patch))),
         _ => None,
     }
-}
-
-/// `mysqld` refuses to run as root without an option.
-fn we_are_root() -> bool {
-    super::debian::effective_user_is_root()
 }
 
 #[cfg(test)]

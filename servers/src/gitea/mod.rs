@@ -1,0 +1,18 @@
+//! A real Gitea on loopback, with three users, fresh repositories and a small CI program.
+//!
+//! [`Server`] owns the process. [`Gitea`] calls it, also from another process.
+
+mod api;
+mod ci;
+mod home;
+mod repository;
+mod server;
+mod users;
+
+pub use api::{Answer, Gitea, VARIABLE};
+pub use ci::{Checked, Ci, FORBIDDEN_ROLE, RunningCi};
+pub use repository::{CHECK, Repository, Status};
+pub use server::Server;
+pub use users::User;
+
+pub use crate::sample::TARGET_BRANCH;
