@@ -326,6 +326,62 @@
   replacement: ""
   killers: [guards_one_by_one::batches::a_second_merge_request_does_not_replace_the_first]
 
+- id: S-attempt-running
+  what: "only a RUNNING batch is merged"
+  statement: note_merge_attempt.begin_only_attempt_of_running_batch
+  text: " AND status = 1"
+  replacement: ""
+  killers: [merge_attempts::a_blocked_or_failing_batch_is_not_merged]
+
+- id: S-attempt-unfailing
+  what: "a failing batch is not merged"
+  statement: note_merge_attempt.begin_only_attempt_of_running_batch
+  text: " AND fail_code IS NULL"
+  replacement: ""
+  killers: [merge_attempts::a_blocked_or_failing_batch_is_not_merged]
+
+- id: S-attempt-only
+  what: "no second attempt begins while the first is uncertain"
+  statement: note_merge_attempt.begin_only_attempt_of_running_batch
+  text: "merge_attempt_at IS NULL OR"
+  replacement: "TRUE OR"
+  killers: [merge_attempts::a_second_attempt_needs_the_result_of_the_first]
+
+- id: S-attempt-own
+  what: "a refusal clears only its own attempt"
+  statement: note_merge_attempt.clear_own_attempt_of_active_batch
+  text: " AND merge_attempt = ?"
+  replacement: " AND ? IS NOT NULL"
+  killers: [merge_attempts::a_second_attempt_needs_the_result_of_the_first]
+
+- id: S-attempt-active
+  what: "a refusal changes no ended batch"
+  statement: note_merge_attempt.clear_own_attempt_of_active_batch
+  text: " AND status IN (1, 4)"
+  replacement: ""
+  killers: [merge_attempts::a_late_refusal_does_not_change_an_ended_batch]
+
+- id: S-attempt-fail
+  what: "a batch does not fail while its merge is uncertain"
+  statement: fail.fail_failing_batch
+  text: "merge_attempt_at IS NULL OR"
+  replacement: "TRUE OR"
+  killers: [merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain]
+
+- id: S-attempt-ordered
+  what: "an operator cannot fail a batch while its merge is uncertain"
+  statement: fail_as_ordered.fail_active_batch_of_version
+  text: "merge_attempt_at IS NULL OR"
+  replacement: "TRUE OR"
+  killers: [merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain]
+
+- id: S-reduced-ends
+  what: "the lower limit after a slow commit ends"
+  statement: claim.read_last_was_suspects
+  text: " AND reduced_until > CURRENT_TIMESTAMP(6)"
+  replacement: ""
+  killers: [slow_commits::batches_are_halved_for_half_an_hour_and_no_request_is_a_suspect]
+
 - id: S-progress-new
   what: "only a new step is progress"
   statement: note_progress.note_new_step_of_running_batch
@@ -2284,3 +2340,31 @@
   text: "w.is_limited = 0 OR "
   replacement: ""
   killers: [growth::waiting_requests_are_counted_only_for_a_caller_with_a_limit]
+
+- id: R-gitea-hook-signed
+  what: "a delivery of Gitea must be signed"
+  file: adapters/src/forge/webhook.rs
+  text: "gitea::webhook::is_signed(headers, body, secrets)"
+  replacement: "true"
+  killers: [hints::gitea::only_a_body_signed_with_one_of_the_secrets_is_accepted]
+
+- id: R-gitea-hook-fork
+  what: "a pull request from a fork causes no hint"
+  file: adapters/src/forge/gitea/webhook.rs
+  text: "head[\"repo_id\"] != project_id"
+  replacement: "false"
+  killers: [hints::gitea::an_event_that_is_not_about_a_batch_causes_no_hint]
+
+- id: R-status-hint-project
+  what: "a status counts only in the project of its batch"
+  file: functions/settle/src/handler.rs
+  text: "project.is_none_or(|project| project == project_id)"
+  replacement: "true"
+  killers: [hints::a_status_finds_its_batch_by_the_token]
+
+- id: R-status-hint-active
+  what: "a status counts only for an active batch"
+  file: functions/settle/src/handler.rs
+  text: "is_of_project && is_active(relay, batch).await?"
+  replacement: "is_of_project"
+  killers: [hints::a_status_of_an_ended_batch_starts_no_settlement]

@@ -21,7 +21,7 @@ mod push_rules;
 mod refusal;
 mod route;
 mod token;
-pub mod webhook;
+pub(super) mod webhook;
 mod wire;
 mod withdraw;
 
@@ -36,7 +36,7 @@ use super::http::{Api, client, reply};
 use super::{
     ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry, Forge,
     ForgeCondition, ForgeError, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest,
-    PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, git, trailer,
+    PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, git,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;

@@ -202,6 +202,7 @@ struct Node {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::forge::git::blob_id_of;
 
     fn answered(body: &str) -> Result<Option<usize>, ForgeError> {
         let reply = Reply { call: CALL, status: 200, body: body.into(), next_page: None, clock: None };

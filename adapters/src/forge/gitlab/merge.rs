@@ -118,7 +118,7 @@ fn refused(facts: &MrFacts, reply: &Reply) -> ArmAnswer {
 fn not_yet(facts: &MrFacts, reply: &Reply) -> String {
     let status = match &facts.mergeability {
         Mergeability::Held(hold) => format!("held by the forge: {}", hold.word),
-        Mergeability::Unchecked => UNCHECKED.to_owned(),
+        Mergeability::Unchecked | Mergeability::MaybeConflict => UNCHECKED.to_owned(),
         Mergeability::Waiting | Mergeability::Ready | Mergeability::Conflict | Mergeability::NeedsRebase => {
             format!("the forge answered {} {}", reply.status, reply.text())
         }

@@ -244,7 +244,7 @@ mod tests {
     #[test]
     fn null_fields_count_as_missing() {
         let commit: Commit = serde_json::from_value(json!({"id": "c", "message": null, "parent_ids": null})).unwrap();
-        assert_eq!((commit.message(), commit.parents()), ("", &[][..]));
+        assert_eq!((commit.message.as_deref().unwrap_or_default(), commit.parents()), ("", &[][..]));
         let branch: Branch =
             serde_json::from_value(json!({"commit": {"id": "c"}, "protected": null, "developers_can_merge": null})).unwrap();
         assert_eq!((branch.protected, branch.can_push), (None, None));

@@ -1,0 +1,193 @@
+//! A forge with a new repository, and what people and CI do there.
+
+use std::time::Duration;
+
+use adapters::forge::gitea::Gitea;
+use adapters::forge::{
+    AnyForge, ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, FileAction, Forge, ForgeKind, ForgeOptions, MergeAnswer,
+    MergeRequestPlan, MrFacts, MrState, ProjectRef,
+};
+use local::gitea::{Repository, Status, User};
+use local::gitlab::{Options, PipelinePlan, PipelineStatus, StandIn};
+use muster_tests::deadline::{DEADLINE, until};
+use serde_json::{Value, json};
+use shared::request::blob_id;
+use tempfile::TempDir;
+
+enum Server {
+    GitLab { stand_in: StandIn, _folder: TempDir },
+    Gitea(Repository),
+}
+
+pub struct Tested {
+    pub forge: AnyForge,
+    pub project: ProjectRef,
+    server: Server,
+}
+
+/// A commit with its merge request.
+pub struct Proposal {
+    pub plan: CommitPlan,
+    pub head: String,
+    pub iid: u64,
+}
+
+pub fn options(url: &str, token: &str) -> ForgeOptions {
+    ForgeOptions { base_url: url.to_owned(), token: token.to_owned(), connect_timeout: DEADLINE, call_timeout: DEADLINE }
+}
+
+pub fn create(path: &str, content: &str) -> FileAction {
+    FileAction::Create { path: path.to_owned(), content: content.to_owned() }
+}
+
+pub fn merge_request(plan: &CommitPlan, head: &str) -> MergeRequestPlan {
+    MergeRequestPlan { branch: plan.branch.clone(), head_sha: head.to_owned(), title: "Grant".into(), description: "One request.".into() }
+}
+
+impl Tested {
+    pub async fn new(kind: ForgeKind) -> Self {
+        let project = |path: &str, id| ProjectRef { path: path.to_owned(), id: Some(id), target_branch: "main".into() };
+        if kind == ForgeKind::Gitea {
+            let gitea = local::gitea::Gitea::from_environment().expect("Gitea runs");
+            let repository = gitea.repository(&[]).await.expect("a repository");
+            let client = Gitea::new(options(gitea.url(), gitea.token(User::Muster))).expect("a client").with_close_delay(Duration::ZERO);
+            let project = project(repository.project(), repository.id());
+            return Self { forge: AnyForge::Gitea(client), project, server: Server::Gitea(repository) };
+        }
+        let folder = tempfile::tempdir().expect("a folder");
+        let stand_in = StandIn::start(Options {
+            repository: folder.path().join("access.git"),
+            project: "acme/access".into(),
+            project_id: 42,
+            target_branch: "main".into(),
+            token: "token".into(),
+            webhook: None,
+            pipeline: PipelinePlan::Hang,
+            bind: ([127, 0, 0, 1], 0).into(),
+        });
+        let stand_in = stand_in.await.expect("the stand-in starts");
+        let forge = AnyForge::new(kind, options(&stand_in.url(), "token")).expect("a client");
+        Self { forge, project: project("acme/access", 42), server: Server::GitLab { stand_in, _folder: folder } }
+    }
+
+    pub fn gitea(&self) -> &Repository {
+        let Server::Gitea(repository) = &self.server else { panic!("this is not Gitea") };
+        repository
+    }
+
+    pub async fn call_gitea(&self, user: User, method: &str, route: &str, body: Value) -> Value {
+        self.gitea().call(user, method, route, body).await.and_then(|answer| answer.ok()).expect("Gitea accepts the call")
+    }
+
+    pub async fn git(&self, args: &[&str]) -> String {
+        match &self.server {
+            Server::GitLab { stand_in, .. } => stand_in.git(args),
+            Server::Gitea(repository) => repository.git(args).await,
+        }
+        .expect("git answers")
+    }
+
+    /// A person's commit.
+    pub async fn push(&self, branch: &str, files: &[(&str, Option<&str>)]) -> String {
+        match &self.server {
+            Server::GitLab { stand_in, .. } => stand_in.push_as(User::Person.name(), branch, files, "By hand").await,
+            Server::Gitea(repository) => repository.push(branch, "By hand", files).await,
+        }
+        .expect("the push works")
+    }
+
+    pub async fn close_by_hand(&self, proposal: &Proposal) {
+        match &self.server {
+            Server::GitLab { stand_in, .. } => stand_in.close_as(proposal.iid, User::Person.name()).await.expect("it closes"),
+            Server::Gitea(_) => {
+                drop(self.call_gitea(User::Person, "PATCH", &format!("/pulls/{}", proposal.iid), json!({ "state": "closed" })).await)
+            }
+        }
+    }
+
+    pub async fn delete_by_hand(&self, branch: &str) {
+        match &self.server {
+            Server::GitLab { stand_in, .. } => stand_in.delete_branch_as(branch, User::Person.name()).await.expect("it is deleted"),
+            Server::Gitea(_) => drop(self.call_gitea(User::Person, "DELETE", &format!("/branches/{branch}"), Value::Null).await),
+        }
+    }
+
+    /// Ends the pipeline of the target's head, or of the head of a merge request.
+    pub async fn end_pipeline(&self, commit: &str, passes: bool) {
+        let (on_gitlab, on_gitea) =
+            if passes { (PipelineStatus::Success, Status::Success) } else { (PipelineStatus::Failed, Status::Failure) };
+        match &self.server {
+            Server::Gitea(repository) => repository.post_status(commit, on_gitea).await.expect("a status"),
+            Server::GitLab { stand_in, .. } if self.head().await == commit => {
+                stand_in.add_branch_pipeline("main", on_gitlab).await.expect("a pipeline");
+            }
+            Server::GitLab { stand_in, .. } => {
+                let find = async || stand_in.merge_requests().into_iter().filter_map(|one| one.pipeline).find(|one| one.sha == commit);
+                stand_in.end_pipeline(until("the pipeline's start", find).await.id, on_gitlab);
+            }
+        }
+    }
+
+    pub async fn head(&self) -> String {
+        self.forge.target_head(&self.project).await.expect("the target's head")
+    }
+
+    pub async fn plan(&self, batch: u8, actions: Vec<FileAction>) -> CommitPlan {
+        let token_hex = format!("{batch:032x}");
+        let (branch, message) = (format!("muster/default/{token_hex}"), format!("Grant\n\nMuster-Batch: {token_hex}\n"));
+        CommitPlan { branch, start_sha: self.head().await, message, token_hex, actions }
+    }
+
+    pub async fn commit(&self, plan: &CommitPlan) -> String {
+        match self.forge.ensure_commit(&self.project, plan).await {
+            Ok(CommitAnswer::Committed { head_sha }) => head_sha,
+            other => panic!("not committed: {other:?}"),
+        }
+    }
+
+    /// Proposes the file `roles/<batch>.txt`.
+    pub async fn propose(&self, batch: u8) -> Proposal {
+        let plan = self.plan(batch, vec![create(&format!("roles/{batch}.txt"), "reader\n")]).await;
+        let head = self.commit(&plan).await;
+        let iid = self.forge.ensure_merge_request(&self.project, &merge_request(&plan, &head)).await.expect("it opens").iid;
+        Proposal { plan, head, iid }
+    }
+
+    pub async fn facts_when(&self, proposal: &Proposal, what: &str, wanted: impl Fn(&MrFacts) -> bool) -> MrFacts {
+        let read = async || self.forge.observe(&self.project, &proposal.plan.branch, Some(proposal.iid)).await.expect("an answer");
+        until(what, async || read().await.filter(&wanted)).await
+    }
+
+    /// Asks for the merge as the relay does, until the answer is not "not yet".
+    pub async fn order_merge(&self, Proposal { plan, head, iid }: &Proposal) -> ArmAnswer {
+        let order = async || match self.forge.arm_or_merge(&self.project, *iid, head, &plan.message).await.expect("an answer") {
+            ArmAnswer::NotYet { .. } => None,
+            ArmAnswer::Ready => match self.forge.merge(&self.project, *iid, head, &plan.message).await.expect("an answer") {
+                MergeAnswer::Merged => Some(ArmAnswer::Merged),
+                MergeAnswer::NotYet { .. } => None,
+                refusal => Some(ArmAnswer::Never { reason: format!("{refusal:?}") }),
+            },
+            answer => Some(answer),
+        };
+        until("a decision about the merge", order).await
+    }
+
+    pub async fn land(&self, proposal: &Proposal) -> MrFacts {
+        self.end_pipeline(&proposal.head, true).await;
+        let answer = self.order_merge(proposal).await;
+        assert!(matches!(answer, ArmAnswer::Merged | ArmAnswer::Armed), "{answer:?}");
+        self.facts_when(proposal, "the merge", |facts| facts.state == MrState::Merged).await
+    }
+
+    /// Git's answer, if the proposed file should have this content and the forge names this merge commit.
+    pub async fn contains(&self, Proposal { plan, head, .. }: &Proposal, content: &str, named: Option<String>) -> Containment {
+        let carried = Carried {
+            token_hex: plan.token_hex.clone(),
+            start_sha: plan.start_sha.clone(),
+            head_sha: Some(head.clone()),
+            landed_as: named.into_iter().collect(),
+            blobs: [(plan.actions[0].path().to_owned(), Some(blob_id(content)))].into(),
+        };
+        self.forge.target_contains(&self.project, &carried).await.expect("Git answers")
+    }
+}
