@@ -15,7 +15,7 @@ use local::{environment, migrations, mutants, tools};
 const USAGE: &str = "\
 usage: cargo run -q -p local -- COMMAND
 
-  run                                start everything, play the demo, stay up until Ctrl-C
+  run                                start everything, play the demo, stay up until Ctrl-C; FORGE=gitea: on a real Gitea
   demo                               the same, then stop
   watch                              start everything, with hot reload of the functions
   with-mysql -- PROGRAM ARGUMENTS…   run a program with DATABASE_URL set: the given one, or a fresh MySQL of our own

@@ -32,3 +32,19 @@ pub async fn set(stack: &Stack, no_progress_s: u32) -> Result<()> {
     ));
     Ok(())
 }
+
+/// Pauses the partition during `admit`, so that the next round takes all its requests, however slow the machine is.
+pub async fn gather<T>(stack: &Stack, admit: impl Future<Output = Result<T>>) -> Result<T> {
+    order(stack, "pause").await?;
+    let admitted = admit.await?;
+    order(stack, "resume").await?;
+    Ok(admitted)
+}
+
+async fn order(stack: &Stack, action: &str) -> Result<()> {
+    let command = json!({ "action": action, "actor": "local", "reason": "the demo gathers requests", "partition": "default" });
+    let answer = stack.cloud.invoke(&stack.function("ops"), &command).await?;
+    ensure!(answer["outcome"] == "done", "ops refused {command}: {answer}");
+    say(format!("ops {action}"));
+    Ok(())
+}

@@ -3,14 +3,15 @@
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail, ensure};
 use serde_json::{Value, json};
+use servers::sample::{Kind, SampleForge};
 pub use servers::sample::{PROJECT, PROJECT_ID, TARGET_BRANCH, secret, start_stand_in};
 
 use crate::cloud::{Cloud, Roles};
 use crate::functions::FUNCTIONS;
-use crate::gitlab::{StandIn, Webhook};
-use crate::places::{self, RunFolder};
+use crate::gitlab::StandIn;
+use crate::places;
 use crate::progress::say;
 use crate::{environment, migrations, mysql};
 
@@ -33,12 +34,13 @@ pub struct Stack {
     database: Option<mysql::Server>,
 }
 
-/// The GitLab on which requests land.
+/// The forge on which requests land.
 pub struct Forge {
     pub url: String,
     token: String,
-    /// `None`: GITLAB_URL names the server.
-    stand_in: Option<(StandIn, RunFolder)>,
+    kind: Kind,
+    /// `None`: a variable names the server.
+    own: Option<SampleForge>,
 }
 
 /// The servers before the deployment.
@@ -51,12 +53,13 @@ struct Servers {
 
 impl Stack {
     /// Starts all servers, and deploys the functions that `binaries` builds (a folder of `NAME/bootstrap`) at the
-    /// same time. DATABASE_URL, AWS_ENDPOINT_URL or GITLAB_URL replaces the server of its kind.
+    /// same time. FORGE chooses the forge. DATABASE_URL, AWS_ENDPOINT_URL or FORGE_URL replaces the server of its kind.
     ///
     /// # Errors
     /// If any part does not start; the parts that had started end.
     pub async fn start(binaries: impl Future<Output = Result<std::path::PathBuf>>, roles: Roles) -> Result<Self> {
-        let (folder, servers) = tokio::try_join!(binaries, Servers::start(roles))?;
+        let kind = environment::variable("FORGE").unwrap_or_default().parse()?;
+        let (folder, servers) = tokio::try_join!(binaries, Servers::start(roles, kind))?;
         servers.deploy(&folder).await
     }
 
@@ -69,13 +72,21 @@ impl Stack {
     /// The stand-in, with all actions of a person or a test.
     ///
     /// # Errors
-    /// If GITLAB_URL named another GitLab.
+    /// If the stack uses another forge.
     pub fn stand_in(&self) -> Result<&StandIn> {
-        self.forge
-            .stand_in
-            .as_ref()
-            .map(|(stand_in, _)| stand_in)
-            .context("this needs the stand-in for GitLab, whose pipelines it steers: unset GITLAB_URL (`make watch` takes it)")
+        match self.own_forge()? {
+            SampleForge::StandIn { stand_in, .. } => Ok(stand_in),
+            SampleForge::Gitea { .. } => bail!("this needs the stand-in for GitLab: unset FORGE"),
+        }
+    }
+
+    /// The forge that this stack has started.
+    ///
+    /// # Errors
+    /// If a variable named a running forge.
+    pub fn own_forge(&self) -> Result<&SampleForge> {
+        let own = self.forge.own.as_ref();
+        own.context("the demo needs its own forge, whose CI it controls: unset FORGE_URL and GITLAB_URL (`make watch` takes them)")
     }
 
     /// One output of the template.
@@ -110,8 +121,8 @@ impl Stack {
             self.cloud.ask("delete", &json!({ "stack": STACK })).await?;
         }
         self.cloud.stop().await?;
-        if let Some((stand_in, _repository)) = self.forge.stand_in {
-            stand_in.stop().await;
+        if let Some(forge) = self.forge.own {
+            forge.stop().await?;
         }
         match self.database {
             Some(server) => server.stop().await,
@@ -121,8 +132,8 @@ impl Stack {
 }
 
 impl Servers {
-    async fn start(roles: Roles) -> Result<Self> {
-        let (database, cloud, forge) = tokio::try_join!(start_database(), start_cloud(roles), start_forge())?;
+    async fn start(roles: Roles, kind: Kind) -> Result<Self> {
+        let (database, cloud, forge) = tokio::try_join!(start_database(), start_cloud(roles), start_forge(kind))?;
         let (database_url, database) = database;
         Ok(Self { cloud, forge, database_url, database })
     }
@@ -136,8 +147,9 @@ impl Servers {
             "parameters": {
                 "Stage": "local",
                 "DatabaseUrl": self.database_url,
-                "GitlabUrl": self.forge.url,
-                "GitlabToken": self.forge.token,
+                "Forge": self.forge.kind.key(),
+                "ForgeUrl": self.forge.url,
+                "ForgeToken": self.forge.token,
                 "WebhookToken": webhook_token,
                 "DevPrincipal": DEV_PRINCIPAL,
             },
@@ -146,8 +158,8 @@ impl Servers {
         let outputs = deployed["outputs"].clone();
         let id = outputs["ApiId"].as_str().context("template.yaml has no output ApiId")?;
         let api = format!("{}/_aws/execute-api/{id}/$default", self.cloud.endpoint);
-        if let Some((stand_in, _)) = &self.forge.stand_in {
-            stand_in.set_webhook(Some(Webhook { url: format!("{api}/webhooks/gitlab"), secret: webhook_token }));
+        if let Some(forge) = &self.forge.own {
+            forge.send_webhooks(&api, &webhook_token).await?;
         }
         say(format!("template.yaml deployed as the stack `{STACK}`: {} functions, API, queues, schedules", FUNCTIONS.len()));
         Ok(Stack { cloud: self.cloud, forge: self.forge, api, database_url: self.database_url, outputs, database: self.database })
@@ -177,14 +189,16 @@ async fn start_cloud(roles: Roles) -> Result<Cloud> {
     Ok(cloud)
 }
 
-async fn start_forge() -> Result<Forge> {
-    if let Some(url) = environment::variable("GITLAB_URL") {
-        let token = environment::variable("GITLAB_TOKEN")
-            .context("GITLAB_URL is set but GITLAB_TOKEN is not: it takes an access token with scope api")?;
+async fn start_forge(kind: Kind) -> Result<Forge> {
+    for prefix in ["FORGE", "GITLAB"] {
+        let Some(url) = environment::variable(&format!("{prefix}_URL")) else { continue };
+        ensure!(prefix == "FORGE" || kind == Kind::GitLab, "FORGE is {}, but GITLAB_URL is set: unset one of them", kind.key());
+        let token = environment::variable(&format!("{prefix}_TOKEN"))
+            .with_context(|| format!("{prefix}_URL is set but {prefix}_TOKEN is not: it takes an access token of that forge"))?;
         say(format!("forge: {url}, whose webhooks do not reach this machine; the sweep asks it each minute"));
-        return Ok(Forge { url, token, stand_in: None });
+        return Ok(Forge { url, token, kind, own: None });
     }
-    let (stand_in, folder, token) = start_stand_in(PIPELINE_TAKES).await?;
-    say(format!("GitLab's stand-in serves {PROJECT} on {}", stand_in.url()));
-    Ok(Forge { url: stand_in.url(), token, stand_in: Some((stand_in, folder)) })
+    let forge = SampleForge::start(kind, PIPELINE_TAKES).await?;
+    say(format!("{} serves {PROJECT} on {}", forge.name(), forge.url()));
+    Ok(Forge { url: forge.url(), token: forge.token().to_owned(), kind, own: Some(forge) })
 }

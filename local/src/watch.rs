@@ -119,7 +119,7 @@ async fn forward(stack: &Stack, port: u16) -> Result<()> {
         .collect::<serde_json::Map<_, _>>()
         .into();
     stack.cloud.ask("forward", &json!({ "functions": urls, "timeout_s": COMPILE_LIMIT.as_secs() })).await?;
-    if stack.stand_in().is_ok() {
+    if stack.own_forge().is_ok() {
         partition::set(stack, partition::NO_PROGRESS_S).await?;
     }
     Ok(())

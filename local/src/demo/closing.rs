@@ -1,27 +1,15 @@
 //! The end of the demo: the resulting repository, and the addresses for more.
 
 use anyhow::{Context, Result, ensure};
+use local::gitea::User;
 use local::progress::{heading, say};
 use local::stack::{Stack, TARGET_BRANCH};
+use servers::sample::SampleForge;
 
 use super::caller::Caller;
 
-/// Files that must be on the target branch at the end, and files that must not.
-const LANDED: [&str; 9] = [
-    "access/billing-db/bob@example.com.json",
-    "access/billing-db/jun@example.com.json",
-    "access/prod-cluster/chen@example.com.json",
-    "access/prod-cluster/dana@example.com.json",
-    "access/warehouse/eve.md",
-    "access/warehouse/eve.yaml",
-    "access/warehouse/farid@example.com.json",
-    "access/warehouse/hana@example.com.json",
-    "teams/core.yaml",
-];
-const ABSENT: [&str; 3] = ["access/billing-db/ana@example.com.json", "access/warehouse/ivan.yaml", ".gitlab-ci.yml"];
-
 /// Shows the batches and the history of the target branch, and checks that the branch has the requested files.
-pub async fn show_history(stack: &Stack) -> Result<()> {
+pub async fn show_history(stack: &Stack, landed: &[&str], absent: &[&str]) -> Result<()> {
     heading("GET /batches");
     let caller = Caller::of(&stack.api)?;
     let batches = caller.get("/batches").await?;
@@ -38,18 +26,18 @@ pub async fn show_history(stack: &Stack) -> Result<()> {
         );
     }
     heading(&format!("git log --stat {TARGET_BRANCH}"));
-    println!("{}", stack.stand_in()?.git(&["log", "--stat", "--stat-width=100", TARGET_BRANCH])?);
-    let tree = stack.stand_in()?.git(&["ls-tree", "-r", "--name-only", TARGET_BRANCH])?;
+    println!("{}", stack.own_forge()?.git(&["log", "--stat", "--stat-width=100", TARGET_BRANCH]).await?);
+    let tree = stack.own_forge()?.git(&["ls-tree", "-r", "--name-only", TARGET_BRANCH]).await?;
     // The path template percent-encodes characters that file names should not contain.
     let tree: Vec<String> = tree.lines().map(|path| path.replace("%40", "@")).collect();
-    for path in LANDED {
+    for path in landed {
         ensure!(tree.iter().any(|found| found == path), "{path} is not on {TARGET_BRANCH}: {tree:?}");
     }
-    for path in ABSENT {
+    for path in absent {
         ensure!(!tree.iter().any(|found| found == path), "{path} is on {TARGET_BRANCH} and must not be");
     }
     println!();
-    say(format!("{TARGET_BRANCH} holds exactly what was granted: {} files, none of the revoked or refused", LANDED.len()));
+    say(format!("{TARGET_BRANCH} holds exactly what was granted: {} files, none of the revoked or refused", landed.len()));
     Ok(())
 }
 
@@ -63,6 +51,15 @@ pub fn tell_addresses(stack: &Stack) {
 /// Shows what a user can try next.
 pub fn show_addresses(stack: &Stack) -> Result<()> {
     let api = &stack.api;
+    let repository = match stack.own_forge()? {
+        SampleForge::StandIn { stand_in, .. } => format!("git --git-dir {} log --stat {TARGET_BRANCH}", stand_in.repository().display()),
+        SampleForge::Gitea { repository, server, .. } => format!(
+            "git clone {url}.git\n  pull requests:    {url}/pulls?state=all\n  to push or close: sign in as {} with the password {}",
+            User::Person.name(),
+            server.password,
+            url = repository.url(),
+        ),
+    };
     heading("it is all yours (rounds and sweeps run each minute; Ctrl-C ends everything)");
     println!(
         "
@@ -77,14 +74,13 @@ pub fn show_addresses(stack: &Stack) -> Result<()> {
   everything that waits or runs:
     curl -sS '{api}/status'
   the forge:        {forge}
-  the repository:   git --git-dir {repository} log --stat {TARGET_BRANCH}
+  the repository:   {repository}
   the database:     {database}
   the local cloud:  aws --endpoint-url {cloud} --region eu-west-1 …  (credentials test/test)
 ",
         cloud = stack.cloud.endpoint,
         claim_round = stack.function("claim-round"),
         forge = stack.forge.url,
-        repository = stack.stand_in()?.repository().display(),
         database = stack.database_url,
     );
     Ok(())

@@ -2,19 +2,24 @@
 
 mod caller;
 mod closing;
+mod gitea;
 mod scenes;
 mod team;
 mod watching;
 
 use std::process::ExitCode;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use local::cloud::Roles;
 use local::functions;
 use local::interrupt::Interrupts;
 use local::progress::{heading, say};
 use local::stack::Stack;
+use servers::sample::SampleForge;
 use time::OffsetDateTime;
+
+use caller::Caller;
+use watching::Watching;
 
 /// Lines of the functions' logs that are shown after an error.
 const LOG_LINES: usize = 60;
@@ -59,8 +64,18 @@ async fn build() -> Result<std::path::PathBuf> {
 
 async fn play(stack: &Stack, stay: bool) -> Result<()> {
     closing::tell_addresses(stack);
-    scenes::play(stack).await?;
-    closing::show_history(stack).await?;
+    let caller = Caller::of(&stack.api)?;
+    let before = caller.get("/requests?limit=1").await?;
+    ensure!(
+        before["requests"].as_array().is_some_and(Vec::is_empty),
+        "the demo tells its story in an empty database, and the one that DATABASE_URL names holds requests already: \
+         name an empty one, or unset DATABASE_URL"
+    );
+    let mut watching = Watching::new(stack, &caller);
+    match stack.own_forge()? {
+        SampleForge::StandIn { .. } => scenes::play(stack, &caller, &mut watching).await?,
+        SampleForge::Gitea { repository, .. } => gitea::play(stack, repository, &caller, &mut watching).await?,
+    }
     if stay {
         closing::show_addresses(stack)?;
     }

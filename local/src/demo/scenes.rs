@@ -1,4 +1,4 @@
-//! The scenes of the demo: one file for a team, one file for each request, a failing pipeline and a hanging one.
+//! The scenes on GitLab's stand-in: one file for a team, one file for each request, a failing pipeline and a hanging one.
 
 use std::time::Duration;
 
@@ -12,8 +12,8 @@ use time::format_description::well_known::Rfc3339;
 use tokio::time::{Instant, sleep};
 
 use super::caller::{Ask, Caller};
-use super::team;
 use super::watching::Watching;
+use super::{closing, team};
 use crate::partition;
 
 /// The pipeline of the demo's project fails on lines with this word.
@@ -24,22 +24,29 @@ pub const ROUND_LIMIT: Duration = Duration::from_secs(90);
 /// Limit on a batch that shows no progress, in seconds, while the demo waits for it.
 const IMPATIENT_S: u32 = 4;
 
-pub async fn play(stack: &Stack) -> Result<()> {
-    let caller = Caller::of(&stack.api)?;
-    let before = caller.get("/requests?limit=1").await?;
-    ensure!(
-        before["requests"].as_array().is_some_and(Vec::is_empty),
-        "the demo tells its story in an empty database, and the one that DATABASE_URL names holds requests already: \
-         name an empty one, or unset DATABASE_URL"
-    );
-    let mut watching = Watching::new(stack, &caller);
+/// Files that must be on the target branch at the end, and files that must not.
+const LANDED: [&str; 9] = [
+    "access/billing-db/bob@example.com.json",
+    "access/billing-db/jun@example.com.json",
+    "access/prod-cluster/chen@example.com.json",
+    "access/prod-cluster/dana@example.com.json",
+    "access/warehouse/eve.md",
+    "access/warehouse/eve.yaml",
+    "access/warehouse/farid@example.com.json",
+    "access/warehouse/hana@example.com.json",
+    "teams/core.yaml",
+];
+const ABSENT: [&str; 3] = ["access/billing-db/ana@example.com.json", "access/warehouse/ivan.yaml", ".gitlab-ci.yml"];
+
+pub async fn play(stack: &Stack, caller: &Caller, watching: &mut Watching<'_>) -> Result<()> {
     stack.stand_in()?.set_pipeline(ordinary_pipeline());
     partition::set(stack, partition::NO_PROGRESS_S).await?;
-    team::play(stack, &caller, &mut watching).await?;
-    scheduled_round(stack, &caller, &mut watching).await?;
-    manual_round(stack, &caller, &mut watching).await?;
-    failing_pipeline(stack, &caller, &mut watching).await?;
-    hanging_pipeline(stack, &caller, &mut watching).await
+    team::play(stack, caller, watching).await?;
+    scheduled_round(stack, caller, watching).await?;
+    manual_round(stack, caller, watching).await?;
+    failing_pipeline(stack, caller, watching).await?;
+    hanging_pipeline(stack, caller, watching).await?;
+    closing::show_history(stack, &LANDED, &ABSENT).await
 }
 
 fn ordinary_pipeline() -> PipelinePlan {
@@ -49,11 +56,6 @@ fn ordinary_pipeline() -> PipelinePlan {
 /// Six grants, a duplicate and a refusal; then a round that EventBridge Scheduler starts.
 async fn scheduled_round(stack: &Stack, caller: &Caller, watching: &mut Watching<'_>) -> Result<()> {
     heading("requests, and a scheduled round");
-    let in_30_days = (OffsetDateTime::now_utc() + time::Duration::days(30))
-        .replace_nanosecond(0)
-        .context("no whole second")?
-        .format(&Rfc3339)
-        .context("the date of an expiry cannot be written")?;
     let ana = Ask::grant("demo-1", "ana@example.com", "billing-db");
     let mut operations = vec![caller.admit(&ana).await?];
     for ask in [
@@ -62,7 +64,7 @@ async fn scheduled_round(stack: &Stack, caller: &Caller, watching: &mut Watching
             .with("priority", json!(5))
             .with("approval_ref", json!("CHG-1042"))
             .noting("priority 5"),
-        Ask::grant("demo-4", "dana@example.com", "prod-cluster").with("expires_at", json!(in_30_days)).noting("for 30 days"),
+        Ask::grant("demo-4", "dana@example.com", "prod-cluster").with("expires_at", json!(in_days(30)?)).noting("for 30 days"),
         Ask::grant("demo-5", "eve@example.com", "warehouse")
             .with(
                 "change",
@@ -130,12 +132,12 @@ async fn hanging_pipeline(stack: &Stack, caller: &Caller, watching: &mut Watchin
     say(format!("the sweep gives the batch up after {IMPATIENT_S} s without progress"));
     let started = Instant::now();
     while caller.status(&operations[0]).await? != "WAITING" {
-        watching.tell_merge_requests()?;
+        watching.tell_merge_requests().await?;
         ensure!(started.elapsed() < ROUND_LIMIT, "the sweep did not give the batch up within {ROUND_LIMIT:?}");
         sleep(Duration::from_secs(1)).await;
         stack.cloud.invoke(&stack.function("sweep"), &json!({})).await?;
     }
-    watching.tell_merge_requests()?;
+    watching.tell_merge_requests().await?;
     say("its request waits again; the pipelines are healthy from now on");
     stack.stand_in()?.set_pipeline(ordinary_pipeline());
     partition::set(stack, partition::NO_PROGRESS_S).await?;
@@ -149,7 +151,7 @@ pub async fn round(stack: &Stack) -> Result<()> {
     for round in answer["rounds"].as_array().with_context(|| format!("claim-round answered no rounds: {answer}"))? {
         let members = round["members"].as_array().map_or(0, Vec::len);
         say(format!(
-            "invoke claim-round {{}}: partition {} {}, {members} members, merge request {}",
+            "invoke claim-round {{}}: partition {} {}, {members} members, {}",
             round["partition"].as_str().unwrap_or("?"),
             round["outcome"].as_str().unwrap_or("?"),
             round["merge_request"]["url"].as_str().unwrap_or("not open yet"),
@@ -158,8 +160,17 @@ pub async fn round(stack: &Stack) -> Result<()> {
     Ok(())
 }
 
-async fn tell_request(caller: &Caller, operation: &str) -> Result<()> {
+pub async fn tell_request(caller: &Caller, operation: &str) -> Result<()> {
     let request = caller.get(&format!("/requests/{operation}")).await?;
     say(format!("GET /requests/{operation}\n{}", serde_json::to_string_pretty(&request)?));
     Ok(())
+}
+
+/// The end of an access that lasts `days` from now.
+pub fn in_days(days: i64) -> Result<String> {
+    (OffsetDateTime::now_utc() + time::Duration::days(days))
+        .replace_nanosecond(0)
+        .context("no whole second")?
+        .format(&Rfc3339)
+        .context("the date of an expiry cannot be written")
 }

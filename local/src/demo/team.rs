@@ -10,7 +10,7 @@ use super::scenes::{ROUND_LIMIT, round};
 use super::watching::Watching;
 
 pub const TEAM: &str = "teams/core.yaml";
-const WRITTEN: &str = "\
+pub const WRITTEN: &str = "\
 # The core team. Ask dora@example.com before you change the owner.
 owner: dora@example.com
 
@@ -27,10 +27,6 @@ pub async fn play(stack: &Stack, caller: &Caller, watching: &mut Watching<'_>) -
     let files = [(TEAM, Some(WRITTEN))];
     stack.stand_in()?.push_as("dora", TARGET_BRANCH, &files, "Write down who is in the core team").await?;
     say(format!("dora has written {TEAM}, with comments"));
-    let joins = |key: &str, who: &str| {
-        let edit = json!({ "path": TEAM, "at": ["members"], "add": who });
-        Ask::grant(key, who, "core").with("change", json!({ "edits": [edit] })).noting("adds a member")
-    };
     let mut operations = Vec::new();
     for (key, who) in [("team-1", "ann@example.com"), ("team-2", "cem@example.com"), ("team-3", "eve@example.com")] {
         operations.push(caller.admit(&joins(key, who)).await?);
@@ -42,6 +38,11 @@ pub async fn play(stack: &Stack, caller: &Caller, watching: &mut Watching<'_>) -
         caller.admit(&joins("team-6", "gil@example.com")).await?,
     ];
     land(stack, watching, &operations).await
+}
+
+pub fn joins(key: &str, who: &str) -> Ask {
+    let edit = json!({ "path": TEAM, "at": ["members"], "add": who });
+    Ask::grant(key, who, "core").with("change", json!({ "edits": [edit] })).noting("adds a member")
 }
 
 /// Lands the requests by one merge request, and shows its changes.

@@ -6,11 +6,12 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use local::progress::say;
 use local::stack::Stack;
+use servers::sample::SampleForge;
 use tokio::time::{Instant, sleep};
 
 use super::caller::Caller;
 
-const LOOK_EVERY: Duration = Duration::from_millis(150);
+const LOOK_EVERY: Duration = Duration::from_millis(400);
 
 pub struct Watching<'a> {
     stack: &'a Stack,
@@ -29,7 +30,7 @@ impl<'a> Watching<'a> {
         let started = Instant::now();
         let mut last = String::new();
         loop {
-            self.tell_merge_requests()?;
+            self.tell_merge_requests().await?;
             let statuses = self.statuses(operations).await?;
             let now = summary(&statuses);
             if now != last {
@@ -37,7 +38,7 @@ impl<'a> Watching<'a> {
                 last = now;
             }
             if statuses.values().all(|status| status == wanted) {
-                self.tell_merge_requests()?;
+                self.tell_merge_requests().await?;
                 return Ok(());
             }
             if started.elapsed() > within {
@@ -56,16 +57,37 @@ impl<'a> Watching<'a> {
     }
 
     /// Shows the changes of the forge's merge requests since the last call.
-    pub fn tell_merge_requests(&mut self) -> Result<()> {
-        for found in self.stack.stand_in()?.merge_requests() {
-            let pipeline = found.pipeline.as_ref().map_or_else(String::new, |pipeline| format!(", pipeline {}", pipeline.status));
-            let now = format!("{:?}{pipeline}", found.state).to_lowercase();
-            if self.shown.get(&found.iid) != Some(&now) {
-                say(format!("merge request !{}: {now}  \"{}\"", found.iid, found.title));
-                self.shown.insert(found.iid, now);
+    pub async fn tell_merge_requests(&mut self) -> Result<()> {
+        match self.stack.own_forge()? {
+            SampleForge::StandIn { stand_in, .. } => {
+                for found in stand_in.merge_requests() {
+                    let pipeline = found.pipeline.as_ref().map_or_else(String::new, |pipeline| format!(", pipeline {}", pipeline.status));
+                    let now = format!("{:?}{pipeline}", found.state).to_lowercase();
+                    self.tell(found.iid, format!("merge request !{}: {now}  \"{}\"", found.iid, found.title));
+                }
+            }
+            SampleForge::Gitea { repository, ci, .. } => {
+                for pull in repository.pull_requests().await? {
+                    let word = |field: &str| pull[field].as_str().unwrap_or("?");
+                    let state = if pull["merged"] == true { "merged" } else { word("state") };
+                    let check = match ci.checked().iter().find(|checked| pull["head"]["sha"] == checked.commit) {
+                        None => "pending".to_owned(),
+                        Some(checked) if checked.problems.is_empty() => "passed".to_owned(),
+                        Some(checked) => format!("failed ({})", checked.problems.join("; ")),
+                    };
+                    let number = pull["number"].as_u64().unwrap_or_default();
+                    self.tell(number, format!("pull request #{number}: {state}, check {check}  {}", word("html_url")));
+                }
             }
         }
         Ok(())
+    }
+
+    fn tell(&mut self, number: u64, text: String) {
+        if self.shown.get(&number) != Some(&text) {
+            say(&text);
+            self.shown.insert(number, text);
+        }
     }
 }
 

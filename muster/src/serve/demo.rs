@@ -1,14 +1,15 @@
-//! `--demo`: starts a MySQL and a GitLab stand-in in a folder of the user's cache, so that nothing else is needed.
+//! `--demo`: starts a MySQL and a forge (GitLab's stand-in or a real Gitea), so that nothing else is needed.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use adapters::forge::ForgeKind;
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
-use servers::gitlab::{StandIn, Webhook};
+use servers::gitea::{FORBIDDEN_ROLE, User};
 use servers::mysql;
-use servers::places::{self, RunFolder};
-use servers::sample::{self, PROJECT, TARGET_BRANCH};
+use servers::places;
+use servers::sample::{self, PROJECT, SampleForge, TARGET_BRANCH};
 
 use super::Server;
 use super::sign_in::LOCAL_CALLER;
@@ -21,14 +22,12 @@ const ROUND_EVERY_S: &str = "5";
 pub struct Demo {
     database_url: String,
     database: Option<mysql::Server>,
-    forge: StandIn,
-    token: String,
+    forge: SampleForge,
     webhook_token: String,
-    _repository: RunFolder,
 }
 
 /// Starts both servers. If a database is given, no MySQL is started.
-pub async fn start(database: Option<&str>) -> Result<Demo> {
+pub async fn start(database: Option<&str>, forge: ForgeKind) -> Result<Demo> {
     places::keep_in(home::cache()?);
     let (database_url, server) = match database {
         Some(url) => (url.to_owned(), None),
@@ -41,8 +40,8 @@ pub async fn start(database: Option<&str>) -> Result<Demo> {
         }
     };
     migrations::apply(&database_url).await?;
-    let (forge, repository, token) = sample::start_stand_in(PIPELINE_TAKES).await?;
-    Ok(Demo { database_url, database: server, forge, token, webhook_token: sample::secret(), _repository: repository })
+    let forge = SampleForge::start(forge.key().parse()?, PIPELINE_TAKES).await.context("the demo cannot start its forge")?;
+    Ok(Demo { database_url, database: server, forge, webhook_token: sample::secret() })
 }
 
 impl Demo {
@@ -50,11 +49,14 @@ impl Demo {
     pub fn settings(&self, given: BTreeMap<&'static str, String>) -> BTreeMap<&'static str, String> {
         let mut settings = BTreeMap::from([("LISTEN", "127.0.0.1:0".to_owned()), ("ROUND_EVERY_S", ROUND_EVERY_S.to_owned())]);
         settings.extend(given);
+        // The demo always uses its own forge.
+        settings.remove("GITLAB_URL");
         settings.extend([
             ("STAGE", "local".to_owned()),
             ("DATABASE_URL", self.database_url.clone()),
-            ("GITLAB_URL", self.forge.url()),
-            ("GITLAB_TOKEN", self.token.clone()),
+            ("FORGE", self.forge.kind().key().to_owned()),
+            ("FORGE_URL", self.forge.url()),
+            ("FORGE_TOKEN", self.forge.token().to_owned()),
             ("WEBHOOK_TOKEN", self.webhook_token.clone()),
         ]);
         settings
@@ -62,7 +64,7 @@ impl Demo {
 
     /// Creates the partition for requests, and prints commands to try.
     pub async fn open(&self, server: &Server) -> Result<()> {
-        self.forge.set_webhook(Some(Webhook { url: format!("{}/webhooks/gitlab", server.url), secret: self.webhook_token.clone() }));
+        self.forge.send_webhooks(&server.url, &self.webhook_token).await?;
         let partition = json!({
             "action": "set_partition",
             "actor": LOCAL_CALLER,
@@ -80,14 +82,29 @@ impl Demo {
         tell(&format!(
             "  Muster merges requests into {}\n\nTry in another terminal:\n  muster grant alice@example.com billing-db --role reader --wait\n  \
              muster status\n\nPress Ctrl-C to stop the demo.",
-            self.forge.repository().display()
+            self.destination()
         ));
         Ok(())
     }
 
+    /// Where a person sees what has merged.
+    fn destination(&self) -> String {
+        match &self.forge {
+            SampleForge::StandIn { stand_in, .. } => stand_in.repository().display().to_string(),
+            SampleForge::Gitea { repository, server, .. } => format!(
+                "{url} on {}. Its CI refuses the role {FORBIDDEN_ROLE}.\n  Pull requests: {url}/pulls?state=all\n  \
+                 To push or close, sign in as {} with the password {}",
+                self.forge.name(),
+                User::Person.name(),
+                server.password,
+                url = repository.url(),
+            ),
+        }
+    }
+
     pub async fn end(self) -> Result<()> {
         home::forget_demo();
-        self.forge.stop().await;
+        self.forge.stop().await?;
         match self.database {
             Some(server) => server.stop().await,
             None => Ok(()),
