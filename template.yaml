@@ -19,11 +19,11 @@ Parameters:
     Default: muster
     AllowedPattern: "[A-Za-z0-9/_+=.@-]{1,240}"
     Description: >-
-      Name of the secret in Secrets Manager, in this account and region, with the keys gitlab_token and webhook_token. Five more
-      secrets have one key, database_url: SecretName/admit, /claim-round, /settle, /sweep and /ops. Its value is
-      mysql://user:password@host:port/database, with the password percent-encoded. The deployment reads all six. A function
-      reads its own again if the database refuses the password. Only the function migrate reads SecretName/migrate. Not used
-      locally.
+      Name of the secret in Secrets Manager, in this account and region, with the keys webhook_token and gitlab_token
+      (gitea_token with Forge=gitea). Five more secrets have one key, database_url: SecretName/admit, /claim-round, /settle,
+      /sweep and /ops. Its value is mysql://user:password@host:port/database, with the password percent-encoded. The
+      deployment reads all six. A function reads its own again if the database refuses the password. Only the function migrate
+      reads SecretName/migrate. Not used locally.
   SecretVersionId:
     Type: String
     Default: ""
@@ -48,24 +48,41 @@ Parameters:
     Default: ""
     NoEcho: true
     Description: Only with Stage=local.
-  GitlabToken:
+  ForgeToken:
     Type: String
     Default: ""
     NoEcho: true
     Description: Only with Stage=local.
+  GitlabToken:
+    Type: String
+    Default: ""
+    NoEcho: true
+    Description: Another name of ForgeToken, only with Forge=gitlab.
   WebhookToken:
     Type: String
     Default: ""
     NoEcho: true
     Description: Only with Stage=local.
 
+  Forge:
+    Type: String
+    Default: gitlab
+    AllowedValues: [gitlab, gitea]
+    Description: Kind of the Git server. gitea is also for Forgejo.
+  ForgeUrl:
+    Type: String
+    Default: ""
+    AllowedPattern: (https?://[^/\s]+\S*)?
+    ConstraintDescription: must be a URL such as https://git.example.com
+    Description: >-
+      Root URL of the forge. Use https, because each call sends the token. With VpcId the port must be 443: the functions' security
+      group allows only this port and the database's.
   GitlabUrl:
     Type: String
-    AllowedPattern: https?://[^/\s]+\S*
+    Default: ""
+    AllowedPattern: (https?://[^/\s]+\S*)?
     ConstraintDescription: must be a URL such as https://gitlab.example.com
-    Description: >-
-      Root URL of GitLab. Use https, because each call sends the token. With VpcId the port must be 443: the functions' security
-      group allows only this port and the database's.
+    Description: Another name of ForgeUrl, only with Forge=gitlab. Give one of the two.
   CallersSignInWith:
     Type: String
     Default: iam
@@ -197,7 +214,7 @@ Parameters:
     Default: rate(1 hour)
     AllowedPattern: (rate|cron)\(.+\)
     Description: >-
-      When audits check the invariants in the database, on GitLab and in Git. A broken invariant stops rounds. At least every 6
+      When audits check the invariants in the database, on the forge and in Git. A broken invariant stops rounds. At least every 6
       hours, or the alarm audit-silent rings.
 
   ReserveConcurrency:
@@ -240,7 +257,7 @@ Parameters:
   SubnetIds:
     Type: CommaDelimitedList
     Default: ""
-    Description: Private subnets in two or more zones, with a route to GitLab (NAT gateway or inside the VPC). Only with VpcId.
+    Description: Private subnets in two or more zones, with a route to the forge (NAT gateway or inside the VPC). Only with VpcId.
   Endpoints:
     Type: String
     Default: none
@@ -336,13 +353,24 @@ Parameters:
     Description: Visibility time-out of the queue events. At least six times the time-out of the function that reads it.
 
 Rules:
+  TheForgeHasOneAddress:
+    Assertions:
+      - Assert: !Or [!Not [!Equals [!Ref ForgeUrl, ""]], !Not [!Equals [!Ref GitlabUrl, ""]]]
+        AssertDescription: "Give the address of your forge in ForgeUrl"
+      - Assert: !Or [!Equals [!Ref ForgeUrl, ""], !Equals [!Ref GitlabUrl, ""]]
+        AssertDescription: "ForgeUrl and GitlabUrl name the same setting; make one of them empty"
+  GiteaTakesNoSettingsOfGitlab:
+    RuleCondition: !Equals [!Ref Forge, gitea]
+    Assertions:
+      - Assert: !And [!Equals [!Ref GitlabUrl, ""], !Equals [!Ref GitlabToken, ""]]
+        AssertDescription: "Forge=gitea takes ForgeUrl and ForgeToken, not GitlabUrl or GitlabToken"
   LocalNeedsItsSecrets:
     RuleCondition: !Equals [!Ref Stage, local]
     Assertions:
       - Assert: !Not [!Equals [!Ref DatabaseUrl, ""]]
         AssertDescription: "Stage=local takes DatabaseUrl as a parameter"
-      - Assert: !Not [!Equals [!Ref GitlabToken, ""]]
-        AssertDescription: "Stage=local takes GitlabToken as a parameter"
+      - Assert: !Or [!Not [!Equals [!Ref ForgeToken, ""]], !Not [!Equals [!Ref GitlabToken, ""]]]
+        AssertDescription: "Stage=local takes ForgeToken as a parameter"
       - Assert: !Not [!Equals [!Ref WebhookToken, ""]]
         AssertDescription: "Stage=local takes WebhookToken as a parameter"
   OnlyLocalTakesSecretsAsParameters:
@@ -350,6 +378,8 @@ Rules:
     Assertions:
       - Assert: !Equals [!Ref DatabaseUrl, ""]
         AssertDescription: "DatabaseUrl is for Stage=local; put it into the secret that SecretName names"
+      - Assert: !Equals [!Ref ForgeToken, ""]
+        AssertDescription: "ForgeToken is for Stage=local; put it into the secret that SecretName names"
       - Assert: !Equals [!Ref GitlabToken, ""]
         AssertDescription: "GitlabToken is for Stage=local; put it into the secret that SecretName names"
       - Assert: !Equals [!Ref WebhookToken, ""]
@@ -382,6 +412,8 @@ Rules:
 Conditions:
   IsLocal: !Equals [!Ref Stage, local]
   NotLocal: !Not [!Condition IsLocal]
+  ReadsGitlabToken: !And [!Condition NotLocal, !Equals [!Ref Forge, gitlab]]
+  ReadsGiteaToken: !And [!Condition NotLocal, !Equals [!Ref Forge, gitea]]
   CallersHaveTokens: !Equals [!Ref CallersSignInWith, jwt]
   PageSignsIn: !And [!Condition CallersHaveTokens, !Not [!Equals [!Ref PageClientId, ""]]]
   CallersSign: !And [!Condition NotLocal, !Not [!Condition CallersHaveTokens]]
@@ -633,18 +665,18 @@ Resources:
       FunctionName: !Ref WebhookFunction
       Action: lambda:InvokeFunction
       Principal: apigateway.amazonaws.com
-      SourceArn: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/*/POST/webhooks/gitlab
-  # GitLab cannot sign in, so the function checks the token of each delivery.
+      SourceArn: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/*/POST/webhooks/${Forge}
+  # The forge cannot sign in, so the function checks the token or signature of each delivery.
   WebhookRoute:
     Type: AWS::ApiGatewayV2::Route
     Metadata:
       checkov:
         skip:
           - id: CKV_AWS_309
-            comment: GitLab cannot sign in to AWS. The function compares the delivery's own secret in constant time.
+            comment: The forge cannot sign in to AWS. The function compares the delivery's own secret in constant time.
     Properties:
       ApiId: !Ref HttpApi
-      RouteKey: POST /webhooks/gitlab
+      RouteKey: !Sub POST /webhooks/${Forge}
       Target: !Sub integrations/${WebhookIntegration}
       AuthorizationType: NONE
 
@@ -753,12 +785,13 @@ Resources:
       FunctionName: !Sub ${AWS::StackName}-webhook
       Role: !GetAtt WebhookRole.Arn
       Timeout: 10
-      # Everybody can call it, so a limit contains a flood. GitLab does not repeat a refused delivery, but the next sweep
-      # asks GitLab.
+      # Everybody can call it, so a limit contains a flood. The forge does not repeat a refused delivery, but the next sweep
+      # asks the forge.
       ReservedConcurrentExecutions: !If [Reserve, 5, !Ref AWS::NoValue]
       Environment:
         Variables:
           METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
+          FORGE: !Ref Forge
           WEBHOOK_TOKEN: !If
             - IsLocal
             - !Ref WebhookToken
@@ -832,11 +865,17 @@ Resources:
           DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
           # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
           SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2", ""]
+          FORGE: !Ref Forge
+          FORGE_URL: !Ref ForgeUrl
+          FORGE_TOKEN: !If
+            - ReadsGiteaToken
+            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitea_token::${SecretVersionId}}}"
+            - !Ref ForgeToken
           GITLAB_URL: !Ref GitlabUrl
           GITLAB_TOKEN: !If
-            - IsLocal
-            - !Ref GitlabToken
+            - ReadsGitlabToken
             - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitlab_token::${SecretVersionId}}}"
+            - !Ref GitlabToken
           EVENTS_QUEUE_URL: !Ref EventsQueue
           NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
           # A name, because claim-round cannot refer to itself.
@@ -856,7 +895,7 @@ Resources:
 
   # --- settlement --------------------------------------------------------------------------------------------------
 
-  # Hints from the webhook. A lost hint only costs time, because the sweep asks GitLab.
+  # Hints from the webhook. A lost hint only costs time, because the sweep asks the forge.
   MrStatusQueue:
     Type: AWS::SQS::Queue
     Properties:
@@ -934,11 +973,17 @@ Resources:
           DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
           # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
           SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2", ""]
+          FORGE: !Ref Forge
+          FORGE_URL: !Ref ForgeUrl
+          FORGE_TOKEN: !If
+            - ReadsGiteaToken
+            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitea_token::${SecretVersionId}}}"
+            - !Ref ForgeToken
           GITLAB_URL: !Ref GitlabUrl
           GITLAB_TOKEN: !If
-            - IsLocal
-            - !Ref GitlabToken
+            - ReadsGitlabToken
             - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitlab_token::${SecretVersionId}}}"
+            - !Ref GitlabToken
           EVENTS_QUEUE_URL: !Ref EventsQueue
           NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
           MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
@@ -1015,11 +1060,17 @@ Resources:
           DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
           # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
           SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2", ""]
+          FORGE: !Ref Forge
+          FORGE_URL: !Ref ForgeUrl
+          FORGE_TOKEN: !If
+            - ReadsGiteaToken
+            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitea_token::${SecretVersionId}}}"
+            - !Ref ForgeToken
           GITLAB_URL: !Ref GitlabUrl
           GITLAB_TOKEN: !If
-            - IsLocal
-            - !Ref GitlabToken
+            - ReadsGitlabToken
             - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitlab_token::${SecretVersionId}}}"
+            - !Ref GitlabToken
           EVENTS_QUEUE_URL: !Ref EventsQueue
           NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
           MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
@@ -1105,11 +1156,17 @@ Resources:
           DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
           # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
           SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2", ""]
+          FORGE: !Ref Forge
+          FORGE_URL: !Ref ForgeUrl
+          FORGE_TOKEN: !If
+            - ReadsGiteaToken
+            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitea_token::${SecretVersionId}}}"
+            - !Ref ForgeToken
           GITLAB_URL: !Ref GitlabUrl
           GITLAB_TOKEN: !If
-            - IsLocal
-            - !Ref GitlabToken
+            - ReadsGitlabToken
             - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitlab_token::${SecretVersionId}}}"
+            - !Ref GitlabToken
           EVENTS_QUEUE_URL: !Ref EventsQueue
           NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
           MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
@@ -1590,7 +1647,7 @@ Resources:
     Type: AWS::CloudWatch::Alarm
     Properties:
       AlarmName: !Sub ${AWS::StackName}-token-expires
-      AlarmDescription: "GitLab's token expires within 14 days. See docs/RUNBOOK.md#token-expires"
+      AlarmDescription: "The forge's token expires within 14 days. See docs/RUNBOOK.md#token-expires"
       Namespace: !Sub Muster/${AWS::StackName}
       MetricName: TokenDaysLeft
       Statistic: Minimum
@@ -1722,7 +1779,7 @@ Resources:
     Type: AWS::CloudWatch::Alarm
     Properties:
       AlarmName: !Sub ${AWS::StackName}-forge-unreachable
-      AlarmDescription: "GitLab does not answer. See docs/RUNBOOK.md#forge-unreachable"
+      AlarmDescription: "The forge does not answer. See docs/RUNBOOK.md#forge-unreachable"
       Namespace: !Sub Muster/${AWS::StackName}
       MetricName: ForgeUnreachable
       Statistic: Sum
@@ -1737,7 +1794,7 @@ Resources:
     Type: AWS::CloudWatch::Alarm
     Properties:
       AlarmName: !Sub ${AWS::StackName}-mr-status-dead-letters
-      AlarmDescription: "settle failed five times with hints from GitLab. See docs/RUNBOOK.md#mr-status-dead-letters"
+      AlarmDescription: "settle failed five times with hints from the forge. See docs/RUNBOOK.md#mr-status-dead-letters"
       Namespace: AWS/SQS
       MetricName: ApproximateNumberOfMessagesVisible
       Dimensions:
@@ -2040,7 +2097,7 @@ Resources:
     Condition: NotLocal
     Properties:
       AlarmName: !Sub ${AWS::StackName}-webhook-silent
-      AlarmDescription: "Muster claims batches, but no authentic webhook delivery of GitLab arrives. See docs/RUNBOOK.md#webhook-silent"
+      AlarmDescription: "Muster claims batches, but no authentic webhook delivery of the forge arrives. See docs/RUNBOOK.md#webhook-silent"
       Metrics:
         - Id: told
           Label: webhook-silent
@@ -2099,8 +2156,10 @@ Outputs:
     Description: Next - point a CNAME or alias record of DomainName to it
     Value: !GetAtt Domain.RegionalDomainName
   WebhookUrl:
-    Description: Next - add it to the GitLab project's webhooks, for pipeline and merge request events, with webhook_token as its secret
-    Value: !Sub ${HttpApi.ApiEndpoint}/webhooks/gitlab
+    Description: >-
+      Next - add it to the project's webhooks, with webhook_token as its secret. Events on GitLab - pipeline and merge request.
+      On Gitea - pull request, review and status
+    Value: !Sub ${HttpApi.ApiEndpoint}/webhooks/${Forge}
   MigrateFunction:
     Description: Next - invoke it with {}; it updates the schema to this version and creates the database's users
     Value: !Ref MigrateFunction

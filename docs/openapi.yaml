@@ -614,6 +614,49 @@ paths:
                 allOf:
                   - $ref: "#/components/schemas/Problem"
                   - properties: { type: { const: /problems/not-authentic } }
+  /webhooks/gitea:
+    post:
+      operationId: postGiteaWebhook
+      summary: Receives the webhook of Gitea or Forgejo, with FORGE=gitea
+      description: >-
+        Muster turns pull request, review and status events of its batches into hints for the settlement. It answers 200 to all
+        other authentic calls and ignores them, even if it cannot read them.
+      security:
+        - giteaWebhook: []
+      requestBody:
+        content:
+          application/json:
+            schema: { type: object }
+      responses:
+        "200":
+          description: Authentic, but the event does not concern a batch.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [outcome, reason]
+                properties:
+                  outcome: { const: ignored }
+                  reason: { type: string }
+        "202":
+          description: >-
+            `sent`: Muster sent a hint to the settlement. `left_to_the_sweep`: the queue could not be reached, and the next sweep
+            asks Gitea instead.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [outcome]
+                properties:
+                  outcome: { enum: [sent, left_to_the_sweep] }
+        "401":
+          description: The signature is missing or wrong.
+          content:
+            application/problem+json:
+              schema:
+                allOf:
+                  - $ref: "#/components/schemas/Problem"
+                  - properties: { type: { const: /problems/not-authentic } }
 components:
   securitySchemes:
     token:
@@ -631,6 +674,11 @@ components:
       in: header
       name: X-Gitlab-Token
       description: The secret token of GitLab's webhook.
+    giteaWebhook:
+      type: apiKey
+      in: header
+      name: X-Gitea-Signature
+      description: HMAC-SHA256 of the body with the webhook's secret, in hex. X-Forgejo-Signature is accepted too.
   headers:
     Location:
       description: Path of the request, relative to the API's root.
@@ -937,7 +985,7 @@ components:
                 into the next one. `pipeline`: the request's own batch is in progress. `paused`: an operator paused the partition.
                 `people`: the merge request lacks an approval, or has an open thread. `target_red`: the pipeline of the target
                 branch itself fails. `division`: a batch failed, and smaller batches find the request at fault. `failing_batch`:
-                Muster is withdrawing the previous batch. `forge_away`: GitLab does not answer, or limits the calls. `operator`: a
+                Muster is withdrawing the previous batch. `forge_away`: the forge does not answer, or limits the calls. `operator`: a
                 batch is BLOCKED until an operator acts.
               enum: [next_round, batch_before, pipeline, paused, people, target_red, division, failing_batch, forge_away, operator]
             reason: { type: string }

@@ -2,6 +2,7 @@
 //!
 //! Each function has its own set of variables. One error names all that are missing or malformed.
 
+mod forge;
 mod migrate;
 mod notify;
 mod reading;
@@ -13,6 +14,7 @@ use shared::Tls;
 use shared::hot_row::Merging;
 use shared::ids::Principal;
 
+use crate::forge::ForgeKind;
 pub use migrate::{Addresses, MigrateConfig, secret_of};
 pub use notify::{Form, NotifyConfig, OTHER_EVENTS, USUAL_EVENTS};
 use reading::{MR_STATUS_QUEUE, Reading};
@@ -76,6 +78,8 @@ pub struct AdmitConfig {
 /// Variables of `webhook`.
 #[derive(Debug, Clone)]
 pub struct WebhookConfig {
+    /// `FORGE`: `gitlab` (the default) or `gitea`.
+    pub forge: ForgeKind,
     /// `WEBHOOK_TOKEN`: one secret, or two with a comma between them while they are rotated.
     pub tokens: Vec<Secret>,
     /// `MR_STATUS_QUEUE_URL`.
@@ -88,10 +92,12 @@ pub struct RunnerConfig {
     pub database: DatabaseConfig,
     /// `STAGE`: `local` or `prod`.
     pub stage: Stage,
-    /// `GITLAB_URL`: root of the GitLab instance.
-    pub gitlab_url: String,
-    /// `GITLAB_TOKEN`: a token with scope `api`.
-    pub gitlab_token: Secret,
+    /// `FORGE`: `gitlab` (the default) or `gitea`.
+    pub forge: ForgeKind,
+    /// `FORGE_URL` or `GITLAB_URL`: root of the forge.
+    pub forge_url: String,
+    /// `FORGE_TOKEN` or `GITLAB_TOKEN`.
+    pub forge_token: Secret,
     /// `EVENTS_QUEUE_URL`.
     pub events_queue_url: String,
     /// `NOTICES_QUEUE_URL`: the queue that `notify` reads; without it, people get no messages.
@@ -146,10 +152,11 @@ impl WebhookConfig {
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
         let mut reading = Reading::new(lookup);
+        let forge = reading.forge();
         let tokens = reading.webhook_tokens();
         let mr_status_queue_url = reading.mr_status_queue_url();
         reading.end()?;
-        Ok(Self { tokens, mr_status_queue_url })
+        Ok(Self { forge, tokens, mr_status_queue_url })
     }
 }
 
@@ -172,13 +179,24 @@ impl RunnerConfig {
     fn read(reading: &mut Reading<'_>) -> Self {
         let stage = reading.stage();
         let database = reading.database(stage);
-        let gitlab_url = reading.url("GITLAB_URL", "the root of your GitLab, such as https://gitlab.example.com");
-        let gitlab_token = reading.secret("GITLAB_TOKEN", "a GitLab token with scope api");
+        let forge = reading.forge();
+        let forge_url = reading.forge_url(forge);
+        let forge_token = reading.forge_token(forge);
         let events_queue_url = reading.url("EVENTS_QUEUE_URL", "the address of the SQS queue events");
         let notices_queue_url = reading.queue_url_or_none("NOTICES_QUEUE_URL", "the address of the SQS queue notices");
         let claim_round_function = reading.text("CLAIM_ROUND_FUNCTION", "the name of the function claim-round");
         let reminders_queue_url = reading.queue_url_or_none("MR_STATUS_QUEUE_URL", MR_STATUS_QUEUE);
-        Self { database, stage, gitlab_url, gitlab_token, events_queue_url, notices_queue_url, claim_round_function, reminders_queue_url }
+        Self {
+            database,
+            stage,
+            forge,
+            forge_url,
+            forge_token,
+            events_queue_url,
+            notices_queue_url,
+            claim_round_function,
+            reminders_queue_url,
+        }
     }
 }
 

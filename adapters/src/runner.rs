@@ -6,14 +6,14 @@ use std::time::Duration;
 use shared::{AddressSource, STATEMENTS_OF_ADMISSION, Store, StoreOptions};
 
 use crate::config::{DatabaseConfig, OpsConfig, RunnerConfig};
-use crate::forge::gitlab::{GitLab, GitLabOptions};
+use crate::forge::{AnyForge, ForgeOptions};
 use crate::outbound::Cloud;
 use crate::queue::Queue;
 use crate::relay::Relay;
 use crate::secret::DatabaseSecret;
 
 /// The relay of `claim-round`, `settle`, `sweep` and `ops`.
-pub type Runner = Relay<GitLab, Cloud>;
+pub type Runner = Relay<AnyForge, Cloud>;
 
 /// Builds a runner; nothing is connected yet.
 ///
@@ -21,13 +21,13 @@ pub type Runner = Relay<GitLab, Cloud>;
 /// A sentence naming the setting that is wrong.
 pub fn runner(config: &RunnerConfig) -> Result<Runner, String> {
     let store = store(&config.database)?;
-    let options = GitLabOptions {
-        base_url: config.gitlab_url.clone(),
-        token: config.gitlab_token.expose().to_owned(),
+    let options = ForgeOptions {
+        base_url: config.forge_url.clone(),
+        token: config.forge_token.expose().to_owned(),
         connect_timeout: Duration::from_secs(3),
         call_timeout: Duration::from_secs(15),
     };
-    let forge = GitLab::new(options).map_err(|why| format!("GITLAB_URL or GITLAB_TOKEN is not usable: {why}"))?;
+    let forge = AnyForge::new(config.forge, options).map_err(|why| format!("the forge's address or token is not usable: {why}"))?;
     let reminders = config.reminders_queue_url.as_ref().map(Queue::connect);
     let outbound = Cloud::new(Queue::connect(&config.events_queue_url), &config.claim_round_function).reminding(reminders);
     let outbound = outbound.telling(config.notices_queue_url.as_ref().map(Queue::connect));

@@ -94,6 +94,9 @@ def released_parameters_are_accepted(template: Json) -> Iterator[str]:
         if now is None:
             yield f"the parameter {name} is missing"
             continue
+        # A required parameter may become optional: it still accepts each released value.
+        if "Default" not in released and now.get("Default") == "":
+            released |= {"Default": "", "AllowedPattern": f"({released.get('AllowedPattern')})?"}
         for key in ("Type", "Default", "AllowedPattern"):
             if now.get(key) != released.get(key):
                 yield f"the parameter {name} has another {key} than released: {now.get(key)!r}, not {released.get(key)!r}"

@@ -253,7 +253,7 @@ impl<'a> Reading<'a> {
     }
 
     pub fn webhook_tokens(&mut self) -> Vec<Secret> {
-        const MEANING: &str = "the secret token of the GitLab webhook, or the old and the new one with a comma between them";
+        const MEANING: &str = "the secret of the forge's webhook, or the old and the new one with a comma between them";
         let Some(value) = self.required("WEBHOOK_TOKEN", MEANING) else { return Vec::new() };
         let tokens: Vec<&str> = value.split(ROTATION_SEPARATOR).map(str::trim).collect();
         let usable = |token: &&str| !token.is_empty() && token.bytes().all(|b| b.is_ascii_graphic());

@@ -118,6 +118,45 @@ fn a_trailing_slash_is_removed_from_addresses() {
         ("CLAIM_ROUND_FUNCTION", "muster-claim-round"),
     ]))
     .expect("valid");
-    assert_eq!(config.gitlab_url, "https://gitlab.example.com/sub");
+    assert_eq!(config.forge_url, "https://gitlab.example.com/sub");
     assert_eq!(config.stage, Stage::Prod);
+}
+
+/// The forge that these variables name, or their problems.
+fn forge_of(pairs: &[(&str, &str)]) -> Result<String, String> {
+    let others = [DATABASE, ("STAGE", "prod"), ("EVENTS_QUEUE_URL", "https://sqs.example/events"), ("CLAIM_ROUND_FUNCTION", "f")];
+    let config = RunnerConfig::from(&table(&[&others, pairs].concat())).map_err(|error| error.to_string())?;
+    Ok(format!("{} {} {}", config.forge.key(), config.forge_url, config.forge_token.expose()))
+}
+
+const URL: (&str, &str) = ("FORGE_URL", "https://a.example/");
+const TOKEN: (&str, &str) = ("FORGE_TOKEN", "hunter2");
+
+#[test]
+fn the_forge_is_read_from_the_general_names_or_from_those_of_gitlab() {
+    let (url, token) = (("GITLAB_URL", "https://a.example"), ("GITLAB_TOKEN", "hunter2"));
+    for (given, forge) in [
+        (&[URL, TOKEN][..], "gitlab"),
+        (&[("FORGE", ""), ("FORGE_URL", ""), url, token], "gitlab"),
+        (&[("FORGE", "GitLab"), URL, token], "gitlab"),
+        (&[URL, TOKEN, url, token], "gitlab"),
+        (&[("FORGE", "Gitea "), URL, TOKEN, ("GITLAB_URL", "")], "gitea"),
+        (&[("FORGE", "forgejo"), URL, TOKEN, ("GITLAB_TOKEN", "of-another-program")], "gitea"),
+    ] {
+        assert_eq!(forge_of(given), Ok(format!("{forge} https://a.example hunter2")), "{given:?}");
+    }
+}
+
+#[test]
+fn contradictory_forge_settings_are_refused() {
+    for (given, said) in [
+        ([URL, TOKEN, ("FORGE", "github")], "FORGE is \"github\"; give gitlab"),
+        ([URL, TOKEN, ("GITLAB_URL", "https://b.example")], "FORGE_URL and GITLAB_URL"),
+        ([URL, TOKEN, ("GITLAB_TOKEN", "hunter3")], "FORGE_TOKEN and GITLAB_TOKEN"),
+        ([("FORGE", "gitea"), TOKEN, ("GITLAB_URL", "https://a.example")], "GITLAB_URL is set although FORGE is gitea"),
+        ([("FORGE", "gitea"), URL, ("GITLAB_TOKEN", "hunter3")], "FORGE_TOKEN is not set; give a Gitea token"),
+    ] {
+        let error = forge_of(&given).expect_err(said);
+        assert!(error.contains(said) && !error.contains("hunter"), "{error}");
+    }
 }

@@ -12,6 +12,7 @@ mod preflight;
 mod pulls;
 mod repository;
 mod trees;
+pub(super) mod webhook;
 mod wire;
 
 use std::collections::BTreeMap;

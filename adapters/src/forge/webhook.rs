@@ -1,15 +1,75 @@
 //! What a webhook delivery tells Muster, for every forge.
 
 use reqwest::header::HeaderMap;
+use shared::ids::ClaimToken;
+
+use super::{ForgeKind, gitea, gitlab};
+use crate::config::Secret;
+
+/// The secrets that deliveries are checked against. They are valid for one forge only.
+pub struct Secrets(OfForge);
+
+enum OfForge {
+    GitLab(gitlab::webhook::Secrets),
+    Gitea(Vec<Secret>),
+}
+
+impl Secrets {
+    /// The secrets of GitLab's webhook.
+    ///
+    /// # Errors
+    /// As [`Self::of`].
+    pub fn new(secrets: Vec<Secret>) -> Result<Self, String> {
+        Self::of(ForgeKind::GitLab, secrets)
+    }
+
+    /// # Errors
+    /// A signing secret of GitLab is malformed; the sentence does not quote it.
+    pub fn of(forge: ForgeKind, secrets: Vec<Secret>) -> Result<Self, String> {
+        Ok(Self(match forge {
+            ForgeKind::GitLab => OfForge::GitLab(gitlab::webhook::Secrets::new(secrets)?),
+            ForgeKind::Gitea => OfForge::Gitea(secrets),
+        }))
+    }
+
+    /// Checks a delivery, and parses its body only if it is authentic. `now`: seconds since 1970.
+    pub fn read(&self, headers: &HeaderMap, body: &[u8], now: i64) -> Delivery {
+        let event = match &self.0 {
+            OfForge::GitLab(secrets) if secrets.vouch_for(headers, body, now) => gitlab::webhook::event::read(body),
+            OfForge::Gitea(secrets) if gitea::webhook::is_signed(headers, body, secrets) => gitea::webhook::read(headers, body),
+            OfForge::GitLab(_) => return Delivery::NotAuthentic(gitlab::webhook::NOT_AUTHENTIC),
+            OfForge::Gitea(_) => return Delivery::NotAuthentic(gitea::webhook::NOT_AUTHENTIC),
+        };
+        event.map_or_else(Delivery::Ignored, Delivery::Event)
+    }
+}
+
+/// The meaning of one call of the webhook.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[must_use]
+pub enum Delivery {
+    Event(Event),
+    Ignored(Ignored),
+    /// The text says what the delivery lacks, and what to check.
+    NotAuthentic(&'static str),
+}
 
 /// A change of a merge request, or of a pipeline of one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Event {
     pub kind: &'static str,
     pub project_id: u64,
-    /// `None`: the event is about the pipeline of a branch, and names no merge request.
+    /// `None`: the event is about the pipeline of a branch or of a commit, and names no merge request.
     pub mr_iid: Option<u64>,
-    pub source_branch: String,
+    pub batch: BatchName,
+}
+
+/// How an event names its batch.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum BatchName {
+    Branch(String),
+    /// From the trailer of a commit message. The commit may be on any branch.
+    Token(ClaimToken),
 }
 
 /// Why an authentic delivery causes no hint.
@@ -19,15 +79,17 @@ pub enum Ignored {
     OtherKind,
     NoMergeRequest,
     OtherBranch,
+    OtherCommit,
 }
 
 impl Ignored {
     pub fn reason(self) -> &'static str {
         match self {
             Self::NoJson => "the body is not a JSON object",
-            Self::OtherKind => "only merge request and pipeline events are followed",
-            Self::NoMergeRequest => "the event names no merge request, project and source branch",
+            Self::OtherKind => "Muster does not follow this kind of event",
+            Self::NoMergeRequest => "the event lacks its project, number or source branch",
             Self::OtherBranch => "the source branch is not one of Muster's",
+            Self::OtherCommit => "the commit message names no batch",
         }
     }
 }

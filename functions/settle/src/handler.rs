@@ -16,7 +16,7 @@ use aws_lambda_events::sqs::{SqsBatchResponse, SqsEvent, SqsMessage};
 use serde::Deserialize;
 use serde_json::Value;
 use shared::StoreError;
-use shared::ids::{BRANCH_ROOT, BatchId, parse_branch};
+use shared::ids::{BRANCH_ROOT, BatchId, ClaimToken, parse_branch};
 use shared::read::batch;
 
 /// The message of `webhook`. Unknown members are ignored, so that a later version may add some.
@@ -27,6 +27,9 @@ struct StatusEvent {
     mr_iid: Option<u64>,
     #[serde(default)]
     source_branch: Option<String>,
+    /// From the trailer of a commit, if the event names no branch.
+    #[serde(default)]
+    token: Option<String>,
     #[serde(default)]
     kind: Option<String>,
 }
@@ -129,6 +132,9 @@ async fn asked<F: Forge, E: Outbound>(relay: &Relay<F, E>, record: &SqsMessage) 
             return Ok(Asked::Nothing);
         }
     };
+    if let Some(token) = event.token.as_deref().and_then(ClaimToken::from_hex) {
+        return asked_by_trailer(relay, token, event.project_id).await;
+    }
     let branch = event.source_branch.as_deref().unwrap_or_default();
     // The batch is looked up by its token first, because the merge request may not be recorded yet.
     if let Some((_, token)) = parse_branch(branch) {
@@ -155,4 +161,12 @@ async fn asked<F: Forge, E: Outbound>(relay: &Relay<F, E>, record: &SqsMessage) 
     let Some(iid) = event.mr_iid else { return Ok(Asked::Nothing) };
     let found = batch::find_by_merge_request(&relay.store, event.project_id, iid).await?;
     Ok(found.map_or(Asked::Nothing, Asked::Batch))
+}
+
+/// A trailer stays in the history after its batch has ended or was purged, and copies of the project have it too. So only an active
+/// batch of this project counts, and other tokens raise no alarm.
+async fn asked_by_trailer<F: Forge, E: Outbound>(relay: &Relay<F, E>, token: ClaimToken, project_id: u64) -> Result<Asked, StoreError> {
+    let Some((batch, project)) = batch::find_with_project(&relay.store, token).await? else { return Ok(Asked::Nothing) };
+    let is_of_project = project.is_none_or(|project| project == project_id);
+    Ok(if is_of_project && is_active(relay, batch).await? { Asked::Batch(batch) } else { Asked::Nothing })
 }

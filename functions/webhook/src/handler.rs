@@ -1,4 +1,4 @@
-//! GitLab's webhook: turns an event about a batch into a hint for `settle`, and does nothing else.
+//! The forge's webhook: turns an event about a batch into a hint for `settle`, and does nothing else.
 //!
 //! Every authentic delivery is answered with 2xx, even an unreadable one: GitLab disables a hook that fails often,
 //! and a lost hint only costs time, because the sweep asks the forge itself.
@@ -6,8 +6,7 @@
 mod hint;
 
 use adapters::config::WebhookConfig;
-use adapters::forge::gitlab::webhook::event;
-use adapters::forge::webhook::Ignored;
+use adapters::forge::webhook::{Delivery, Ignored};
 use adapters::problem::{PROBLEM_JSON, Problem, ProblemType};
 use adapters::queue::Queue;
 use lambda_http::http::header::{ALLOW, CONTENT_TYPE, HeaderValue};
@@ -16,7 +15,7 @@ use lambda_http::{Body, Request};
 use serde_json::json;
 use time::OffsetDateTime;
 
-pub use adapters::forge::gitlab::webhook::Secrets;
+pub use adapters::forge::webhook::Secrets;
 use hint::Hint;
 
 const NOT_AUTHENTIC: ProblemType = ProblemType { status: 401, name: "not-authentic", title: "The delivery is not authentic" };
@@ -35,7 +34,7 @@ impl WebhookState {
     /// # Errors
     /// A sentence that names the secret's variable if a signing secret is malformed.
     pub fn new(config: WebhookConfig) -> Result<Self, String> {
-        Ok(Self { secrets: Secrets::new(config.tokens)?, queue: Queue::connect(config.mr_status_queue_url) })
+        Ok(Self { secrets: Secrets::of(config.forge, config.tokens)?, queue: Queue::connect(config.mr_status_queue_url) })
     }
 }
 
@@ -53,18 +52,13 @@ pub async fn handle(state: &WebhookState, request: Request) -> Result<Response<B
 
 async fn receive(state: &WebhookState, request: &Request) -> Result<Response<Body>, Problem> {
     if request.method() != Method::POST {
-        return Err(METHOD_NOT_ALLOWED.because("the webhook accepts only POST, as GitLab sends it").with("allow", "POST"));
+        return Err(METHOD_NOT_ALLOWED.because("the webhook accepts only POST, as the forge sends it").with("allow", "POST"));
     }
     let now = OffsetDateTime::now_utc().unix_timestamp();
-    if !state.secrets.vouch_for(request.headers(), request.body().as_ref(), now) {
-        return Err(NOT_AUTHENTIC.because(
-            "nothing was done, because the delivery has neither the webhook's secret in X-Gitlab-Token nor a valid signature from the \
-             last five minutes; set the same secret in GitLab's webhook and in Muster's WEBHOOK_TOKEN, and check the clock",
-        ));
-    }
-    let event = match event::read(request.body().as_ref()) {
-        Ok(event) => event,
-        Err(ignored) => return Ok(accepted(&ignored)),
+    let event = match state.secrets.read(request.headers(), request.body().as_ref(), now) {
+        Delivery::Event(event) => event,
+        Delivery::Ignored(ignored) => return Ok(accepted(&ignored)),
+        Delivery::NotAuthentic(why) => return Err(NOT_AUTHENTIC.because(format!("nothing was done, because {why}"))),
     };
     let hint = Hint::of(&event, request.headers(), request.body().as_ref());
     let outcome = match state.queue.send(hint.to_json()).await {
@@ -78,8 +72,7 @@ async fn receive(state: &WebhookState, request: &Request) -> Result<Response<Bod
             );
             "sent"
         }
-        // After an error, GitLab would not send the delivery again, but only count the failure. The next sweep asks the forge and finds the
-        // same state.
+        // After an error, the forge would not send the delivery again. The next sweep asks the forge and finds the same state.
         Err(error) => {
             tracing::warn!(event = "hint_lost", delivery_id = hint.delivery_id, %error);
             "left_to_the_sweep"

@@ -1,6 +1,6 @@
 //! The message to `settle`: it says where to look, and nothing else.
 
-use adapters::forge::webhook::Event;
+use adapters::forge::webhook::{BatchName, Event};
 use lambda_http::http::HeaderMap;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -9,20 +9,24 @@ use time::macros::format_description;
 
 /// Version of the message's form.
 const VERSION: u32 = 1;
-/// Headers of GitLab and Standard Webhooks that stay the same when a delivery is repeated.
-const DELIVERY_HEADERS: [&str; 2] = ["idempotency-key", "webhook-id"];
+/// Headers that identify a delivery: of GitLab, Standard Webhooks, Gitea and Forgejo.
+const DELIVERY_HEADERS: [&str; 4] = ["idempotency-key", "webhook-id", "x-gitea-delivery", "x-forgejo-delivery"];
 const DELIVERY_ID_MAX: usize = 255;
 
 #[derive(Debug, Serialize)]
 pub(crate) struct Hint<'e> {
     v: u32,
     project_id: u64,
-    /// Absent from the event of a branch's pipeline.
+    /// Absent from the event of a branch's pipeline, and from the status of a commit.
     #[serde(skip_serializing_if = "Option::is_none")]
     mr_iid: Option<u64>,
-    source_branch: &'e str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    source_branch: Option<&'e str>,
+    /// The batch's token, if the event names no branch. A `settle` that does not know this member drops the hint without an alarm.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    token: Option<String>,
     kind: &'static str,
-    /// The header that GitLab repeats, else the SHA-256 of the body: for people who read the queue or the log.
+    /// The forge's id of the delivery, else the SHA-256 of the body: for people who read the queue or the log.
     pub delivery_id: String,
     /// RFC 3339, UTC: for people who read the queue. No code uses it.
     received_at: String,
@@ -30,11 +34,16 @@ pub(crate) struct Hint<'e> {
 
 impl<'e> Hint<'e> {
     pub fn of(event: &'e Event, headers: &HeaderMap, body: &[u8]) -> Self {
+        let (source_branch, token) = match &event.batch {
+            BatchName::Branch(branch) => (Some(branch.as_str()), None),
+            BatchName::Token(token) => (None, Some(token.hex())),
+        };
         Self {
             v: VERSION,
             project_id: event.project_id,
             mr_iid: event.mr_iid,
-            source_branch: &event.source_branch,
+            source_branch,
+            token,
             kind: event.kind,
             delivery_id: delivery_id(headers, body),
             received_at: rfc3339(OffsetDateTime::now_utc()),
@@ -67,7 +76,7 @@ mod tests {
 
     #[test]
     fn a_hint_names_its_merge_request_and_branch() {
-        let event = Event { kind: "pipeline", project_id: 7, mr_iid: Some(3), source_branch: "muster/default/00".into() };
+        let event = Event { kind: "pipeline", project_id: 7, mr_iid: Some(3), batch: BatchName::Branch("muster/default/00".into()) };
         let mut headers = HeaderMap::new();
         headers.insert("webhook-id", HeaderValue::from_static("d-1"));
         let mut sent: Value = serde_json::from_str(&Hint::of(&event, &headers, b"{}").to_json()).expect("JSON");

@@ -47,6 +47,7 @@ pub fn router(doors: Arc<Doors>) -> Router {
         .route("/problems/{name}", get(pages::problem))
         .route("/health", get(health))
         .route("/webhooks/gitlab", any(deliver))
+        .route("/webhooks/gitea", any(deliver))
         .route("/ops", post(order))
         .fallback(ask)
         .with_state(doors)

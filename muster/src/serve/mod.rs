@@ -17,6 +17,7 @@ use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use adapters::forge::{Forge, ForgeKind};
 use adapters::outbound::Cloud;
 use adapters::queue::Queue;
 use adapters::relay::Relay;
@@ -45,13 +46,19 @@ const WITHIN_MAX: usize = 1_000;
 
 #[derive(Debug, clap::Args)]
 pub struct ServeOptions {
-    /// Start a demo with its own MySQL and GitLab stand-in; both are deleted at the end
+    /// Start a demo with its own MySQL and forge (a GitLab stand-in, or Gitea); both are deleted at the end
     #[arg(long)]
     demo: bool,
     /// mysql://user:password@host:port/database; set DATABASE_URL instead if the address has a password
     #[arg(long, value_name = "URL")]
     database: Option<String>,
-    /// Address of your GitLab; set its token in GITLAB_TOKEN
+    /// Kind of your forge: gitlab, or gitea for Gitea and Forgejo [default: gitlab]
+    #[arg(long, value_name = "KIND", value_parser = forge_kind)]
+    forge: Option<ForgeKind>,
+    /// Address of your forge; set its token in FORGE_TOKEN
+    #[arg(long, value_name = "URL", conflicts_with = "gitlab")]
+    forge_url: Option<String>,
+    /// Address of your GitLab, in place of --forge-url; the same as GITLAB_URL
     #[arg(long, value_name = "URL")]
     gitlab: Option<String>,
     /// Address and port to listen on [default: 127.0.0.1:8080, or a free port for a demo]
@@ -68,6 +75,10 @@ pub struct ServeOptions {
     migrate: bool,
 }
 
+fn forge_kind(text: &str) -> Result<ForgeKind, &'static str> {
+    ForgeKind::parse(text).ok_or("give gitlab, or gitea for Gitea and Forgejo")
+}
+
 /// Serves until SIGTERM or Ctrl-C.
 ///
 /// # Errors
@@ -78,14 +89,20 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
     let mut interrupts = Interrupts::catch()?;
     let demo = if options.demo {
         tokio::select! {
-            demo = demo::start(options.database.as_deref()) => Some(demo?),
+            demo = demo::start(options.database.as_deref(), options.forge.unwrap_or(ForgeKind::GitLab)) => Some(demo?),
             code = interrupts.next() => return Ok(ExitCode::from(code)),
         }
     } else {
         None
     };
-    let given =
-        [("DATABASE_URL", options.database), ("GITLAB_URL", options.gitlab), ("LISTEN", options.listen), ("NOTIFY_URL", options.notify)];
+    let given = [
+        ("DATABASE_URL", options.database),
+        ("FORGE", options.forge.map(|forge| forge.key().to_owned())),
+        ("FORGE_URL", options.forge_url),
+        ("GITLAB_URL", options.gitlab),
+        ("LISTEN", options.listen),
+        ("NOTIFY_URL", options.notify),
+    ];
     let mut given: BTreeMap<&'static str, String> = given.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     if options.migrate {
         given.insert("MIGRATE", "true".to_owned());
@@ -118,7 +135,6 @@ struct Server {
     /// Callers do not sign in.
     is_open: bool,
     takes_webhooks: bool,
-    #[cfg_attr(not(all(feature = "demo", unix)), expect(dead_code, reason = "only the demo reads it"))]
     works: Arc<Works>,
     stop: watch::Sender<bool>,
     tasks: Vec<tokio::task::JoinHandle<()>>,
@@ -166,7 +182,8 @@ impl Server {
             text += "\n  Sign-in is not configured: only this machine can call Muster, and every caller is an operator.";
         }
         if !self.takes_webhooks {
-            text += "\n  WEBHOOK_TOKEN is not set: Muster accepts no webhooks, and each sweep asks GitLab what has merged.";
+            let forge = self.works.relay.forge.words().name;
+            text += &format!("\n  WEBHOOK_TOKEN is not set: Muster accepts no webhooks, and each sweep asks {forge} about the batches.");
         }
         text
     }

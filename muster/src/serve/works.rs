@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use adapters::forge::gitlab::GitLab;
+use adapters::forge::AnyForge;
 use adapters::outbound::follow_up_event;
 use adapters::queue::{Queue, Received};
 use adapters::relay::Relay;
@@ -32,7 +32,7 @@ const QUEUE_AGAIN_WITHIN: Duration = Duration::from_secs(300);
 
 /// Everything that the background work needs.
 pub struct Works {
-    pub relay: Relay<GitLab, Within>,
+    pub relay: Relay<AnyForge, Within>,
 }
 
 /// Periods of the regular work.

@@ -4,6 +4,7 @@ mod api;
 mod asking;
 mod cloud;
 mod events;
+mod forges;
 mod landing;
 mod page;
 mod running;

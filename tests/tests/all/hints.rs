@@ -1,11 +1,14 @@
 //! Hints of the webhook: how many looks they cause, and which are followed.
 
+mod gitea;
+
 use adapters::outbound::{Cloud, Outbound, reminder};
 use adapters::settlement::Progress;
 use local::gitlab::PipelinePlan;
 use muster_tests::deadline::until;
 use muster_tests::grant;
 use muster_tests::journey::{Journey, stop_at};
+use muster_tests::logged::Lines;
 use muster_tests::sqs::Sqs;
 use serde_json::{Value, json};
 
@@ -84,4 +87,36 @@ async fn a_reminder_for_a_running_batch_sends_no_further_reminder() {
     deliver(&journey, &[body]).await;
     assert!(!journey.forge.calls().is_empty(), "the reminder causes a check of the merge request");
     assert_eq!(reminders(), 1);
+}
+
+/// The hint for the status of a commit with the trailer of this branch's batch.
+fn status(project_id: u64, branch: &str) -> Value {
+    json!({ "v": 1, "project_id": project_id, "token": branch.rsplit('/').next(), "kind": "status" })
+}
+
+#[tokio::test]
+async fn a_status_finds_its_batch_by_the_token() {
+    let (journey, branch) = armed().await;
+    let (lines, _guard) = Lines::gathered();
+    deliver(&journey, &[status(8, &branch), status(7, &"0".repeat(32)), status(7, "no token")]).await;
+    assert_eq!(journey.forge.calls(), [], "these name another project, or no batch");
+    assert!(!lines.text().contains("alarm"), "{}", lines.text());
+    deliver(&journey, &[status(7, &branch)]).await;
+    assert_ne!(journey.forge.calls(), []);
+}
+
+#[tokio::test]
+async fn a_status_of_an_ended_batch_starts_no_settlement() {
+    let journey = Journey::new().await;
+    let request = journey.world.admitted(grant("alice", "db")).await;
+    journey.claimed().await;
+    let hints = [status(7, &journey.forge.merge_requests()[0].source_branch)];
+    until("the merge", async || {
+        deliver(&journey, &hints).await;
+        (journey.status_of(&request).await == "MERGED").then_some(())
+    })
+    .await;
+    let (lines, _guard) = Lines::gathered();
+    deliver(&journey, &hints).await;
+    assert!(!lines.text().contains("settlement") && !lines.text().contains("alarm"), "{}", lines.text());
 }

@@ -14,6 +14,8 @@ use crate::config::Secret;
 use crate::forge::webhook::only;
 use signature::SigningKey;
 
+pub const NOT_AUTHENTIC: &str = "the delivery has neither the webhook's secret in X-Gitlab-Token nor a valid signature from the last five \
+    minutes; set the same secret in GitLab's webhook and in Muster's WEBHOOK_TOKEN, and check the clock. For Gitea, set FORGE=gitea";
 const TOKEN_HEADER: &str = "x-gitlab-token";
 /// Prefix of a signing secret.
 const SIGNING_PREFIX: &str = "whsec_";

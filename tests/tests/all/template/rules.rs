@@ -201,8 +201,8 @@ pub fn ways_in(template: &Value) -> Vec<String> {
     for (name, route) in resources(template, "AWS::ApiGatewayV2::Route") {
         let properties = &route["Properties"];
         let kinds = in_production(&properties["AuthorizationType"]);
-        // GitLab signs its webhook, and the page contains no data.
-        let is_open = properties["RouteKey"] == "POST /webhooks/gitlab" || properties["RouteKey"] == "GET /";
+        // The forge signs its webhook, and the page contains no data.
+        let is_open = properties["RouteKey"]["Fn::Sub"] == "POST /webhooks/${Forge}" || properties["RouteKey"] == "GET /";
         let closed = !kinds.is_empty() && kinds.iter().all(|kind| matches!(kind.as_str(), Some("JWT" | "AWS_IAM")));
         if !closed && !is_open {
             breaches.push(format!("{name} needs no authorization"));
@@ -215,7 +215,7 @@ pub fn ways_in(template: &Value) -> Vec<String> {
         .into_iter()
         .filter_map(|one| one["Assert"]["Fn::Equals"][0]["Ref"].as_str())
         .collect();
-    if guarded != BTreeSet::from(["DatabaseUrl", "DevPrincipal", "GitlabToken", "NotifyUrl", "WebhookToken"]) {
+    if guarded != BTreeSet::from(["DatabaseUrl", "DevPrincipal", "ForgeToken", "GitlabToken", "NotifyUrl", "WebhookToken"]) {
         breaches.push(format!("in production only {guarded:?} must be empty"));
     }
     let settings = &template["Resources"]["HttpStage"]["Properties"]["DefaultRouteSettings"];

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use shared::ids::BRANCH_ROOT;
 
-use crate::forge::webhook::{Event, Ignored};
+use crate::forge::webhook::{BatchName, Event, Ignored};
 
 pub fn read(body: &[u8]) -> Result<Event, Ignored> {
     let body: Value = serde_json::from_slice(body).ok().filter(Value::is_object).ok_or(Ignored::NoJson)?;
@@ -24,7 +24,7 @@ pub fn read(body: &[u8]) -> Result<Event, Ignored> {
     if !branch.starts_with(BRANCH_ROOT) {
         return Err(Ignored::OtherBranch);
     }
-    Ok(Event { kind, project_id, mr_iid: Some(mr_iid), source_branch: branch.to_owned() })
+    Ok(Event { kind, project_id, mr_iid: Some(mr_iid), batch: BatchName::Branch(branch.to_owned()) })
 }
 
 fn of_branch(body: &Value) -> Result<Event, Ignored> {
@@ -34,7 +34,7 @@ fn of_branch(body: &Value) -> Result<Event, Ignored> {
     if !branch.starts_with(BRANCH_ROOT) {
         return Err(Ignored::OtherBranch);
     }
-    Ok(Event { kind: "pipeline", project_id, mr_iid: None, source_branch: branch.to_owned() })
+    Ok(Event { kind: "pipeline", project_id, mr_iid: None, batch: BatchName::Branch(branch.to_owned()) })
 }
 
 fn number(value: &Value) -> Option<u64> {
@@ -63,7 +63,7 @@ mod tests {
             "object_kind": "pipeline", "project": {"id": 7}, "object_attributes": {"ref": "refs/merge-requests/3/head", "iid": 99},
             "merge_request": {"iid": "3", "source_branch": BRANCH},
         }));
-        let expected = |kind| Ok(Event { kind, project_id: 7, mr_iid: Some(3), source_branch: BRANCH.to_owned() });
+        let expected = |kind| Ok(Event { kind, project_id: 7, mr_iid: Some(3), batch: BatchName::Branch(BRANCH.to_owned()) });
         assert_eq!(merge_request, expected("merge_request"));
         assert_eq!(pipeline, expected("pipeline"));
     }
@@ -73,7 +73,7 @@ mod tests {
         let of = |branch: &str| {
             read(&json!({"object_kind": "pipeline", "project": {"id": 7}, "object_attributes": {"ref": branch}, "merge_request": null}))
         };
-        assert_eq!(of(BRANCH), Ok(Event { kind: "pipeline", project_id: 7, mr_iid: None, source_branch: BRANCH.to_owned() }));
+        assert_eq!(of(BRANCH), Ok(Event { kind: "pipeline", project_id: 7, mr_iid: None, batch: BatchName::Branch(BRANCH.to_owned()) }));
         assert_eq!(of("main"), Err(Ignored::OtherBranch));
     }
 

@@ -1,0 +1,47 @@
+//! The forge of a deployment: its kind, address and token.
+//!
+//! For GitLab, `GITLAB_URL` and `GITLAB_TOKEN` are other names of `FORGE_URL` and `FORGE_TOKEN`.
+
+use super::Secret;
+use super::reading::Reading;
+use crate::forge::ForgeKind;
+
+impl Reading<'_> {
+    pub fn forge(&mut self) -> ForgeKind {
+        let Some(value) = self.optional("FORGE") else { return ForgeKind::GitLab };
+        ForgeKind::parse(&value).unwrap_or_else(|| {
+            self.refuse(format!("FORGE is {value:?}; give gitlab, or gitea for Gitea and Forgejo"));
+            ForgeKind::GitLab
+        })
+    }
+
+    pub fn forge_url(&mut self, forge: ForgeKind) -> String {
+        let name = self.name_in_use(forge, "FORGE_URL", "GITLAB_URL");
+        if forge != ForgeKind::GitLab && self.optional("GITLAB_URL").is_some() {
+            self.refuse(format!("GITLAB_URL is set although FORGE is {}; remove it, and give the address in FORGE_URL", forge.key()));
+        }
+        self.url(name, &format!("the root of your {}, such as https://{}.example.com", forge.words().name, forge.key()))
+    }
+
+    /// Another forge never gets `GITLAB_TOKEN`. The variable is no error then, because a shell often has it for other programs.
+    pub fn forge_token(&mut self, forge: ForgeKind) -> Secret {
+        let name = self.name_in_use(forge, "FORGE_TOKEN", "GITLAB_TOKEN");
+        let meaning = match forge {
+            ForgeKind::GitLab => "a GitLab token with scope api",
+            ForgeKind::Gitea => "a Gitea token with the scopes write:repository and read:issue",
+        };
+        self.secret(name, meaning)
+    }
+
+    /// Chooses between the two names of a setting. The problem quotes no value, because it may be a token.
+    fn name_in_use(&mut self, forge: ForgeKind, general: &'static str, of_gitlab: &'static str) -> &'static str {
+        match (self.optional(general), self.optional(of_gitlab).filter(|_| forge == ForgeKind::GitLab)) {
+            (None, Some(_)) => of_gitlab,
+            (Some(one), Some(other)) if one.trim_end_matches('/') != other.trim_end_matches('/') => {
+                self.refuse(format!("{general} and {of_gitlab} name the same setting, but have different values; remove one of them"));
+                general
+            }
+            _ => general,
+        }
+    }
+}
