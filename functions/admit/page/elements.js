@@ -36,7 +36,8 @@ function outside(address, text) {
  * @returns {Node | null}
  */
 function mergeRequestLink(mergeRequest) {
-  return mergeRequest && outside(mergeRequest.url, `merge request !${mergeRequest.iid}`);
+  const { noun, sign } = forgeWords(mergeRequest);
+  return mergeRequest && outside(mergeRequest.url, `${noun} ${sign}${mergeRequest.iid}`);
 }
 
 /**

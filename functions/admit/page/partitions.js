@@ -15,7 +15,7 @@ function activeBatch(batch) {
   if (!batch) return null;
   const link = element("a", { href: `#/batch/${batch.batch_id}` }, `Batch ${batch.batch_id}`);
   const merge = mergeRequestLink(batch.merge_request);
-  const step = batch.fail_code ? `it is being withdrawn (${batch.fail_code})` : stepInWords(batch.step);
+  const step = batch.fail_code ? `it is being withdrawn (${batch.fail_code})` : stepInWords(batch.step, batch.merge_request);
   return [
     element("p", {}, link, batch.status !== "BLOCKED" && `: ${step}`, merge && ", ", merge),
     element("p", { class: "quiet" }, `Claimed ${duration(batch.age_s)} ago, last progress ${duration(batch.progress_age_s)} ago`),
@@ -52,8 +52,8 @@ function troubles(status) {
   const forges = status.forges.filter((/** @type {any} */ forge) => forge.state !== "CLOSED");
   return [
     ...forges.map((/** @type {any} */ forge) => element("p", { class: "notice bad" }, forge.state === "LIMITED" ? `${forge.forge} asked Muster to wait` : `${forge.forge} does not answer`, forge.until && [" until ", time(forge.until)], ". ", forge.detail)),
-    status.outbox.given_up > 0 && element("p", { class: "notice bad" }, `Muster gave up ${status.outbox.given_up} calls to GitLab or the queue after too many attempts. An operator must check them.`),
-    status.outbox.lag_s > 300 && element("p", { class: "notice" }, `Calls to GitLab or the queue are ${duration(status.outbox.lag_s)} late.`),
+    status.outbox.given_up > 0 && element("p", { class: "notice bad" }, `Muster gave up ${status.outbox.given_up} calls to the forge or the queue after too many attempts. An operator must check them.`),
+    status.outbox.lag_s > 300 && element("p", { class: "notice" }, `Calls to the forge or the queue are ${duration(status.outbox.lag_s)} late.`),
   ];
 }
 

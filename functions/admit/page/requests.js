@@ -8,7 +8,7 @@ function batchTable(batches) {
     element("a", { href: `#/batch/${batch.batch_id}` }, batch.batch_id), label(BATCH_STATES, batch.status), batch.member_count,
     time(batch.created_at), duration(between(batch.created_at, batch.settled_at)), mergeRequestLink(batch.merge_request), batch.message ?? batch.code,
   ]);
-  return table(["Batch", "State", "Requests", "Claimed", "Took", "Merge request", "Reason"], rows, "Batches");
+  return table(["Batch", "State", "Requests", "Claimed", "Took", "Link", "Reason"], rows, "Batches");
 }
 
 /** @param {any} one a request, or a member of a batch */
@@ -30,13 +30,13 @@ async function batchView(id) {
   const rows = batch.members.map((/** @type {any} */ member) => [change(member), member.outcome ? label(OUTCOMES, member.outcome) : "in progress", label(REQUEST_STATES, member.status), member.evidence]);
   return element("section", {}, element("h1", {}, `Batch ${batch.batch_id} `, label(BATCH_STATES, batch.status)),
     element("div", { class: "card" }, factList([
-      ["Partition", element("a", { href: `#/partition/${batch.partition}` }, batch.partition)], ["Merge request", mergeRequestLink(batch.merge_request)],
+      ["Partition", element("a", { href: `#/partition/${batch.partition}` }, batch.partition)], [forgeWords(batch.merge_request).title, mergeRequestLink(batch.merge_request)],
       ["Requests", batch.member_count], ["Started by", batch.requested_by === batch.trigger ? batch.trigger.replaceAll("_", " ") : `${batch.requested_by}, ${batch.trigger.replaceAll("_", " ")}`], ["Branch", batch.branch], ["Reason", batch.message ?? batch.code],
     ])),
     element("h2", {}, "What happened"),
     timeline([
       [batch.created_at, `Claimed ${batch.member_count} requests`, "run"],
-      [isActive && batch.progress_at, `Now ${stepInWords(batch.step)}`, colour],
+      [isActive && batch.progress_at, `Now ${stepInWords(batch.step, batch.merge_request)}`, colour],
       [batch.settled_at, `Ended: ${text}`, colour, batch.code],
       [batch.late_merged_at, "Merged after it had failed", "good"],
     ]),
@@ -54,14 +54,14 @@ async function requestView(id) {
     request.next && element("p", {}, `What you can do: ${request.next}.`),
     element("div", { class: "card" }, factList([
       ["Requested by", request.requested_by], ["Approval", request.approval_ref], ["Partition", element("a", { href: `#/partition/${request.partition}` }, request.partition)],
-      ["Merge request", mergeRequestLink(request.merge_request)], ["Ends", time(request.expires_at)], ["Access now", request.binding?.status.toLowerCase()], ["Id", request.operation_id],
+      [forgeWords(request.merge_request).title, mergeRequestLink(request.merge_request)], ["Ends", time(request.expires_at)], ["Access now", request.binding?.status.toLowerCase()], ["Id", request.operation_id],
       ["Changes", request.changes?.join("; ")],
     ])),
     element("h2", {}, "What happened"),
     timeline([
       [request.created_at, "Requested", "run"],
       [batch?.created_at, `Claimed by batch ${request.batch_id}`, "run", element("a", { href: `#/batch/${request.batch_id}` }, "Show the batch")],
-      [request.status === "IN_BATCH" && batch?.progress_at, `Now ${stepInWords(batch?.step ?? "")}`, "run"],
+      [request.status === "IN_BATCH" && batch?.progress_at, `Now ${stepInWords(batch?.step ?? "", request.merge_request)}`, "run"],
       [request.withdraw_requested_at, "The requester asked to withdraw it", "wait"],
       [request.settled_at, `Ended: ${text}`, colour, request.code],
     ]),
@@ -77,6 +77,6 @@ async function findView(query) {
   const next = new URLSearchParams(query);
   next.set("cursor", next_cursor ?? "");
   return element("section", {}, element("h1", {}, `Requests${told.length > 0 ? `: ${told.join(", ")}` : ""}`),
-    rows.length > 0 ? table(["Change", "State", "Requested", "Took", "Merge request", "Reason"], rows, "Requests") : element("p", {}, "No requests found. The list contains only requests that you may see."),
+    rows.length > 0 ? table(["Change", "State", "Requested", "Took", "Link", "Reason"], rows, "Requests") : element("p", {}, "No requests found. The list contains only requests that you may see."),
     next_cursor && element("p", {}, element("a", { href: `#/find?${next}` }, "Older requests")));
 }

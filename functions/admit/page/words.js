@@ -22,14 +22,15 @@ const BATCH_STATES = {
 
 /** @type {Record<string, string>} */
 const STEPS = {
-  claimed: "its merge request is being opened",
+  claimed: "its changes are being prepared",
   rendered: "its commit is being made",
   merge_request_opened: "its merge request is open",
   armed: "it merges when its pipeline passes",
   failing: "it is being withdrawn",
   blocked: "it waits for an operator",
   unblocked: "an operator has unblocked it",
-  merging: "the forge is merging it",
+  merging: "Muster waits for the result of a merge",
+  conflict_suspected: "it may conflict with the target branch",
   merged: "it is merged",
   closed: "its merge request is closed",
   pipeline_absent: "its pipeline has not started",
@@ -63,9 +64,20 @@ function label(states, state) {
 }
 
 /**
+ * The forge's word and number sign, found from the address of a merge request.
+ * @param {{url: string | null} | null} mergeRequest
+ * @returns {{noun: string, title: string, sign: string}}
+ */
+function forgeWords(mergeRequest) {
+  const isGitea = /\/pulls\/\d+$/.test(mergeRequest?.url ?? "");
+  return isGitea ? { noun: "pull request", title: "Pull request", sign: "#" } : { noun: "merge request", title: "Merge request", sign: "!" };
+}
+
+/**
  * @param {string} step
+ * @param {{url: string | null} | null} mergeRequest
  * @returns {string}
  */
-function stepInWords(step) {
-  return STEPS[step] ?? step.replaceAll("_", " ");
+function stepInWords(step, mergeRequest) {
+  return STEPS[step]?.replace("merge request", forgeWords(mergeRequest).noun) ?? step.replaceAll("_", " ");
 }

@@ -2,6 +2,7 @@
 
 use adapters::config::Form;
 use serde_json::{Value, json};
+use shared::forge_words::ForgeWords;
 
 /// The body of the POST.
 pub fn of(form: Form, event: &Value) -> Value {
@@ -13,7 +14,7 @@ pub fn of(form: Form, event: &Value) -> Value {
             json!({ "text": format!("{}{url}", sentence(event, plain)) })
         }
         Form::Teams => {
-            let open = |url| json!({ "type": "Action.OpenUrl", "title": "Merge request", "url": url });
+            let open = |url| json!({ "type": "Action.OpenUrl", "title": link_title(url), "url": url });
             json!({
                 "type": "message",
                 "attachments": [{
@@ -34,6 +35,11 @@ pub fn of(form: Form, event: &Value) -> Value {
 
 fn merge_request(event: &Value) -> Option<&str> {
     event["merge_request"]["url"].as_str()
+}
+
+fn link_title(url: &str) -> String {
+    let (first, rest) = ForgeWords::of_url(url).merge_request.split_at(1);
+    first.to_uppercase() + rest
 }
 
 /// Escapes the text of users, so that it cannot contain links, mentions or headings.
@@ -101,5 +107,13 @@ mod tests {
         let blocked = json!({ "type": "batch.blocked", "batch_id": "7", "partition": "default", "status": "BLOCKED",
             "requested_by": "schedule", "reason": "a foreign commit" });
         assert_eq!(said(blocked), "Batch 7 of default is BLOCKED: a foreign commit.");
+    }
+
+    #[test]
+    fn the_link_of_a_card_has_the_word_of_its_forge() {
+        for (url, title) in [("http://forge/a/b/-/merge_requests/1", "Merge request"), ("http://forge/a/b/pulls/1", "Pull request")] {
+            let card = of(Form::Teams, &json!({ "merge_request": { "url": url } }));
+            assert_eq!(card["attachments"][0]["content"]["actions"][0]["title"], title);
+        }
     }
 }

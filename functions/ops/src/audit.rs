@@ -14,6 +14,7 @@ use adapters::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::audit::{Cursor, INVARIANTS, ROWS, Window};
+use shared::forge_words::ForgeWords;
 use shared::ids::PartitionKey;
 use shared::read::breaches::partitions_of;
 use shared::read::partitions::partitions;
@@ -62,7 +63,7 @@ pub async fn audit<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Field
     first.extend(of_forge(&asked));
     let accesses = accesses::look(relay, &command, stop_at).await?;
     let reported = |answer, breaches: &Breaches, passing: &[&str]| {
-        let answer = with_breaches(answer, breaches, passing).with("forge", shown(&asked)).with("next", json!(next));
+        let answer = with_breaches(answer, breaches, passing, relay.forge.words()).with("forge", shown(&asked)).with("next", json!(next));
         answer.with("accesses", accesses.clone())
     };
     if first.is_empty() {
@@ -169,11 +170,12 @@ async fn concerned(store: &Store, breaches: &Breaches) -> Result<Option<BTreeSet
     Ok(Some(all))
 }
 
-fn with_breaches(answer: Answer, breaches: &Breaches, passing: &[&str]) -> Answer {
+fn with_breaches(answer: Answer, breaches: &Breaches, passing: &[&str], words: ForgeWords) -> Answer {
     let shown: Vec<Value> = breaches
         .iter()
         .map(|(at, ids)| {
             let (id, sentence) = invariant(*at);
+            let sentence = sentence.replace(ForgeWords::GITLAB.merge_request, words.merge_request);
             let shown: Vec<&String> = ids.iter().take(IDS_MAX).collect();
             json!({ "invariant": id, "sentence": sentence, "ids": shown, "more": ids.len() > IDS_MAX })
         })

@@ -95,7 +95,7 @@ async fn preflight<F: Forge>(forge: &F, partition: &Partition) -> Vec<Check> {
         Err(_) => vec![Check::failed(
             name,
             format!("the forge did not answer within {} s", PREFLIGHT_LIMIT.as_secs()),
-            "run doctor again; if this happens again, check GITLAB_URL",
+            "run doctor again; if this happens again, check FORGE_URL",
         )],
         Ok(Err(error)) => vec![Check::failed(name, error.to_string(), todo)],
         Ok(Ok(found)) => {

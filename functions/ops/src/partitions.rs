@@ -120,7 +120,7 @@ async fn preflight<F: Forge>(forge: &F, settings: &Settings) -> Preflighted {
     // The project is found by its path, so that the number belongs to the named project.
     let project = ProjectRef { path: settings.project.clone(), id: None, target_branch: settings.target_branch.clone() };
     let Ok(answer) = tokio::time::timeout(PREFLIGHT_LIMIT, forge.preflight(&project)).await else {
-        return Preflighted::unchecked(&format!("the forge did not answer within {} s", PREFLIGHT_LIMIT.as_secs()));
+        return Preflighted::unchecked(forge.words().name, &format!("the forge did not answer within {} s", PREFLIGHT_LIMIT.as_secs()));
     };
     match answer {
         Ok(found) if !found.refusals.is_empty() => Preflighted::Refused { reason: found.refusals.join(" ") },
@@ -128,15 +128,15 @@ async fn preflight<F: Forge>(forge: &F, settings: &Settings) -> Preflighted {
         Err(error @ ForgeError::NotFound { .. }) => {
             Preflighted::Refused { reason: format!("{error}, and that the user of Muster's token is a member of the project") }
         }
-        Err(error) => Preflighted::unchecked(&error.to_string()),
+        Err(error) => Preflighted::unchecked(forge.words().name, &error.to_string()),
     }
 }
 
 impl Preflighted {
-    fn unchecked(why: &str) -> Self {
+    fn unchecked(forge: &str, why: &str) -> Self {
         Self::Unknown {
             warning: format!(
-                "the project could not be checked: {why}. The partition is set up, but it is unknown whether GitLab can merge its \
+                "the project could not be checked: {why}. The partition is set up, but it is unknown whether {forge} can merge its \
                  batches; run set_partition again later"
             ),
         }

@@ -11,6 +11,7 @@ use adapters::relay::{Relay, project_of};
 use serde::Serialize;
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::forge_words::ForgeWords;
 use shared::ids::{BatchId, OperationId};
 use shared::read;
 use shared::read::plan::asked;
@@ -21,6 +22,24 @@ use crate::fields::Fields;
 
 /// Time for one call to the forge.
 const FORGE_LIMIT: Duration = Duration::from_secs(5);
+
+/// The parts of an explanation that depend on the forge.
+#[derive(Clone, Copy)]
+struct Wording {
+    words: ForgeWords,
+    has_auto_merge: bool,
+}
+
+impl Wording {
+    fn of(forge: &impl Forge) -> Self {
+        Self { words: forge.words(), has_auto_merge: forge.has_auto_merge() }
+    }
+
+    /// Who starts the merge.
+    fn merger(self) -> &'static str {
+        if self.has_auto_merge { "the forge" } else { "Muster" }
+    }
+}
 
 /// Why a request or batch is in its current state.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -101,14 +120,14 @@ pub async fn why<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields)
     }
     let (found, unknown) = match (batch, operation) {
         (Some(batch), _) => {
-            let mut found = batch::why(&relay.store, batch).await?;
+            let mut found = batch::why(&relay.store, Wording::of(&relay.forge), batch).await?;
             if let Some(found) = found.as_mut().filter(|found| found.code == batch::WAITS_FOR_PEOPLE) {
                 found.reason += &awaited(relay, batch).await?;
             }
             (found, format!("there is no batch {batch}"))
         }
         (None, Some(operation)) => {
-            let mut found = request::why(&relay.store, &operation).await?;
+            let mut found = request::why(&relay.store, Wording::of(&relay.forge), &operation).await?;
             if let Some(found) = &mut found {
                 found.changes = asked(&relay.store, &operation).await?;
             }

@@ -47,7 +47,7 @@ async fn withdraw_orphans_of<F: Forge, E: Outbound>(relay: &Timed<'_, F, E>, par
     let open = match relay.forge.open_with_prefix(&project, &branch_prefix(partition)).await {
         Ok(open) => open,
         Err(error) => {
-            found.problems.push(format!("the open merge requests of {partition} could not be listed: {error}"));
+            found.problems.push(format!("the open {}s of {partition} could not be listed: {error}", relay.forge.words().merge_request));
             return Ok(found);
         }
     };

@@ -3,6 +3,7 @@
 use clap::Args;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
+use shared::forge_words::ForgeWords;
 
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
@@ -110,10 +111,15 @@ fn show_request(one: &Value, screen: &Screen) {
         ("approval", fact("approval_ref")),
         ("partition", fact("partition")),
         ("batch", fact("batch_id")),
-        ("merge request", given(&one["merge_request"]["url"])),
+        (forge_words(one).merge_request, given(&one["merge_request"]["url"])),
         ("asked", fact("created_at")),
         ("ended", fact("settled_at")),
     ]);
+}
+
+/// The words of the forge that has the merge request of this request or batch.
+pub fn forge_words(one: &Value) -> ForgeWords {
+    ForgeWords::of_url(one["merge_request"]["url"].as_str().unwrap_or_default())
 }
 
 /// Why a request waits, and for about how long; `None`: it does not wait, or the server is too old to say why.
@@ -137,7 +143,7 @@ fn show_batch(one: &Value, screen: &Screen) {
         ("why", fact("message").or_else(|| fact("code")).or_else(|| fact("fail_code"))),
         ("partition", fact("partition")),
         ("step", fact("step")),
-        ("merge request", given(&one["merge_request"]["url"])),
+        (forge_words(one).merge_request, given(&one["merge_request"]["url"])),
         ("branch", fact("branch")),
         ("started", fact("created_at")),
         ("ended", fact("settled_at")),
@@ -160,11 +166,11 @@ pub async fn status(client: &Client, screen: &Screen) -> Result<(), Failure> {
         screen.table(&["PARTITION", "WAITING", "SINCE", "BATCH", "STEP", "SINCE", "LANDS ON", ""], &rows);
         let outbox = &status["outbox"];
         if let Some(lag) = outbox["lag_s"].as_u64().filter(|lag| *lag > LATE_S) {
-            screen.say(&format!("Calls to GitLab or messages to other programs are {} late", ago(lag)));
+            screen.say(&format!("Calls to the forge or messages to other programs are {} late", ago(lag)));
         }
         if outbox["given_up"].as_u64().is_some_and(|count| count > 0) {
             screen.say(&format!(
-                "Muster gave up {} calls to GitLab or messages to other programs: an operator must check them",
+                "Muster gave up {} calls to the forge or messages to other programs: an operator must check them",
                 outbox["given_up"]
             ));
         }

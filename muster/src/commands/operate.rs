@@ -97,7 +97,7 @@ async fn confirm(client: &Client, batch_id: &str, question: &str, is_sure: bool)
     }
     agreed(&format!("this ends batch {batch_id}"), async || {
         let batch = client.call(Call::get(format!("/batches/{}", super::look::encoded(batch_id)))).await?;
-        let url = given(&batch["merge_request"]["url"]).unwrap_or_else(|| "no merge request yet".to_owned());
+        let url = given(&batch["merge_request"]["url"]).unwrap_or_else(|| "not yet open on the forge".to_owned());
         Ok(format!("{question} batch {batch_id} ({}, {} requests, {url})", text(&batch["status"]), text(&batch["member_count"])))
     })
     .await

@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
-use super::look::{encoded, given, pages, text};
+use super::look::{encoded, forge_words, given, pages, text};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::moment::{ago, between, duration, seconds_since};
@@ -105,23 +105,25 @@ async fn step(client: &Client, request: &Value) -> String {
     let url = given(&request["merge_request"]["url"]).map(|url| format!(", {url}")).unwrap_or_default();
     match client.call(Call::get(format!("/batches/{id}"))).await {
         Ok(batch) if batch["status"] == "BLOCKED" => format!(" {id}, which is BLOCKED: an operator must check it{url}"),
-        Ok(batch) => format!(" {id}: {}{url}", in_words(&text(&batch["step"]))),
+        Ok(batch) => format!(" {id}: {}{url}", in_words(&batch)),
         Err(_) => format!(" {id}{url}"),
     }
 }
 
-/// Explains a step to a requester, in the words of the page.
-fn in_words(step: &str) -> String {
-    let words = match step {
-        "claimed" => "its merge request is being opened",
+/// Explains the step of a batch to a requester, in the words of the page.
+fn in_words(batch: &Value) -> String {
+    let forge = forge_words(batch);
+    let words = match text(&batch["step"]).as_str() {
+        "claimed" => "its changes are being prepared",
         "rendered" => "its commit is being made",
-        "merge_request_opened" => "its merge request is open",
+        "merge_request_opened" => &format!("its {} is open", forge.merge_request),
         "armed" => "it merges when its pipeline passes",
         "failing" => "it is being withdrawn",
         "unblocked" => "an operator has unblocked it",
-        "merging" => "GitLab is merging it",
+        "merging" => &format!("Muster waits for the result of a merge on {}", forge.name),
+        "conflict_suspected" => "it may conflict with the target branch",
         "merged" => "it is merged",
-        "closed" => "its merge request is closed",
+        "closed" => &format!("its {} is closed", forge.merge_request),
         "pipeline_absent" => "its pipeline has not started",
         "pipeline_underway" => "its pipeline is running",
         "pipeline_passed" => "its pipeline passed",
@@ -153,5 +155,20 @@ async fn estimate(client: &Client, request: &Value) -> String {
     match left {
         0 => format!(" (longer than usual: the last {of} took about {})", ago(*usual)),
         left => format!(" (about {} left, estimated from the last {of})", ago(left)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::in_words;
+
+    #[test]
+    fn a_step_is_explained_in_the_words_of_its_forge() {
+        let said = |step: &str, url: &str| in_words(&json!({ "step": step, "merge_request": { "url": url } }));
+        assert_eq!(said("closed", "http://forge/a/b/-/merge_requests/1"), "its merge request is closed");
+        assert_eq!(said("closed", "http://forge/a/b/pulls/1"), "its pull request is closed");
+        assert_eq!(said("merging", "http://forge/a/b/pulls/1"), "Muster waits for the result of a merge on Gitea");
     }
 }

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::forge_words::ForgeWords;
+
 /// Why a request waits.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Waits {
@@ -29,6 +31,8 @@ pub struct Met {
     pub is_blocked: u8,
     pub is_failing: u8,
     pub step: Option<String>,
+    /// Address of its merge request, which shows the kind of the forge.
+    pub mr_url: Option<String>,
     /// Seconds since it was claimed.
     pub age_s: Option<u64>,
     /// Whether this batch contains the request.
@@ -49,10 +53,12 @@ pub fn waits(met: &Met, in_batch: bool, revokes: bool) -> Waits {
         let reason = format!("an operator paused the partition of this target; {end}");
         return say("paused", reason, until.zip(met.usual_s).map(|(until, usual)| until + usual));
     }
+    let words = met.mr_url.as_deref().map(ForgeWords::of_url);
     if met.is_forge_away == 1 {
+        let forge = words.map_or("the forge", |words| words.name);
         return say(
             "forge_away",
-            "GitLab does not answer, or limits the calls; Muster continues when GitLab accepts calls again".into(),
+            format!("{forge} does not answer, or limits the calls; Muster continues when {forge} accepts calls again"),
             None,
         );
     }
@@ -72,7 +78,8 @@ pub fn waits(met: &Met, in_batch: bool, revokes: bool) -> Waits {
             None,
         ),
         _ if step.starts_with("waits_for_") => {
-            say("people", format!("{what} waits for people: its merge request lacks an approval, or has an open thread"), None)
+            let merge_request = words.unwrap_or(ForgeWords::GITLAB).merge_request;
+            say("people", format!("{what} waits for people: its {merge_request} lacks an approval, or has an open thread"), None)
         }
         _ if met.is_failing == 1 => {
             say("failing_batch", format!("{what} has failed and is being withdrawn; then the next round begins"), None)
@@ -100,6 +107,7 @@ mod tests {
 
     #[test]
     fn a_requester_sees_why_and_how_long_a_request_waits() {
+        let on_gitea = |step| Met { mr_url: Some("https://git.example/a/b/pulls/12".into()), ..batch(step) };
         let paused = Met { is_paused: 1, spares_revokes: 1, pause_s: Some(60), usual_s: Some(300), ..Met::default() };
         for (met, in_batch, code, said, about_s) in [
             (Met { usual_s: Some(300), ..Met::default() }, false, "next_round", "the next round", Some(300)),
@@ -114,7 +122,9 @@ mod tests {
             (batch("waits_for_approval"), true, "people", "approval", None),
             (Met { is_blocked: 1, ..batch("armed") }, true, "operator", "until an operator has checked it", None),
             (Met { is_failing: 1, ..batch("failing") }, false, "failing_batch", "being withdrawn", None),
-            (Met { is_forge_away: 1, ..batch("claimed") }, true, "forge_away", "GitLab", None),
+            (Met { is_forge_away: 1, ..batch("claimed") }, true, "forge_away", "the forge", None),
+            (Met { is_forge_away: 1, ..on_gitea("armed") }, true, "forge_away", "Gitea does not answer", None),
+            (on_gitea("waits_for_approval"), true, "people", "its pull request lacks", None),
             (Met { is_suspect: 1, ..batch("armed") }, false, "division", "batch 7 tries some of the requests", None),
             (Met { is_suspect: 1, ..Met::default() }, false, "division", "the cause may be another request", None),
         ] {

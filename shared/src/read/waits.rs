@@ -14,7 +14,7 @@ const READ_MET: &str = "/* waits.read_met */ \
         'is_forge_away', IF(EXISTS (SELECT 1 FROM forge_circuit f WHERE f.state <> 1 AND f.until_at > CURRENT_TIMESTAMP(6)), 1, 0), \
         'is_suspect', IF(EXISTS (SELECT 1 FROM merge_batch_request r WHERE r.operation_id = ? AND r.suspect_of IS NOT NULL), 1, 0), \
         'batch_id', CAST(b.id AS CHAR), 'is_blocked', IF(b.status = 4, 1, 0), 'is_failing', IF(b.fail_code IS NOT NULL, 1, 0), 'step', b.step, \
-        'age_s', GREATEST(0, TIMESTAMPDIFF(SECOND, b.created_at, CURRENT_TIMESTAMP(6))), \
+        'mr_url', b.mr_url, 'age_s', GREATEST(0, TIMESTAMPDIFF(SECOND, b.created_at, CURRENT_TIMESTAMP(6))), \
         'holds_it', IF(EXISTS (SELECT 1 FROM merge_batch_member m WHERE m.batch_id = b.id AND m.operation_id = ? AND m.outcome IS NULL), 1, 0)) \
     FROM merge_partition p LEFT JOIN merge_batch b FORCE INDEX (uk_active_slot) ON b.partition_key = p.partition_key AND b.active_slot = 1 \
     WHERE p.partition_key = ?";

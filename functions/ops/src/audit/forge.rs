@@ -78,12 +78,13 @@ impl Scope {
 /// Only if the database did not answer.
 pub(super) async fn look<F: Forge, E: Outbound>(relay: &Relay<F, E>, scope: &Scope, stop_at: Instant) -> Result<Seen, StoreError> {
     let mut seen = Seen::default();
+    let merge_request = relay.forge.words().merge_request;
     for partition in &scope.partitions {
-        if !seen.has_time(stop_at, format!("the open merge requests of {partition}")) {
+        if !seen.has_time(stop_at, format!("the open {merge_request}s of {partition}")) {
             break;
         }
         let asked = open_ones(relay, partition, &mut seen).await?;
-        seen.note(asked, format!("the open merge requests of {partition}"));
+        seen.note(asked, format!("the open {merge_request}s of {partition}"));
     }
     for id in &scope.active {
         if !seen.has_time(stop_at, format!("batch {id}")) {
@@ -142,7 +143,7 @@ async fn open_ones<F: Forge, E: Outbound>(relay: &Relay<F, E>, partition: &Parti
         }
         if open.len() > usize::from(is_active) {
             for iid in open {
-                seen.found(Rule::OneOpen, batch, format!("{batch} !{iid}"));
+                seen.found(Rule::OneOpen, batch, format!("{batch} {}{iid}", relay.forge.words().sign));
             }
         }
     }
@@ -155,11 +156,11 @@ async fn recorded<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, see
     let facts = match relay.forge.observe(&project_of(batch), &batch.branch(), Some(iid)).await {
         Ok(facts) => facts,
         // The recorded merge request does not exist. The project exists, because it was found by its number.
-        Err(ForgeError::NotFound { what }) if what.contains("merge request") => None,
+        Err(ForgeError::NotFound { what }) if what.contains(relay.forge.words().merge_request) => None,
         Err(error) => return Err(error),
     };
     if facts.as_ref().is_none_or(|facts| facts.source_branch != batch.branch()) {
-        seen.found(Rule::Recorded, batch.id, format!("{} !{iid}", batch.id));
+        seen.found(Rule::Recorded, batch.id, format!("{} {}{iid}", batch.id, relay.forge.words().sign));
     }
     Ok(facts)
 }
@@ -175,7 +176,7 @@ async fn settled<F: Forge, E: Outbound>(
         Err(error) => return Ok(Err(error)),
     };
     if facts.as_ref().is_some_and(|facts| facts.state == MrState::Opened) {
-        seen.found(Rule::OneOpen, batch.id, format!("{} !{}", batch.id, batch.mr_iid.unwrap_or_default()));
+        seen.found(Rule::OneOpen, batch.id, format!("{} {}{}", batch.id, relay.forge.words().sign, batch.mr_iid.unwrap_or_default()));
     }
     // After retention has removed the contents, only the commit and its trailer are compared.
     let Some(carried) = carried(&relay.store, batch, facts.as_ref()).await? else { return Ok(Ok(())) };

@@ -46,7 +46,7 @@ pub(super) async fn end<F: Forge, E: Outbound>(
     {
         return Ok(Some(Answer::refused(reason, snapshot(relay, batch).await?)));
     }
-    if let Some(reason) = refusal(batch, ending, &seen) {
+    if let Some(reason) = refusal(batch, ending, &seen, relay.forge.words().merge_request) {
         return Ok(Some(Answer::refused(reason, snapshot(relay, batch).await?)));
     }
     let transaction = FailAsOrdered {
@@ -69,7 +69,7 @@ pub(super) async fn end<F: Forge, E: Outbound>(
 }
 
 /// Why the operator's confirmation does not count here.
-fn refusal(batch: BatchId, ending: Ending, seen: &Look) -> Option<String> {
+fn refusal(batch: BatchId, ending: Ending, seen: &Look, merge_request: &str) -> Option<String> {
     let action = ending.action;
     match (&seen.merge_request, seen.on_target) {
         (_, OnTarget::Yes) => {
@@ -79,8 +79,8 @@ fn refusal(batch: BatchId, ending: Ending, seen: &Look) -> Option<String> {
         (MergeRequestState::Opened { .. }, _) => {
             let url = seen.url.as_deref().unwrap_or_default();
             Some(format!(
-                "the merge request of batch {batch} is open ({url}) and can still be withdrawn; {action} it without {NOT_MERGED}, or \
-                 close the merge request by hand if Muster's user may not close it"
+                "the {merge_request} of batch {batch} is open ({url}) and can still be withdrawn; {action} it without {NOT_MERGED}, or \
+                 close the {merge_request} by hand if Muster's user may not close it"
             ))
         }
         (MergeRequestState::Locked, _) => {

@@ -2,36 +2,37 @@
 
 use serde_json::json;
 use shared::StoreError;
+use shared::forge_words::ForgeWords;
 use shared::ids::BatchId;
 use shared::outbox::kind;
 use shared::read::why::{self, BatchFacts, PendingEffect};
 use shared::store::Store;
 
-use super::{Why, cause_of};
+use super::{Why, Wording, cause_of};
 
 /// Code of a batch with a merge request that waits for people. The forge reports for which ones.
 pub(super) const WAITS_FOR_PEOPLE: &str = "waits_for_people";
 
 /// `None` if there is no such batch.
-pub async fn why(store: &Store, id: BatchId) -> Result<Option<Why>, StoreError> {
+pub(super) async fn why(store: &Store, wording: Wording, id: BatchId) -> Result<Option<Why>, StoreError> {
     let Some(facts) = why::batch(store, id).await? else { return Ok(None) };
     let pending = why::pending(store, id).await?;
-    Ok(Some(explain(&facts, &pending).with_pending(&pending)))
+    Ok(Some(explain(wording, &facts, &pending).with_pending(&pending)))
 }
 
-pub(super) fn explain(batch: &BatchFacts, pending: &[PendingEffect]) -> Why {
+pub(super) fn explain(wording: Wording, batch: &BatchFacts, pending: &[PendingEffect]) -> Why {
     match batch.status.as_str() {
         "SUCCEEDED" => {
             let how = batch.code.as_deref().map_or(String::new(), |code| format!(" ({code})"));
             Why::ended(&batch.status, batch.settled_at.as_deref(), format!("batch {} has succeeded{how}", batch.batch_id))
         }
         "FAILED" => failed(batch),
-        "RUNNING" | "BLOCKED" if batch.fail_code.is_some() => failing(batch, pending),
+        "RUNNING" | "BLOCKED" if batch.fail_code.is_some() => failing(wording, batch, pending),
         "BLOCKED" => blocked(batch),
-        _ if batch.mr_iid.is_none() => not_started(batch, pending),
+        _ if batch.mr_iid.is_none() => not_started(wording, batch, pending),
         _ if batch.step == "waits_for_target" => waits_for_target(batch),
-        _ if batch.step.starts_with("waits_for_") => waits_for_people(batch),
-        _ => underway(batch),
+        _ if batch.step.starts_with("waits_for_") => waits_for_people(wording, batch),
+        _ => underway(wording, batch),
     }
 }
 
@@ -43,11 +44,12 @@ fn failed(batch: &BatchFacts) -> Why {
     Why::ended(&batch.status, batch.settled_at.as_deref(), reason)
 }
 
-fn failing(batch: &BatchFacts, pending: &[PendingEffect]) -> Why {
+fn failing(wording: Wording, batch: &BatchFacts, pending: &[PendingEffect]) -> Why {
+    let merge_request = wording.words.merge_request;
     let why = cause_of(batch.fail_code.as_deref(), batch.message.as_deref());
     let next = match pending.iter().find(|one| one.kind == kind::WITHDRAW_MERGE_REQUEST) {
         Some(effect) => format!(
-            "Muster withdraws its merge request (attempt {}, due at {}) and checks Git; then the batch fails",
+            "Muster withdraws its {merge_request} (attempt {}, due at {}) and checks Git; then the batch fails",
             effect.attempts + 1,
             effect.due_at
         ),
@@ -68,7 +70,8 @@ fn blocked(batch: &BatchFacts) -> Why {
     Why::of(&batch.status, "blocked", json!("an operator"), Some(&batch.progress_at), reason, next)
 }
 
-fn not_started(batch: &BatchFacts, pending: &[PendingEffect]) -> Why {
+fn not_started(wording: Wording, batch: &BatchFacts, pending: &[PendingEffect]) -> Why {
+    let merge_request = wording.words.merge_request;
     let (state, holder) = match pending.iter().find(|one| one.kind == kind::OPEN_MERGE_REQUEST) {
         Some(PendingEffect { given_up_at: Some(at), last_error, .. }) => {
             (format!("Muster gave up opening it at {at}: {}", last_error.as_deref().unwrap_or("no error was recorded")), json!("the sweep"))
@@ -79,9 +82,9 @@ fn not_started(batch: &BatchFacts, pending: &[PendingEffect]) -> Why {
         Some(effect) => (format!("Muster opens it at {} or later", effect.due_at), json!("the relay")),
         None => ("no effect is left that opens it".to_owned(), json!("the sweep")),
     };
-    let reason = format!("batch {} has no merge request yet: {state}", batch.batch_id);
+    let reason = format!("batch {} has no {merge_request} yet: {state}", batch.batch_id);
     let next = format!(
-        "Muster opens its merge request; if this has not happened by {}, the batch fails and its requests wait again",
+        "Muster opens its {merge_request}; if this has not happened by {}, the batch fails and its requests wait again",
         batch.not_started_until
     );
     Why::of(&batch.status, "not_started", holder, Some(&batch.created_at), reason, next)
@@ -94,25 +97,31 @@ fn waits_for_target(batch: &BatchFacts) -> Why {
     Why::of(&batch.status, "target_red", json!("the target branch"), Some(&batch.progress_at), reason, next)
 }
 
-fn waits_for_people(batch: &BatchFacts) -> Why {
+fn waits_for_people(wording: Wording, batch: &BatchFacts) -> Why {
+    let merge_request = wording.words.merge_request;
     let url = batch.mr_url.as_deref().unwrap_or("no address was recorded");
-    let reason = format!("the merge request of batch {} waits for people: {url}", batch.batch_id);
-    let next = "people do what the forge requires, and then the forge merges it. Until then no time limit applies";
+    let reason = format!("the {merge_request} of batch {} waits for people: {url}", batch.batch_id);
+    let next = format!("people do what the forge requires, and then {} merges it. Until then no time limit applies", wording.merger());
     Why::of(&batch.status, WAITS_FOR_PEOPLE, json!("people"), Some(&batch.progress_at), reason, next)
 }
 
-fn underway(batch: &BatchFacts) -> Why {
+fn underway(wording: Wording, batch: &BatchFacts) -> Why {
+    let ForgeWords { merge_request, sign, .. } = wording.words;
+    let merger = wording.merger();
     let iid = batch.mr_iid.as_deref().unwrap_or("?");
     let url = batch.mr_url.as_deref().unwrap_or("no address was recorded");
     let awaited = match batch.step.as_str() {
         "pipeline_manual" => "a person starts the manual job of its pipeline",
-        "pipeline_absent" => "the forge starts a pipeline, or merges without one",
-        "pipeline_passed" => "the forge merges it",
-        "merging" => "the forge finishes the merge",
+        "pipeline_absent" if wording.has_auto_merge => "the forge starts a pipeline, or merges without one",
+        "pipeline_absent" => "your CI reports the required status checks; Muster never merges without them",
+        "pipeline_passed" => &format!("{merger} merges it"),
+        "merging" if wording.has_auto_merge => "the forge finishes the merge",
+        "merging" => "Muster waits up to 2 minutes for the result of a merge, and the batch succeeds if Git shows it",
+        "conflict_suspected" => "the forge finishes its check for conflicts; if the conflict stays, a new batch takes the requests",
         "merged" | "closed" | "pipeline_failed" | "pipeline_canceled" | "pipeline_skipped" => "the next sweep settles it",
-        _ => "its pipeline passes, and the forge merges it",
+        _ => &format!("its pipeline passes, and {merger} merges it"),
     };
-    let reason = format!("batch {} is in step {} of merge request !{iid}, {url}", batch.batch_id, batch.step);
+    let reason = format!("batch {} is in step {} of {merge_request} {sign}{iid}, {url}", batch.batch_id, batch.step);
     let next = format!(
         "{awaited}; without progress the batch fails at {}, and in any case at {}, and then its requests wait again",
         batch.no_progress_until, batch.total_until

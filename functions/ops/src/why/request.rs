@@ -10,14 +10,14 @@ use shared::read::plan::{Plan, plan};
 use shared::read::why::{self, RequestFacts};
 use shared::store::Store;
 
-use super::{Why, batch, cause_of};
+use super::{Why, Wording, batch, cause_of};
 
 /// `None` if there is no such request.
-pub async fn why(store: &Store, operation: &OperationId) -> Result<Option<Why>, StoreError> {
+pub(super) async fn why(store: &Store, wording: Wording, operation: &OperationId) -> Result<Option<Why>, StoreError> {
     let Some(request) = why::request(store, operation).await? else { return Ok(None) };
     Ok(Some(match request.status.as_str() {
-        "WAITING" => waiting(store, &request).await?,
-        "IN_BATCH" => in_batch(store, &request).await?,
+        "WAITING" => waiting(store, wording, &request).await?,
+        "IN_BATCH" => in_batch(store, wording, &request).await?,
         "FAILED" => failed(&request),
         status => {
             let cause = cause_of(request.code.as_deref(), request.message.as_deref());
@@ -27,11 +27,11 @@ pub async fn why(store: &Store, operation: &OperationId) -> Result<Option<Why>, 
     }))
 }
 
-async fn in_batch(store: &Store, request: &RequestFacts) -> Result<Why, StoreError> {
+async fn in_batch(store: &Store, wording: Wording, request: &RequestFacts) -> Result<Why, StoreError> {
     let Some(id) = request.batch_id else {
         return Err(StoreError::corrupt(format!("request {} is IN_BATCH and names no batch", request.operation_id)));
     };
-    let Some(mut why) = batch::why(store, id).await? else {
+    let Some(mut why) = batch::why(store, wording, id).await? else {
         return Err(StoreError::corrupt(format!("the batch {id} of request {} does not exist", request.operation_id)));
     };
     why.status.clone_from(&request.status);
@@ -64,7 +64,7 @@ fn failed(request: &RequestFacts) -> Why {
     Why::of(&request.status, "failed", json!("an operator"), Some(&request.updated_at), reason, next)
 }
 
-async fn waiting(store: &Store, request: &RequestFacts) -> Result<Why, StoreError> {
+async fn waiting(store: &Store, wording: Wording, request: &RequestFacts) -> Result<Why, StoreError> {
     let id = &request.operation_id;
     let Some(plan) = plan(store, &request.partition).await? else {
         return Err(StoreError::corrupt(format!("the partition {} of request {id} does not exist", request.partition)));
@@ -90,7 +90,7 @@ async fn waiting(store: &Store, request: &RequestFacts) -> Result<Why, StoreErro
         return Ok(say("paused", json!({ "paused_by": pause.by }), Some(since), reason, until));
     }
     if let Some(holder) = plan.holder {
-        return occupied(store, request, holder).await;
+        return occupied(store, wording, request, holder).await;
     }
     if request.is_too_new == 1 {
         let reason = format!("request {id} was admitted at this moment, and a round takes only older requests");
@@ -102,8 +102,8 @@ async fn waiting(store: &Store, request: &RequestFacts) -> Result<Why, StoreErro
     Ok(passed_over(request, &plan))
 }
 
-async fn occupied(store: &Store, request: &RequestFacts, holder: BatchId) -> Result<Why, StoreError> {
-    let Some(of_batch) = batch::why(store, holder).await? else {
+async fn occupied(store: &Store, wording: Wording, request: &RequestFacts, holder: BatchId) -> Result<Why, StoreError> {
+    let Some(of_batch) = batch::why(store, wording, holder).await? else {
         return Err(StoreError::corrupt(format!("the batch {holder} that holds the slot of {} does not exist", request.partition)));
     };
     let reason = format!("the slot of partition {} is occupied: {}", request.partition, of_batch.reason);

@@ -1,7 +1,11 @@
 //! why: for each state, what holds a request, what must happen next, and since when.
 
+use std::time::Duration;
+
+use adapters::forge::{AnyForge, ForgeKind, ForgeOptions};
+use adapters::relay::Relay;
 use local::gitlab::PipelinePlan;
-use muster_tests::journey::Journey;
+use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{World, begin_fail, block, fail, grant, record_merge_request, revoke, succeed, withdraw};
 use serde_json::{Value, json};
 use shared::ids::{BatchId, OperationId};
@@ -205,4 +209,35 @@ async fn a_plan_shows_the_requests_and_changes_of_the_next_round() {
     assert_eq!((&plan["outcome"], &plan["batch_id"], &plan["changes"]), (&json!("slot_occupied"), &json!(batch), &Value::Null));
     let answer = ask(&journey, json!({ "action": "plan", "partition": "nowhere" })).await;
     assert!(answer["reason"].as_str().expect("a reason").contains("there is no partition"), "{answer}");
+}
+
+#[tokio::test]
+async fn why_uses_the_words_of_gitea_and_says_that_muster_merges() {
+    let (journey, first, _) = two_waiting().await;
+    // These explanations come from the database, so no Gitea must answer.
+    let limit = Duration::from_secs(1);
+    let options = ForgeOptions { base_url: journey.forge.url(), token: "unused".into(), connect_timeout: limit, call_timeout: limit };
+    let Relay { store, outbound, .. } = journey.runner(|_| ());
+    let relay = Relay { store, outbound, forge: AnyForge::new(ForgeKind::Gitea, options).expect("valid options") };
+    let says = async |expected: &str| {
+        let answer =
+            ops::handle(&relay, json!({ "action": "why", "operation_id": first }), stop_at()).await.expect("an answer").to_string();
+        assert!(answer.contains(expected) && !answer.contains("merge request") && !answer.contains("forge merges"), "{answer}");
+    };
+    let batch = journey.world.claimed("token-1").await;
+    says("has no pull request yet").await;
+    let _ = journey.world.run(&record_merge_request(batch, 12)).await;
+    for (step, expected) in [
+        ("pipeline_underway", "of pull request #12"),
+        ("pipeline_absent", "never merges without them"),
+        ("pipeline_passed", "Muster merges it"),
+        ("waits_for_approval", "and then Muster merges it"),
+        ("merging", "up to 2 minutes"),
+        ("conflict_suspected", "if the conflict stays"),
+    ] {
+        journey.world.sql("UPDATE merge_batch SET step = ?", (step,)).await;
+        says(expected).await;
+    }
+    let _ = journey.world.run(&begin_fail(batch, FailCause::Content)).await;
+    says("withdraws its pull request").await;
 }
