@@ -1,4 +1,5 @@
-# All targets need a Rust toolchain, Python 3 and, for MySQL, Debian's apt or a `mysqld` on PATH.
+# All targets need a Rust toolchain, Python 3 and, for MySQL, a `mysqld` on PATH, Debian's apt or conda.
+# Targets with Gitea need a `gitea` on PATH or conda. micromamba and mamba count as conda.
 # Downloads stay in .muster of this checkout.
 
 # --bin, not --package: cargo then uses the features of the whole workspace, and compiles nothing twice.
@@ -14,7 +15,7 @@ ARGS ?=
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-run: ## Start everything, land sample requests in a real repository, run until Ctrl-C
+run: ## Start everything, land sample requests in a real repository, run until Ctrl-C; FORGE=gitea: on a real Gitea
 	@$(MUSTER) run
 
 demo: ## Do the same, then stop. Exits 0, or prints the error

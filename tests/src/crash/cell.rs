@@ -17,7 +17,7 @@ use super::story::{Invocation, Story};
 use super::turnstile::Turnstile;
 use super::verdict::{self, Verdict};
 use crate::commands::{REQUESTER, principal};
-use crate::journey::{Journey, stop_at};
+use crate::journey::{Journey, TOKEN, stop_at};
 
 /// Time between two steps of the recovery, on the database's clock: longer than a lease and than every back-off.
 const STEP_S: i64 = 100;
@@ -82,7 +82,9 @@ pub async fn plan(journey: &Journey, invocation: &Invocation, call_timeout: Dura
         event: invocation.event.clone(),
         database_url: journey.world.url().to_owned(),
         session: if invocation.ahead_s == 0 { Vec::new() } else { vec![journey.world.clock_in(invocation.ahead_s).await] },
-        gitlab_url: journey.forge.url(),
+        forge: "gitlab".to_owned(),
+        forge_url: journey.forge.url(),
+        forge_token: TOKEN.to_owned(),
         call_timeout_ms: call_timeout.as_millis() as u64,
         log,
         spool,

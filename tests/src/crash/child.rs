@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use adapters::forge::gitlab::{GitLab, GitLabOptions};
+use adapters::forge::{AnyForge, ForgeKind, ForgeOptions};
 use adapters::relay::Relay;
 use lambda_http::request::from_str;
 use shared::{Store, StoreOptions};
@@ -13,7 +13,7 @@ use super::plan::{Function, Plan, VARIABLE};
 use super::spool::Spool;
 use super::turnstile::Turnstile;
 use crate::commands::{REQUESTER, principal};
-use crate::journey::{TOKEN, stop_at};
+use crate::journey::stop_at;
 
 /// Runs the function that the variable names. Without the variable it does nothing.
 ///
@@ -25,13 +25,14 @@ pub async fn run() {
     let turnstile = Arc::new(Turnstile::new(plan.halt, plan.only.clone(), &plan.log).expect("the log of boundaries can be made"));
     let options = StoreOptions { session: plan.session.clone(), probe: Some(turnstile.clone()), ..StoreOptions::new(&plan.database_url) };
     let store = Store::new(options).expect("a well-formed address");
-    let gitlab = GitLabOptions {
-        base_url: plan.gitlab_url.clone(),
-        token: TOKEN.into(),
+    let kind = ForgeKind::parse(&plan.forge).expect("a known forge");
+    let options = ForgeOptions {
+        base_url: plan.forge_url.clone(),
+        token: plan.forge_token.clone(),
         connect_timeout: Duration::from_secs(3),
         call_timeout: Duration::from_millis(plan.call_timeout_ms),
     };
-    let forge = GitLab::new(gitlab).expect("a well-formed address").probed(turnstile.clone());
+    let forge = AnyForge::new(kind, options).expect("a well-formed address").probed(turnstile.clone());
     let relay = Relay { store, forge, outbound: Spool::new(&plan.spool, turnstile.clone()) };
     let event = plan.event;
     let answer = match plan.function {

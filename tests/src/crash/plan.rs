@@ -37,7 +37,10 @@ pub struct Plan {
     pub database_url: String,
     /// Assignments for its sessions, such as another clock.
     pub session: Vec<String>,
-    pub gitlab_url: String,
+    /// `gitlab` or `gitea`.
+    pub forge: String,
+    pub forge_url: String,
+    pub forge_token: String,
     pub call_timeout_ms: u64,
     /// File for every boundary that it reaches, one per line.
     pub log: PathBuf,

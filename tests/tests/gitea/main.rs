@@ -1,0 +1,14 @@
+//! Muster on a real Gitea and a real MySQL: `make test-gitea`.
+
+mod contract;
+mod gateway;
+mod held_push;
+mod journeys;
+mod killed;
+mod local_server;
+mod outages;
+mod protection;
+mod races;
+mod serve;
+mod site;
+mod uncertain_merges;

@@ -1,0 +1,267 @@
+//! A database, a repository on Gitea with its CI, and the real handlers in one process.
+
+use std::time::{Duration, Instant};
+
+use adapters::forge::ForgeOptions;
+use adapters::forge::gitea::Gitea as Adapter;
+use adapters::relay::Relay;
+use local::gitea::{Ci, Gitea, Repository, TARGET_BRANCH, User};
+use muster_tests::deadline::DEADLINE;
+use muster_tests::journey::Published;
+use muster_tests::{OPERATOR, World, grant};
+use serde_json::{Value, json};
+use shared::ids::{BatchId, OperationId};
+use shared::read::batch::{self, Batch};
+use shared::state::OperationStatus;
+use tokio::sync::Mutex;
+
+/// Longer than the lease of an effect, and than the time for which a merge without an answer may still run.
+pub const UNCERTAIN_S: i64 = 130;
+/// The adapter's names of two calls.
+pub const MERGE_CALL: &str = "merge the pull request";
+pub const CLOSE_CALL: &str = "close the pull request";
+/// It only ends a test that would never end.
+pub const LIMIT: Duration = Duration::from_secs(400);
+/// Gitea starts Git processes for most calls, so frequent looks would slow it down.
+const LOOK_EVERY: Duration = Duration::from_millis(200);
+
+/// Repeats `look` until it returns true.
+pub async fn until(what: &str, mut look: impl AsyncFnMut() -> bool) {
+    let end = stop_at();
+    while !look().await {
+        assert!(Instant::now() < end, "{what} did not happen within {} s", LIMIT.as_secs());
+        tokio::time::sleep(LOOK_EVERY).await;
+    }
+}
+
+fn stop_at() -> Instant {
+    Instant::now() + LIMIT
+}
+
+/// Muster's client, with time limits that a slow machine keeps. It calls `url`: Gitea, or a gateway in front of it.
+pub fn adapter(gitea: &Gitea, url: &str) -> Adapter {
+    let token = gitea.token(User::Muster).into();
+    Adapter::new(ForgeOptions { base_url: url.into(), token, connect_timeout: DEADLINE, call_timeout: DEADLINE }).expect("a valid address")
+}
+
+/// The partition `default` lands on the target branch of a new repository.
+pub struct Site {
+    pub world: World,
+    pub repository: Repository,
+    /// Its adapter has no close delay. A test of the delay sets its own.
+    pub relay: Relay<Adapter, Published>,
+    ci: Mutex<Ci>,
+}
+
+impl Site {
+    pub async fn new() -> Self {
+        Self::with_files(&[]).await
+    }
+
+    pub async fn with_files(files: &[(&str, &str)]) -> Self {
+        Self::on(&Gitea::from_environment().expect("a Gitea"), files).await
+    }
+
+    pub async fn on(gitea: &Gitea, files: &[(&str, &str)]) -> Self {
+        let (world, repository) = tokio::join!(World::empty(), gitea.repository(files));
+        let repository = repository.expect("a repository");
+        let forge = adapter(gitea, gitea.url()).with_close_delay(Duration::ZERO);
+        let relay = Relay { store: world.store(), forge, outbound: Published::default() };
+        let site = Self { ci: Mutex::new(Ci::new(&repository)), world, repository, relay };
+        let settings = json!({
+            "project": site.repository.project(),
+            "target_branch": TARGET_BRANCH,
+            "path_template": "access/{target_key}/{subject_id}.json",
+            "allowed_prefixes": ["access/", "teams/"],
+        });
+        site.set_partition(settings).await;
+        site
+    }
+
+    pub async fn set_partition(&self, mut settings: Value) {
+        settings["partition"] = json!("default");
+        self.order("set_partition", settings).await;
+    }
+
+    /// Changes the protection of the target branch.
+    pub async fn protect(&self, rules: Value) {
+        self.call(User::Admin, "PATCH", &format!("/branch_protections/{TARGET_BRANCH}"), rules).await;
+    }
+
+    /// Calls a route of the repository that must succeed.
+    pub async fn call(&self, user: User, method: &str, path: &str, body: Value) -> Value {
+        self.repository.call(user, method, path, body).await.expect("Gitea answers").ok().expect("Gitea accepts the call")
+    }
+
+    /// Admits a grant of the target `db`.
+    pub async fn grant(&self, subject: &str) -> OperationId {
+        self.world.admitted(grant(subject, "db")).await
+    }
+
+    /// Invokes `ops`, which may refuse.
+    pub async fn try_order(&self, action: &str, fields: Value) -> Value {
+        Box::pin(ops::handle(&self.relay, order(action, fields), stop_at())).await.expect("the database answers")
+    }
+
+    pub async fn order(&self, action: &str, fields: Value) -> Value {
+        let answer = self.try_order(action, fields).await;
+        assert_eq!(answer["outcome"], "done", "{answer}");
+        answer
+    }
+
+    /// Invokes `claim-round`, and returns its only round.
+    pub async fn round(&self) -> Value {
+        let answer = Box::pin(claim_round::handle(&self.relay, json!({}), stop_at())).await.expect("a round always answers");
+        json!(answer)["rounds"][0].take()
+    }
+
+    pub async fn sweep(&self) {
+        Box::pin(sweep::handle(&self.relay, json!({}), stop_at())).await.expect("a sweep always answers");
+    }
+
+    /// The event that `settle` gets after a webhook about this batch.
+    pub fn hint(&self, batch: &Batch) -> Value {
+        let hint = json!({ "v": 1, "project_id": self.repository.id(), "mr_iid": batch.mr_iid, "source_branch": batch.branch() });
+        json!({ "Records": [{ "messageId": "1", "body": hint.to_string() }] })
+    }
+
+    pub async fn settle(&self, batch: &Batch) {
+        Box::pin(settle::handle(&self.relay, self.hint(batch), stop_at())).await.expect("an SQS event is answered");
+    }
+
+    /// Lets the CI program check all new commits.
+    pub async fn check(&self) {
+        self.ci.lock().await.pass().await.expect("the CI program runs");
+    }
+
+    /// The batch that holds the slot.
+    pub async fn active(&self) -> Option<Batch> {
+        let id = batch::active_batches(&self.relay.store).await.expect("the database answers").pop()?;
+        Some(self.batch(id).await)
+    }
+
+    pub async fn batch(&self, id: BatchId) -> Batch {
+        batch::find(&self.relay.store, id).await.expect("the database answers").expect("a batch")
+    }
+
+    /// Runs rounds until a batch has a pull request, and Gitea has found no conflict in it. CI has not checked it yet.
+    pub async fn opened(&self) -> Batch {
+        until("a pull request", async || {
+            let round = self.round().await;
+            self.active().await.unwrap_or_else(|| panic!("no batch after {round}")).mr_iid.is_some()
+        })
+        .await;
+        let batch = self.active().await.expect("a batch");
+        until("a mergeable pull request", async || self.pull_request(&batch).await["mergeable"] == true).await;
+        batch
+    }
+
+    /// Settles a batch until `is_reached` says so.
+    pub async fn settle_until(&self, batch: &Batch, what: &str, is_reached: impl Fn(&Batch) -> bool) {
+        until(what, async || {
+            self.settle(batch).await;
+            let now = self.batch(batch.id).await;
+            let is_reached = is_reached(&now);
+            assert!(is_reached || now.status.is_active(), "the batch ended before {what}: {now:?}");
+            is_reached
+        })
+        .await;
+    }
+
+    pub async fn end(&self, batch: &Batch) {
+        self.settle_until(batch, "the end of the batch", |now| !now.status.is_active()).await;
+    }
+
+    /// Runs rounds, CI and settlements until no request waits and the slot is free.
+    pub async fn finish(&self) {
+        until("the end of all requests", async || {
+            self.round().await;
+            if let Some(batch) = self.active().await {
+                self.check().await;
+                self.settle(&batch).await;
+            }
+            assert_eq!(self.world.count("merge_batch WHERE status = 4 AND fail_code IS NULL").await, 0, "{:?}", self.codes().await);
+            self.world.count("operation WHERE status IN (1, 2)").await == 0
+        })
+        .await;
+    }
+
+    pub async fn status_of(&self, request: &OperationId) -> &'static str {
+        let code = self.world.scalar("SELECT status FROM operation WHERE operation_id = ?", (request,)).await;
+        OperationStatus::from_code(code).expect("a known state").name()
+    }
+
+    /// Why batches have failed or are blocked, oldest first.
+    pub async fn codes(&self) -> Vec<String> {
+        self.world.rows("SELECT code FROM merge_batch WHERE status IN (3, 4) ORDER BY id", ()).await
+    }
+
+    pub async fn pull_request(&self, batch: &Batch) -> Value {
+        self.call(User::Person, "GET", &route(batch), Value::Null).await
+    }
+
+    /// A person tries to close the pull request.
+    pub async fn close_by_hand(&self, batch: &Batch) {
+        self.repository.call(User::Person, "PATCH", &route(batch), json!({ "state": "closed" })).await.expect("Gitea answers");
+    }
+
+    /// A person tries to merge the pull request.
+    pub async fn merge_by_hand(&self, batch: &Batch) {
+        let path = format!("{}/merge", route(batch));
+        self.repository.call(User::Person, "POST", &path, json!({ "Do": "merge" })).await.expect("Gitea answers");
+    }
+
+    /// The subjects that have a file for `db` on the target branch, sorted.
+    pub async fn subjects_in_git(&self) -> Vec<String> {
+        let files = self.repository.files(TARGET_BRANCH).await.expect("a tree");
+        files.iter().filter_map(|path| Some(path.strip_prefix("access/db/")?.strip_suffix(".json")?.to_owned())).collect()
+    }
+
+    /// The number of commits on the target branch that carry this request.
+    pub async fn commits_of(&self, request: &str) -> usize {
+        let grep = format!("--grep=^Request {request}$");
+        self.repository.git(&["rev-list", "--no-merges", &grep, TARGET_BRANCH]).await.expect("a log").lines().count()
+    }
+
+    /// Checks the final state. Git has each MERGED request once and no other, and exactly these subjects have a file.
+    pub async fn assert_landed(&self, subjects: &[&str]) {
+        assert_eq!(self.subjects_in_git().await, subjects);
+        // An adopted access has no batch and no commit.
+        let requests = "SELECT operation_id, status = 3 AND batch_id IS NOT NULL FROM operation";
+        for (request, is_merged) in self.world.rows::<(String, bool)>(requests, ()).await {
+            assert_eq!(self.commits_of(&request).await, usize::from(is_merged), "commits of {request}");
+        }
+        for left in [
+            "operation WHERE status IN (1, 2)",
+            "merge_batch WHERE status IN (1, 4) OR late_merged_at IS NOT NULL",
+            "outbox WHERE given_up_at IS NOT NULL",
+        ] {
+            assert_eq!(self.world.count(left).await, 0, "{left}");
+        }
+        assert_eq!(self.call(User::Person, "GET", "/pulls?state=open", Value::Null).await, json!([]));
+        self.world.assert_invariants().await;
+    }
+
+    /// Lets an hour pass, and sweeps until all effects are performed. Only the target branch may be left.
+    pub async fn clean_up(&self) {
+        self.world.age_seconds(3_600).await;
+        until("the last effect", async || {
+            self.sweep().await;
+            self.world.count("outbox WHERE delivered_at IS NULL AND given_up_at IS NULL").await == 0
+        })
+        .await;
+        let branches = self.repository.git(&["for-each-ref", "--format=%(refname:short)", "refs/heads"]).await.expect("branches");
+        assert_eq!(branches, TARGET_BRANCH);
+    }
+}
+
+/// The event of an operator's action.
+pub fn order(action: &str, mut fields: Value) -> Value {
+    (fields["action"], fields["actor"], fields["reason"]) = (json!(action), json!(OPERATOR), json!("because of a test"));
+    fields
+}
+
+/// The route of a batch's pull request.
+pub fn route(batch: &Batch) -> String {
+    format!("/pulls/{}", batch.mr_iid.expect("a pull request"))
+}
