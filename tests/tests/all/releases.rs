@@ -9,6 +9,26 @@ use serde_json::{Value, json};
 use shared::ids::{BatchId, ClaimToken, branch_name};
 
 const V3: &str = include_str!("../../releases/v3.sql");
+const V14: &str = include_str!("../../releases/v14.sql");
+
+/// Runs the tests that hold for every release, in one module for each dump.
+macro_rules! for_each_release {
+    ($($release:ident: $dump:ident),+) => {$(
+        mod $release {
+            #[tokio::test]
+            async fn a_running_batch_settles_after_the_upgrade() {
+                super::settle_the_running_batch(super::$dump).await;
+            }
+
+            #[tokio::test]
+            async fn blocked_and_failed_work_can_be_resumed_after_the_upgrade() {
+                super::resume_blocked_and_failed_work(super::$dump).await;
+            }
+        }
+    )+};
+}
+
+for_each_release!(v3: V3, v14: V14);
 
 /// The files of a request as that version stored them.
 fn files(content: &str) -> Vec<(String, Option<String>)> {
@@ -16,15 +36,15 @@ fn files(content: &str) -> Vec<(String, Option<String>)> {
     files.iter().map(|file| (file["path"].as_str().expect("a path").to_owned(), file["content"].as_str().map(str::to_owned))).collect()
 }
 
-/// The forge of that version: its branches, with the files of all active accesses.
-async fn opened() -> Journey {
-    let journey = Journey::with_world(World::released(V3).await).await;
-    for branch in ["ledger", "archive"] {
+/// The forge of that version: its branches, with the files of all active accesses that have their own.
+async fn opened(dump: &str) -> Journey {
+    let journey = Journey::with_world(World::released(dump).await).await;
+    for branch in ["ledger", "archive", "teams"] {
         journey.forge.git(&["branch", branch, "main"]).expect("a branch");
     }
     let granted = "SELECT p.target_branch, CAST(c.content AS CHAR) FROM binding b JOIN operation_content c ON c.operation_id = b.granted_by_operation_id \
                    JOIN operation o ON o.operation_id = c.operation_id JOIN merge_partition p ON p.partition_key = o.partition_key \
-                   WHERE b.status IN (2, 3, 5)";
+                   WHERE b.status IN (2, 3, 5) AND p.entry_template IS NULL";
     for (branch, content) in journey.world.rows::<(String, String)>(granted, ()).await {
         for (path, content) in files(&content) {
             journey.forge.push_as("carol", &branch, &[(&path, content.as_deref())], "As released").await.expect("a commit");
@@ -99,12 +119,12 @@ fn held(journey: &Journey, branch: &str) -> Vec<String> {
     listed.lines().map(|path| path.trim_start_matches("access/").trim_end_matches("%40example.com.json").to_owned()).collect()
 }
 
-#[tokio::test]
-async fn a_batch_from_an_earlier_release_settles_after_the_upgrade() {
-    let journey = opened().await;
+async fn settle_the_running_batch(dump: &str) {
+    let journey = opened(dump).await;
     let running = with_merge_request(&journey).await;
     journey.settle_until(running, Progress::Succeeded).await;
-    assert_eq!(journey.binding_of("jane@example.com", "warehouse").await, "ACTIVE");
+    let states: Vec<u8> = journey.world.rows("SELECT DISTINCT status FROM operation WHERE batch_id = ?", (running,)).await;
+    assert_eq!(states, [3], "all members are MERGED");
     // One file with the name from the partition's template, and one that the request contained.
     for (subject, target) in [("ada@example.com", "billing-db"), ("finn@example.com", "warehouse")] {
         journey.world.admitted(revoke(subject, target)).await;
@@ -113,14 +133,14 @@ async fn a_batch_from_an_earlier_release_settles_after_the_upgrade() {
     for (subject, target) in [("ada@example.com", "billing-db"), ("finn@example.com", "warehouse")] {
         assert_eq!(journey.binding_of(subject, target).await, "CLOSED", "{subject}");
     }
+    assert_eq!(journey.binding_of("jane@example.com", "warehouse").await, "ACTIVE");
     // ivan withdrew his grant while it was in the batch; the other requests waited.
     assert_eq!(held(&journey, "main"), ["billing-db/olaf", "billing-db/pia", "warehouse/jane", "warehouse/kim"]);
     journey.world.assert_invariants().await;
 }
 
-#[tokio::test]
-async fn blocked_and_failed_work_can_be_resumed_after_the_upgrade() {
-    let journey = opened().await;
+async fn resume_blocked_and_failed_work(dump: &str) {
+    let journey = opened(dump).await;
     let running = with_merge_request(&journey).await;
     journey.settle_until(running, Progress::Succeeded).await;
     let blocked: u64 = journey.world.scalar("SELECT id FROM merge_batch WHERE status = 4", ()).await;
@@ -146,6 +166,29 @@ async fn blocked_and_failed_work_can_be_resumed_after_the_upgrade() {
     ];
     assert_eq!(held(&journey, "main"), expected);
     assert_eq!(journey.world.count("operation WHERE status = 5").await, 0, "the failed revoke was tried again");
+    journey.world.assert_invariants().await;
+}
+
+fn team(members: &[(&str, &str)]) -> String {
+    let entries = members.iter().map(|(name, role)| format!("  - user: {name}@example.com\n    role: {role}\n"));
+    format!("# The core team\nmembers:\n{}", entries.collect::<String>())
+}
+
+#[tokio::test]
+async fn entries_of_a_shared_file_are_changed_and_revoked_after_the_upgrade() {
+    let journey = opened(V14).await;
+    with_merge_request(&journey).await;
+    let released = team(&[("quinn", "owner"), ("rosa", "writer"), ("sam", "reader")]);
+    journey.forge.push_as("carol", "teams", &[("teams/core.yaml", Some(&released))], "As released").await.expect("a commit");
+    // The release adopted quinn's access and changed rosa's. A change for sam and a grant for tess wait.
+    for subject in ["quinn@example.com", "rosa@example.com"] {
+        journey.world.admitted(revoke(subject, "core")).await;
+    }
+    order(&journey, "resume", json!({ "partition": "teams" })).await;
+    all_landed(&journey, "teams").await;
+    let file = journey.forge.git(&["show", "teams:teams/core.yaml"]).expect("the team's file");
+    assert_eq!(file.trim_end(), team(&[("sam", "writer"), ("tess", "reader")]).trim_end());
+    assert_eq!(journey.world.count("operation WHERE subject_id LIKE 'forgotten-%'").await, 1);
     journey.world.assert_invariants().await;
 }
 
