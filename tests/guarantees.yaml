@@ -50,6 +50,11 @@
       by: [succeed, reconcile_late_merge]
       tests: ["settlement_table::the_document_shows_every_cell_as_it_is_decided", "journeys::a_merge_after_the_batch_failed_is_recorded", "late_merge::only_a_failed_batch_is_reconciled_and_only_once"]
       mutants: [S-late-once, S-late-expelled, S-late-elsewhere, S-fail-begun]
+    - says: "While a merge by Muster may still reach the target branch, its batch keeps the slot and is not merged a second time."
+      how: "the attempt is recorded before the call; for 120 s the guards of a failure and of another attempt refuse"
+      by: [note_merge_attempt, fail, fail_as_ordered]
+      tests: ["merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain", "merge_attempts::a_second_attempt_needs_the_result_of_the_first", "merge_attempts::a_blocked_or_failing_batch_is_not_merged"]
+      mutants: [S-attempt-running, S-attempt-unfailing, S-attempt-only, S-attempt-own, S-attempt-fail, S-attempt-ordered]
     - says: "What was merged is what was rendered; where it is not, the partition stops and a person decides."
       how: "our files are compared at the commit by which the work reached the target branch"
       by: [block, pause]

@@ -994,7 +994,7 @@
 - id: S-requeue-counts
   what: "an infrastructure failure is counted"
   statement: members.requeue_claimed_rows
-  text: "r.infra_attempts = r.infra_attempts + 1, "
+  text: "r.infra_attempts = r.infra_attempts + j.counts, "
   replacement: ""
   killers: [settle::after_an_infrastructure_failure_requests_keep_their_place]
 
@@ -2126,7 +2126,7 @@
 - id: R-conflict-at-once
   what: "what a push has left behind is rendered again at once"
   file: shared/src/transactions/fail.rs
-  text: "(is_outdated && waits)"
+  text: "((is_outdated || is_too_slow) && waits)"
   replacement: "false"
   killers: [shared_files::others::a_manually_removed_entry_stays_removed_after_a_conflict]
 

@@ -31,8 +31,8 @@ use crate::relay::{Relay, begin_fail, project_of, signature};
 use deciding::{Decided, decide_fully};
 pub use look::{Held, Look, carried, held_now, look};
 use look::{Observed, observe, report};
-pub(crate) use waiting::WAITS_FOR_PEOPLE;
 use waiting::wait;
+pub(crate) use waiting::{PIPELINE_PASSED, WAITS_FOR_PEOPLE};
 
 /// Step of a batch whose target branch is red without the batch.
 const WAITS_FOR_TARGET: &str = "waits_for_target";
@@ -129,7 +129,7 @@ async fn act<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, observed
             return Ok(Step::Flipped(Some(Progress::Ended)));
         }
         Next::Succeed => {
-            close_if_open(&relay.forge, batch, observed.facts.as_ref()).await;
+            check_landed(&relay.forge, batch, observed.facts.as_ref()).await;
             let members = decided.missing;
             if !members.is_empty() {
                 // The members with a change on the target branch are MERGED. The other members wait for a person.
@@ -177,9 +177,15 @@ async fn may_be_decided<F: Forge, E>(relay: &Relay<F, E>, before: &Batch) -> Res
     Ok(batch::find(&relay.store, before.id).await?.is_some_and(|now| now.is_failing() || now.state().is_merge_uncertain()))
 }
 
-/// A merge that was cut off can leave its merge request open. If this call fails, the sweep closes the merge request.
-async fn close_if_open<F: Forge>(forge: &F, batch: &Batch, facts: Option<&MrFacts>) {
-    if let Some(facts) = facts.filter(|facts| facts.state == MrState::Opened && !forge.has_auto_merge())
+/// Checks the merge request of a batch that is on the target branch of a forge without auto-merge.
+async fn check_landed<F: Forge>(forge: &F, batch: &Batch, facts: Option<&MrFacts>) {
+    let Some(facts) = facts.filter(|_| !forge.has_auto_merge()) else { return };
+    if facts.state == MrState::Merged && batch.head_sha.is_some() && facts.head_sha != batch.head_sha {
+        // A person, or a person's auto-merge, has merged more than our commit.
+        tracing::error!(event = "alarm", alarm = "foreign_head", batch = %batch.id, head_sha = facts.head_sha, url = facts.url);
+    }
+    // A merge that was cut off can leave it open. If this call fails, the sweep closes it.
+    if facts.state == MrState::Opened
         && let Err(error) = forge.withdraw(&project_of(batch), facts.iid).await
     {
         report(&error, batch);
@@ -189,7 +195,7 @@ async fn close_if_open<F: Forge>(forge: &F, batch: &Batch, facts: Option<&MrFact
 /// Pauses the partition because the merged content differs from the rendered content. So nothing more lands there until a person has
 /// checked it. Pauses only once for each batch, so that the person can resume the rounds.
 pub(crate) async fn pause(store: &Store, batch: &Batch) -> Result<(), StoreError> {
-    let url = batch.mr_url.as_deref().unwrap_or("no merge request");
+    let url = batch.mr_url.as_deref().unwrap_or("its address is unknown");
     let reason = format!("batch {} was merged with different content than Muster committed: {url}", batch.id);
     let reason: String = reason.chars().take(REASON_MAX).collect();
     let command = Command { token: batch.token.0, ..Command::new("pause", Principal::muster(), reason, false) };

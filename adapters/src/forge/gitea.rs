@@ -88,7 +88,12 @@ impl fmt::Debug for Gitea {
 
 impl Forge for Gitea {
     fn features(&self) -> Features {
-        Features { words: ForgeWords::GITEA, has_auto_merge: false, description_bytes_max: 500_000 }
+        Features {
+            words: ForgeWords::GITEA,
+            has_auto_merge: false,
+            skip_marks: &["[no ci]", "[skip actions]", "[actions skip]"],
+            description_bytes_max: 500_000,
+        }
     }
 
     fn place(&self) -> &str {
@@ -156,7 +161,7 @@ impl Forge for Gitea {
             None => repository.pull_of(branch).await?.map(|pull| pull.number),
         };
         let Some(number) = number else { return Ok(None) };
-        repository.facts(number).await.map(Some)
+        repository.find_facts(number).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Answer<Containment> {

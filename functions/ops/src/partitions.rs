@@ -117,6 +117,10 @@ enum Preflighted {
 }
 
 async fn preflight<F: Forge>(forge: &F, settings: &Settings) -> Preflighted {
+    let template = settings.message_template.as_deref().unwrap_or_default().to_lowercase();
+    if let Some(mark) = forge.features().skip_marks.iter().find(|mark| template.contains(**mark)) {
+        return Preflighted::Refused { reason: format!("message_template contains {mark}, so no pipeline would check a batch") };
+    }
     // The project is found by its path, so that the number belongs to the named project.
     let project = ProjectRef { path: settings.project.clone(), id: None, target_branch: settings.target_branch.clone() };
     let Ok(answer) = tokio::time::timeout(PREFLIGHT_LIMIT, forge.preflight(&project)).await else {

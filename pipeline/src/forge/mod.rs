@@ -59,6 +59,8 @@ pub struct Features {
     pub words: ForgeWords,
     /// It has an auto-merge that merges only the commit for which it was set. Without that, Muster merges by itself.
     pub has_auto_merge: bool,
+    /// Texts in a commit message that skip the pipeline on this forge, besides `[skip ci]` and `[ci skip]`. In lower case.
+    pub skip_marks: &'static [&'static str],
     /// Longest description of a merge request.
     pub description_bytes_max: usize,
 }

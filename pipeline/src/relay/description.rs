@@ -14,14 +14,14 @@ use shared::state::Action;
 
 use super::open::trailer;
 
-/// Most files that are listed; the rest is counted.
-const NAMED_FILES: usize = 100;
+/// Most files and request ids that are listed; the rest is counted.
+const NAMED_MAX: usize = 100;
 /// Longest text in a cell of the table, in characters.
 const CELL_MAX: usize = 255;
 /// A forge closes or reopens an issue if its number follows a word with one of these parts. GitLab does so also in code.
 const ISSUE_VERBS: [&str; 5] = ["clos", "fix", "resolv", "implement", "reopen"];
 
-const HEADING: &str = "| Action | Subject | Target | Role | Ends (UTC) | Requested by | Approval | Request |\n|-|-|-|-|-|-|-|-|\n";
+const HEADING: &str = "| Action | Subject | Target | Role | Ends (UTC) | Requested by | Approval |\n|-|-|-|-|-|-|-|\n";
 
 /// The text has less than `bytes_max` bytes, and always ends with the trailer.
 pub(super) fn description(batch: &Batch, requested: &[Requested], members: &Members, changes: &[String], bytes_max: usize) -> String {
@@ -29,11 +29,15 @@ pub(super) fn description(batch: &Batch, requested: &[Requested], members: &Memb
         let change = members.iter().find(|(operation, _)| *operation == one.operation_id);
         row(one, change.and_then(|(_, change)| role(&batch.layout, one, change)).as_deref())
     });
-    let rows = listed(rows, requested.len(), bytes_max / 4 * 3, "requests");
+    let rows = listed(rows, requested.len(), bytes_max / 3 * 2, "requests");
     // No line can end the code block, because each line has a path, a colon and more text.
-    let files = listed(changes.iter().take(NAMED_FILES).map(|line| inert(line)), changes.len(), bytes_max / 5, "files");
+    let files = listed(changes.iter().take(NAMED_MAX).map(|line| inert(line)), changes.len(), bytes_max / 5, "files");
+    // A column for the ids would make each row of the table several lines high.
+    let ids = requested.iter().take(NAMED_MAX).map(|one| format!("1. `{}`", one.operation_id));
+    let ids = listed(ids, requested.len(), bytes_max / 10, "requests");
     format!(
-        "Opened by Muster for batch {} of partition `{}`. Merged when its pipeline passes.\n\n{HEADING}{rows}\n~~~text\n{files}~~~\n\n{}\n",
+        "Opened by Muster for batch {} of partition `{}`. Merged when its pipeline passes.\n\n{HEADING}{rows}\n~~~text\n{files}~~~\n\n\
+         <details><summary>Request ids, in the same order</summary>\n\n{ids}\n</details>\n\n{}\n",
         batch.id,
         batch.partition,
         trailer(batch.token)
@@ -67,7 +71,6 @@ fn row(one: &Requested, role: Option<&str>) -> String {
         one.ends_at.clone().unwrap_or_default(),
         code(&one.requested_by),
         code(one.approval_ref.as_deref().unwrap_or_default()),
-        code(one.operation_id.as_str()),
     ];
     format!("| {} |", cells.join(" | "))
 }
@@ -92,11 +95,14 @@ fn code(text: &str) -> String {
     if text.trim().is_empty() { String::new() } else { format!("`{text}{more}`") }
 }
 
-/// One line that closes no issue, and that does not change the direction of the text after it.
+/// One line that closes no issue, skips no pipeline, and does not change the direction of the text after it.
 fn inert(text: &str) -> String {
     let is_hidden = |character: char| character.is_control() || matches!(character, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     let is_verb = |word: &str| ISSUE_VERBS.iter().any(|verb| word.to_lowercase().contains(verb));
     let line = text.replace(is_hidden, "\u{fffd}");
+    // A person's squash can copy the description into a commit. An invisible word joiner breaks a mark such as `[skip ci]` there.
+    let may_skip = ["[skip", "[ci", "[no ci", "[actions"].iter().any(|start| line.to_lowercase().contains(start));
+    let line = if may_skip { line.replace('[', "[\u{2060}") } else { line };
     // The forges look for a plain space after the verb, and a no-break space looks the same.
     line.split_inclusive(' ').map(|word| if is_verb(word) { word.replace(' ', "\u{a0}") } else { word.to_owned() }).collect()
 }
@@ -112,6 +118,7 @@ mod tests {
             ("a` | [x](y) `", "`a' ¦ [x](y) '`"),
             ("a\n/merge\r\u{202e}", "`a\u{fffd}/merge\u{fffd}\u{fffd}`"),
             ("Fixes #12, (closes: #13", "`Fixes\u{a0}#12, (closes:\u{a0}#13`"),
+            ("[Skip CI]", "`[\u{2060}Skip CI]`"),
             ("  ", ""),
         ] {
             assert_eq!(code(given), written);

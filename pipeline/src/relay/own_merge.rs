@@ -12,7 +12,7 @@ use shared::transactions::note_progress::NoteProgress;
 use super::{Effected, Performed, Relay, begin_fail, project_of};
 use crate::forge::{Containment, Forge, MergeAnswer};
 use crate::outbound::Outbound;
-use crate::settlement::{WAITS_FOR_PEOPLE, carried};
+use crate::settlement::{PIPELINE_PASSED, WAITS_FOR_PEOPLE, carried};
 
 impl<F: Forge, E: Outbound> Relay<F, E> {
     /// If the result of the call is unknown, the effect ends. The settlement asks Git, and orders a new attempt when that is safe.
@@ -42,7 +42,11 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
         }
         match answer? {
             MergeAnswer::Merged => {}
-            MergeAnswer::NotYet { reason } => return Ok(Performed::Later { delay_s: None, why: reason }),
+            MergeAnswer::NotYet { reason } => {
+                // People are not the cause, so the time limits must run.
+                let _ = self.store.run(&NoteProgress { batch: batch.id, step: PIPELINE_PASSED }).await?;
+                return Ok(Performed::Later { delay_s: None, why: reason });
+            }
             MergeAnswer::Conflict => self.make_again(batch, "conflict").await?,
             MergeAnswer::NeedsRebase => self.make_again(batch, "needs_rebase").await?,
             MergeAnswer::NeedsPeople { reason } => {

@@ -15,8 +15,8 @@ use crate::relay::{Relay, project_of};
 
 /// Step of a batch while the forge does not say whether it checks the merge request or has found a conflict.
 pub(super) const CONFLICT_SUSPECTED: &str = "conflict_suspected";
-/// After this time in that step, it is a conflict. Gitea's check takes up to 6 s, and the first reminder comes after 10 s.
-const CONFLICT_CERTAIN_S: i64 = 8;
+/// After this time in that step, it is a conflict. Gitea's check took up to 6 s on a busy server. A reminder comes after 25 s.
+const CONFLICT_CERTAIN_S: i64 = 20;
 
 /// The merge request as the decision reads it, with the facts behind it.
 pub(super) struct Observed {

@@ -8,11 +8,12 @@ use shared::state::BatchStatus;
 use shared::transactions::note_progress::{NoteProgress, NoteProgressOutcome};
 use shared::transactions::rearm::{Rearm, RepeatedEffect};
 
-use super::look::{CONFLICT_SUSPECTED, Observed};
+use super::look::{CONFLICT_SUSPECTED, Observed, report};
 use crate::forge::{Forge, Mergeability, MrFacts, MrState, PipelineState};
 use crate::outbound::Outbound;
-use crate::relay::{Relay, RelayReport};
+use crate::relay::{Relay, RelayReport, project_of};
 
+pub(crate) const PIPELINE_PASSED: &str = "pipeline_passed";
 /// Step of a batch that needs something other than an approval from people.
 pub(crate) const WAITS_FOR_PEOPLE: &str = "waits_for_people";
 
@@ -28,12 +29,18 @@ pub(super) async fn wait<F: Forge, E: Outbound>(
     if let Some(facts) = &observed.facts
         && batch.may_proceed()
     {
-        let step = step.unwrap_or_else(|| step_of(batch, facts));
+        let step = step.unwrap_or_else(|| step_of(batch, facts, relay.forge.has_auto_merge()));
         let is_new = relay.store.run(&NoteProgress { batch: batch.id, step }).await? == NoteProgressOutcome::Moved;
         if is_new && step == CONFLICT_SUSPECTED {
             // No webhook reports the end of the forge's check.
             relay.outbound.remind(batch.project_id, &batch.branch()).await;
         }
+    }
+    // A person has set an auto-merge that would also merge a foreign commit. If this call fails, the next settlement repeats it.
+    if let Some(facts) = observed.facts.as_ref().filter(|facts| facts.armed && batch.may_proceed() && !relay.forge.has_auto_merge())
+        && let Err(error) = relay.forge.disarm(&project_of(batch), facts.iid).await
+    {
+        report(&error, batch);
     }
     // An effect that was undone on the forge is performed again, unless it is already pending.
     if let Some(facts) = observed.facts.as_ref().filter(|facts| facts.state == MrState::Opened)
@@ -58,7 +65,7 @@ fn repeated_effect(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> Opti
 }
 
 /// While a step `waits_…` lasts, no limit runs.
-fn step_of(batch: &Batch, facts: &MrFacts) -> &'static str {
+fn step_of(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> &'static str {
     match (facts.state, facts.pipeline) {
         (MrState::Locked, _) => "merging",
         (MrState::Merged, _) => "merged",
@@ -76,9 +83,13 @@ fn step_of(batch: &Batch, facts: &MrFacts) -> &'static str {
             _ => "waits_for_approval_after_3_or_more",
         },
         _ if facts.mergeability.awaited().is_some() => WAITS_FOR_PEOPLE,
+        // Only the answer to the next merge call shows whether some rules are met.
+        (_, PipelineState::Passed) if !has_auto_merge && batch.step == WAITS_FOR_PEOPLE && facts.mergeability == Mergeability::Ready => {
+            WAITS_FOR_PEOPLE
+        }
         (_, PipelineState::Absent) => "pipeline_absent",
         (_, PipelineState::Underway) => "pipeline_underway",
-        (_, PipelineState::Passed) => "pipeline_passed",
+        (_, PipelineState::Passed) => PIPELINE_PASSED,
         (_, PipelineState::Manual) => "pipeline_manual",
     }
 }

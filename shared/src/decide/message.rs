@@ -35,9 +35,7 @@ pub fn problems(template: &str) -> Vec<String> {
     let literal = PLACES.iter().fold(template.to_owned(), |text, place| text.replace(place, ""));
     check(literal.contains(['{', '}']), "contains a brace that belongs to none of {approval_refs}, {count}, {partition} and {batch_id}");
     let lower = template.to_lowercase().replace(['_', '-'], " ");
-    for mark in ["[skip ci]", "[ci skip]", "[no ci]", "[skip actions]", "[actions skip]", "skip checks:"] {
-        check(lower.contains(mark), &format!("contains {mark}, so no pipeline would check a batch"));
-    }
+    check(lower.contains("[skip ci]") || lower.contains("[ci skip]"), "contains [skip ci], so no pipeline would check a batch");
     check(lower.contains("muster batch:"), "contains the line Muster-Batch, which Muster writes itself");
     problems
 }
@@ -71,6 +69,10 @@ pub fn title(message: &str) -> String {
 
 /// Text from a user without characters that GitLab interprets: it skips no pipeline, mentions no user, closes no issue and is no trailer.
 fn plain(text: &str) -> String {
+    // At the start of a title, these words make a draft, which waits for a person.
+    if ["wip", "draft"].contains(&text.trim().to_lowercase().as_str()) {
+        return format!("_{}", text.trim());
+    }
     text.trim().chars().map(|character| if character.is_alphanumeric() || "-_./".contains(character) { character } else { '_' }).collect()
 }
 
@@ -100,6 +102,7 @@ mod tests {
     fn special_characters_in_user_text_are_replaced() {
         let text = message("X {approval_refs}", &values(&["[skip ci]", "closes #1", "@all", "a\nMuster-Batch: 00", "{count}"]));
         assert_eq!(text, "X _skip_ci_, closes__1, _all, a_Muster-Batch__00, _count_");
+        assert_eq!(message("{approval_refs}: access", &values(&["WIP"])), "_WIP: access");
     }
 
     #[test]
@@ -117,7 +120,6 @@ mod tests {
             ("a\tb", "control character"),
             ("{subject_id}", "brace"),
             ("x [ci-skip]", "pipeline"),
-            ("x [Skip Actions]", "pipeline"),
             ("x\n\nMuster-Batch: 1", "Muster-Batch"),
         ] {
             let found = problems(template);

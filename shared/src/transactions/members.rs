@@ -19,6 +19,7 @@ pub use crate::packet::CHUNK;
 use crate::packet::{EXPECT_CHANGED, EXPECT_KEPT, Statement};
 use crate::state::{AccessStatus, Action, MemberOutcome, OperationStatus};
 use crate::transactions::deliveries::clip;
+use crate::transactions::fail::COMMIT_TOO_SLOW;
 use crate::transactions::seats;
 use crate::tx::{Tx, typed};
 use bindings::move_bindings;
@@ -80,9 +81,9 @@ const READ_MEMBERS: &str = "/* members.read */ \
 /// A revoke is urgent after its first failed batch, and is claimed before all requests that have not been tried. A revoke that was tried
 /// again automatically is not urgent, because it may fail each time.
 const REQUEUE_CLAIMED_ROWS: &str = "/* members.requeue_claimed_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.i', revokes TINYINT PATH '$.r')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.i', revokes TINYINT PATH '$.r', counts TINYINT PATH '$.c')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id \
-    SET r.batch_id = NULL, r.infra_attempts = r.infra_attempts + 1, r.is_urgent = (j.revokes = 1 AND r.retries = 0), \
+    SET r.batch_id = NULL, r.infra_attempts = r.infra_attempts + j.counts, r.is_urgent = (j.revokes = 1 AND r.retries = 0), \
         r.rank_at = IF(j.revokes = 1 AND r.retries = 0, LEAST(r.rank_at, r.created_at - INTERVAL 1 YEAR), r.rank_at), \
         r.version = r.version + 1 WHERE r.batch_id = ?";
 
@@ -220,7 +221,9 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
     let revokes = |end: &MemberEnd| i64::from(end.member.action == Action::Revoke);
     let is_requeued = |end: &&MemberEnd| end.outcome == MemberOutcome::Requeued;
     let requeued = ends.iter().filter(is_requeued).filter(|end| end.peer_limit.is_none());
-    let requeued: Vec<Value> = requeued.map(|end| json!({ "i": end.member.waiting_row, "r": revokes(end) })).collect();
+    // Halving ends by itself, so it uses up no attempt.
+    let counts = |end: &MemberEnd| i64::from(end.code.as_deref() != Some(COMMIT_TOO_SLOW));
+    let requeued: Vec<Value> = requeued.map(|end| json!({ "i": end.member.waiting_row, "r": revokes(end), "c": counts(end) })).collect();
     let dropped: Vec<Value> = ends.iter().filter(|end| end.drops_row()).map(|end| json!(end.member.waiting_row)).collect();
     let suspect = |end: &MemberEnd| end.peer_limit.map(|limit| json!({ "i": end.member.waiting_row, "l": limit, "r": revokes(end) }));
     let suspects: Vec<Value> = ends.iter().filter(is_requeued).filter_map(suspect).collect();

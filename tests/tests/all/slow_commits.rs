@@ -17,7 +17,7 @@ async fn batches_are_halved_for_half_an_hour_and_no_request_is_a_suspect() {
         assert_eq!([world.run(&too_slow).await, world.run(&fail(batch, round)).await], [SettleOutcome::Settled, SettleOutcome::Settled]);
         assert_eq!(world.count(&format!("outbox WHERE kind = 'start_round' AND batch_id = {batch}")).await, 1);
     }
-    assert_eq!(world.count("merge_batch_request WHERE suspect_of IS NULL AND content_attempts = 0").await, 9);
+    assert_eq!(world.count("merge_batch_request WHERE suspect_of IS NULL AND content_attempts + infra_attempts = 0").await, 9);
     let later = world.store_in(31 * 60).await.run(&claim("later")).await.expect("an answer");
     assert!(matches!(&later, ClaimOutcome::Claimed { members, .. } if members.len() == 9), "{later:?}");
 }

@@ -94,6 +94,7 @@ async fn a_branch_has_one_merge_request_in_any_state(kind: ForgeKind) {
     let plan = tested.plan(1, vec![create("a.txt", "a")]).await;
     let request = merge_request(&plan, &tested.commit(&plan).await);
     assert_eq!(forge.observe(project, &plan.branch, None).await, Ok(None));
+    assert_eq!(forge.observe(project, &plan.branch, Some(99)).await, Ok(None));
     let ensure = || forge.ensure_merge_request(project, &request);
     let at_once: [_; 3] = tokio::join!(ensure(), ensure(), ensure()).into();
     let kept = ensure().await.expect("it is open");
@@ -114,7 +115,8 @@ async fn the_facts_say_who_ended_a_merge_request(kind: ForgeKind) {
     let (closed, deleted) = (tested.propose(1).await, tested.propose(2).await);
     tested.close_by_hand(&closed).await;
     tested.delete_by_hand(&deleted.plan.branch).await;
-    for (proposal, branch_deleted) in [(closed, false), (deleted, true)] {
+    // A forge that cannot tell a deleted branch from a close reports a close.
+    for (proposal, branch_deleted) in [(closed, false), (deleted, kind == ForgeKind::GitLab)] {
         let facts = tested.facts_when(&proposal, "the close", |facts| facts.state == MrState::Closed).await;
         assert_eq!((facts.closed_by.as_deref(), facts.closed_by_us, facts.branch_deleted), (Some("paula"), false, branch_deleted));
         assert_eq!((&facts.source_branch, tested.order_merge(&proposal).await), (&proposal.plan.branch, ArmAnswer::Closed));
@@ -200,7 +202,6 @@ async fn a_wrong_token_or_name_is_an_error_and_never_an_absence(kind: ForgeKind)
         forge.target_head(&ProjectRef { target_branch: "unknown".into(), ..project.clone() }).await.err(),
         forge.existing_paths(&unknown, &tested.head().await, &[PathQuery { path: "a".into(), hash: false }]).await.err(),
         forge.observe(&unknown, "muster/default/1", None).await.err(),
-        forge.observe(project, "muster/default/1", Some(99)).await.err(),
     ];
     assert!(errors.iter().all(|error| matches!(error, Some(ForgeError::NotFound { .. }))), "{errors:?}");
 }

@@ -91,6 +91,12 @@ fn matches(pattern: &str, context: &str) -> bool {
     pattern == context || fast_glob::glob_match(pattern.replace('/', "\0"), context.replace('/', "\0"))
 }
 
+/// The name of a pull request's check when it runs for a push. Gitea Actions, Woodpecker and Drone put the event into the name.
+fn of_push(pattern: &str) -> String {
+    let parts: Vec<&str> = pattern.split('/').map(|part| if part == "pr" { "push" } else { part }).collect();
+    parts.join("/").replace("(pull_request)", "(push)")
+}
+
 impl Repository<'_> {
     pub async fn checks(&self, commit: &str, patterns: &[String]) -> Answer<Checks> {
         if commit.is_empty() {
@@ -102,8 +108,7 @@ impl Repository<'_> {
 
     pub async fn target_health(&self, commit: &str) -> Answer<TargetHealth> {
         let target = self.target().await?;
-        // Gitea Actions puts the event into the name of a check.
-        let patterns: Vec<String> = target.required_checks().iter().map(|pattern| pattern.replace("(pull_request)", "(push)")).collect();
+        let patterns: Vec<String> = target.required_checks().iter().flat_map(|pattern| [pattern.clone(), of_push(pattern)]).collect();
         Ok(if !self.is_red(commit, &patterns).await? {
             TargetHealth::Green
         } else if self.is_red(&target.commit.id, &patterns).await? {
@@ -133,6 +138,12 @@ impl Repository<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_check_of_a_pull_request_is_found_on_the_target_branch() {
+        let required = ["CI / test (pull_request)", "ci/woodpecker/pr/lint", "continuous-integration/drone/pr", "ci/prod"];
+        assert_eq!(required.map(of_push), ["CI / test (push)", "ci/woodpecker/push/lint", "continuous-integration/drone/push", "ci/prod"]);
+    }
 
     #[test]
     fn a_pipeline_has_passed_only_if_each_required_check_has_passed() {

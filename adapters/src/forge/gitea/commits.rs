@@ -77,6 +77,7 @@ fn not_made(answer: Answer<Reply>, plan: &CommitPlan) -> Answer<CommitAnswer> {
             || text.split([' ', '\n', '"', '\'', ':', ',']).any(|word| plan.actions.iter().any(|action| action.path() == word))
     };
     match answer {
+        Ok(reply) if reply.status == 413 && reply.text().contains("quota") => Err(ForgeError::Refused { detail: reply.text() }),
         Ok(reply) if reply.status == 413 => Ok(CommitAnswer::Refused { reason: format!("the commit is too large: {}", reply.text()) }),
         Ok(reply) if reply.status == 422 && names_a_file(&reply.text()) => Ok(CommitAnswer::Refused { reason: reply.text() }),
         Ok(reply) => Err(write_error(&reply)),

@@ -34,15 +34,25 @@ const CHANGES_REQUESTED: &str = "REQUEST_CHANGES";
 
 impl Repository<'_> {
     pub async fn facts(&self, number: u64) -> Answer<MrFacts> {
+        self.find_facts(number).await?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))
+    }
+
+    /// `None`: there is no such pull request. An administrator can delete one.
+    pub async fn find_facts(&self, number: u64) -> Answer<Option<MrFacts>> {
         let reply = self.get("read the pull request", &format!("pulls/{number}")).await?;
-        let pull: Pull = parsed(&reply)?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))?;
+        // Gitea also answers 404 if Muster has lost its access. Then this read fails.
         let target = self.target().await?;
+        let Some(pull) = parsed::<Pull>(&reply)? else { return Ok(None) };
         let checks = self.checks(&pull.head.sha, &target.required_checks()).await?;
         let state = match pull.state.as_str() {
             _ if pull.merged => MrState::Merged,
             "open" => MrState::Opened,
             // A close does not stop a merge that has begun, and Gitea does not show such a merge.
-            "closed" if pull.mergeable && checks.state() == PipelineState::Passed && self.was_just_closed(&pull, reply.clock) => {
+            "closed"
+                if checks.state() == PipelineState::Passed
+                    && self.was_just_closed(&pull, reply.clock)
+                    && !self.may_conflict(&pull, &target).await? =>
+            {
                 MrState::Locked
             }
             "closed" => MrState::Closed,
@@ -53,7 +63,7 @@ impl Repository<'_> {
         let events = if is_open || is_closed { self.timeline(number).await? } else { Vec::new() };
         let last = |kinds: &[&str]| events.iter().rfind(|event| kinds.contains(&event.kind.as_str()));
         let closer = last(&["close"]).filter(|_| is_closed).and_then(|event| event.user.clone());
-        Ok(MrFacts {
+        Ok(Some(MrFacts {
             iid: pull.number,
             url: pull.html_url,
             state,
@@ -61,7 +71,9 @@ impl Repository<'_> {
             // Muster is the author of its pull requests. So the token needs no right to read its own user.
             closed_by_us: closer.is_some() && closer == pull.user,
             closed_by: closer.map(|user| user.login),
-            branch_deleted: is_closed && pull.head.reference != pull.head.label && !was_closed_before_deletion(&events),
+            // A deleted branch leaves the same timeline as a close with a later click on "Delete branch". Both count as a close, so that
+            // a batch that a person has rejected never lands.
+            branch_deleted: false,
             source_branch: pull.head.label,
             target_branch: pull.base.label,
             head_sha: Some(pull.head.sha).filter(|sha| !sha.is_empty()),
@@ -73,7 +85,7 @@ impl Repository<'_> {
             merge_commit_sha: pull.merge_commit_sha.filter(|sha| pull.merged && !sha.is_empty()),
             squash_commit_sha: None,
             merge_error: None,
-        })
+        }))
     }
 
     /// `now` is the time of the server's clock.
@@ -87,11 +99,20 @@ impl Repository<'_> {
         self.list("read the timeline", &format!("issues/{number}/timeline"), 1, identity).await
     }
 
+    /// A conflict looks like an unfinished check. It is possible only if the target branch has changed one of our files.
+    async fn may_conflict(&self, pull: &Pull, target: &Branch) -> Answer<bool> {
+        Ok(!pull.mergeable && self.differ_in_files_of(&pull.head.sha, &pull.merge_base, &target.commit.id).await?)
+    }
+
     async fn mergeability(&self, pull: &Pull, target: &Branch) -> Answer<(Mergeability, Option<Approvals>)> {
+        // Without names, one quick check could pass before the others have begun.
+        if target.named_checks().is_empty() {
+            return Ok((held("no required checks", "an administrator names the required checks of the target branch", false), None));
+        }
         if pull.draft {
             return Ok((held("draft", "a person marks it as ready: it is a draft", false), None));
         }
-        if !pull.mergeable && self.differ_in_files_of(&pull.head.sha, &pull.merge_base, &target.commit.id).await? {
+        if self.may_conflict(pull, target).await? {
             return Ok((Mergeability::MaybeConflict, None));
         }
         // Gitea would answer the merge with 500.
@@ -118,11 +139,6 @@ impl Repository<'_> {
         let last: BTreeMap<String, Review> = verdicts.filter_map(|review| Some((review.user.clone()?.login, review))).collect();
         Ok(last.into_values().filter(|review| review.official && !review.dismissed).map(|review| review.state).collect())
     }
-}
-
-/// Gitea offers a button that deletes the branch of a closed pull request. The close is then still a person's decision.
-fn was_closed_before_deletion(events: &[Event]) -> bool {
-    events.iter().rev().take_while(|event| event.kind != "close").any(|event| event.kind == "delete_branch")
 }
 
 fn held(word: &str, awaited: &str, lacks_approval: bool) -> Mergeability {

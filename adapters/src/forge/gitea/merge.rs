@@ -5,7 +5,7 @@ use serde_json::json;
 use super::repository::{Repository, write_error};
 use crate::forge::{Answer, ArmAnswer, ForgeError, MergeAnswer, Mergeability, MrFacts, MrState};
 
-pub(super) const NO_MERGE_STYLE: &str = "the repository allows no merge style; allow one in its settings, under \"Pull Requests\"";
+pub(super) const NO_MERGE_STYLE: &str = "The repository allows no merge style; allow one in its settings, under \"Pull Requests\"";
 
 /// Muster checks the statuses itself, because Gitea merges a red commit if the branch has lost its protection.
 pub(super) fn readiness(facts: &MrFacts, target_branch: &str, head_sha: &str) -> ArmAnswer {

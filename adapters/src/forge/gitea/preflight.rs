@@ -9,13 +9,13 @@ impl Repository<'_> {
     pub async fn preflight(&self) -> Answer<Preflight> {
         let (settings, branch, target) = (&self.settings, self.target_branch, self.target().await?);
         let refusals = [
-            (settings.archived, "the repository is archived, so it accepts no commit".to_owned()),
-            (settings.mirror, "the repository is a mirror, so it accepts no commit".to_owned()),
+            (settings.archived, "The repository is archived, so it accepts no commit".to_owned()),
+            (settings.mirror, "The repository is a mirror, so it accepts no commit".to_owned()),
             (
                 settings.object_format_name.as_deref() == Some("sha256"),
-                "the repository uses SHA-256 ids, and Muster needs SHA-1".to_owned(),
+                "The repository uses SHA-256 ids, and Muster needs SHA-1".to_owned(),
             ),
-            (!settings.has_pull_requests, "the repository has no pull requests; enable them in its settings".to_owned()),
+            (!settings.has_pull_requests, "The repository has no pull requests; enable them in its settings".to_owned()),
             (settings.has_pull_requests && settings.merge_style().is_none(), NO_MERGE_STYLE.to_owned()),
             (!settings.permissions.push, "Muster's user may not write to the repository; give it write access".to_owned()),
             (
@@ -25,7 +25,7 @@ impl Repository<'_> {
             (
                 target.named_checks().is_empty(),
                 format!(
-                    "{branch} requires no status check; protect the branch, enable its status check, and name the checks that must pass"
+                    "The branch {branch} requires no status check; protect the branch, enable its status check, and name the checks that must pass"
                 ),
             ),
             (!self.may_read_timelines().await?, "Muster's token lacks the scope `read:issue`; make a token that has it".to_owned()),
@@ -33,11 +33,11 @@ impl Repository<'_> {
         let problems = [
             (
                 target.required_approvals > 0,
-                format!("{branch} requires approvals, so each batch waits until people approve its pull request"),
+                format!("The branch {branch} requires approvals, so each batch waits until people approve its pull request"),
             ),
             (
                 settings.merge_style() == Some(FAST_FORWARD_ONLY),
-                format!("the merge style is fast-forward only, so each other push to {branch} makes Muster start its batch again"),
+                format!("The merge style is fast-forward only, so each other push to {branch} makes Muster start its batch again"),
             ),
         ];
         Ok(Preflight { project_id: settings.id, refusals: found(refusals), problems: found(problems) })
@@ -53,5 +53,5 @@ impl Repository<'_> {
 }
 
 fn found(checks: impl IntoIterator<Item = (bool, String)>) -> Vec<String> {
-    checks.into_iter().filter_map(|(applies, sentence)| applies.then_some(sentence)).collect()
+    checks.into_iter().filter_map(|(applies, sentence)| applies.then(|| sentence + ".")).collect()
 }

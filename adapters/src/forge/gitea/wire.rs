@@ -65,7 +65,7 @@ impl Branch {
         self.status_check_contexts.as_deref().filter(|_| self.enable_status_check).unwrap_or_default()
     }
 
-    /// Patterns of the checks that must pass. If the branch names none, all checks must pass, and there must be one.
+    /// Patterns of the checks that count. If the branch names none, all count.
     pub fn required_checks(&self) -> Vec<String> {
         if self.named_checks().is_empty() { vec!["*".to_owned()] } else { self.named_checks().to_vec() }
     }
@@ -126,9 +126,6 @@ pub(super) struct Pull {
 pub(super) struct Side {
     /// The branch's name, also after its deletion.
     pub label: String,
-    /// `refs/pull/<number>/head` after the branch's deletion.
-    #[serde(rename = "ref")]
-    pub reference: String,
     pub sha: String,
     /// Negative if the repository was deleted.
     pub repo_id: i64,

@@ -55,11 +55,8 @@ async fn a_persons_squash_without_the_trailer_is_found_by_its_content() {
 }
 
 #[tokio::test]
-async fn without_protection_the_preflight_refuses_and_only_a_green_commit_merges() {
+async fn nothing_merges_unless_named_checks_have_passed() {
     let tested = Tested::new(ForgeKind::Gitea).await;
-    tested.call_gitea(User::Admin, "DELETE", PROTECTION, Value::Null).await;
-    let refusals = tested.forge.preflight(&tested.project).await.expect("an answer").refusals;
-    assert!(matches!(&refusals[..], [one] if one.starts_with("main requires no status check")), "{refusals:?}");
     let proposal = tested.propose(1).await;
     assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits, "no check yet is not a pass");
     for status in [Status::Pending, Status::Failure, Status::Error] {
@@ -68,7 +65,12 @@ async fn without_protection_the_preflight_refuses_and_only_a_green_commit_merges
     }
     let facts = tested.facts_when(&proposal, "the error", |facts| facts.pipeline == PipelineState::Failed).await;
     assert!(matches!(tested.forge.job_failure(&tested.project, &facts).await, Ok(JobFailure::Infrastructure { .. })));
-    tested.land(&proposal).await;
+
+    tested.call_gitea(User::Admin, "DELETE", PROTECTION, Value::Null).await;
+    let refusals = tested.forge.preflight(&tested.project).await.expect("an answer").refusals;
+    assert!(matches!(&refusals[..], [one] if one.starts_with("The branch main requires no status check")), "{refusals:?}");
+    tested.end_pipeline(&proposal.head, true).await;
+    assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits);
 }
 
 #[tokio::test]
@@ -118,17 +120,6 @@ async fn a_refused_path_or_a_protected_file_blames_the_content() {
     tested.end_pipeline(&proposal.head, true).await;
     let answer = tested.order_merge(&proposal).await;
     assert!(matches!(&answer, ArmAnswer::Never { reason } if reason.starts_with("ContentRefused")), "{answer:?}");
-}
-
-#[tokio::test]
-async fn a_persons_auto_merge_is_seen_and_cancelled() {
-    let tested = Tested::new(ForgeKind::Gitea).await;
-    let proposal = tested.propose(1).await;
-    tested.gitea().post_status(&proposal.head, Status::Pending).await.expect("a status");
-    let body = json!({ "Do": "merge", "merge_when_checks_succeed": true });
-    until("auto-merge", async || tested.gitea().call(User::Person, "POST", "/pulls/1/merge", body.clone()).await.ok()?.ok().ok()).await;
-    tested.facts_when(&proposal, "auto-merge", |facts| facts.armed).await;
-    assert!(!tested.forge.disarm(&tested.project, proposal.iid).await.expect("an answer").armed);
 }
 
 #[tokio::test]

@@ -1,0 +1,46 @@
+//! What people can do to a batch on Gitea, besides a close or a merge.
+
+use local::gitea::{Status, User};
+use serde_json::{Value, json};
+
+use crate::site::{Site, route, until};
+
+#[tokio::test]
+async fn a_persons_auto_merge_is_cancelled() {
+    let site = Site::new().await;
+    site.grant("ann").await;
+    let batch = site.opened().await;
+    site.repository.post_status(batch.head_sha.as_deref().expect("a commit"), Status::Pending).await.expect("a status");
+    let merge = format!("{}/merge", route(&batch));
+    let status = async |method, body| site.repository.call(User::Person, method, &merge, body).await.expect("an answer").status;
+    until("auto-merge", async || status("POST", json!({ "Do": "merge", "merge_when_checks_succeed": true })).await == 201).await;
+    site.settle(&batch).await;
+    assert_eq!(status("DELETE", Value::Null).await, 404, "no auto-merge is left to cancel");
+}
+
+#[tokio::test]
+async fn a_requested_review_is_one_wait_without_a_time_limit() {
+    let site = Site::new().await;
+    site.protect(json!({ "block_on_official_review_requests": true })).await;
+    site.grant("ann").await;
+    let batch = site.opened().await;
+    site.call(User::Admin, "POST", &format!("{}/requested_reviewers", route(&batch)), json!({ "reviewers": [User::Person.name()] })).await;
+    site.check().await;
+    until("a wait that is a day old", async || {
+        site.settle_until(&batch, "the wait for people", |now| now.step == "waits_for_people").await;
+        site.world.age_seconds(86_400).await;
+        site.settle(&batch).await;
+        site.batch(batch.id).await.step_age_s >= 86_400
+    })
+    .await;
+    site.call(User::Person, "POST", &format!("{}/reviews", route(&batch)), json!({ "event": "APPROVED" })).await;
+    site.end(&batch).await;
+    site.assert_landed(&["ann"]).await;
+}
+
+#[tokio::test]
+async fn a_template_that_skips_the_checks_is_refused() {
+    let site = Site::new().await;
+    let answer = site.try_order("set_partition", json!({ "partition": "default", "message_template": "Access [No CI]" })).await;
+    assert!(answer["outcome"] == "refused" && answer.to_string().contains("contains [no ci]"), "{answer}");
+}
