@@ -14,6 +14,9 @@ use serde_json::{Value, json};
 
 use crate::site::{CLOSE_CALL, MERGE_CALL, Site, UNCERTAIN_S, order};
 
+/// A function makes about 30 calls.
+const INVOCATIONS_MAX: u32 = 100;
+
 #[tokio::test]
 #[ignore = "this is the process that the others kill"]
 async fn the_process_that_is_killed() {
@@ -25,22 +28,28 @@ struct Victim {
     function: Function,
     /// The labels of the remaining boundaries, each with the number of its occurrence. `None` before the first invocation.
     left: Option<VecDeque<(String, u32)>>,
-    died_at: Vec<String>,
+    /// Boundaries at which it must still die, even if some invocations do not reach them.
+    required: Vec<String>,
+    invocations: u32,
 }
 
 impl Victim {
-    fn new(function: Function) -> Self {
-        Self { function, left: None, died_at: Vec::new() }
+    fn new(function: Function, writing_calls: &[&str]) -> Self {
+        let required = writing_calls.iter().map(|call| format!("{FORGE}{call}: after")).collect();
+        Self { function, left: None, required, invocations: 0 }
     }
 
     fn is_done(&self) -> bool {
-        self.left.as_ref().is_some_and(VecDeque::is_empty)
+        self.left.as_ref().is_some_and(VecDeque::is_empty) && self.required.is_empty()
     }
 
     /// Runs the function as a process. It survives if it needs fewer calls than the first time.
     async fn invoke(&mut self, site: &Site, event: Value) {
         let folder = tempfile::tempdir().expect("a temporary folder");
-        let (label, occurrence) = self.left.as_mut().and_then(VecDeque::pop_front).unzip();
+        self.invocations += 1;
+        assert!(self.invocations < INVOCATIONS_MAX || self.is_done(), "{:?} never reaches {:?}", self.function, self.required);
+        let missed = self.required.first().map(|label| (label.clone(), 1));
+        let (label, occurrence) = self.left.as_mut().and_then(|left| left.pop_front().or(missed)).unzip();
         let gitea = site.repository.gitea();
         let plan = Plan {
             function: self.function,
@@ -60,14 +69,10 @@ impl Victim {
         println!("{:?}, {label:?} {occurrence:?}: {end:?}", self.function);
         self.left.get_or_insert_with(|| places_to_die(&parent::boundaries(&plan.log)));
         if end == End::Killed {
-            self.died_at.extend(label);
+            self.required.retain(|required| Some(required) != label.as_ref());
             site.world.assert_invariants().await;
             site.world.age_seconds(UNCERTAIN_S).await;
         }
-    }
-
-    fn assert_died_after(&self, call: &str) {
-        assert!(self.died_at.contains(&format!("{FORGE}{call}: after")), "no death after {call:?}: {:?}", self.died_at);
     }
 }
 
@@ -86,7 +91,9 @@ fn places_to_die(boundaries: &[String]) -> VecDeque<(String, u32)> {
 #[tokio::test]
 async fn a_request_lands_once_after_a_death_at_each_call() {
     let site = Site::new().await;
-    let [mut round, mut settle, mut sweep] = [Function::ClaimRound, Function::Settle, Function::Sweep].map(Victim::new);
+    let mut round = Victim::new(Function::ClaimRound, &["make the branch", "make the commit", "open the pull request"]);
+    let mut settle = Victim::new(Function::Settle, &[MERGE_CALL]);
+    let mut sweep = Victim::new(Function::Sweep, &["delete the branch"]);
     let mut subjects = Vec::new();
     while !(round.is_done() && settle.is_done() && sweep.is_done()) {
         let subject = format!("s{:02}", subjects.len());
@@ -99,21 +106,19 @@ async fn a_request_lands_once_after_a_death_at_each_call() {
         site.end(&batch).await;
         assert_eq!(site.status_of(&request).await, "MERGED", "{:?}", site.codes().await);
         site.world.age_seconds(3_600).await;
-        sweep.invoke(&site, json!({})).await;
+        if !sweep.is_done() {
+            sweep.invoke(&site, json!({})).await;
+        }
         site.clean_up().await;
     }
     site.assert_landed(&subjects.iter().map(String::as_str).collect::<Vec<_>>()).await;
     assert_eq!(site.repository.pull_requests().await.expect("a list").len(), subjects.len());
-    round.assert_died_after("make the commit");
-    round.assert_died_after("open the pull request");
-    settle.assert_died_after(MERGE_CALL);
-    sweep.assert_died_after("delete the branch");
 }
 
 #[tokio::test]
 async fn an_abort_is_completed_after_a_death_at_each_call() {
     let site = Site::new().await;
-    let mut ops = Victim::new(Function::Ops);
+    let mut ops = Victim::new(Function::Ops, &[CLOSE_CALL]);
     while !ops.is_done() {
         let request = site.grant("ann").await;
         let batch = site.opened().await;
@@ -125,5 +130,4 @@ async fn an_abort_is_completed_after_a_death_at_each_call() {
         assert_eq!(site.status_of(&request).await, "REJECTED");
     }
     site.assert_landed(&[]).await;
-    ops.assert_died_after(CLOSE_CALL);
 }

@@ -7,6 +7,7 @@ mod journeys;
 mod killed;
 mod local_server;
 mod outages;
+mod people;
 mod protection;
 mod races;
 mod serve;

@@ -98,10 +98,11 @@ impl Races {
         site.check().await;
         // The races of a kind are spread from the start of the merge to shortly after its end.
         let delay = self.merge_takes.get().mul_f64((number / KINDS.len() * 7 % 25) as f64 / 20.0);
-        let begun = merge_begins.notified();
+        let (begun, has_begun) = (merge_begins.notified(), Cell::new(false));
         let disturbing = async {
             if kind.0 != Kind::PersonMerges {
-                muster_tests::deadline::within("a merge call", begun).await;
+                begun.await;
+                has_begun.set(true);
             }
             sleep(delay).await;
             match kind.0 {
@@ -114,7 +115,7 @@ impl Races {
             if kind.0 == Kind::PersonMerges {
                 self.timed_merge(site, &batch, &request).await;
             } else {
-                site.settle(&batch).await;
+                site.settle_until(&batch, "a merge call", |_| has_begun.get()).await;
             }
             drop(busy);
         };

@@ -87,7 +87,11 @@ async fn closed_yet_merged_when_muster_closes_while_a_person_merges() {
     let gitea = site.repository.gitea();
     site.relay.forge = adapter(gitea, gitea.url()).with_close_delay(LIMIT);
     let (batch, push) = green_batch(&site).await;
-    tokio::join!(site.merge_by_hand(&batch), async {
+    let merging = until("a person's merge", async || {
+        site.merge_by_hand(&batch).await;
+        site.subjects_in_git().await == ["ann"]
+    });
+    tokio::join!(merging, async {
         push.reached().await;
         site.order("abort", json!({ "batch_id": batch.id })).await;
         assert_slot_is_kept(&site, &batch, "closed").await;
