@@ -233,7 +233,7 @@ fn explain(words: ForgeWords, code: &str, facts: Option<&MrFacts>, said: Option<
     if let Some(who) = &facts.closed_by {
         text += &format!(", closed by {who}");
     }
-    for more in [said, facts.merge_error.as_deref()].into_iter().flatten() {
+    for more in [said.or(facts.pipeline_note.as_deref()), facts.merge_error.as_deref()].into_iter().flatten() {
         text += &format!(", {more}");
     }
     text

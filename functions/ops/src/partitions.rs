@@ -130,7 +130,8 @@ async fn preflight<F: Forge>(forge: &F, settings: &Settings) -> Preflighted {
         Ok(found) if !found.refusals.is_empty() => Preflighted::Refused { reason: found.refusals.join(" ") },
         Ok(found) => Preflighted::Known { project_id: found.project_id, problems: found.problems },
         Err(error @ ForgeError::NotFound { .. }) => {
-            Preflighted::Refused { reason: format!("{error}, and that the user of Muster's token is a member of the project") }
+            let asked = format!("Muster asked {} at {} (FORGE and FORGE_URL)", forge.words().name, forge.place());
+            Preflighted::Refused { reason: format!("{error}, and that the user of Muster's token is a member of the project. {asked}") }
         }
         Err(error) => Preflighted::unchecked(forge.words().name, &error.to_string()),
     }

@@ -5,7 +5,7 @@ mod request;
 
 use std::time::Duration;
 
-use adapters::forge::Forge;
+use adapters::forge::{Forge, MrFacts};
 use adapters::outbound::Outbound;
 use adapters::relay::{Relay, project_of};
 use serde::Serialize;
@@ -94,14 +94,19 @@ fn cause_of(code: Option<&str>, message: Option<&str>) -> String {
     }
 }
 
+/// The merge request of a batch; `None` if the forge does not answer in time.
+async fn facts<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId) -> Result<Option<MrFacts>, StoreError> {
+    let Some(batch) = read::batch::find(&relay.store, batch).await? else { return Ok(None) };
+    let (project, branch) = (project_of(&batch), batch.branch());
+    Ok(tokio::time::timeout(FORGE_LIMIT, relay.forge.observe(&project, &branch, batch.mr_iid)).await.ok().and_then(Result::ok).flatten())
+}
+
 /// What people must do before the merge, and who, as the forge answers it.
 async fn awaited<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId) -> Result<String, StoreError> {
-    let Some(batch) = read::batch::find(&relay.store, batch).await? else { return Ok(String::new()) };
-    let (project, branch) = (project_of(&batch), batch.branch());
-    let Ok(Ok(Some(facts))) = tokio::time::timeout(FORGE_LIMIT, relay.forge.observe(&project, &branch, batch.mr_iid)).await else {
+    let Some(facts) = facts(relay, batch).await? else {
         return Ok("; Muster could not ask the forge who must act".to_owned());
     };
-    let Some(what) = facts.mergeability.awaited() else { return Ok("; the forge reports that nothing is missing".to_owned()) };
+    let Some(what) = facts.mergeability.awaited() else { return Ok("; the forge does not say what is missing".to_owned()) };
     let missing = facts.approvals.map(|approvals| approvals.missing).unwrap_or_default();
     let who = if missing.is_empty() { String::new() } else { format!(": {}", missing.join("; ")) };
     Ok(format!("; it is merged when {what}{who}"))
@@ -123,6 +128,12 @@ pub async fn why<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields)
             let mut found = batch::why(&relay.store, Wording::of(&relay.forge), batch).await?;
             if let Some(found) = found.as_mut().filter(|found| found.code == batch::WAITS_FOR_PEOPLE) {
                 found.reason += &awaited(relay, batch).await?;
+            }
+            // Muster itself waits for named checks, and only the forge has their names.
+            if let Some(found) = found.as_mut().filter(|found| found.code == batch::OPEN && !relay.forge.has_auto_merge())
+                && let Some(note) = facts(relay, batch).await?.and_then(|facts| facts.pipeline_note)
+            {
+                found.reason += &format!("; {note}");
             }
             (found, format!("there is no batch {batch}"))
         }

@@ -83,6 +83,8 @@ fn end(request: &Value, status: &str, screen: &Screen) -> Result<(), Failure> {
         return Ok(());
     }
     let why = given(&request["message"]).or_else(|| given(&request["code"])).map(|why| format!(": {why}")).unwrap_or_default();
+    let url =
+        given(&request["merge_request"]["url"]).filter(|url| !why.contains(&**url)).map(|url| format!(" ({url})")).unwrap_or_default();
     let next = match status {
         "FAILED" if request["action"] == "grant" => format!(
             "\nCorrect the problem and request the access again: muster grant {} {} …\nOr withdraw the request: muster withdraw {}",

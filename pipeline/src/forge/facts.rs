@@ -101,6 +101,8 @@ pub struct MrFacts {
     /// Number of the pipeline that `pipeline` describes, if the forge has such numbers.
     pub pipeline_id: Option<u64>,
     pub pipeline_url: Option<String>,
+    /// Which check has failed or is missing, if the forge shows that without more calls.
+    pub pipeline_note: Option<String>,
     pub mergeability: Mergeability,
     /// Given and missing approvals; read only while the forge waits for approvals.
     pub approvals: Option<Approvals>,

@@ -8,6 +8,8 @@ use crate::forge::{Answer, JobFailure, PipelineState, TargetHealth};
 
 /// Commits of the target branch that are searched for a finished pipeline.
 const ANCESTORS_MAX: usize = 5;
+/// Most optional checks that a message names.
+const NAMED_MAX: usize = 5;
 
 #[derive(Deserialize)]
 struct Combined {
@@ -50,21 +52,34 @@ impl Status {
 
 pub(super) struct Checks {
     worst: Option<Status>,
-    /// Each required pattern has a status.
-    is_complete: bool,
+    /// The required patterns without a status.
+    missing: Vec<String>,
+    /// Some names of statuses that are not required. One may be a required name with a typing error.
+    others: Vec<String>,
 }
 
 impl Checks {
     fn of(statuses: Vec<Status>, patterns: &[String]) -> Self {
-        let is_complete = patterns.iter().all(|pattern| statuses.iter().any(|status| matches(pattern, &status.context)));
-        let required = statuses.into_iter().filter(|status| patterns.iter().any(|pattern| matches(pattern, &status.context)));
-        Self { worst: required.max_by_key(Status::verdict), is_complete }
+        let missing = patterns.iter().filter(|pattern| !statuses.iter().any(|status| matches(pattern, &status.context))).cloned().collect();
+        let is_required = |status: &Status| patterns.iter().any(|pattern| matches(pattern, &status.context));
+        let (required, others): (Vec<_>, Vec<_>) = statuses.into_iter().partition(is_required);
+        let others = others.into_iter().take(NAMED_MAX).map(|status| status.context).collect();
+        Self { worst: required.into_iter().max_by_key(Status::verdict), missing, others }
+    }
+
+    /// It leaves out the description of a status, which can name the person of another request.
+    pub fn note(&self) -> Option<String> {
+        if let Some(status) = self.worst.as_ref().filter(|status| status.verdict() > Verdict::Underway) {
+            return Some(format!("the check {} reports {}", status.context, status.status));
+        }
+        let others = if self.others.is_empty() { String::new() } else { format!(" (the commit has {})", self.others.join(", ")) };
+        (!self.missing.is_empty()).then(|| format!("no status matches the required {}{others}", self.missing.join(", ")))
     }
 
     pub fn state(&self) -> PipelineState {
         match self.worst.as_ref().map(Status::verdict) {
             None => PipelineState::Absent,
-            Some(Verdict::Passed) if self.is_complete => PipelineState::Passed,
+            Some(Verdict::Passed) if self.missing.is_empty() => PipelineState::Passed,
             Some(Verdict::Passed | Verdict::Underway) => PipelineState::Underway,
             Some(Verdict::Canceled) => PipelineState::Canceled,
             Some(Verdict::Broken | Verdict::Failed) => PipelineState::Failed,

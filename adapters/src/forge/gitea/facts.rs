@@ -80,6 +80,7 @@ impl Repository<'_> {
             pipeline: checks.state(),
             pipeline_id: None,
             pipeline_url: checks.url(self.gitea.client.base()),
+            pipeline_note: checks.note(),
             mergeability,
             approvals,
             merge_commit_sha: pull.merge_commit_sha.filter(|sha| pull.merged && !sha.is_empty()),

@@ -1,13 +1,19 @@
 //! Checks the settings of a repository, as far as a user with write access can read them.
 
+use serde_json::json;
+
 use super::merge::NO_MERGE_STYLE;
 use super::repository::Repository;
 use super::wire::FAST_FORWARD_ONLY;
+use crate::forge::http::reply::Reply;
 use crate::forge::{Answer, ForgeError, Preflight};
 
 impl Repository<'_> {
     pub async fn preflight(&self) -> Answer<Preflight> {
         let (settings, branch, target) = (&self.settings, self.target_branch, self.target().await?);
+        // A token cannot read its own scopes. Gitea checks the scope first, and then refuses a branch without a name, so nothing is written.
+        let cannot_write = is_forbidden(self.gitea.client.post("check the token", &self.route("branches"), &json!({})).await)?;
+        let cannot_read_issues = is_forbidden(self.get("check the token", "issues/comments?limit=1&page=1").await)?;
         let refusals = [
             (settings.archived, "The repository is archived, so it accepts no commit".to_owned()),
             (settings.mirror, "The repository is a mirror, so it accepts no commit".to_owned()),
@@ -28,7 +34,11 @@ impl Repository<'_> {
                     "The branch {branch} requires no status check; protect the branch, enable its status check, and name the checks that must pass"
                 ),
             ),
-            (!self.may_read_timelines().await?, "Muster's token lacks the scope `read:issue`; make a token that has it".to_owned()),
+            (
+                settings.permissions.push && cannot_write,
+                "Muster's token lacks the scope `write:repository`; make a token that has it".to_owned(),
+            ),
+            (cannot_read_issues, "Muster's token lacks the scope `read:issue`; make a token that has it".to_owned()),
         ];
         let problems = [
             (
@@ -42,13 +52,12 @@ impl Repository<'_> {
         ];
         Ok(Preflight { project_id: settings.id, refusals: found(refusals), problems: found(problems) })
     }
+}
 
-    /// Comments need the same scope as timelines.
-    async fn may_read_timelines(&self) -> Answer<bool> {
-        match self.get("read comments", "issues/comments?limit=1&page=1").await {
-            Err(ForgeError::Unauthorized { .. }) => Ok(false),
-            answer => answer.map(|_| true),
-        }
+fn is_forbidden(answer: Answer<Reply>) -> Answer<bool> {
+    match answer {
+        Err(ForgeError::Unauthorized { .. }) => Ok(true),
+        answer => answer.map(|_| false),
     }
 }
 

@@ -190,6 +190,7 @@ mod tests {
             pipeline: PipelineState::Underway,
             pipeline_id: None,
             pipeline_url: None,
+            pipeline_note: None,
             mergeability: Mergeability::Waiting,
             approvals: None,
             merge_commit_sha: None,

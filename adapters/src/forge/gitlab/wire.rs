@@ -167,6 +167,7 @@ impl MergeRequest {
             armed: self.is_armed(),
             closed_by_us,
             pipeline: self.pipeline(),
+            pipeline_note: None,
             mergeability: self.mergeability(),
             iid: self.iid,
             url: self.web_url,

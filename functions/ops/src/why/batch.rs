@@ -12,6 +12,8 @@ use super::{Why, Wording, cause_of};
 
 /// Code of a batch with a merge request that waits for people. The forge reports for which ones.
 pub(super) const WAITS_FOR_PEOPLE: &str = "waits_for_people";
+/// Code of a batch that waits for its pipeline or its merge.
+pub(super) const OPEN: &str = "merge_request_open";
 
 /// `None` if there is no such batch.
 pub(super) async fn why(store: &Store, wording: Wording, id: BatchId) -> Result<Option<Why>, StoreError> {
@@ -126,5 +128,5 @@ fn underway(wording: Wording, batch: &BatchFacts) -> Why {
         "{awaited}; without progress the batch fails at {}, and in any case at {}, and then its requests wait again",
         batch.no_progress_until, batch.total_until
     );
-    Why::of(&batch.status, "merge_request_open", json!({ "forge": batch.mr_url }), Some(&batch.progress_at), reason, next)
+    Why::of(&batch.status, OPEN, json!({ "forge": batch.mr_url }), Some(&batch.progress_at), reason, next)
 }

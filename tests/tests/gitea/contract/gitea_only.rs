@@ -132,3 +132,18 @@ async fn a_renamed_repository_is_followed_but_another_one_with_its_name_is_not()
     assert!(tested.forge.target_head(&tested.project).await.err().is_none_or(|error| error.is_transient()));
     assert_eq!(tested.forge.target_head(&tested.project).await, Ok(head));
 }
+
+#[tokio::test]
+async fn the_preflight_names_each_scope_that_the_token_lacks() {
+    let tested = Tested::new(ForgeKind::Gitea).await;
+    let (gitea, name, password) = (tested.gitea().gitea(), format!("reader{}", tested.gitea().id()), "only-for-this-test");
+    let account = json!({ "username": name, "email": format!("{name}@example.com"), "password": password, "must_change_password": false });
+    gitea.call(User::Admin, "POST", "/admin/users", account).await.and_then(|answer| answer.ok()).expect("a user");
+    tested.call_gitea(User::Admin, "PUT", &format!("/collaborators/{name}"), json!({ "permission": "write" })).await;
+    let call = reqwest::Client::new().post(format!("{}/api/v1/users/{name}/tokens", gitea.url())).basic_auth(&name, Some(password));
+    let answer = call.json(&json!({ "name": "reads", "scopes": ["read:repository"] })).send().await.expect("an answer");
+    let token: Value = answer.json().await.expect("JSON");
+    let client = Gitea::new(options(gitea.url(), token["sha1"].as_str().expect("a token"))).expect("a client");
+    let refusals = client.preflight(&tested.project).await.expect("an answer").refusals;
+    assert!(matches!(&refusals[..], [one, other] if one.contains("write:repository") && other.contains("read:issue")), "{refusals:?}");
+}
