@@ -135,14 +135,14 @@ async fn the_previous_version_works_after_each_migration() {
     beside.drop().await;
 }
 
-/// Each admission reads the stored spelling of its names, so it needs this migration.
-const SPELLINGS: i32 = 11;
+/// Claims and the guard of a failure read columns of this migration.
+const NEEDED: i32 = 15;
 
 #[tokio::test]
 async fn requests_land_without_the_last_migration() {
     let beside = Beside::new().await;
     let versions = local::migrations::versions();
-    local::migrations::apply_up_to(&beside.url, versions[versions.len() - 2].max(SPELLINGS)).await.expect("applied");
+    local::migrations::apply_up_to(&beside.url, versions[versions.len() - 2].max(NEEDED)).await.expect("applied");
     let store = Store::new(StoreOptions::new(&beside.url)).expect("an address");
     let mut session = connect(&beside.url, false).await;
     let partition = "INSERT INTO merge_partition (partition_key, project, target_branch, path_template, allowed_prefixes) \
