@@ -46,7 +46,7 @@ test-gitea: ## Run the forge's contract and the journeys against a real Gitea an
 	@cargo build --quiet --bin muster
 	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo nextest run --workspace --test gitea --profile gitea --no-tests=fail $(ARGS)
 
-gitea-races: ## Race closes and hang-ups against merges on a real Gitea, RACES times (200); ten minutes
+gitea-races: ## Race closes and hang-ups against merges on a real Gitea, RACES times (200); a quarter of an hour
 	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test gitea -- --ignored --exact --nocapture races::no_request_differs_from_git_after_a_race
 
 storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once; some minutes

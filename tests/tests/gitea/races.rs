@@ -14,7 +14,7 @@ use tokio::sync::{Notify, Semaphore};
 use tokio::task::{JoinSet, LocalSet};
 use tokio::time::sleep;
 
-use crate::held_push::use_standard_hooks;
+use crate::held_push::{HeldPush, Hold, use_standard_hooks};
 use crate::site::{MERGE_CALL, Site, adapter, until};
 
 /// Repositories with a race each. Most of them wait for the end of a delay.
@@ -22,6 +22,8 @@ const LANES: usize = 24;
 /// Races that open or merge at the same time. With more, the length of a merge varies too much to aim at it.
 const BUSY_LANES: usize = 3;
 const SETTLE_EVERY: Duration = Duration::from_secs(4);
+/// Every third merge takes this long, as on an overloaded server. A fast merge ends before Muster could free the slot too early.
+const SLOW_MERGE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
@@ -96,6 +98,14 @@ impl Races {
         let request = site.grant(&format!("s{number}")).await;
         let batch = site.opened().await;
         site.check().await;
+        let is_slow = number.is_multiple_of(3);
+        let busy = (!is_slow).then_some(busy);
+        let push = is_slow.then(|| HeldPush::new(&site.repository, Hold::BeforeBranchMoves));
+        let holding = tokio::spawn(async move {
+            if let Some(_held) = push {
+                sleep(SLOW_MERGE).await;
+            }
+        });
         // The races of a kind are spread from the start of the merge to shortly after its end.
         let delay = self.merge_takes.get().mul_f64((number / KINDS.len() * 7 % 25) as f64 / 20.0);
         let (begun, has_begun) = (merge_begins.notified(), Cell::new(false));
@@ -112,7 +122,9 @@ impl Races {
             }
         };
         let merging = async {
-            if kind.0 == Kind::PersonMerges {
+            if kind.0 == Kind::PersonMerges && is_slow {
+                site.merge_by_hand(&batch).await;
+            } else if kind.0 == Kind::PersonMerges {
                 self.timed_merge(site, &batch, &request).await;
             } else {
                 site.settle_until(&batch, "a merge call", |_| has_begun.get()).await;
@@ -131,6 +143,7 @@ impl Races {
             };
             tokio::join!(merging, watching).1
         };
+        holding.await.expect("no panic");
         Freed { kind, batch, request, status, commits }
     }
 
