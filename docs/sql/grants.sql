@@ -57,24 +57,24 @@ GRANT INSERT, UPDATE ON muster.forge_circuit TO 'muster_claim_round'@'%', 'muste
 GRANT INSERT ON muster.merge_batch TO 'muster_claim_round'@'%';
 GRANT INSERT ON muster.merge_batch_member TO 'muster_claim_round'@'%';
 
--- sweep admits the revokes of expired accesses. ops recovers requests that were rejected by mistake.
-GRANT INSERT ON muster.idempotency_record TO 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT INSERT ON muster.operation_content TO 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT INSERT ON muster.request_path TO 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT INSERT ON muster.operation TO 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT INSERT ON muster.binding TO 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT INSERT ON muster.target TO 'muster_sweep'@'%';
-GRANT INSERT ON muster.spelling TO 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT INSERT ON muster.merge_batch_request TO 'muster_sweep'@'%', 'muster_ops'@'%';
+-- sweep admits the revokes of expired accesses. ops offboards persons, and recovers requests that were rejected by mistake.
+-- Each settlement records the accesses that a batch added or removed by `requires`.
+GRANT INSERT ON muster.idempotency_record TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.operation_content TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.request_path TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.operation TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.binding TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.target TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.spelling TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.merge_batch_request TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 
 -- ops replaces a person's name by a pseudonym.
 GRANT UPDATE (actor, reason, before_state, after_state) ON muster.audit_record TO 'muster_ops'@'%';
 GRANT UPDATE (subject_id, actor) ON muster.binding_history TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.spelling TO 'muster_ops'@'%';
 
--- ops sets up partitions and targets.
+-- ops sets up partitions.
 GRANT INSERT ON muster.merge_partition TO 'muster_ops'@'%';
-GRANT INSERT ON muster.target TO 'muster_ops'@'%';
 
 -- sweep and ops purge rows that are no longer needed. They need UPDATE on tables whose rows they lock before they delete them.
 GRANT UPDATE, DELETE ON muster.idempotency_record TO 'muster_sweep'@'%', 'muster_ops'@'%';

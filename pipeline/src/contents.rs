@@ -3,28 +3,44 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use places::{Places, Wish};
 use shared::decide::landed::{self, Judged};
-use shared::decide::render::{BaseFile, BaseFiles, Kind, Members, Rendered, folders_written, mismatched, render, unexplained};
+use shared::decide::render::{BaseFile, BaseFiles, Kind, Listed, Members, Rendered, explicit_part, folders_written, mismatched, render_with_places, texts_of, unexplained};
 use shared::decide::twins::{Names, folders_of_new_names, twins};
+use shared::paths::folders_above;
 use shared::request::{Base, Change};
 use shared::transactions::record_render::Expelled;
 
 use crate::forge::{Depth, EDITED_BYTES_MAX, FileContent, Forge, ForgeError, PathQuery, ProjectRef};
+use crate::sources;
 
 /// Reads the files and folders at a commit that the members' changes depend on. Makes one call for a hundred paths, and one for each file
-/// that is edited.
+/// that is edited or may contain an entry of their accesses.
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn base<F: Forge>(forge: &F, project: &ProjectRef, commit: &str, members: &Members) -> Result<BaseFiles, ForgeError> {
+pub async fn base<F: Forge>(forge: &F, project: &ProjectRef, commit: &str, places: &Places, members: &Members) -> Result<BaseFiles, ForgeError> {
     let changes = || members.iter().map(|(_, change)| change);
     let whole = changes().flat_map(Change::all_files);
     let mut queries: Vec<PathQuery> =
         whole.map(|file| PathQuery { path: file.path.clone(), hash: matches!(file.base, Some(Base::Sha256(_))) }).collect();
-    let edited: BTreeSet<String> = changes().flat_map(Change::all_edits).map(|file| file.path.clone()).collect();
+    let mut edited: BTreeSet<String> = changes().flat_map(Change::all_edits).map(|file| file.path.clone()).collect();
     queries.extend(edited.iter().map(|path| PathQuery { path: path.clone(), hash: false }));
     queries.extend(folders_written(members).into_iter().map(|path| PathQuery { path, hash: false }));
+    let wishes: Vec<Wish> = changes().filter_map(Change::wish).collect();
+    let sources = sources::of_wishes(forge, project, commit, places, &wishes).await?;
+    let named: BTreeSet<&str> = queries.iter().map(|query| query.path.as_str()).collect();
+    let more: BTreeSet<&str> = sources.paths.iter().flat_map(|path| folders_above(path).chain([path.as_str()])).collect();
+    let more: Vec<PathQuery> = more.difference(&named).map(|path| PathQuery { path: (*path).to_owned(), hash: false }).collect();
+    queries.extend(more);
     let mut found = exist(forge, project, commit, &queries).await?;
+    let of_entries = sources.add_to(&mut found);
+    if places.needs_texts() {
+        edited.extend(of_entries);
+        // A revoke with its own change must not add an access to a file of the layout.
+        let of_revokes = changes().filter(|change| change.wish().is_some()).flat_map(|change| &change.files);
+        edited.extend(of_revokes.map(|file| file.path.clone()).filter(|path| places.is_source(path, None)));
+    }
     let unexplained = unexplained(members, &found);
     let hashed: Vec<PathQuery> = unexplained.into_iter().map(|path| PathQuery { path, hash: true }).collect();
     found.extend(exist(forge, project, commit, &hashed).await?);
@@ -51,7 +67,7 @@ async fn read_texts<F: Forge>(
 ) -> Result<(), ForgeError> {
     let wanted: Vec<(String, String)> = paths
         .iter()
-        .filter_map(|path| Some((path.clone(), files.get(path).filter(|file| file.kind == Kind::File)?.blob_id.clone())))
+        .filter_map(|path| Some((path.clone(), files.get(path).filter(|file| file.kind == Kind::File && file.text.is_none())?.blob_id.clone())))
         .collect();
     for ((path, _), text) in wanted.iter().zip(texts(forge, project, commit, &wanted).await?) {
         if let Some(file) = files.get_mut(path) {
@@ -113,20 +129,21 @@ pub async fn first_rendering<F: Forge>(
     forge: &F,
     project: &ProjectRef,
     commit: &str,
+    places: &Places,
     members: &Members,
     allowed_prefixes: &[String],
 ) -> Result<(BaseFiles, Rendered), ForgeError> {
-    let mut base = base(forge, project, commit, members).await?;
+    let mut base = base(forge, project, commit, places, members).await?;
     let mismatched = mismatched(members, &base);
     read_texts(forge, project, commit, &mut base, &mismatched).await?;
-    let rendered = render(members, &base, allowed_prefixes);
+    let rendered = render_with_places(places, members, &base, allowed_prefixes);
     let left = without(members, &rendered.expelled);
     let names = names(forge, project, commit, folders_of_new_names(&left, &base)).await?;
     let twins = twins(&left, &base, &names);
     if twins.is_empty() {
         return Ok((base, rendered));
     }
-    let mut again = render(&without(&left, &twins), &base, allowed_prefixes);
+    let mut again = render_with_places(places, &without(&left, &twins), &base, allowed_prefixes);
     again.expelled.extend(rendered.expelled.into_iter().chain(twins));
     Ok((base, again))
 }
@@ -162,10 +179,15 @@ pub async fn missing<F: Forge>(
     project: &ProjectRef,
     start: &str,
     landed_by: &str,
+    places: &Places,
     members: &Members,
     judged: Judged,
 ) -> Result<Vec<Expelled>, ForgeError> {
-    let mut now = base(forge, project, landed_by, members).await?;
+    let mut now = base(forge, project, landed_by, places, members).await?;
+    let mut unheld = landed::unheld_wishes(places, members, &now);
+    let listed = Listed::read(places, &texts_of(places, &now));
+    let members: Members = members.iter().map(|(operation, change)| (operation.clone(), explicit_part(change, &listed, &now))).collect();
+    let members = &members;
     // A folder at the path means that there is no file.
     now.retain(|_, found| found.kind != Kind::Folder);
     let whole: Vec<PathQuery> =
@@ -177,5 +199,8 @@ pub async fn missing<F: Forge>(
         read_texts(forge, project, start, &mut before, &doubtful).await?;
         read_texts(forge, project, landed_by, &mut now, &doubtful).await?;
     }
-    Ok(landed::missing(members, &before, &now, judged))
+    let mut missing = landed::missing(members, &before, &now, judged);
+    unheld.retain(|one| missing.iter().all(|other| other.operation != one.operation));
+    missing.append(&mut unheld);
+    Ok(missing)
 }

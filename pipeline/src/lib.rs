@@ -11,4 +11,5 @@ pub mod relay;
 pub mod rounds;
 pub mod settlement;
 pub mod side_by_side;
+mod sources;
 pub mod survey;

@@ -5,6 +5,7 @@
 
 mod convictions;
 mod deciding;
+mod implied;
 mod look;
 mod waiting;
 
@@ -135,6 +136,7 @@ async fn act<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, observed
                 // The members with a change on the target branch are MERGED. The other members wait for a person.
                 tracing::error!(event = "alarm", alarm = "merged_other_content", batch = %batch.id, members = members.len());
             }
+            implied::record(store, batch, &members).await?;
             let missing = Missing { members, is_accepted: false };
             let transaction = Succeed { batch: batch.id, by: signature("settlement"), merge_sha: decided.merge_sha, code: None, missing };
             (store.run(&transaction).await?, Some(Progress::Succeeded))

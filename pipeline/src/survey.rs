@@ -1,87 +1,116 @@
-//! Finds the accesses on the target branch, by the layout of a partition.
+//! Finds the accesses on the target branch, by the layout of a partition. It reads the branch in parts, ordered by target, so that its
+//! memory and the time of one step do not grow with the repository.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod part;
 
-use shared::decide::render::{BaseFile, BaseFiles, Members, render};
-use shared::ids::{OperationId, SubjectId, TargetKey};
-use shared::layout::{EntryTemplate, Layout};
-use shared::request::{Change, FileChange, Request};
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+use places::Places;
+use shared::ids::{SubjectId, TargetKey};
+use shared::request::{Change, FileChange};
 
 use crate::contents::texts;
-use crate::forge::{Depth, FolderEntry, Forge, ForgeError, Kind, ProjectRef};
+use crate::forge::{FolderEntry, Forge, ForgeError, Kind, PathQuery, ProjectRef};
+use crate::sources::{is_possible, list, refuse_too_many};
+use part::Findings;
+pub use part::{Accesses, Found, Mention, Part};
 
-/// By person and target.
-pub type Accesses = BTreeMap<(SubjectId, TargetKey), Found>;
+/// A part ends with the target at which it has this many files.
+const PART_FILES: usize = 500;
+/// Files whose texts are in memory at once.
+const TEXTS_AT_ONCE: usize = 20;
 
-/// The accesses on the branch at one commit.
-#[derive(Debug, Default)]
-pub struct Survey {
-    pub accesses: Accesses,
-    /// Files of the layout that cannot be read, with the reason.
-    pub unreadable: Vec<String>,
+/// The accesses to look for.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Only<'o> {
+    pub target: Option<&'o TargetKey>,
+    /// The survey then also finds other mentions of this person.
+    pub subject: Option<&'o SubjectId>,
 }
 
-/// An access on the branch.
-#[derive(Debug, Clone, PartialEq)]
-pub enum Found {
-    /// It has a file of its own, which is not read yet.
-    File { path: String, blob_id: String },
-    /// It is an entry of a file: the request that would add it, and the change of that request.
-    Entry(Box<(Request, Change)>),
+/// The files of a layout at one commit.
+#[derive(Debug)]
+pub struct Survey<'s> {
+    pub commit: String,
+    places: &'s Places,
+    only: Only<'s>,
+    /// The files whose path shows their target, by its folded name.
+    by_target: BTreeMap<String, Vec<FolderEntry>>,
+    /// What all other files contain.
+    shared: Findings,
 }
 
-/// Reads the branch at a commit: each page of a folder is a call, and so is each file that has entries.
-///
-/// # Errors
-/// The forge could not be asked.
-pub async fn survey<F: Forge>(
-    forge: &F,
-    project: &ProjectRef,
-    commit: &str,
-    layout: &Layout,
-    only: Option<&TargetKey>,
-) -> Result<Survey, ForgeError> {
-    let listed = forge.list_folder(project, commit, layout.folder(), Depth::All).await?;
-    let files = listed.into_iter().filter(|file| file.kind == Kind::File && layout.has_file(&file.path));
-    let mut survey = Survey::default();
-    match &layout.entry {
-        None => survey.accesses.extend(files.filter_map(|file| of_file(layout, file))),
-        Some(entry) => {
-            let files: Vec<(String, String)> = files.map(|file| (file.path, file.blob_id)).collect();
-            for ((path, blob_id), text) in files.iter().zip(texts(forge, project, commit, &files).await?) {
-                match text.and_then(|text| entries(layout, entry, path, blob_id, &text)) {
-                    Ok(found) => survey.accesses.extend(found),
-                    Err(why) => survey.unreadable.push(format!("{path}: {why}")),
-                }
+impl<'s> Survey<'s> {
+    /// Lists the files, and reads those whose path does not show their target.
+    ///
+    /// # Errors
+    /// The forge could not be asked, or the layout has too many such files.
+    pub async fn begin<F: Forge>(forge: &F, project: &ProjectRef, commit: String, places: &'s Places, only: Only<'s>) -> Result<Self, ForgeError> {
+        let sources = places.sources(None);
+        let mut files: BTreeMap<String, FolderEntry> =
+            list(forge, project, &commit, &sources.folders).await?.into_iter().map(|file| (file.path.clone(), file)).collect();
+        let named = sources.paths.into_iter().filter(|path| is_possible(path) && !files.contains_key(path));
+        let named: Vec<PathQuery> = named.map(|path| PathQuery { path, hash: false }).collect();
+        if !named.is_empty() {
+            let found = forge.existing_paths(project, &commit, &named).await?.into_iter().filter(|(_, file)| file.kind != Kind::Folder);
+            files.extend(found.map(|(path, file)| (path.clone(), FolderEntry { path, kind: file.kind, blob_id: file.blob_id })));
+        }
+        let (mut by_target, mut others) = (BTreeMap::<String, Vec<FolderEntry>>::new(), Vec::new());
+        let wanted = only.target.map(TargetKey::folded);
+        for file in files.into_values().filter(|file| places.is_source(&file.path, None)) {
+            match places.target_of_path(&file.path).map(|target| edits::folded(&target)) {
+                Some(target) if wanted.as_ref().is_some_and(|wanted| *wanted != target) => {}
+                Some(target) => by_target.entry(target).or_default().push(file),
+                None => others.push(file),
             }
         }
+        if places.needs_texts() {
+            refuse_too_many(others.len())?;
+        }
+        let mut survey = Self { commit, places, only, by_target, shared: Findings::default() };
+        survey.shared = survey.read(forge, project, others.iter().collect()).await?;
+        Ok(survey)
     }
-    survey.accesses.retain(|(_, target), _| only.is_none_or(|only| target.folded() == only.folded()));
-    Ok(survey)
+
+    /// The next targets after the one with this folded name. `None`: from the first target.
+    ///
+    /// # Errors
+    /// The forge could not be asked.
+    pub async fn part<F: Forge>(&self, forge: &F, project: &ProjectRef, after: Option<&str>) -> Result<Part, ForgeError> {
+        let (mut files, mut last) = (Vec::new(), None);
+        let mut rest = self.by_target.range::<str, _>((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
+        for (target, some) in rest.by_ref() {
+            files.extend(some);
+            if files.len() >= PART_FILES {
+                last = Some(target.clone());
+                break;
+            }
+        }
+        let files_left = rest.map(|(_, some)| some.len()).sum();
+        let own = self.read(forge, project, files).await?;
+        let range = (after.map(str::to_owned), last.filter(|_| files_left > 0));
+        Ok(Part::of(self.places, own, &self.shared, range, files_left))
+    }
+
+    async fn read<F: Forge>(&self, forge: &F, project: &ProjectRef, files: Vec<&FolderEntry>) -> Result<Findings, ForgeError> {
+        let mut findings = Findings::default();
+        let (files, links): (Vec<&FolderEntry>, Vec<&FolderEntry>) = files.into_iter().partition(|file| file.kind == Kind::File);
+        for link in links {
+            findings.add(self.places, self.only, link, Err(format!("it is {}, and Muster does not follow it", link.kind.name())));
+        }
+        for some in files.chunks(TEXTS_AT_ONCE) {
+            let blobs: Vec<(String, String)> = some.iter().map(|file| (file.path.clone(), file.blob_id.clone())).collect();
+            let read = if self.places.needs_texts() { texts(forge, project, &self.commit, &blobs).await? } else { vec![Ok(String::new()); some.len()] };
+            for (file, text) in some.iter().zip(read) {
+                findings.add(self.places, self.only, file, text);
+            }
+        }
+        Ok(findings)
+    }
 }
 
-fn of_file(layout: &Layout, file: FolderEntry) -> Option<((SubjectId, TargetKey), Found)> {
-    let request = layout.access_of_file(&file.path)?;
-    Some(((request.subject, request.target), Found::File { path: file.path, blob_id: file.blob_id }))
-}
-
-/// Returns only the entries that a grant by the layout would leave unchanged, because a revoke can undo only these.
-fn entries(layout: &Layout, entry: &EntryTemplate, path: &str, blob_id: &str, text: &str) -> Result<Accesses, String> {
-    let documents = edits::documents(path, text, entry.format).map_err(|why| why.cause.to_string())?;
-    let found = entry.accesses_in(path, &documents).into_iter();
-    let granted: Vec<(OperationId, Request, Change)> =
-        found.filter_map(|request| Some((OperationId::new(), request.clone(), layout.grant(&request).ok()?))).collect();
-    let members: Members = granted.iter().map(|(operation, _, change)| (operation.clone(), change.clone())).collect();
-    let file = BaseFile { kind: Kind::File, blob_id: blob_id.to_owned(), sha256: None, text: Some(Ok(text.to_owned())) };
-    let rendered = render(&members, &BaseFiles::from([(path.to_owned(), file)]), &[String::new()]);
-    let idle: BTreeSet<OperationId> = rendered.idle.into_iter().collect();
-    let there = granted.into_iter().filter(|(operation, ..)| idle.contains(operation));
-    Ok(there
-        .map(|(_, request, change)| ((request.subject.clone(), request.target.clone()), Found::Entry(Box::new((request, change)))))
-        .collect())
-}
-
-/// The change that a grant would have made, for each access in its order; files are read now.
+/// The grant that describes each access, in their order; own files are read now.
 ///
 /// # Errors
 /// The forge could not be asked.
@@ -93,12 +122,12 @@ pub async fn changes<F: Forge>(
 ) -> Result<Vec<Result<Change, String>>, ForgeError> {
     let own = |found: &&Found| match found {
         Found::File { path, blob_id } => Some((path.clone(), blob_id.clone())),
-        Found::Entry(_) => None,
+        Found::Entries(_) => None,
     };
     let files: Vec<(String, String)> = accesses.iter().filter_map(own).collect();
     let mut texts = texts(forge, project, commit, &files).await?.into_iter();
     let change = |found: &&Found| match found {
-        Found::Entry(granted) => Ok(granted.1.clone()),
+        Found::Entries(granted) => Ok((**granted).clone()),
         Found::File { path, .. } => {
             let content = texts.next().unwrap_or_else(|| Err("the file was not read".to_owned()))?;
             Ok(Change::of_files(vec![FileChange { path: path.clone(), content: Some(content), base: None }]))

@@ -93,10 +93,11 @@ pub const INVARIANTS: &[Invariant] = &[
     },
     Invariant {
         id: "I5.granted",
-        sentence: "an access in force was granted by a merged request for the same access",
+        sentence: "an access in force was granted by a merged request for the same access, or has expired by a revoke of its grant",
         sql: "/* audit.i5_granted */ SELECT CONCAT(b.subject_id, ' ', b.target_key) FROM binding b \
               LEFT JOIN operation o ON o.operation_id = b.granted_by_operation_id \
-              WHERE b.status IN (2, 3) AND (o.operation_id IS NULL OR o.action <> 1 OR o.status <> 3 \
+              WHERE b.status IN (2, 3) AND (o.operation_id IS NULL OR o.action <> 1 \
+                 OR (o.status <> 3 AND COALESCE(b.expires_at > b.updated_at, 1)) \
                  OR o.subject_id <> b.subject_id OR o.target_key <> b.target_key) /*window b.subject_id*/",
     },
     Invariant {

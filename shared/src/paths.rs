@@ -100,18 +100,18 @@ fn is_invisible(c: char) -> bool {
     matches!(c, '\u{00ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
 
-/// Whether the path is below one of the prefixes. A prefix ends with `/`, or is empty and allows everything.
+/// Whether the path is below one of the prefixes. A prefix names a folder and ends with `/`, or names one file, or is empty and allows
+/// everything.
 pub fn is_allowed(path: &str, prefixes: &[String]) -> bool {
-    prefixes.iter().any(|prefix| path.starts_with(prefix.as_str()))
+    prefixes.iter().any(|prefix| if prefix.is_empty() || prefix.ends_with('/') { path.starts_with(prefix.as_str()) } else { path == prefix })
 }
 
 /// Checks a prefix that an operator sets.
 pub fn check_prefix(prefix: &str) -> Result<(), String> {
-    match prefix.strip_suffix('/') {
-        _ if prefix.is_empty() => Ok(()),
-        Some(folder) => check_path(folder).map_err(|why| format!("allowed prefix {prefix:?}: {why}")),
-        None => Err(format!("allowed prefix {prefix:?} does not end with /; it would also allow {prefix}-other/")),
+    if prefix.is_empty() {
+        return Ok(());
     }
+    check_path(prefix.strip_suffix('/').unwrap_or(prefix)).map_err(|why| format!("allowed prefix {prefix:?}: {why}"))
 }
 
 /// An id as a part of a path.

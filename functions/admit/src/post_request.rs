@@ -36,6 +36,17 @@ struct Admitted<'a> {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     target_is_new: bool,
     created_at: &'a str,
+    /// What happens at the end of this grant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    notice: Option<&'a str>,
+}
+
+const ALL_ENDS: &str = "at expires_at all access of this subject to this target ends, also an access that existed before; to get the earlier \
+                        state back instead, send \"temporary\": true";
+const EARLIER_RETURNS: &str = "at expires_at the earlier state of this access returns";
+
+fn notice(request: &request::Request) -> Option<&'static str> {
+    request.expires_at.map(|_| if request.is_temporary { EARLIER_RETURNS } else { ALL_ENDS })
 }
 
 pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request) -> Result<Response<Body>, Problem> {
@@ -45,13 +56,13 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
         (Ok(key), Ok(request)) => (key, request),
         (key, request) => return Err(problems::invalid(key.err().into_iter().chain(request.err().into_iter().flatten()).collect())),
     };
-    let action = request.action;
+    let (action, notice) = (request.action, notice(&request));
     let member =
         Member { principal: caller.principal.clone(), key, operation: OperationId::new(), request, is_operator: caller.is_operator };
     let outcome = redact::holder(state, caller, action, decide(state, member).await?).await?;
     note(&outcome, api_request.as_deref());
     state.start_round(&outcome).await;
-    answer_for(outcome, action)
+    answer_for(outcome, action, notice)
 }
 
 /// Simultaneous requests for one target are admitted together.
@@ -123,9 +134,9 @@ fn without_quotes(text: &str) -> &str {
     text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).unwrap_or(text)
 }
 
-fn answer_for(outcome: AdmitOutcome, action: Action) -> Result<Response<Body>, Problem> {
+fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Result<Response<Body>, Problem> {
     let (status, admission) = admission_of(outcome, action)?;
-    answer::json_at(status, &format!("/requests/{}", admission.operation), &Admitted::of(status, &admission))
+    answer::json_at(status, &format!("/requests/{}", admission.operation), &Admitted { notice, ..Admitted::of(status, &admission) })
 }
 
 fn admission_of(outcome: AdmitOutcome, action: Action) -> Result<(StatusCode, Admission), Problem> {
@@ -173,6 +184,7 @@ impl<'a> Admitted<'a> {
             duplicate: status == StatusCode::OK,
             target_is_new: admission.target_is_new,
             created_at: &admission.created_at,
+            notice: None,
         }
     }
 }
@@ -184,9 +196,13 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
              access was given by hand, an operator can record it with `muster adopt`, or you can send \"change\" with the changes that remove it"
                 .to_owned()
         }
-        (Action::Revoke, Some(status)) if status.is_reappliable() => format!("the access is {status}, so there is nothing to revoke"),
+        (Action::Revoke, Some(status)) if status.is_reappliable() => format!(
+            "the access is {status}, so there is nothing to revoke; if it is on the target branch again, an operator can record that with \
+             `muster adopt`"
+        ),
         (_, Some(AccessStatus::Active)) => {
-            "the access is already ACTIVE with the same content and end; to change or extend it, send the new content or the new end"
+            "the access is already ACTIVE with the same content and end; to change or extend it, send the new content or the new end; if \
+             the target branch differs, an operator can record that with `muster adopt`"
                 .to_owned()
         }
         (Action::Grant, Some(AccessStatus::Failed)) => {
@@ -194,7 +210,7 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
              withdraw the revoke"
                 .to_owned()
         }
-        (Action::Revoke, Some(AccessStatus::Failed)) => "its last request, a grant, is FAILED, so there is nothing to revoke".to_owned(),
+        (Action::Revoke, Some(AccessStatus::Failed)) => "its last request, a revoke, is FAILED; Muster tries that revoke again".to_owned(),
         (_, Some(status)) => format!("the access is {status}: another request for it has not ended; wait for that request, or withdraw it"),
     };
     let state = problems::binding_state(status.map(AccessStatus::name), operation.map(OperationId::as_str));
@@ -230,13 +246,13 @@ mod tests {
     #[test]
     fn every_refusal_has_its_problem_type_and_the_current_state() {
         let operation = OperationId::new();
-        let held = |action, status| answer_for(AdmitOutcome::BindingHeld { status, operation: status.map(|_| operation.clone()) }, action);
+        let held = |action, status| answer_for(AdmitOutcome::BindingHeld { status, operation: status.map(|_| operation.clone()) }, action, None);
         let problem = held(Action::Grant, Some(AccessStatus::Applying)).unwrap_err();
         assert_eq!((problem.kind.status, problem.kind.name), (409, "binding-held"));
         assert_eq!(problem.to_json()["binding"], serde_json::json!({"status": "APPLYING", "operation_id": operation}));
         let problem = held(Action::Revoke, None).unwrap_err();
         assert_eq!((problem.kind.name, &problem.to_json()["binding"]), ("binding-held", &serde_json::Value::Null));
-        let problem = answer_for(AdmitOutcome::SeatsExhausted { capacity: 3, used: 4 }, Action::Grant).unwrap_err();
+        let problem = answer_for(AdmitOutcome::SeatsExhausted { capacity: 3, used: 4 }, Action::Grant, None).unwrap_err();
         assert_eq!((&problem.to_json()["capacity"], &problem.to_json()["used"]), (&3.into(), &4.into()));
         for (outcome, status, name, retry_after_s) in [
             (AdmitOutcome::KeyReused { operation: operation.clone() }, 422, "idempotency-key-reused", None),
@@ -248,7 +264,7 @@ mod tests {
             (AdmitOutcome::ExpiresInThePast, 400, "invalid-request", None),
             (AdmitOutcome::PathRefused { problems: vec!["p".into()] }, 400, "invalid-request", None),
         ] {
-            let problem = answer_for(outcome, Action::Grant).unwrap_err();
+            let problem = answer_for(outcome, Action::Grant, None).unwrap_err();
             assert_eq!((problem.kind.status, problem.kind.name, problem.retry_after_s), (status, name, retry_after_s));
         }
     }

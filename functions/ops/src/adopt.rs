@@ -1,47 +1,47 @@
-//! adopt: stores accesses that the target branch has and that were given without Muster, so that they are accesses like any other.
+//! adopt: makes the database agree with the target branch. It stores the accesses that were given without Muster, and the targets with an
+//! empty list. It records the accesses that the branch does not have any more.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
 use adapters::outbound::Outbound;
 use adapters::relay::Relay;
-use adapters::survey::{Found, changes};
 use serde_json::{Value, json};
 use shared::StoreError;
-use shared::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
-use shared::moment::Moment;
-use shared::request;
-use shared::transactions::adopt::{Adopt, AdoptOutcome, Present};
+use shared::ids::TargetKey;
+use shared::read::{spellings, targets};
 use shared::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use shared::transactions::record_command::RecordCommand;
+use shared::transactions::set_target::SetTarget;
 
-use crate::answer::Answer;
-use crate::branch::{Branch, Scope, Wanted};
+use crate::adoption::{self, Adoption};
+use crate::answer::{Answer, Shown};
+use crate::branch::{self, Branch, Scope, Wanted};
+use crate::differing::{self, Difference, record_gone};
 use crate::fields::Fields;
 
-/// Accesses of one transaction. There are few, because each may be a file that must be read first.
-const AT_ONCE: usize = 200;
-/// Another transaction begins only if this much time is left.
-const TIME_FOR_ONE: Duration = Duration::from_secs(10);
-/// Accesses, files and targets that an answer lists.
+/// The next part of the branch is read only if this much time is left.
+const TIME_FOR_PART: Duration = Duration::from_secs(10);
+/// Accesses that a dry run lists.
 const SHOWN_MAX: usize = 100;
 
-type Key = (SubjectId, TargetKey);
-
-/// Results for the accesses to adopt.
 #[derive(Debug, Default)]
 struct Done {
-    adopted: usize,
-    /// Accesses that were not adopted, because the time was over or they changed meanwhile.
-    left: usize,
-    /// Why this order can never adopt some of the accesses. The keys are these accesses or their targets.
-    refused: BTreeMap<String, String>,
+    adoption: Adoption,
+    /// Accesses on the branch that the database has already.
+    held: usize,
+    targets: usize,
+    vanished: usize,
+    /// The first accesses to adopt.
+    shown: Vec<Value>,
+    unreadable: Shown,
 }
 
 pub async fn adopt<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     let command = fields.command("adopt");
-    let wanted = Wanted::taken(&mut fields);
+    let (wanted, cursor) = (Wanted::taken(&mut fields), branch::after(&mut fields));
     let problems = fields.end(Vec::new());
     let (Some(command), Some(wanted), true) = (command, wanted, problems.is_empty()) else {
         return Ok(Answer::malformed(problems));
@@ -50,112 +50,96 @@ pub async fn adopt<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Field
         Ok(scope) => scope,
         Err(missing) => return Ok(Answer::refused(missing, Value::Null)),
     };
-    let branch = match scope.read(relay).await? {
-        Ok(branch) => branch,
-        Err(error) => {
-            return Ok(Answer::refused(format!("the target branch could not be read, so nothing was written: {error}"), Value::Null));
+    let (mut reader, stored) = (scope.reader(cursor), scope.targets(relay).await?);
+    let (mut done, mut files_left, mut is_first) = (Done::default(), 0, true);
+    while reader.cursor().is_some() && (is_first || Instant::now() + TIME_FOR_PART < stop_at) {
+        let outcome = match reader.read(relay).await? {
+            Ok(branch) => adopt_part(relay, &scope, &stored, &branch, &command, stop_at, &mut done).await?.map(|()| branch),
+            Err(error) => Err(format!("the target branch could not be read, so nothing was written: {error}")),
+        };
+        match outcome {
+            Ok(_) if done.adoption.unreached > 0 => break,
+            Ok(branch) => {
+                done.held += branch.found.accesses.len() - branch.without_access().count();
+                done.unreadable.extend(&branch.found.unreadable);
+                files_left = branch.found.files_left;
+                reader.pass(&branch);
+            }
+            Err(why) if is_first => return Ok(Answer::refused(why, Value::Null)),
+            // The next order begins with this part.
+            Err(_) => break,
         }
+        is_first = false;
+    }
+    let Done { adoption, held, targets, vanished, shown, unreadable } = done;
+    let change = Change { before: Value::Null, after: json!({ "adopted": adoption.adopted }) };
+    let is_dry_run = command.dry_run;
+    let outcome: CommandOutcome<Infallible> = if shown.is_empty() && targets + vanished == 0 {
+        CommandOutcome::Already { state: json!({ "accesses": held }) }
+    } else if is_dry_run {
+        CommandOutcome::WouldDo { change }
+    } else {
+        let concerns = Concerns { partition: Some(scope.partition.key.clone()), ..Concerns::default() };
+        relay.store.run(&RecordCommand { command, concerns, change }).await?
     };
-    let found: Vec<(&Key, &Found)> = branch.without_access().collect();
-    let held = branch.found.accesses.len() - found.len();
-    let unreadable: Vec<&String> = branch.found.unreadable.iter().take(SHOWN_MAX).collect();
-    let detailed = |answer: Answer| answer.with("held", json!(held)).with("unreadable", json!(unreadable));
-    if found.is_empty() {
-        return Ok(detailed(Answer::already(json!({ "accesses": held }))));
-    }
-    if command.dry_run {
-        let shown: Vec<Value> =
-            found.iter().take(SHOWN_MAX).map(|((subject, target), _)| json!({ "subject_id": subject, "target_key": target })).collect();
-        let change = Change { before: Value::Null, after: json!({ "adopted": found.len() }) };
-        let would: CommandOutcome<std::convert::Infallible> = CommandOutcome::WouldDo { change };
-        return Ok(detailed(Answer::from_outcome(would, |never| match never {})).with("accesses", shown.into()));
-    }
-    if !branch.is_settled {
-        let reason = "the target branch changes faster than it can be read; pause the partition until this is done, and order it again";
-        return Ok(detailed(Answer::refused(reason, Value::Null)));
-    }
-    let done = match adopt_all(relay, &scope, &branch, &found, &command, stop_at).await? {
-        Ok(done) => done,
-        Err(why) => return Ok(detailed(Answer::refused(why, Value::Null))),
-    };
-    let change = Change { before: Value::Null, after: json!({ "adopted": done.adopted }) };
-    let concerns = Concerns { partition: Some(scope.partition.key.clone()), ..Concerns::default() };
-    let outcome: CommandOutcome<std::convert::Infallible> = relay.store.run(&RecordCommand { command, concerns, change }).await?;
-    let refused: Vec<&String> = done.refused.values().take(SHOWN_MAX).collect();
-    Ok(detailed(Answer::from_outcome(outcome, |never| match never {})).with("left", json!(done.left)).with("refused", json!(refused)))
+    let mut refused = Shown::default();
+    refused.extend(adoption.refused.into_values());
+    let answer = Answer::from_outcome(outcome, |never| match never {})
+        .with("held", json!(held))
+        .with("targets", json!(targets))
+        .with("vanished", json!(vanished))
+        .with("left", json!(adoption.preempted + adoption.unreached + files_left))
+        .with("refused", refused.sentences())
+        .with("unreadable", unreadable.sentences())
+        .with("unmatched", json!(reader.unmatched()))
+        // Accesses that changed meanwhile are in a part that is done, so the next order must begin at the start.
+        .with("next", branch::next(reader.cursor().filter(|_| adoption.preempted == 0)));
+    Ok(if is_dry_run { answer.with("accesses", shown.into()) } else { answer })
 }
 
-/// The error says why no file could be read.
-async fn adopt_all<F: Forge, E: Outbound>(
+/// The error says why nothing of this part was written.
+async fn adopt_part<F: Forge, E: Outbound>(
     relay: &Relay<F, E>,
     scope: &Scope,
+    stored: &[TargetKey],
     branch: &Branch,
-    found: &[(&Key, &Found)],
     command: &Command,
     stop_at: Instant,
-) -> Result<Result<Done, String>, StoreError> {
-    let mut done = Done::default();
-    let mut elsewhere: BTreeMap<TargetKey, PartitionKey> = BTreeMap::new();
-    for (at, chunk) in found.chunks(AT_ONCE).enumerate() {
-        if at > 0 && Instant::now() + TIME_FOR_ONE > stop_at {
-            done.left += chunk.len();
-            continue;
-        }
-        let files: Vec<&Found> = chunk.iter().map(|(_, found)| *found).collect();
-        let changes = match changes(&relay.forge, &scope.project(), &branch.commit, &files).await {
-            Ok(changes) => changes,
-            Err(error) if at == 0 => return Ok(Err(format!("the files could not be read, so nothing was written: {error}"))),
-            Err(_) => {
-                done.left += chunk.len();
-                continue;
-            }
-        };
-        let mut accesses = Vec::with_capacity(chunk.len());
-        for ((key, _), change) in chunk.iter().zip(changes) {
-            match change.and_then(|change| present(key, change, branch)) {
-                Ok(present) => accesses.push(present),
-                Err(why) => {
-                    done.refused.insert(format!("{} {}", key.0, key.1), format!("{} on {}: {why}", key.0, key.1));
-                }
-            }
-        }
-        loop {
-            accesses.retain(|one| !elsewhere.contains_key(&one.target));
-            if accesses.is_empty() {
-                break;
-            }
-            let (partition, actor) = (scope.partition.key.clone(), command.actor.clone());
-            let transaction = Adopt { partition, accesses: accesses.clone(), actor, reason: command.reason.clone() };
-            match relay.store.run(&transaction).await? {
-                AdoptOutcome::Adopted => done.adopted += accesses.len(),
-                AdoptOutcome::Preempted => done.left += accesses.len(),
-                AdoptOutcome::OtherPartition { target, partition } => {
-                    let why =
-                        format!("target {target} belongs to partition {partition}, and its accesses are read by that partition's layout");
-                    done.refused.insert(target.to_string(), why);
-                    elsewhere.insert(target, partition);
-                    continue;
-                }
-            }
-            break;
+    done: &mut Done,
+) -> Result<Result<(), String>, StoreError> {
+    let compared = match differing::of_part(relay, scope, stored, branch).await? {
+        Ok(compared) => compared,
+        Err(error) => return Ok(Err(format!("the target branch could not be read, so nothing was written: {error}"))),
+    };
+    if let Err(why) = adoption::adopt(relay, scope, branch, command, stop_at, &mut done.adoption).await? {
+        return Ok(Err(why));
+    }
+    let found = branch.without_access().take(SHOWN_MAX - done.shown.len());
+    done.shown.extend(found.map(|((subject, target), _)| json!({ "subject_id": subject, "target_key": target })));
+    // An unreadable file may hide an entry.
+    let is_hidden = |access: &shared::read::accesses::Access| {
+        access.granted.undo.iter().any(|file| branch.found.unreadable.iter().any(|sentence| sentence.starts_with(&file.path)))
+    };
+    for (access, difference) in compared.differing.iter().filter(|(access, _)| !is_hidden(access)) {
+        // A grant by the layout writes its entry over any other. A grant of a file or with its own edits would be refused.
+        if matches!(difference, Difference::Gone) || access.granted.entries.is_some() {
+            done.vanished += usize::from(record_gone(relay, access, command).await?);
         }
     }
-    Ok(Ok(done))
-}
-
-fn present(key: &Key, change: request::Change, branch: &Branch) -> Result<Present, String> {
-    let (subject, target) = key.clone();
-    let content = change.files.first().and_then(|file| file.content.as_deref());
-    let expires_at = content.map_or(Ok(None), expiry_in)?;
-    Ok(Present { subject, target, operation: OperationId::new(), change, expires_at, from: branch.known.get(key).cloned() })
-}
-
-/// The expiry in a file that Muster wrote, for example before its database was lost.
-fn expiry_in(content: &str) -> Result<Option<Moment>, String> {
-    let file: Value = serde_json::from_str(content).unwrap_or_default();
-    match file.get("expires_at") {
-        None | Some(Value::Null) => Ok(None),
-        Some(Value::String(text)) => Moment::parse(text).map(Some).map_err(|why| format!("expires_at of its file {why}")),
-        Some(other) => Err(format!("expires_at of its file is {other}, and no text with a time")),
+    let known: BTreeSet<String> = stored.iter().chain(branch.found.accesses.keys().map(|(_, target)| target)).map(TargetKey::folded).collect();
+    let empty: BTreeMap<String, &TargetKey> = branch.found.targets.iter().map(|target| (target.folded(), target)).collect();
+    for (_, target) in empty.into_iter().filter(|(folded, _)| !known.contains(folded)) {
+        done.targets += usize::from(create_target(relay, scope, target, command).await?);
     }
+    Ok(Ok(()))
+}
+
+/// Returns whether the target is new. A target of another partition stays there.
+async fn create_target<F: Forge, E: Outbound>(relay: &Relay<F, E>, scope: &Scope, target: &TargetKey, order: &Command) -> Result<bool, StoreError> {
+    if targets::target(&relay.store, &spellings::target(&relay.store, target).await?).await?.is_some() {
+        return Ok(false);
+    }
+    let command = Command::new("set_target", order.actor.clone(), order.reason.clone(), order.dry_run);
+    let transaction = SetTarget { target: target.clone(), partition: Some(scope.partition.key.clone()), capacity: None, closed: None, command };
+    Ok(matches!(relay.store.run(&transaction).await?, CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. }))
 }

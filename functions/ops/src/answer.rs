@@ -70,3 +70,28 @@ impl Answer {
         Value::Object(answer)
     }
 }
+
+/// Sentences for an answer. An answer has a limited size, so the last sentence counts those that do not fit.
+#[derive(Debug, Default)]
+pub struct Shown {
+    sentences: Vec<String>,
+    more: usize,
+}
+
+impl Shown {
+    const SENTENCES_MAX: usize = 1_000;
+
+    pub fn extend(&mut self, sentences: impl IntoIterator<Item = impl Into<String>>) {
+        for sentence in sentences {
+            if self.sentences.len() < Self::SENTENCES_MAX {
+                self.sentences.push(sentence.into());
+            } else {
+                self.more += 1;
+            }
+        }
+    }
+
+    pub fn sentences(self) -> Value {
+        self.sentences.into_iter().chain((self.more > 0).then(|| format!("and {} more", self.more))).collect()
+    }
+}

@@ -1,16 +1,18 @@
 //! Compares the accesses of a partition with those on its target branch.
 
+use std::collections::BTreeSet;
+
 use adapters::forge::{Forge, ForgeError, ProjectRef};
 use adapters::outbound::Outbound;
 use adapters::relay::Relay;
-use adapters::survey::{Found, Survey, survey};
+use adapters::survey::{Found, Only, Part, Survey};
+use places::Places;
 use shared::StoreError;
 use shared::ids::{PartitionKey, SubjectId, TargetKey};
-use shared::layout::Layout;
 use shared::read::accesses::{self, AccessStates};
 use shared::read::partitions::{Partition, partition, unknown_partition};
 use shared::read::spellings;
-use shared::read::targets::target;
+use shared::read::targets::{PAGE_MAX, target, targets};
 use shared::state::AccessStatus;
 
 use crate::fields::Fields;
@@ -31,13 +33,33 @@ pub struct Scope {
     pub partition: Partition,
     /// `None`: all targets.
     pub target: Option<TargetKey>,
+    /// `None`: all persons.
+    pub subject: Option<SubjectId>,
+    pub places: Places,
 }
 
-/// The accesses on the branch at a commit, and the stored accesses of the same subjects and targets.
+/// How far the branch was read. An answer gives it as `next`, and the next order continues with it as `after`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Cursor {
+    /// The last target that was read, folded. `None`: no target.
+    target: Option<String>,
+    /// Numbers of the places that have matched so far.
+    matched: BTreeSet<usize>,
+}
+
+/// Reads a branch part by part.
+pub struct Reader<'s> {
+    scope: &'s Scope,
+    survey: Option<Survey<'s>>,
+    cursor: Cursor,
+    is_finished: bool,
+}
+
+/// Some accesses on the branch at a commit, and the stored accesses of the same subjects and targets.
 #[derive(Debug)]
 pub struct Branch {
     pub commit: String,
-    pub found: Survey,
+    pub found: Part,
     pub known: AccessStates,
     /// No commit was added while both were read.
     pub is_settled: bool,
@@ -71,7 +93,7 @@ impl Wanted {
             },
         };
         let found = partition(&relay.store, &key).await?;
-        Ok(found.map(|partition| Scope { partition, target: only }).ok_or_else(|| unknown_partition(&key)))
+        Ok(found.map(|partition| Scope { target: only, ..Scope::of(partition) }).ok_or_else(|| unknown_partition(&key)))
     }
 }
 
@@ -81,39 +103,94 @@ impl Scope {
         ProjectRef { path: settings.project.clone(), id: settings.project_id, target_branch: settings.target_branch.clone() }
     }
 
-    fn layout(&self) -> Layout {
-        let settings = &self.partition.settings;
-        Layout { path_template: settings.path_template.clone(), entry: settings.entry_template.clone() }
+    pub fn of(partition: Partition) -> Self {
+        Self { places: partition.settings.layout().places().into_owned(), partition, target: None, subject: None }
     }
 
-    /// The accesses are read after the branch. Suppose that an access is on the branch but has ended in the database. If no commit was
-    /// added meanwhile, this is a real difference, and not the result of a merge after the branch was read.
-    pub async fn read<F: Forge, E: Outbound>(&self, relay: &Relay<F, E>) -> Result<Result<Branch, ForgeError>, StoreError> {
-        let (project, layout) = (self.project(), self.layout());
-        let mut commit = match relay.forge.target_head(&project).await {
-            Ok(commit) => commit,
-            Err(error) => return Ok(Err(error)),
-        };
+    pub fn reader(&self, cursor: Cursor) -> Reader<'_> {
+        Reader { scope: self, survey: None, cursor, is_finished: false }
+    }
+
+    /// Its stored targets.
+    pub async fn targets<F: Forge, E: Outbound>(&self, relay: &Relay<F, E>) -> Result<Vec<TargetKey>, StoreError> {
+        let mut all: Vec<TargetKey> = self.target.iter().cloned().collect();
+        while self.target.is_none() {
+            let page = targets(&relay.store, Some(&self.partition.key), all.last(), PAGE_MAX).await?;
+            let is_last = page.len() < PAGE_MAX as usize;
+            all.extend(page.into_iter().map(|target| target.key));
+            if is_last {
+                break;
+            }
+        }
+        Ok(all)
+    }
+}
+
+/// Reads `after`, which an earlier answer gave as `next`.
+pub fn after<T: serde::de::DeserializeOwned + Default>(fields: &mut Fields) -> T {
+    let read = fields.text("after").map(|text| serde_json::from_str(&text));
+    read.and_then(|read| read.map_err(|_| fields.wrong("after is not the value that an earlier answer gave as next")).ok()).unwrap_or_default()
+}
+
+/// The value of `next`.
+pub fn next(cursor: Option<impl serde::Serialize>) -> serde_json::Value {
+    cursor.and_then(|cursor| serde_json::to_string(&cursor).ok()).into()
+}
+
+impl Reader<'_> {
+    /// The part at the cursor. The accesses are read after the branch. Suppose that an access is on the branch but has ended in the
+    /// database. If no commit was added meanwhile, this is a real difference, and not the result of a merge after the branch was read.
+    pub async fn read<F: Forge, E: Outbound>(&mut self, relay: &Relay<F, E>) -> Result<Result<Branch, ForgeError>, StoreError> {
         let mut reads = 0;
         loop {
             reads += 1;
-            let mut found = match survey(&relay.forge, &project, &commit, &layout, self.target.as_ref()).await {
-                Ok(found) => found,
+            let (commit, mut found) = match self.part(&relay.forge).await {
+                Ok(read) => read,
                 Err(error) => return Ok(Err(error)),
             };
             found.accesses = spellings::as_stored(&relay.store, found.accesses).await?;
-            found.accesses.retain(|(_, target), _| self.target.as_ref().is_none_or(|only| target == only));
+            found.accesses.retain(|(_, target), _| self.scope.target.as_ref().is_none_or(|only| target == only));
             let known = accesses::states(&relay.store, found.accesses.keys().map(|(subject, target)| (subject, target))).await?;
-            let now = match relay.forge.target_head(&project).await {
-                Ok(now) => now,
+            let is_settled = match relay.forge.target_head(&self.scope.project()).await {
+                Ok(now) => now == commit,
                 Err(error) => return Ok(Err(error)),
             };
-            let is_settled = now == commit;
+            self.survey.take_if(|_| !is_settled);
             if is_settled || reads == READS_MAX {
                 return Ok(Ok(Branch { commit, found, known, is_settled }));
             }
-            commit = now;
         }
+    }
+
+    async fn part<F: Forge>(&mut self, forge: &F) -> Result<(String, Part), ForgeError> {
+        let (scope, project) = (self.scope, self.scope.project());
+        let only = Only { target: scope.target.as_ref(), subject: scope.subject.as_ref() };
+        let survey = match self.survey.take() {
+            Some(survey) => survey,
+            None => Survey::begin(forge, &project, forge.target_head(&project).await?, &scope.places, only).await?,
+        };
+        let survey = self.survey.insert(survey);
+        Ok((survey.commit.clone(), survey.part(forge, &project, self.cursor.target.as_deref()).await?))
+    }
+
+    /// Moves the cursor behind a part that is done.
+    pub fn pass(&mut self, branch: &Branch) {
+        self.cursor.matched.extend(&branch.found.matched);
+        self.cursor.target.clone_from(&branch.found.last);
+        self.is_finished = branch.found.last.is_none();
+    }
+
+    /// `None`: all parts are done.
+    pub fn cursor(&self) -> Option<&Cursor> {
+        Some(&self.cursor).filter(|_| !self.is_finished)
+    }
+
+    /// A sentence for each place that matches nothing. It is known only after all targets were read.
+    pub fn unmatched(&self) -> Vec<String> {
+        let is_known = self.is_finished && self.scope.target.is_none() && self.scope.places.needs_texts();
+        let patterns = self.scope.places.patterns().into_iter().enumerate();
+        let unmatched = patterns.filter(|(number, _)| is_known && !self.cursor.matched.contains(number));
+        unmatched.map(|(number, path)| format!("place {} ({path}) matches nothing; check its path and at", number + 1)).collect()
     }
 }
 

@@ -1,13 +1,27 @@
-//! Compares accesses with the target branch, for `drift` and the audit.
+//! Compares accesses with the target branch, for `drift`, `adopt` and the audit.
 
 use std::collections::BTreeMap;
 
 use adapters::contents::base;
 use adapters::forge::{Forge, ForgeError, ProjectRef};
+use adapters::outbound::Outbound;
+use adapters::relay::Relay;
+use adapters::survey::Found;
+use places::Places;
 use serde_json::{Value, json};
-use shared::decide::render::{Members, render};
-use shared::ids::OperationId;
-use shared::read::accesses::Access;
+use shared::StoreError;
+use shared::decide::landed::unheld_wishes;
+use shared::decide::render::{Listed, Members, render, texts_of};
+use shared::ids::{OperationId, TargetKey};
+use shared::read::accesses::{self, Access};
+use shared::request::{Change, Purpose, PurposeKind};
+use shared::transactions::command::{self, Command, Concerns};
+use shared::transactions::record_command::RecordCommand;
+
+use crate::branch::{Branch, Scope};
+
+/// Accesses that are compared at once.
+const AT_ONCE: usize = 500;
 
 /// Accesses that differ from their grants, by the granting request.
 pub(crate) type Differing = BTreeMap<OperationId, Difference>;
@@ -21,25 +35,105 @@ pub(crate) enum Difference {
     },
 }
 
-pub(crate) async fn compared<F: Forge>(forge: &F, project: &ProjectRef, accesses: &[&Access]) -> Result<Differing, ForgeError> {
-    let members: Members = accesses.iter().map(|access| (access.granted_by.clone(), access.granted.lasting())).collect();
+/// The stored accesses of some targets, compared with the branch.
+#[derive(Debug, Default)]
+pub(crate) struct Comparison {
+    pub looked_at: usize,
+    pub differing: Vec<(Access, Difference)>,
+}
+
+pub(crate) async fn compared<F: Forge>(forge: &F, project: &ProjectRef, places: &Places, accesses: &[&Access]) -> Result<Differing, ForgeError> {
+    if accesses.is_empty() {
+        return Ok(Differing::new());
+    }
+    let member = |access: &&Access| {
+        let named = places::Access { subject: access.subject.to_string(), target: access.target.to_string() };
+        (access.granted_by.clone(), Change { purpose: Some(Purpose { access: named, kind: PurposeKind::Grant }), ..access.granted.lasting() })
+    };
+    let members: Members = accesses.iter().map(member).collect();
     let head = forge.target_head(project).await?;
-    let rendered = render(&members, &base(forge, project, &head, &members).await?, &[String::new()]);
-    let mut differing: Differing = members.into_iter().map(|(operation, _)| (operation, Difference::Gone)).collect();
-    for operation in &rendered.idle {
-        differing.remove(operation);
+    let files = base(forge, project, &head, places, &members).await?;
+    let rendered = render(&members, &files, &[String::new()]);
+    let mut differing: Differing = members.iter().map(|(operation, _)| (operation.clone(), Difference::Gone)).collect();
+    for idle in &rendered.idle {
+        differing.remove(&idle.operation);
     }
     differing.extend(rendered.expelled.into_iter().map(|one| (one.operation, Difference::Changed { reason: one.reason })));
+    let listed = Listed::read(places, &texts_of(places, &files));
+    let wishes: BTreeMap<&OperationId, _> = members.iter().filter_map(|(operation, change)| Some((operation, change.wish()?))).collect();
+    for one in unheld_wishes(places, &members, &files) {
+        let is_gone = wishes.get(&one.operation).is_some_and(|wish| listed.of(&wish.access).is_empty());
+        differing.insert(one.operation, if is_gone { Difference::Gone } else { Difference::Changed { reason: one.reason } });
+    }
     Ok(differing)
+}
+
+/// Compares the stored accesses of those `targets` that are in this part of the branch.
+pub(crate) async fn of_part<F: Forge, E: Outbound>(
+    relay: &Relay<F, E>,
+    scope: &Scope,
+    targets: &[TargetKey],
+    branch: &Branch,
+) -> Result<Result<Comparison, ForgeError>, StoreError> {
+    let targets: Vec<TargetKey> = targets.iter().filter(|target| branch.found.has(target)).cloned().collect();
+    let mut comparison = Comparison::default();
+    for targets in targets.chunks(AT_ONCE) {
+        let mut some = accesses::of_targets(&relay.store, targets, None, AT_ONCE).await?;
+        loop {
+            comparison.looked_at += some.len();
+            let doubtful: Vec<&Access> = some.iter().filter(|access| !is_as_granted(access, branch)).collect();
+            let mut found = match compared(&relay.forge, &scope.project(), &scope.places, &doubtful).await {
+                Ok(found) => found,
+                Err(error) => return Ok(Err(error)),
+            };
+            for access in doubtful {
+                let Some(difference) = found.remove(&access.granted_by) else { continue };
+                if accesses::is_active_still(&relay.store, access).await? {
+                    comparison.differing.push((access.clone(), difference));
+                }
+            }
+            if some.len() < AT_ONCE {
+                break;
+            }
+            some = accesses::of_targets(&relay.store, targets, some.last(), AT_ONCE).await?;
+        }
+    }
+    Ok(Ok(comparison))
+}
+
+/// Whether the survey has already shown that the branch has the access as it was granted.
+fn is_as_granted(access: &Access, branch: &Branch) -> bool {
+    match (branch.found.accesses.get(&(access.subject.clone(), access.target.clone())), &access.granted.files[..]) {
+        (Some(Found::Entries(found)), _) => found.entries == access.granted.entries,
+        (Some(Found::File { path, blob_id }), [file]) if access.granted.edits.is_empty() => {
+            file.path == *path && file.content.as_deref().is_some_and(|content| shared::request::blob_id(content) == *blob_id)
+        }
+        _ => false,
+    }
 }
 
 pub(crate) fn described(access: &Access, difference: &Difference) -> Value {
     let reason = match difference {
-        Difference::Gone => "its change is missing on the target branch; after an audit has recorded this, a new grant writes it again",
+        Difference::Gone => "its change is missing on the target branch; after adopt or an audit has recorded this, a new grant writes it again",
         Difference::Changed { reason } => reason,
     };
     json!({
         "subject_id": access.subject, "target_key": access.target, "operation_id": access.granted_by,
         "gone": matches!(difference, Difference::Gone), "reason": reason,
     })
+}
+
+/// Records that the branch does not have the access as it was granted, so that a new grant may write it again. There is one record for each
+/// grant, and admission finds it by its key. Returns whether the record is new.
+pub(crate) async fn record_gone<F: Forge, E: Outbound>(relay: &Relay<F, E>, access: &Access, order: &Command) -> Result<bool, StoreError> {
+    let reason = "its change is missing on the target branch";
+    let Some(token) = access.granted_by.bytes() else { return Ok(false) };
+    let command = Command { token, ..Command::new("vanished", order.actor.clone(), reason, order.dry_run) };
+    if command.is_recorded(&relay.store).await? {
+        return Ok(false);
+    }
+    let concerns = Concerns { operation: Some(access.granted_by.clone()), ..Concerns::default() };
+    let change = command::Change { before: Value::Null, after: json!({ "gone": true }) };
+    let _ = relay.store.run(&RecordCommand { command, concerns, change }).await?;
+    Ok(true)
 }

@@ -5,6 +5,7 @@
 
 mod accept;
 mod adopt;
+mod adoption;
 mod answer;
 mod audit;
 mod batches;
@@ -15,6 +16,7 @@ mod drift;
 mod fields;
 mod forget;
 mod looks;
+mod offboard;
 mod operations;
 mod partitions;
 mod plan;
@@ -84,6 +86,7 @@ actions! { |relay, fields, stop_at|
     Writes "recover" => recover::recover(relay, fields),
     Writes "reopen" => reopen::reopen(relay, fields),
     Writes "adopt" => adopt::adopt(relay, fields, stop_at),
+    Writes "offboard" => offboard::offboard(relay, fields, stop_at),
     Reads "drift" => drift::drift(relay, fields, stop_at),
     Writes "audit" => audit::audit(relay, fields, stop_at),
     Writes "purge" => retention::purge(relay, fields, stop_at),

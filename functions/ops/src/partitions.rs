@@ -8,7 +8,7 @@ use adapters::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::ids::PartitionKey;
-use shared::layout::EntryTemplate;
+use shared::layout::Listing;
 use shared::moment::Moment;
 use shared::read::partitions::{EXCEPT_REVOKES, partition, partitions};
 use shared::settings::limits::{Limits, LimitsWish};
@@ -75,7 +75,8 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         project: fields.text("project"),
         target_branch: fields.text("target_branch"),
         path_template: fields.text("path_template"),
-        entry_template: entry_template(fields),
+        entry_template: listing(fields, "entry_template", Listing::of_entry_template),
+        places: listing(fields, "places", Listing::of_places),
         allowed_prefixes: fields.texts("allowed_prefixes"),
         message_template: fields.text("message_template"),
         limits,
@@ -84,21 +85,13 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
     }
 }
 
-/// `null` removes the template.
-fn entry_template(fields: &mut Fields) -> Option<Option<EntryTemplate>> {
-    let value = fields.value_or_null("entry_template")?;
+/// `null` removes the setting.
+fn listing(fields: &mut Fields, name: &str, parse: fn(Value) -> Result<Listing, Vec<String>>) -> Option<Option<Listing>> {
+    let value = fields.value_or_null(name)?;
     if value.is_null() {
         return Some(None);
     }
-    match serde_json::from_value(value) {
-        Ok(entry) => Some(Some(entry)),
-        Err(why) => {
-            fields.wrong(format!(
-                "entry_template is not like {{\"path\": \"teams/{{target_key}}.yaml\", \"at\": [\"members\"], \"value\": \"{{subject_id}}\"}}: {why}"
-            ));
-            None
-        }
-    }
+    parse(value).map_err(|problems| problems.into_iter().for_each(|problem| fields.wrong(problem))).ok().map(Some)
 }
 
 /// The forge's answer about the project.

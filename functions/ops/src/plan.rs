@@ -13,8 +13,9 @@ use shared::decide::claim_set::Candidate;
 use shared::decide::render::{Members, Rendered};
 use shared::decide::words::{asked, words};
 use shared::ids::{OperationId, PartitionKey};
+use shared::read::changes;
 use shared::read::partitions::unknown_partition;
-use shared::read::plan::{Plan, contents, plan};
+use shared::read::plan::{Plan, plan};
 use shared::request::Change;
 
 use crate::answer::Answer;
@@ -32,7 +33,7 @@ pub async fn show<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields
         return Ok(Answer::refused(unknown_partition(&key), Value::Null));
     };
     let chosen: Vec<&OperationId> = plan.seen.chosen.members.iter().map(|one| &one.operation).collect();
-    let members = contents(&relay.store, &chosen).await?;
+    let members = changes::changes(&relay.store, &chosen).await?;
     let changes = match tokio::time::timeout(FORGE_LIMIT, changes(&relay.forge, &plan, &members)).await {
         Ok(Ok(changes)) => changes,
         Ok(Err(error)) => json!({ "unknown": error.to_string() }),
@@ -89,7 +90,7 @@ async fn changes<F: Forge>(forge: &F, plan: &Plan, members: &Members) -> Result<
     let settings = &plan.partition.settings;
     let project = ProjectRef { path: settings.project.clone(), id: settings.project_id, target_branch: settings.target_branch.clone() };
     let start_sha = forge.target_head(&project).await?;
-    let (_, rendered) = first_rendering(forge, &project, &start_sha, members, &settings.allowed_prefixes).await?;
+    let (_, rendered) = first_rendering(forge, &project, &start_sha, &settings.layout().places(), members, &settings.allowed_prefixes).await?;
     Ok(summary(&start_sha, &rendered))
 }
 

@@ -154,7 +154,7 @@ async fn find_on_target<F: Forge, E: Outbound>(
             Ok(Containment::Yes { commit } | Containment::OtherContent { commit, .. }) => commit,
             Err(error) => return Ok(Err(error)),
         };
-        match missing(&relay.forge, &project, &start_sha, &commit, &member, Judged::AsRendered).await {
+        match missing(&relay.forge, &project, &start_sha, &commit, &batch.layout.places(), &member, Judged::AsRendered).await {
             Ok(missing) if missing.is_empty() => return Ok(Ok(Containment::Yes { commit })),
             Ok(_) => found = Containment::OtherContent { commit, paths: paths_of(&member[0].1) },
             Err(error) => return Ok(Err(error)),
@@ -165,7 +165,8 @@ async fn find_on_target<F: Forge, E: Outbound>(
 
 fn paths_of(change: &Change) -> Vec<String> {
     let edited = change.all_edits_by_path().into_keys().map(str::to_owned);
-    change.all_files().map(|file| file.path.clone()).chain(edited).collect()
+    let listed = change.undo.iter().filter(|_| change.entries.is_some()).map(|file| file.path.clone());
+    change.all_files().map(|file| file.path.clone()).chain(edited).chain(listed).collect()
 }
 
 fn explain(refusal: RecoverOutcome, operation: &OperationId, wish: Wish, now: Value) -> Answer {

@@ -34,7 +34,7 @@ pub(super) async fn reject_expired_requests<F: Forge, E: Outbound>(
     Ok(rows.counted())
 }
 
-/// Admits a revoke for every access that has expired.
+/// Admits a request for every access that has expired: a grant that restores its earlier state, or else a revoke.
 pub(super) async fn revoke_expired_accesses<F: Forge, E: Outbound>(
     relay: &Relay<F, E>,
     report: &mut SweepReport,
@@ -42,10 +42,21 @@ pub(super) async fn revoke_expired_accesses<F: Forge, E: Outbound>(
 ) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
     while let Some(access) = rows.next(expiry::expired_accesses(&relay.store, rows.page())).await? {
-        let is_admitted = revoke_expired(relay, access, report).await?;
+        let is_admitted = restore_earlier(relay, &access, report).await? || revoke_expired(relay, access, report).await?;
         rows.note(if is_admitted { Handled::Counted } else { Handled::Left });
     }
     Ok(rows.counted())
+}
+
+/// Returns whether the earlier state is on its way. If Muster refuses to restore it, the whole access must end.
+async fn restore_earlier<F: Forge, E: Outbound>(relay: &Relay<F, E>, access: &ExpiredAccess, report: &mut SweepReport) -> Result<bool, StoreError> {
+    let Some(earlier) = noted(expiry::earlier_state(&relay.store, access).await.map(Some), report)? else { return Ok(true) };
+    let Some(earlier) = earlier else { return Ok(false) };
+    let key = RequestKey::parse(format!("restore-{}", access.idempotency_key()))?;
+    let request = Request::restoring(access.subject.clone(), access.target.clone(), earlier);
+    let member = Member { principal: Principal::expiry(), key, operation: OperationId::new(), request, is_operator: true };
+    let outcome = noted(admit_one(&relay.store, member, true).await.map(Some), report)?;
+    Ok(matches!(outcome, None | Some(AdmitOutcome::Admitted(_) | AdmitOutcome::Replayed(_) | AdmitOutcome::Preempted | AdmitOutcome::Unknown)))
 }
 
 /// Returns whether the revoke was admitted now.

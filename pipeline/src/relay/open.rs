@@ -4,7 +4,7 @@
 //! of the attempt before it.
 
 use shared::decide::message::title;
-use shared::decide::render::{Members, Rendered, RenderedFile, render};
+use shared::decide::render::{Expelled, Members, Rendered, RenderedFile, render_with_places};
 use shared::decide::words::words;
 use shared::ids::ClaimToken;
 use shared::read::batch::{self, Batch};
@@ -58,7 +58,7 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
                 by: signature("render"),
                 merge_sha: None,
                 code: Some(ALREADY_APPLIED),
-                missing: Missing::default(),
+                missing: Missing { members: rendered.expelled, is_accepted: false },
             };
             let _ = self.store.run(&transaction).await?;
             return Ok(Performed::Done);
@@ -114,15 +114,20 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
     /// Renders the batch on its start commit, which is stored first.
     async fn rendered(&self, batch: &Batch, project: &ProjectRef) -> Result<Start, EffectError> {
         let mut members = batch::contents(&self.store, batch.id).await?;
+        let places = batch.layout.places();
         let (start_sha, base) = match &batch.start_sha {
-            Some(start_sha) => (start_sha.clone(), base(&self.forge, project, start_sha, &members).await?),
+            Some(start_sha) => (start_sha.clone(), base(&self.forge, project, start_sha, &places, &members).await?),
             None => {
                 let head = self.forge.target_head(project).await?;
-                let (base, first) = first_rendering(&self.forge, project, &head, &members, &batch.allowed_prefixes).await?;
+                let (base, first) = first_rendering(&self.forge, project, &head, &places, &members, &batch.allowed_prefixes).await?;
                 let Rendered { expelled, idle, learnt, .. } = first;
                 let transaction =
                     RecordRender { batch: batch.id, by: signature("render"), start_sha: head.clone(), expelled, idle, learnt };
-                match self.store.run(&transaction).await? {
+                let outcome = self.store.run(&transaction).await?;
+                if matches!(outcome, RecordRenderOutcome::Recorded { .. } | RecordRenderOutcome::Emptied) {
+                    report_expelled_revokes(&members, &transaction.expelled);
+                }
+                match outcome {
                     RecordRenderOutcome::Recorded { .. } => {}
                     RecordRenderOutcome::Preempted => return Ok(Start::Preempted),
                     RecordRenderOutcome::Emptied | RecordRenderOutcome::UnknownBatch => return Ok(Start::Ended),
@@ -132,8 +137,18 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
             }
         };
         // The remaining members were rendered when the start was stored, so later changes of the prefixes do not matter.
-        let rendered = render(&members, &base, &[String::new()]);
+        let rendered = render_with_places(&places, &members, &base, &[String::new()]);
         Ok(Start::Rendered(start_sha, members, rendered))
+    }
+}
+
+/// The access of such a revoke stays, so an operator must know.
+fn report_expelled_revokes(members: &Members, expelled: &[Expelled]) {
+    for Expelled { operation, code, .. } in expelled {
+        let wish = members.iter().find(|(member, _)| member == operation).and_then(|(_, change)| change.wish());
+        if wish.is_some_and(|wish| wish.attributes.is_none()) {
+            tracing::error!(event = "alarm", alarm = "access_not_revoked", %operation, code);
+        }
     }
 }
 

@@ -125,11 +125,11 @@ pub(super) async fn ask_target<F: Forge, E: Outbound>(
         let project = project_of(batch);
         let (commit, is_exact) = match relay.forge.target_contains(&project, &carried).await? {
             Containment::No => return Ok(Landed::without_commit(OnTarget::No)),
-            Containment::Yes { commit } => (commit, members.iter().all(|(_, change)| change.all_edits().next().is_none())),
+            Containment::Yes { commit } => (commit, members.iter().all(|(_, change)| change.all_edits().next().is_none() && change.wish().is_none())),
             Containment::OtherContent { commit, .. } => (commit, false),
         };
         let missing =
-            if is_exact { Vec::new() } else { missing(&relay.forge, &project, start_sha, &commit, &members, Judged::AsRendered).await? };
+            if is_exact { Vec::new() } else { missing(&relay.forge, &project, start_sha, &commit, &batch.layout.places(), &members, Judged::AsRendered).await? };
         if !missing.is_empty() {
             // The log does not contain the paths, because they contain names of people.
             tracing::warn!(event = "other_content", batch = %batch.id, commit, members = missing.len());
@@ -162,7 +162,7 @@ pub async fn held_now<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch)
     let held = async {
         let head_sha = relay.forge.target_head(&project).await?;
         let start = batch.start_sha.as_deref().unwrap_or(&head_sha);
-        let missing = missing(&relay.forge, &project, start, &head_sha, &members, Judged::AsItIs).await?;
+        let missing = missing(&relay.forge, &project, start, &head_sha, &batch.layout.places(), &members, Judged::AsItIs).await?;
         Ok(Held { head_sha, missing })
     };
     Ok(held.await)

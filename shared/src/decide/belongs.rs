@@ -5,14 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edits::{Action as Edited, Edit, Step, collide};
 use percent_encoding::percent_decode_str;
-use serde_json::Value;
+use places::{Access, Places};
 
 use crate::ids::{SubjectId, TargetKey};
-use crate::layout::{EntryTemplate, Layout};
+use crate::layout::{Layout, folded};
 use crate::paths::{self, folders_above};
-use crate::request::{Base, Change, FileChange, FileEdit, Request};
+use crate::request::{Base, Change, FileChange, Request};
 
 /// Most parts of a path that are looked up as ids. No layout is deeper.
 const DEPTH_MAX: usize = 8;
@@ -29,10 +28,11 @@ pub struct Neighbours {
     pub subjects: BTreeSet<String>,
 }
 
-/// Ids that the parts of these paths may contain in encoded form.
+/// Ids that the parts of these paths may contain, encoded or not.
 pub fn named_ids<'p>(paths: impl IntoIterator<Item = &'p str>) -> BTreeSet<String> {
     let parts = paths.into_iter().flat_map(|path| path.split('/').take(DEPTH_MAX));
-    parts.filter_map(|part| decoded(part).filter(|id| SubjectId::parse(id.as_str()).is_ok())).collect()
+    let id = |part: &str| Some(SubjectId::parse(percent_decode_str(part).decode_utf8().ok()?.into_owned()).ok()?.to_string());
+    parts.filter_map(id).collect()
 }
 
 /// How a change writes a file.
@@ -62,9 +62,9 @@ pub fn others_paths(request: &Request, change: &Change, layout: &Layout, neighbo
     let mut problems: Vec<String> = files
         .chain(edited)
         .filter_map(|(path, doing)| {
-            let why = match &layout.entry {
+            let why = match &layout.listing {
                 None => by_layout(&layout.path_template, request, path, doing, neighbours),
-                Some(entry) => by_entry(entry, request, change, path),
+                Some(listing) => by_places(&listing.places, request, change, path),
             };
             let why = why.or_else(|| by_creator(request, path, doing, neighbours))?;
             Some(format!("path {path:?} {why}; only an operator may change it with this request"))
@@ -75,60 +75,34 @@ pub fn others_paths(request: &Request, change: &Change, layout: &Layout, neighbo
 }
 
 fn by_layout(template: &str, request: &Request, path: &str, doing: Doing, neighbours: &Neighbours) -> Option<&'static str> {
+    let places = Places::of_path_template(template);
+    let access_of = |path: &str| places.read(path, "").entries.into_iter().next().map(|entry| entry.access);
     if path == paths::from_template(template, &request.subject, &request.target) {
         return None;
     }
-    match ids_in(template, path) {
-        Some(ids) if ids.are_of(request) => return None,
-        Some(_) => return Some("is reserved for another access by the layout of the partition"),
-        None => {}
+    if let Some(access) = access_of(path) {
+        return (folded(&access) != folded(&request.access())).then_some("is reserved for another access by the layout of the partition");
     }
     if doing == Doing::Deleting {
         return None;
     }
-    if folders_above(path).any(|folder| ids_in(template, folder).is_some()) {
+    if folders_above(path).any(|folder| access_of(folder).is_some()) {
         return Some("lies below the file of an access");
     }
     // Refuses a file at a path where the accesses of a known target or person need a folder.
-    let folder = folders_above(template).find_map(|folder| ids_in(folder, path))?;
-    let is_known = folder.target.is_some_and(|id| neighbours.targets.contains(&id))
-        || folder.subject.is_some_and(|id| neighbours.subjects.contains(&id));
-    is_known.then_some("is a folder for other accesses in the layout of the partition")
+    let is_known = |folder: &str| {
+        let below = paths::from_template(&template[folder.len()..], &request.subject, &request.target);
+        access_of(&format!("{path}{below}")).is_some_and(|Access { subject, target }| {
+            folder.contains(TARGET) && neighbours.targets.contains(&target) || folder.contains(SUBJECT) && neighbours.subjects.contains(&subject)
+        })
+    };
+    folders_above(template).any(is_known).then_some("is a folder for other accesses in the layout of the partition")
 }
 
-fn by_entry(entry: &EntryTemplate, request: &Request, change: &Change, path: &str) -> Option<&'static str> {
-    if path != paths::from_template(&entry.path, &request.subject, &request.target) {
-        return ids_in(&entry.path, path).map(|_| "contains the accesses of another target in the layout of the partition");
-    }
-    let is_whole = change.files.iter().any(|file| file.path == path);
-    let touches_others = |file: &FileEdit| file.path == path && !is_own_entry(entry, request, &file.edit);
-    (is_whole || change.edits.iter().any(touches_others)).then_some("also contains accesses of other people")
-}
-
-/// Whether the edit changes only the entry of this request's subject in the list of accesses.
-fn is_own_entry(entry: &EntryTemplate, request: &Request, edit: &Edit) -> bool {
-    let Some(own) = entry.place(request) else { return false };
-    let list = Edit { action: Edited::Unset, was: None, create: false, ..own.clone() };
-    if !collide(&list, edit) {
-        return true;
-    }
-    let name = |edit: &Edit| match &edit.action {
-        Edited::Add { value, by: Some(key) } | Edited::Remove { value, by: Some(key) } => value.get(key).cloned(),
-        Edited::Add { value, by: None } | Edited::Remove { value, by: None } => Some(value.clone()),
-        Edited::Set(_) | Edited::Unset => None,
-    };
-    if edit.at == own.at {
-        return name(edit).is_some() && name(edit) == name(&own);
-    }
-    // The edit changes a place inside one item of the list. The name of the entry selects this item.
-    let by = match &own.action {
-        Edited::Add { by, .. } | Edited::Remove { by, .. } => by.as_deref(),
-        Edited::Set(_) | Edited::Unset => None,
-    };
-    match (edit.at.strip_prefix(&own.at[..]), by) {
-        (Some([Step::Item(pairs), ..]), Some(by)) => pairs.get(by).is_some() && pairs.get(by) == name(&own).as_ref(),
-        _ => false,
-    }
+fn by_places(places: &Places, request: &Request, change: &Change, path: &str) -> Option<&'static str> {
+    let whole = change.files.iter().filter(|file| file.path == path).map(|_| None);
+    let edits = change.edits.iter().filter(|file| file.path == path).map(|file| Some(&file.edit));
+    whole.chain(edits).find_map(|edit| places.touches_others(&request.access(), path, edit))
 }
 
 /// A file that an access of the same target created may be changed by a request that names its present content.
@@ -139,72 +113,11 @@ fn by_creator(request: &Request, path: &str, doing: Doing, neighbours: &Neighbou
     (doing != Doing::Making && !is_own && !is_of_team).then_some("was created by another access, which still exists")
 }
 
-/// Ids that a path contains at the placeholders of a template.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-struct Ids {
-    subject: Option<String>,
-    target: Option<String>,
-}
-
-impl Ids {
-    /// Whether these are the ids of the request, in any spelling.
-    fn are_of(&self, request: &Request) -> bool {
-        let is = |id: &Option<String>, folded: String| {
-            id.as_ref().is_none_or(|id| SubjectId::parse(id.as_str()).is_ok_and(|id| id.folded() == folded))
-        };
-        is(&self.subject, request.subject.folded()) && is(&self.target, request.target.folded())
-    }
-}
-
-/// The ids for which the template gives this path. `None`: the template never gives this path.
-fn ids_in(template: &str, path: &str) -> Option<Ids> {
-    fits(template, path, Ids::default())
-}
-
-fn fits(template: &str, path: &str, ids: Ids) -> Option<Ids> {
-    for mark in [SUBJECT, TARGET] {
-        let Some(rest) = template.strip_prefix(mark) else { continue };
-        let is_encoded = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~%".contains(&byte);
-        let longest = path.bytes().take_while(|byte| is_encoded(*byte)).count();
-        return (1..=longest).rev().find_map(|end| {
-            let id = decoded(&path[..end])?;
-            let mut ids = ids.clone();
-            let slot = if mark == SUBJECT { &mut ids.subject } else { &mut ids.target };
-            if slot.as_ref().is_some_and(|known| *known != id) {
-                return None;
-            }
-            *slot = Some(id);
-            fits(rest, &path[end..], ids)
-        });
-    }
-    match template.chars().next() {
-        None => path.is_empty().then_some(ids),
-        Some(character) => fits(&template[character.len_utf8()..], path.strip_prefix(character)?, ids),
-    }
-}
-
-/// The id that is encoded in this part of a path.
-fn decoded(part: &str) -> Option<String> {
-    let id = SubjectId::parse(percent_decode_str(part).decode_utf8().ok()?.into_owned()).ok()?;
-    (paths::encoded(id.as_str()) == part).then(|| id.to_string())
-}
-
-impl EntryTemplate {
-    /// The entry of the request's subject, without its attributes.
-    fn place(&self, request: &Request) -> Option<Edit> {
-        let mut known = request.clone();
-        for name in self.attributes() {
-            known.attributes.entry(name).or_insert(Value::from("a"));
-        }
-        self.edit(&known).ok().map(|file| file.edit)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     fn problems(layout: &Layout, change: &Value, neighbours: &Neighbours) -> Vec<String> {
         let body = json!({ "subject_id": "ann", "target_key": "db", "action": "grant", "change": change });
@@ -221,7 +134,7 @@ mod tests {
 
     #[test]
     fn the_layout_determines_which_access_owns_a_file() {
-        let layout = Layout { path_template: "access/{target_key}/{subject_id}.json".into(), entry: None };
+        let layout = Layout { path_template: "access/{target_key}/{subject_id}.json".into(), listing: None };
         let known = Neighbours { targets: BTreeSet::from(["vic".to_owned()]), ..Neighbours::default() };
         for (path, content, said) in [
             ("access/db/ann.json", Some("x"), None),
@@ -234,7 +147,8 @@ mod tests {
             ("access/team", Some("x"), None),
             ("access/db/ben.json/x", Some("x"), Some("lies below the file")),
             ("access/db/notes.txt", Some("x"), None),
-            ("access/db/größe.json", Some("x"), None),
+            ("access/db/größe.json", Some("x"), Some("reserved for another access")),
+            ("access/db/hand@example.com.json", None, Some("reserved for another access")),
             ("access/db/deep/ann.json", Some("x"), None),
         ] {
             let found = problems(&layout, &file(path, content), &known);
@@ -248,7 +162,7 @@ mod tests {
     #[test]
     fn a_request_cannot_change_the_entry_of_another_person() {
         let entry = json!({ "path": "teams/{target_key}.yaml", "at": ["members"], "value": { "user": "{subject_id}", "role": "{attributes.role}" } });
-        let layout = Layout { path_template: String::new(), entry: Some(serde_json::from_value(entry).unwrap()) };
+        let layout = Layout { path_template: String::new(), listing: Some(crate::layout::Listing::of_entry_template(entry).unwrap()) };
         let edit = |path: &str, edit: Value| {
             let mut edit = edit;
             edit["path"] = path.into();
@@ -265,7 +179,7 @@ mod tests {
 
     #[test]
     fn a_file_belongs_to_the_access_that_created_it() {
-        let layout = Layout { path_template: "access/{target_key}/{subject_id}.json".into(), entry: None };
+        let layout = Layout { path_template: "access/{target_key}/{subject_id}.json".into(), listing: None };
         let made_by = |subject: &str, target: &str| Neighbours {
             creators: BTreeMap::from([(
                 "access/team".to_owned(),

@@ -7,7 +7,7 @@ use crate::ids::{SubjectId, composed, folded};
 use crate::paths::encoded;
 
 /// Members of stored JSON that contain a fixed word of Muster, or a name that is not a person's. They are never changed.
-const OTHER_MEMBERS: [&str; 14] = [
+const OTHER_MEMBERS: [&str; 15] = [
     "type",
     "status",
     "action",
@@ -20,6 +20,7 @@ const OTHER_MEMBERS: [&str; 14] = [
     "target_branch",
     "path_template",
     "entry_template",
+    "places",
     "allowed_prefixes",
     "message_template",
 ];

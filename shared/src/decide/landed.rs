@@ -5,8 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Edit;
+use places::{Places, Wish};
 
-use crate::decide::render::{BaseFile, BaseFiles, Expelled};
+use crate::decide::render::{BaseFile, BaseFiles, Expelled, texts_of};
 use crate::ids::OperationId;
 use crate::request::{Change, FileChange, blob_id};
 
@@ -42,6 +43,17 @@ pub fn missing(members: &[(OperationId, Change)], start: &BaseFiles, now: &BaseF
         Some(Expelled { operation: operation.clone(), code: OTHER_CONTENT, reason })
     });
     missing.collect()
+}
+
+/// The members that want entries which the layout does not find, or whose removed entries it still finds.
+pub fn unheld_wishes(places: &Places, members: &[(OperationId, Change)], now: &BaseFiles) -> Vec<Expelled> {
+    let (operations, wishes): (Vec<&OperationId>, Vec<Wish>) =
+        members.iter().filter_map(|(operation, change)| Some((operation, change.wish()?))).unzip();
+    let unheld = operations.into_iter().zip(places.holds(&texts_of(places, now), &wishes)).filter_map(|(operation, held)| {
+        let reason = format!("the merged content differs from the request: {}", held.err()?);
+        Some(Expelled { operation: operation.clone(), code: OTHER_CONTENT, reason })
+    });
+    unheld.collect()
 }
 
 fn is_exact(file: &FileChange, now: Option<&BaseFile>) -> bool {
@@ -83,7 +95,8 @@ fn unheld_edits<'m>(members: &'m [(OperationId, Change)], now: &BaseFiles) -> BT
     let mut by_path: BTreeMap<&str, (Vec<&OperationId>, Vec<Vec<Edit>>)> = BTreeMap::new();
     for (operation, change) in members {
         // In the files that the change edits, its own edits are compared. In all other files, the earlier grant's edits must be undone.
-        let mut wanted = change.instead_of.as_deref().map(Change::edits_by_path).unwrap_or_default();
+        // A grant by the layout may write its entry where the earlier one was.
+        let mut wanted = change.instead_of.as_deref().filter(|_| change.entries.is_none()).map(Change::edits_by_path).unwrap_or_default();
         wanted.extend(change.edits_by_path());
         for (path, edits) in wanted {
             let (operations, lists) = by_path.entry(path).or_default();

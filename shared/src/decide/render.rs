@@ -1,5 +1,6 @@
 //! Renders the changes of a batch on its start commit.
 
+mod entries;
 mod misfit;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,6 +10,7 @@ use edits::Edit;
 use crate::ids::OperationId;
 use crate::paths;
 use crate::request::{Change, FileChange, FileEdit, blob_id, tells_its_opposite};
+pub use entries::{ENTRY_FILE_MISSING, Listed, explicit_part, render_with_places, texts_of};
 use misfit::misfit;
 pub use misfit::{OBSTRUCTED, mismatched, unexplained};
 
@@ -37,7 +39,7 @@ impl Kind {
         }
     }
 
-    fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::File => "a file",
             Self::Folder => "a folder",
@@ -72,18 +74,26 @@ pub struct RenderedFile {
     pub edits: Vec<Edit>,
 }
 
+/// A member without anything to change.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Idle {
+    pub operation: OperationId,
+    /// For a revoke: where the round looked for the entry. Otherwise empty.
+    pub looked_at: String,
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Rendered {
     /// Only files that differ from the base. An equal file, or the deletion of an absent one, is no change.
     pub files: Vec<RenderedFile>,
     pub expelled: Vec<Expelled>,
     /// Members without anything to change: the files are already as requested.
-    pub idle: Vec<OperationId>,
+    pub idle: Vec<Idle>,
     /// Members with edits that lack the old value. Their changes are completed with the edits that undo them.
     pub learnt: Members,
 }
 
-/// Renders the members, in their order, on the base. A member that cannot be rendered is expelled alone.
+/// Renders the files and edits of the members, in their order, on the base. A member that cannot be rendered is expelled alone.
 pub fn render(members: &[(OperationId, Change)], base: &BaseFiles, allowed_prefixes: &[String]) -> Rendered {
     let mut rendered = Rendered::default();
     let mut left: Vec<&(OperationId, Change)> = Vec::with_capacity(members.len());
@@ -111,7 +121,7 @@ pub fn render(members: &[(OperationId, Change)], base: &BaseFiles, allowed_prefi
         let before = rendered.files.len();
         rendered.files.extend(change.all_files().filter_map(|file| difference(file, at(base, &file.path))));
         if rendered.files.len() == before && !changing.contains(operation) {
-            rendered.idle.push(operation.clone());
+            rendered.idle.push(Idle { operation: operation.clone(), looked_at: String::new() });
         }
     }
     rendered.files.extend(edited);
@@ -214,7 +224,7 @@ fn edit(members: &[&(OperationId, Change)], base: &BaseFiles) -> Edited {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Expelled {
     pub operation: OperationId,
-    /// `base_mismatch`, `base_missing`, `edit_refused` or `path_not_allowed`.
+    /// `base_mismatch`, `base_missing`, `edit_refused`, `entry_file_missing` or `path_not_allowed`.
     pub code: &'static str,
     pub reason: String,
 }

@@ -1,7 +1,7 @@
 //! Finds the change of a request, and checks whether it is allowed. Admission applies these rules.
 
 use crate::layout::Layout;
-use crate::request::{Base, Change, Request, blob_id, undo};
+use crate::request::{Base, Change, Entries, Request, blob_id, undo};
 use crate::state::Action;
 use crate::{paths, portable};
 
@@ -13,14 +13,19 @@ pub fn wanted(request: &Request, layout: &Layout, granted: Option<&Change>) -> R
     match (&request.change, request.action) {
         (Some(change), _) => Ok(over_own_files(change.clone(), granted)),
         (None, Action::Grant) => layout.grant(request).map(|change| over_own_files(change, granted)).map_err(|why| vec![why]),
-        // A revoke undoes what the grant wrote, so the present layout does not matter.
-        (None, Action::Revoke) => match granted.filter(|granted| granted.paths() > 0) {
-            Some(granted) => undo(granted),
+        // A revoke undoes what the grant wrote, also outside the present layout. The round removes all entries that the layout finds.
+        (None, Action::Revoke) => match granted.filter(|granted| !granted.is_empty()) {
+            Some(granted) => undo(granted).map(|undone| removing(undone, layout)),
             None => Err(vec![
                 "the changes of the grant are not stored any more; send \"change\" with the changes that remove the access".into(),
             ]),
         },
     }
+}
+
+/// Marks a revoke that changes entries, so that a version of Muster which would leave them in the files refuses it.
+pub fn removing(change: Change, layout: &Layout) -> Change {
+    Change { entries: change.entries.or(layout.listing.as_ref().map(|_| Entries::Removed)), ..change }
 }
 
 /// A file without a `base` may only replace a file that the same access wrote.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use edits::Edit;
+use places::Wish;
 
 use crate::decide::render::RenderedFile;
 use crate::request::Change;
@@ -20,7 +21,14 @@ pub fn words(files: &[RenderedFile]) -> Vec<String> {
 /// The requested changes, without regard to the branch: a line for each file.
 pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
     let (mut whole, mut edited) = (BTreeMap::new(), BTreeMap::<&str, Vec<Edit>>::new());
+    let mut wanted = Vec::new();
     for change in changes {
+        if let Some(Wish { access, attributes }) = change.wish().filter(|_| change.entries.is_some()) {
+            let sign = if attributes.is_some() { "+" } else { "−" };
+            wanted.push(format!("entries of {}: {sign} {}", access.target, access.subject));
+            // The edits of such a revoke only name where the entries were.
+            continue;
+        }
         whole.extend(change.all_files().map(|file| (file.path.as_str(), if file.content.is_some() { "written" } else { "deleted" })));
         for file in change.all_edits() {
             edited.entry(&file.path).or_default().push(file.edit.clone());
@@ -28,6 +36,7 @@ pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
     }
     let whole = whole.into_iter().map(|(path, done)| format!("{path}: {done}"));
     let mut lines: Vec<String> = whole.chain(edited.into_iter().map(|(path, edits)| format!("{path}: {}", listed(&edits)))).collect();
+    lines.extend(wanted);
     if lines.len() > NAMED_FILES {
         let more = lines.split_off(NAMED_FILES).len();
         lines.push(format!("and {more} more files"));

@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::request::Change;
-use crate::state::AccessStatus;
+use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::store::Store;
 
 const RELATIONSHIPS_A_READ: usize = 1_000;
@@ -46,13 +46,20 @@ const LIST_ACTIVE: &str = "/* accesses.list_active */ \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.granted_by_operation_id \
     STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id";
 
-/// Accesses of one partition after the given one, by target and subject.
-const LIST_ACTIVE_OF_PARTITION: &str = "/* accesses.list_active_of_partition */ \
-    SELECT b.subject_id, b.target_key, t.partition_key, o.operation_id, c.content \
-    FROM target t FORCE INDEX (idx_partition) STRAIGHT_JOIN binding b FORCE INDEX (idx_target_status) ON b.target_key = t.target_key AND b.status = 2 \
+/// Accesses of these targets after the given one, by target and subject.
+const LIST_ACTIVE_OF_TARGETS: &str = "/* accesses.list_active_of_targets */ \
+    SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, c.content \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS j \
+    STRAIGHT_JOIN binding b FORCE INDEX (idx_target_status) ON b.target_key = j.target_key AND b.status = 2 \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.granted_by_operation_id \
     STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id \
-    WHERE t.partition_key = ? AND t.target_key >= ? AND (t.target_key > ? OR b.subject_id > ?) ORDER BY t.target_key, b.subject_id LIMIT ?";
+    WHERE b.target_key > ? OR (b.target_key = ? AND b.subject_id > ?) ORDER BY b.target_key, b.subject_id LIMIT ?";
+
+/// Accesses of one person that have not ended, each with its last request.
+const LIST_UNENDED_OF_SUBJECT: &str = "/* accesses.list_unended_of_subject */ \
+    SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, o.action, o.status, o.version FROM binding b FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
+    WHERE b.subject_id = ? AND b.status NOT IN (4, 6) ORDER BY b.target_key";
 
 const READ_STILL_ACTIVE: &str = "/* accesses.read_still_active */ \
     SELECT 1 FROM binding FORCE INDEX (PRIMARY) WHERE subject_id = ? AND target_key = ? AND status = 2 AND granted_by_operation_id = ? \
@@ -95,14 +102,35 @@ pub async fn some(store: &Store, limit: u64) -> Result<Sample, StoreError> {
     Ok(Sample { accesses: store.rows(LIST_ACTIVE, (limit, skip)).await?, count, hour })
 }
 
-/// At most `limit` accesses of a partition, by target and subject, after the given target and subject.
-pub async fn of_partition(
-    store: &Store,
-    partition: &PartitionKey,
-    (target, subject): (&str, &str),
-    limit: u64,
-) -> Result<Vec<Access>, StoreError> {
-    store.rows(LIST_ACTIVE_OF_PARTITION, (partition, target, target, subject, limit)).await
+/// At most `limit` accesses of these targets, by target and subject, after the given access.
+pub async fn of_targets(store: &Store, targets: &[TargetKey], after: Option<&Access>, limit: usize) -> Result<Vec<Access>, StoreError> {
+    let (target, subject) = after.map_or(("", ""), |access| (access.target.as_str(), access.subject.as_str()));
+    store.rows(LIST_ACTIVE_OF_TARGETS, (json!(targets).to_string(), target, target, subject, limit)).await
+}
+
+/// An access that has not ended, with its last request.
+#[derive(Debug, Clone, FromRow)]
+pub struct Unended {
+    #[mysql(rename = "subject_id")]
+    pub subject: SubjectId,
+    #[mysql(rename = "target_key")]
+    pub target: TargetKey,
+    #[mysql(rename = "partition_key")]
+    pub partition: PartitionKey,
+    #[mysql(rename = "operation_id")]
+    pub operation: OperationId,
+    pub action: Action,
+    pub status: OperationStatus,
+    pub version: u64,
+}
+
+/// The accesses of a person that have not ended, in all spellings of the name.
+pub async fn unended(store: &Store, subject: &SubjectId) -> Result<Vec<Unended>, StoreError> {
+    let mut all = Vec::new();
+    for spelled in super::spellings::subjects(store, subject).await? {
+        all.extend(store.rows::<Unended>(LIST_UNENDED_OF_SUBJECT, (&spelled,)).await?);
+    }
+    Ok(all)
 }
 
 /// Whether the access is still in force as it was read. A revoke or a change shows in the access before its file is changed.

@@ -1,19 +1,15 @@
 //! A batch as the relay and the settlement read it.
 
 use mysql_async::prelude::FromRow;
-use serde_json::json;
 
 use crate::decide::render::Members;
 use crate::decide::settlement::{BatchState, Overdue};
 use crate::error::StoreError;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
 use crate::layout::Layout;
-use crate::request::{Change, undo};
+use crate::read::changes::changes;
 use crate::state::BatchStatus;
 use crate::store::Store;
-
-/// Contents read by one statement: at most this many requests of at most 256 KiB.
-const CONTENT_CHUNK: usize = 50;
 
 /// A batch, the settings of its partition, and the time limit that has passed.
 #[derive(Debug, Clone)]
@@ -117,15 +113,6 @@ const LIST_ACTIVE: &str = "/* batch.list_active */ \
 
 const LIST_MEMBERS_NOT_EXPELLED: &str = "/* batch.list_members_not_expelled */ \
     SELECT operation_id FROM merge_batch_member WHERE batch_id = ? AND (outcome IS NULL OR outcome <> 6) ORDER BY position";
-
-const READ_CONTENTS: &str = "/* batch.read_contents */ \
-    SELECT c.operation_id, c.content FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
-    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = j.operation_id";
-
-const READ_MERGED_CHANGE: &str = "/* batch.read_merged_change */ \
-    SELECT c.content FROM operation o FORCE INDEX (PRIMARY) \
-    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id WHERE o.operation_id = ? AND o.status = 3";
 
 const NEXT_DUE_OF_BATCH: &str = "/* batch.next_due_of_batch */ \
     SELECT GREATEST(0, TIMESTAMPDIFF(MICROSECOND, CURRENT_TIMESTAMP(6), due_at)) FROM outbox FORCE INDEX (idx_undelivered) \
@@ -251,35 +238,12 @@ pub async fn kept_contents(store: &Store, batch: BatchId) -> Result<Members, Sto
 }
 
 /// The existing contents, and the id of one request without content, if there is one.
-async fn read_contents(store: &Store, batch: BatchId) -> Result<(Members, Option<String>), StoreError> {
-    let ids: Vec<String> = store.rows::<(String,)>(LIST_MEMBERS_NOT_EXPELLED, (batch,)).await?.into_iter().map(|(id,)| id).collect();
-    let mut all = Vec::with_capacity(ids.len());
-    let mut gone = None;
-    for chunk in ids.chunks(CONTENT_CHUNK) {
-        let mut read: std::collections::BTreeMap<String, String> =
-            store.rows::<(String, String)>(READ_CONTENTS, (json!(chunk).to_string(),)).await?.into_iter().collect();
-        for id in chunk {
-            let Some(content) = read.remove(id) else {
-                gone = Some(id.clone());
-                continue;
-            };
-            let change = behind(store, parsed(id, &content)?).await?;
-            all.push((OperationId::parse(id.clone())?, change));
-        }
-    }
+async fn read_contents(store: &Store, batch: BatchId) -> Result<(Members, Option<OperationId>), StoreError> {
+    let ids: Vec<OperationId> = store.rows::<(OperationId,)>(LIST_MEMBERS_NOT_EXPELLED, (batch,)).await?.into_iter().map(|(id,)| id).collect();
+    let all = changes(store, &ids.iter().collect::<Vec<_>>()).await?;
+    // Both lists have the same order.
+    let gone = ids.into_iter().enumerate().find(|(at, id)| all.get(*at).is_none_or(|(read, _)| read != id)).map(|(_, id)| id);
     Ok((all, gone))
-}
-
-fn parsed(id: &str, content: &str) -> Result<Change, StoreError> {
-    serde_json::from_str(content).map_err(|why| StoreError::corrupt(format!("content of request {id}: {why}")))
-}
-
-/// A revoke may be requested while a change of its access is in a batch. If that change was merged, the revoke undoes it.
-async fn behind(store: &Store, revoke: Change) -> Result<Change, StoreError> {
-    let Some(change) = &revoke.behind else { return Ok(revoke) };
-    let Some((content,)) = store.first::<(String,)>(READ_MERGED_CHANGE, (change,)).await? else { return Ok(revoke) };
-    // If the change cannot be undone, the revoke stays as it is. Rendering refuses it, because the files are not as the grant wrote them.
-    Ok(undo(&parsed(change.as_str(), &content)?).map_or(revoke.clone(), |back| Change { behind: revoke.behind, ..back }))
 }
 
 /// Time until the batch's next undelivered effect is due; `None` if it has none.

@@ -4,6 +4,8 @@ use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, SubjectId, TargetKey};
+use crate::moment::Moment;
+use crate::request::{Change, Earlier};
 use crate::store::Store;
 
 const LIST_EXPIRED_WAITING: &str = "/* expiry.list_expired_waiting */ \
@@ -13,6 +15,17 @@ const LIST_EXPIRED_WAITING: &str = "/* expiry.list_expired_waiting */ \
 const LIST_EXPIRED_BINDINGS: &str = "/* expiry.list_expired_bindings */ \
     SELECT subject_id, target_key, granted_by_operation_id, version FROM binding FORCE INDEX (idx_status_expires) \
     WHERE status = 2 AND expires_at <= CURRENT_TIMESTAMP(6) ORDER BY expires_at, subject_id, target_key LIMIT ? OFFSET ?";
+
+const READ_EXPIRED_GRANT: &str = "/* expiry.read_expired_grant */ \
+    SELECT content.content, granted.withdraw_requested_at IS NOT NULL, binding.expiry_rejections, \
+        DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d %H:%i:%s.%f') \
+    FROM binding FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
+    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
+    WHERE binding.subject_id = ? AND binding.target_key = ? AND binding.version = ? AND granted.status = 3";
+
+/// After so many failed attempts to restore the earlier state, the whole access is revoked.
+const RESTORES_MAX: u64 = 2;
 
 const LIST_FAILED_WITHDRAWN: &str = "/* expiry.list_failed_withdrawn */ \
     SELECT operation_id, batch_id FROM operation FORCE INDEX (idx_status_operation) \
@@ -62,6 +75,15 @@ pub async fn expired_waiting(store: &Store, page: Page) -> Result<Vec<OperationI
 
 pub async fn expired_accesses(store: &Store, page: Page) -> Result<Vec<ExpiredAccess>, StoreError> {
     store.rows(LIST_EXPIRED_BINDINGS, (page.limit, page.skip)).await
+}
+
+/// The state to which an expired access returns: its grant was temporary, or was withdrawn too late. `None`: the access ends.
+pub async fn earlier_state(store: &Store, access: &ExpiredAccess) -> Result<Option<Earlier>, StoreError> {
+    let row = store.first::<(String, bool, u64, String)>(READ_EXPIRED_GRANT, (&access.subject, &access.target, access.version)).await?;
+    let Some((content, is_withdrawn, failures, now)) = row else { return Ok(None) };
+    let granted: Change = serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?;
+    let returns = (granted.is_temporary || is_withdrawn) && failures < RESTORES_MAX;
+    Ok(Moment::from_sql(&now).filter(|_| returns).and_then(|now| granted.restored_at(now)))
 }
 
 /// A revoke that a pipeline or a person stopped: the access still exists.

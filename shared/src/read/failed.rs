@@ -2,6 +2,7 @@
 
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
+use crate::read::changes::changes;
 use crate::request::Change;
 use crate::state::OperationStatus;
 use crate::store::Store;
@@ -24,8 +25,6 @@ const LIST_CARRIERS: &str = "/* failed.list_carriers */ \
     SELECT batch_id FROM merge_batch_member FORCE INDEX (idx_operation) \
     WHERE operation_id = ? AND (outcome IS NULL OR outcome <> 6) ORDER BY batch_id DESC LIMIT ?";
 
-const READ_CONTENT: &str = "/* failed.read_content */ SELECT content FROM operation_content WHERE operation_id = ?";
-
 /// `None`: there is no such request.
 pub async fn carriers(store: &Store, operation: &OperationId) -> Result<Option<Carriers>, StoreError> {
     let Some((status, version)) = store.first(READ_STATE, (operation,)).await? else { return Ok(None) };
@@ -36,6 +35,5 @@ pub async fn carriers(store: &Store, operation: &OperationId) -> Result<Option<C
 /// The change that a request asks for; kept until the request has ended.
 pub async fn content(store: &Store, operation: &OperationId) -> Result<Change, StoreError> {
     let gone = || StoreError::corrupt(format!("the content of request {operation} is gone"));
-    let (content,) = store.first::<(String,)>(READ_CONTENT, (operation,)).await?.ok_or_else(gone)?;
-    serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("content of request {operation}: {why}")))
+    Ok(changes(store, &[operation]).await?.pop().ok_or_else(gone)?.1)
 }

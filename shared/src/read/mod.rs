@@ -5,6 +5,7 @@ pub mod accesses;
 pub mod batch;
 pub mod batches;
 pub mod breaches;
+pub mod changes;
 pub mod convictions;
 pub mod doctor;
 pub mod events;

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::error::StoreError;
 use crate::ids::PartitionKey;
-use crate::layout::Layout;
+use crate::layout::{Form, Layout};
 use crate::settings::Settings;
 use crate::settings::limits::Limits;
 use crate::store::Store;
@@ -100,10 +100,10 @@ pub async fn partitions(store: &Store) -> Result<Vec<Partition>, StoreError> {
 }
 
 pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
-    let corrupt = |what: &str, why: serde_json::Error| StoreError::corrupt(format!("{what} of the partition {}: {why}", row.partition_key));
-    let allowed_prefixes = serde_json::from_str(&row.allowed_prefixes).map_err(|why| corrupt("allowed prefixes", why))?;
-    let layout = Layout::stored(&row.path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", why))?;
-    let limits: Limits = serde_json::from_str(&row.limits).map_err(|why| corrupt("limits", why))?;
+    let corrupt = |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of the partition {}: {why}", row.partition_key));
+    let allowed_prefixes = serde_json::from_str(&row.allowed_prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
+    let layout = Layout::stored(&row.path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
+    let limits: Limits = serde_json::from_str(&row.limits).map_err(|why| corrupt("limits", &why))?;
     Ok(Partition {
         pause: row.pause_reason.zip(row.pause_by).map(|(reason, by)| Pause {
             reason,
@@ -117,7 +117,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             target_branch: row.target_branch,
             project_id: row.project_id,
             path_template: layout.path_template,
-            entry_template: layout.entry,
+            listing: layout.listing,
             allowed_prefixes,
             message_template: row.message_template,
             limits,
@@ -134,10 +134,11 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
 impl Partition {
     /// JSON for operators. The forge's number is a string, like all ids of 64 bits.
     pub fn to_json(&self) -> Value {
+        let listing = |form: Form| self.settings.listing.as_ref().filter(|listing| listing.form == form).map(|listing| &listing.written);
         let mut shown = json!({
             "partition": self.key, "project": self.settings.project, "target_branch": self.settings.target_branch,
             "project_id": self.settings.project_id.map(|id| id.to_string()), "path_template": self.settings.path_template,
-            "entry_template": self.settings.entry_template,
+            "entry_template": listing(Form::EntryTemplate), "places": listing(Form::Places),
             "allowed_prefixes": self.settings.allowed_prefixes, "message_template": self.settings.message_template,
             "paused": self.pause.as_ref().map(|pause| json!({
                 "reason": pause.reason, "by": pause.by, "until": pause.until, "holds": pause.holds,

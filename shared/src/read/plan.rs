@@ -1,20 +1,13 @@
 //! The requests that the next round of a partition would claim, whether or not it may run now.
 
-use std::collections::BTreeMap;
-
-use serde_json::json;
-
 use crate::decide::claim_set::{ClaimLimits, choose};
-use crate::decide::render::Members;
 use crate::decide::words;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey};
+use crate::read::changes::changes;
 use crate::read::partitions::{Partition, partition};
 use crate::read::waiting::{Claimable, Seen, look};
 use crate::store::Store;
-
-/// Contents read by one statement: at most this many requests of at most 256 KiB.
-const CONTENT_CHUNK: usize = 50;
 
 /// The waiting set as the next round would read it, without any lock.
 #[derive(Debug, Clone)]
@@ -38,11 +31,6 @@ impl Plan {
 
 const PROBE_SLOT: &str = "/* plan.probe_slot */ SELECT id FROM merge_batch WHERE partition_key = ? AND active_slot = 1";
 
-const READ_CONTENTS: &str = "/* plan.read_contents */ \
-    SELECT c.operation_id, c.content FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
-    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = j.operation_id";
-
 /// `None` if there is no such partition.
 pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, StoreError> {
     let Some(partition) = partition(store, key).await? else { return Ok(None) };
@@ -58,23 +46,7 @@ pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, Sto
     Ok(Some(plan))
 }
 
-/// The changes that these requests ask for, in their order. Requests with a purged content are left out.
-pub async fn contents(store: &Store, operations: &[&OperationId]) -> Result<Members, StoreError> {
-    let mut all = Vec::with_capacity(operations.len());
-    for chunk in operations.chunks(CONTENT_CHUNK) {
-        let rows = store.rows::<(String, String)>(READ_CONTENTS, (json!(chunk).to_string(),)).await?;
-        let mut read: BTreeMap<String, String> = rows.into_iter().collect();
-        for operation in chunk {
-            let Some(content) = read.remove(operation.as_str()) else { continue };
-            let change =
-                serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("content of request {operation}: {why}")))?;
-            all.push(((*operation).clone(), change));
-        }
-    }
-    Ok(all)
-}
-
 /// The changes of a request in words, one line for each file. Empty after the content was purged.
 pub async fn asked(store: &Store, operation: &OperationId) -> Result<Vec<String>, StoreError> {
-    Ok(words::asked(contents(store, &[operation]).await?.iter().map(|(_, change)| change)))
+    Ok(words::asked(changes(store, &[operation]).await?.iter().map(|(_, change)| change)))
 }

@@ -30,6 +30,7 @@ pub(super) struct Body<'j> {
     pub approval_ref: Option<String>,
     pub change: Option<BodyChange<'j>>,
     pub priority: u64,
+    pub temporary: bool,
 }
 
 #[derive(Debug, Default)]
@@ -39,8 +40,8 @@ pub(super) struct BodyChange<'j> {
 }
 
 const MEMBERS_TOLD: usize = 50;
-const MEMBERS: [&str; 9] =
-    ["idempotency_key", "subject_id", "target_key", "action", "expires_at", "attributes", "approval_ref", "change", "priority"];
+const MEMBERS: [&str; 10] =
+    ["idempotency_key", "subject_id", "target_key", "action", "expires_at", "attributes", "approval_ref", "change", "priority", "temporary"];
 
 impl<'j> Body<'j> {
     /// An error means that the text is no JSON object. Errors in single members are added to `problems`.
@@ -65,6 +66,11 @@ impl<'j> Body<'j> {
             let number = text.get().trim_matches('"').trim().parse();
             let whole = number.map_err(|_| format!("priority is {:.40}; send a whole number from 0 to {PRIORITY_MAX}", text.get()));
             body.priority = keep(fields.problems, whole).unwrap_or_default();
+        }
+        if let Some(text) = fields.filled("temporary") {
+            let flag = text.get().trim_matches('"').trim().to_lowercase().parse();
+            let flag = flag.map_err(|_| format!("temporary is {:.40}; send true or false", text.get()));
+            body.temporary = keep(fields.problems, flag).unwrap_or_default();
         }
         if let Some(Members(attributes)) = fields.filled("attributes").and_then(|text| fields.object("attributes", text)) {
             for (name, value) in attributes {

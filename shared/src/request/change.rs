@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use edits::{Action, Edit};
-use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
-use serde::de::{Deserializer, MapAccess, SeqAccess, Visitor};
-use serde::{Deserialize, Serialize, Serializer};
+use edits::Edit;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use sha1::{Digest, Sha1};
 
+use super::earlier::Earlier;
+use super::entries::{Entries, Implied, Purpose};
 use crate::ids::OperationId;
 
 /// Changes of whole files and of single entries. Either all of them are applied or none.
@@ -27,6 +27,16 @@ pub struct Change {
     /// Only for a revoke: the request that was changing the same access in a batch when the revoke was admitted. If that request is merged,
     /// the revoke undoes it.
     pub behind: Option<OperationId>,
+    /// The wanted result in the places of the layout. For a grant, `undo` then has the edits that remove its entries.
+    pub entries: Option<Entries>,
+    /// Known only after a round has rendered the change.
+    pub implied: Vec<Implied>,
+    /// Only for a grant: the state of the access before it. `None`: the person had no access.
+    pub earlier: Option<Box<Earlier>>,
+    /// Only for a grant: the earlier state returns at its end.
+    pub is_temporary: bool,
+    /// Not stored.
+    pub purpose: Option<Purpose>,
 }
 
 /// A whole file that is written or deleted.
@@ -105,9 +115,16 @@ impl Change {
     }
 
     /// Whether a version of Muster that does not support edits can read the whole change.
-    fn is_plain(&self) -> bool {
+    pub(super) fn is_plain(&self) -> bool {
         let is_plain_file = |file: &FileChange| !matches!(file.base, Some(Base::Written(_)));
-        self.edits.is_empty() && self.instead_of.is_none() && self.behind.is_none() && self.files.iter().all(is_plain_file)
+        let has_only_files = self.edits.is_empty() && self.entries.is_none() && self.implied.is_empty();
+        let stands_alone = self.instead_of.is_none() && self.behind.is_none() && self.earlier.is_none() && !self.is_temporary;
+        has_only_files && stands_alone && self.files.iter().all(is_plain_file)
+    }
+
+    /// Whether it names nothing to change. So it is with a grant whose content is not stored.
+    pub fn is_empty(&self) -> bool {
+        self.paths() == 0 && self.entries.is_none()
     }
 
     /// The part of a grant's change that must stay on the branch while the access exists: the files that the grant created, and its
@@ -116,7 +133,7 @@ impl Change {
         let is_own = |file: &&FileChange| file.content.is_some() && !matches!(file.base, Some(Base::Sha256(_)));
         let files = self.files.iter().filter(is_own).map(|file| FileChange { base: None, ..file.clone() }).collect();
         let again = |file: &FileEdit| FileEdit { path: file.path.clone(), edit: Edit { was: None, ..file.edit.clone() } };
-        Self { files, edits: self.edits.iter().map(again).collect(), ..Self::default() }
+        Self { files, edits: self.edits.iter().map(again).collect(), entries: self.entries.clone(), ..Self::default() }
     }
 
     /// All files that are written or deleted, also those of the earlier grant.
@@ -133,7 +150,8 @@ impl Change {
     pub fn bytes(&self) -> usize {
         let files = self.all_files().map(|file| file.path.len() + file.content.as_ref().map_or(0, String::len));
         let edits = self.all_edits().map(|file| file.path.len() + serde_json::to_string(&file.edit).map_or(0, |text| text.len()));
-        files.sum::<usize>() + edits.sum::<usize>()
+        let entries = self.listed_attributes().map_or(0, |attributes| serde_json::to_string(attributes).map_or(0, |text| text.len()));
+        files.sum::<usize>() + edits.sum::<usize>() + entries
     }
 
     /// Number of files that the change touches.
@@ -158,105 +176,6 @@ fn by_path<'c>(edits: impl IntoIterator<Item = &'c FileEdit>) -> BTreeMap<&'c st
         by_path.entry(&file.path).or_default().push(file.edit.clone());
     }
     by_path
-}
-
-impl Serialize for Change {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.is_plain() {
-            return self.files.serialize(serializer);
-        }
-        let Self { files, edits, undo, instead_of, behind } = self.clone();
-        Stored { files, edits, undo, instead_of, behind }.serialize(serializer)
-    }
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Stored {
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    files: Vec<FileChange>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    edits: Vec<FileEdit>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    undo: Vec<FileEdit>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    instead_of: Option<Box<Change>>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    behind: Option<OperationId>,
-}
-
-impl<'de> Deserialize<'de> for Change {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Either;
-
-        impl<'de> Visitor<'de> for Either {
-            type Value = Change;
-
-            fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str("an array of files, or an object with files and edits")
-            }
-
-            fn visit_seq<A: SeqAccess<'de>>(self, files: A) -> Result<Change, A::Error> {
-                Vec::deserialize(SeqAccessDeserializer::new(files)).map(Change::of_files)
-            }
-
-            fn visit_map<A: MapAccess<'de>>(self, members: A) -> Result<Change, A::Error> {
-                let Stored { files, edits, undo, instead_of, behind } = Stored::deserialize(MapAccessDeserializer::new(members))?;
-                Ok(Change { files, edits, undo, instead_of, behind })
-            }
-        }
-
-        deserializer.deserialize_any(Either)
-    }
-}
-
-/// A row of `request_path`.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PathRow {
-    pub path: String,
-    pub deletes: bool,
-    /// JSON of the places that are edited; `None`: the whole file.
-    pub places: Option<String>,
-    /// Whether the change creates the file, so that the file belongs to this access.
-    pub creates: bool,
-}
-
-/// An additional path for each change with edits. It is for a version of Muster that does not support edits. To undo a grant, that version
-/// deletes the files of all rows without `deletes`. It refuses this row, because the path is absolute.
-pub const EDITED: &str = "/an entry of a file, which this version of Muster cannot undo; send the request again later";
-
-impl Change {
-    /// The rows of `request_path`, which the claim reads.
-    pub fn path_rows(&self) -> Vec<PathRow> {
-        let whole = |file: &FileChange| PathRow {
-            path: file.path.clone(),
-            deletes: file.content.is_none(),
-            places: None,
-            creates: file.content.is_some() && !matches!(file.base, Some(Base::Sha256(_))),
-        };
-        let mut rows: Vec<PathRow> = self.all_files().map(whole).collect();
-        for (path, edits) in self.all_edits_by_path() {
-            let places: Vec<Edit> = edits.into_iter().map(place).collect();
-            let places = Some(serde_json::to_string(&places).unwrap_or_default());
-            rows.push(PathRow { path: path.to_owned(), deletes: true, places, creates: false });
-        }
-        if self.all_edits().next().is_some() {
-            rows.push(PathRow { path: EDITED.to_owned(), deletes: false, places: Some("[]".into()), creates: false });
-        }
-        rows
-    }
-}
-
-/// The edit without the value that it writes. This is enough to find collisions.
-fn place(edit: Edit) -> Edit {
-    let action = match edit.action {
-        Action::Set(_) | Action::Unset => Action::Unset,
-        Action::Add { value, by } | Action::Remove { value, by } => {
-            let named = by.as_ref().and_then(|key| Some((key.clone(), value.get(key)?.clone())));
-            Action::Remove { value: named.map_or(value, |pair| Value::Object(Map::from_iter([pair]))), by }
-        }
-    };
-    Edit { action, was: None, create: false, ..edit }
 }
 
 #[cfg(test)]

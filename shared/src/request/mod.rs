@@ -3,9 +3,12 @@
 mod body;
 mod canonical;
 mod change;
+mod earlier;
+mod entries;
 mod json;
 mod limits;
 mod replace;
+mod stored;
 mod text;
 mod undo;
 
@@ -17,7 +20,10 @@ use crate::moment::Moment;
 use crate::state::Action;
 use body::{Body, check_change, keep};
 pub use body::{EDITS_MAX, FILES_MAX};
-pub use change::{Base, Change, EDITED, FileChange, FileEdit, PathRow, Touched, blob_id};
+pub use change::{Base, Change, FileChange, FileEdit, Touched, blob_id};
+pub use earlier::Earlier;
+pub use entries::{Entries, Implied, Purpose, PurposeKind};
+pub use stored::{EDITED, PathRow};
 pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
 pub use replace::{is_same, replace};
 pub use text::{other_than_json, text_of};
@@ -52,6 +58,9 @@ pub struct Request {
     /// Whether `expires_at` is `never`: the grant then also removes the end of an existing access.
     #[serde(default)]
     pub is_endless: bool,
+    /// At `expires_at` the earlier state of the access returns. Otherwise all access ends then.
+    #[serde(default)]
+    pub is_temporary: bool,
     /// The request as its caller sent it. Set if this request has other spellings of names, or has values that the existing access keeps.
     #[serde(default)]
     pub asked: Option<Box<Request>>,
@@ -99,6 +108,7 @@ impl Request {
         let subject = parsed.subject_id.and_then(|id| keep(&mut problems, SubjectId::parse(id).map_err(|why| why.to_string())));
         let target = parsed.target_key.and_then(|key| keep(&mut problems, TargetKey::parse(key).map_err(|why| why.to_string())));
         let is_endless = parsed.expires_at.as_ref().is_some_and(|text| text.trim().eq_ignore_ascii_case(NEVER));
+        let has_end = parsed.expires_at.is_some() && !is_endless;
         let expires_at = parsed.expires_at.filter(|_| !is_endless).and_then(|text| keep(&mut problems, moment(&text)));
         let priority = u8::try_from(parsed.priority).ok().filter(|priority| *priority <= PRIORITY_MAX);
         if priority.is_none() {
@@ -115,6 +125,10 @@ impl Request {
                 problems.push(format!("expires_at needs a change that Muster can undo at that time: {}", why.join("; ")));
             }
         }
+        let is_temporary = parsed.temporary;
+        if is_temporary && !has_end {
+            problems.push("temporary needs expires_at, the time at which the earlier state returns".into());
+        }
         let (Some(subject), Some(target), Some(action), Some(priority), true) =
             (subject, target, parsed.action, priority, problems.is_empty())
         else {
@@ -122,7 +136,7 @@ impl Request {
         };
         let (attributes, approval_ref) = (parsed.attributes, parsed.approval_ref);
         let mut request =
-            Self { subject, target, action, expires_at, attributes, approval_ref, change, priority, bytes, is_endless, asked: None };
+            Self { subject, target, action, expires_at, attributes, approval_ref, change, priority, bytes, is_endless, is_temporary, asked: None };
         if request.change.is_none() && action == Action::Grant {
             request.bytes = limits::template_bytes(&request).map_err(|why| vec![why])?.max(bytes);
         }
@@ -132,6 +146,17 @@ impl Request {
     /// The revoke that Muster itself admits when a grant has expired.
     pub fn expiry_revoke(subject: SubjectId, target: TargetKey) -> Self {
         Self { action: Action::Revoke, ..Self::found(subject, target) }
+    }
+
+    /// The grant that Muster itself admits to restore the earlier state of an access.
+    pub fn restoring(subject: SubjectId, target: TargetKey, earlier: Earlier) -> Self {
+        let Earlier { granted, expires_at } = earlier;
+        Self { expires_at, is_endless: expires_at.is_none(), bytes: granted.bytes(), change: Some(granted), ..Self::found(subject, target) }
+    }
+
+    /// The subject and the target, as the places of a layout name them.
+    pub fn access(&self) -> places::Access {
+        places::Access { subject: self.subject.to_string(), target: self.target.to_string() }
     }
 
     /// The grant that describes an access which was found in the repository.
@@ -147,6 +172,7 @@ impl Request {
             priority: 0,
             bytes: 0,
             is_endless: false,
+            is_temporary: false,
             asked: None,
         }
     }
@@ -189,10 +215,14 @@ impl Request {
             return asked.payload_hash();
         }
         let expires_at = if self.is_endless { NEVER.into() } else { serde_json::json!(self.expires_at) };
-        let command = serde_json::json!({
+        let mut command = serde_json::json!({
             "subject_id": self.subject, "target_key": self.target, "action": self.action.name(), "expires_at": expires_at,
             "attributes": self.attributes, "approval_ref": self.approval_ref, "change": self.change, "priority": self.priority,
         });
+        // Stored hashes do not have this member.
+        if self.is_temporary {
+            command["temporary"] = true.into();
+        }
         canonical::hash(&edits::rounded(&command))
     }
 

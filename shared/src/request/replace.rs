@@ -8,6 +8,13 @@ use super::undo::{is_same_place, tells_its_opposite, undo_part};
 
 /// Whether the new grant writes the same as the earlier one.
 pub fn is_same(granted: &Change, wanted: &Change) -> bool {
+    if granted.entries.is_some() || wanted.entries.is_some() {
+        let given = |change: &Change| {
+            let attributes = change.listed_attributes()?.iter().filter(|(_, value)| !value.is_null());
+            Some(attributes.map(|(name, value)| (name.clone(), value.clone())).collect::<Vec<_>>())
+        };
+        return given(granted) == given(wanted);
+    }
     let written = |change: &Change| change.files.iter().map(|file| (file.path.clone(), file.content.clone())).collect::<Vec<_>>();
     let edits = granted.edits.iter().zip(&wanted.edits);
     written(granted) == written(wanted) && granted.edits.len() == wanted.edits.len() && edits.into_iter().all(|(a, b)| is_same_edit(a, b))

@@ -3,13 +3,14 @@
 use edits::{Action, Edit, Format};
 
 use super::change::{Base, Change, FileChange, FileEdit, blob_id};
+use super::entries::Entries;
 
 /// The change for a revoke without its own change. If parts of the grant cannot be undone, the error says for each part what to send.
 ///
-/// A file that the grant created is deleted if it still has the content that the grant wrote. An added entry is removed, even if another
-/// request also added it: the access must end.
+/// A file that the grant created is deleted if it still has the content that the grant wrote. An added entry is removed.
 pub fn undo(granted: &Change) -> Result<Change, Vec<String>> {
-    undo_part(granted, |_| true, |_| true)
+    let entries = granted.entries.as_ref().map(|_| Entries::Removed);
+    Ok(Change { entries, ..undo_part(granted, |_| true, |_| true)? })
 }
 
 /// As [`undo`], for the chosen files and edits. It needs the whole grant to find the stored inverse of each edit.
@@ -19,6 +20,9 @@ pub(super) fn undo_part(
     has_edit: impl Fn(&FileEdit) -> bool,
 ) -> Result<Change, Vec<String>> {
     let (mut undone, mut problems) = (Change::default(), Vec::new());
+    if granted.entries.is_some() {
+        undone.edits.extend(granted.undo.iter().filter(|file| has_edit(file)).cloned());
+    }
     for file in granted.files.iter().filter(|file| has_file(file)) {
         match (&file.content, &file.base) {
             (Some(content), None | Some(Base::Absent | Base::Written(_))) => {

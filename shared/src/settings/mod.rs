@@ -7,7 +7,7 @@ use forms::{wrong_branch, wrong_prefixes, wrong_project, wrong_template};
 use limits::{Limits, LimitsWish};
 
 use crate::decide::message;
-use crate::layout::{EntryTemplate, Layout};
+use crate::layout::{Form, Layout, Listing};
 use crate::portable;
 
 /// Settings to be changed. An omitted setting stays as it is. For a new partition only `project_id`, `message_template`, `limits` and
@@ -19,7 +19,9 @@ pub struct PartitionWish {
     /// Contains `{subject_id}` and `{target_key}`.
     pub path_template: Option<String>,
     /// `Some(None)`: back to one file for each access.
-    pub entry_template: Option<Option<EntryTemplate>>,
+    pub entry_template: Option<Option<Listing>>,
+    /// As `entry_template`. A partition has only one of the two.
+    pub places: Option<Option<Listing>>,
     pub allowed_prefixes: Option<Vec<String>>,
     /// Text of the commits. An empty text restores Muster's own.
     pub message_template: Option<String>,
@@ -35,9 +37,9 @@ pub struct Settings {
     pub project: String,
     pub target_branch: String,
     pub project_id: Option<u64>,
-    /// Unused while there is an entry_template.
+    /// Unused while there is a listing.
     pub path_template: String,
-    pub entry_template: Option<EntryTemplate>,
+    pub listing: Option<Listing>,
     pub allowed_prefixes: Vec<String>,
     /// `None`: Muster's own text.
     pub message_template: Option<String>,
@@ -47,7 +49,7 @@ pub struct Settings {
 
 impl Settings {
     pub fn layout(&self) -> Layout {
-        Layout { path_template: self.path_template.clone(), entry: self.entry_template.clone() }
+        Layout { path_template: self.path_template.clone(), listing: self.listing.clone() }
     }
 }
 
@@ -58,14 +60,9 @@ impl PartitionWish {
         let project = needed(&mut problems, "project", &self.project, current.map(|now| &now.project));
         let target_branch = needed(&mut problems, "target_branch", &self.target_branch, current.map(|now| &now.target_branch));
         let allowed_prefixes = needed(&mut problems, "allowed_prefixes", &self.allowed_prefixes, current.map(|now| &now.allowed_prefixes));
-        let entry_template = match (&self.entry_template, &self.path_template) {
-            (Some(entry), _) => entry.clone(),
-            // The operator gives a path_template only: the partition changes to one file for each access.
-            (None, Some(_)) => None,
-            (None, None) => current.and_then(|now| now.entry_template.clone()),
-        };
-        // With an entry_template the path_template is not used, so a new partition does not need one.
-        let spare = entry_template.as_ref().and(allowed_prefixes.as_deref()).map(spare_template);
+        let listing = self.listing(current.and_then(|now| now.listing.as_ref()), &mut problems);
+        // With a listing the path_template is not used, so a new partition does not need one.
+        let spare = listing.as_ref().and(allowed_prefixes.as_deref()).map(spare_template);
         let known = current
             .map(|now| &now.path_template)
             .filter(|known| spare.is_none() || wrong_template(known, allowed_prefixes.as_deref().unwrap_or_default()).is_empty());
@@ -75,7 +72,8 @@ impl PartitionWish {
         problems.extend(target_branch.as_deref().and_then(wrong_branch));
         problems.extend(allowed_prefixes.as_deref().map(wrong_prefixes).unwrap_or_default());
         if let Some(template) = &path_template {
-            problems.extend(wrong_template(template, allowed_prefixes.as_deref().unwrap_or_default()));
+            let prefixes = if spare.as_ref() == Some(template) { None } else { allowed_prefixes.as_deref() };
+            problems.extend(wrong_template(template, prefixes.unwrap_or_default()));
             if current.is_none_or(|now| now.path_template != *template) {
                 problems.extend(portable::check(&template.replace(['{', '}'], "")).map_err(|why| format!("path_template: {why}")).err());
             }
@@ -85,8 +83,8 @@ impl PartitionWish {
             None => current.and_then(|now| now.message_template.clone()),
         };
         problems.extend(message_template.as_deref().map(message::problems).unwrap_or_default());
-        if let Some(entry) = &entry_template {
-            problems.extend(entry.problems(allowed_prefixes.as_deref().unwrap_or_default()));
+        if let Some(listing) = &listing {
+            problems.extend(listing.problems(allowed_prefixes.as_deref().unwrap_or_default()));
         }
         problems.extend(limits.problems());
         if self.project_id == Some(0) {
@@ -103,7 +101,7 @@ impl PartitionWish {
                     target_branch,
                     project_id,
                     path_template,
-                    entry_template,
+                    listing,
                     allowed_prefixes,
                     message_template,
                     limits,
@@ -113,10 +111,24 @@ impl PartitionWish {
             _ => Err(problems),
         }
     }
+
+    fn listing(&self, current: Option<&Listing>, problems: &mut Vec<String>) -> Option<Listing> {
+        match (&self.places, &self.entry_template, &self.path_template) {
+            (Some(Some(places)), Some(Some(_)), _) => {
+                problems.push("give either places or entry_template; an entry_template is a list of one place".into());
+                Some(places.clone())
+            }
+            (Some(Some(listing)), ..) | (_, Some(Some(listing)), _) => Some(listing.clone()),
+            // The partition changes to one file for each access.
+            (_, Some(None), _) | (.., Some(_)) => None,
+            (Some(None), ..) => current.filter(|listing| listing.form != Form::Places).cloned(),
+            (None, None, None) => current.cloned(),
+        }
+    }
 }
 
 fn spare_template(prefixes: &[String]) -> String {
-    format!("{}{{target_key}}/{{subject_id}}.json", prefixes.first().map_or("", String::as_str))
+    format!("{}{{target_key}}/{{subject_id}}.json", prefixes.iter().find(|prefix| prefix.ends_with('/')).map_or("", String::as_str))
 }
 
 /// The new value, else the present one, else a problem.
@@ -155,18 +167,18 @@ mod tests {
 
     #[test]
     fn an_entry_template_can_be_set_kept_and_removed() {
-        let entry: EntryTemplate =
-            serde_json::from_value(serde_json::json!({ "path": "access/{target_key}.yaml", "at": ["members"], "value": "{subject_id}" }))
+        let entry =
+            Listing::of_entry_template(serde_json::json!({ "path": "access/{target_key}.yaml", "at": ["members"], "value": "{subject_id}" }))
                 .unwrap();
         let with_entry = PartitionWish { path_template: None, entry_template: Some(Some(entry.clone())), ..wish() }.over(None).unwrap();
         assert_eq!(
-            (with_entry.entry_template.as_ref(), with_entry.path_template.as_str()),
+            (with_entry.listing.as_ref(), with_entry.path_template.as_str()),
             (Some(&entry), "access/{target_key}/{subject_id}.json")
         );
         assert_eq!(PartitionWish::default().over(Some(&with_entry)).unwrap(), with_entry);
         let without = PartitionWish { entry_template: Some(None), ..PartitionWish::default() }.over(Some(&with_entry)).unwrap();
-        assert_eq!(without.entry_template, None);
-        assert_eq!(wish().over(Some(&with_entry)).unwrap().entry_template, None);
+        assert_eq!(without.listing, None);
+        assert_eq!(wish().over(Some(&with_entry)).unwrap().listing, None);
     }
 
     #[test]
@@ -186,7 +198,6 @@ mod tests {
             "lacks {target_key}",
             "a brace",
             "not lie below",
-            "does not end with /",
             "absolute",
             "max_requests 5000",
         ] {

@@ -159,7 +159,7 @@ impl Adopt {
         for one in &accesses {
             contents.push((&one.operation, serde_json::to_string(&one.change)?).into());
             let row = |row: PathRow| Params::from((&one.operation, row.path, partition, row.deletes, row.places, row.creates));
-            paths.extend(one.change.path_rows().into_iter().map(row));
+            paths.extend(one.change.path_rows(|_| false).into_iter().map(row));
         }
         let expires_at = |one: &Present| one.expires_at.map(Moment::to_sql);
         let operation = |one: &&Present| (&one.operation, partition, &one.subject, &one.target, actor, expires_at(one)).into();

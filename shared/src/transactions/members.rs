@@ -12,6 +12,7 @@ use mysql_async::Row;
 use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
+use crate::decide::render::Idle;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, Principal};
 use crate::outbox::{self, CausingBatch, Effect, PublishedRequest, request_event};
@@ -45,8 +46,8 @@ pub struct Member {
     pub content_attempts: u64,
     /// A batch with it failed by its content, and it may be the cause.
     pub is_suspect: bool,
-    /// It had nothing to change when its batch was rendered.
-    pub is_idle: bool,
+    /// It had nothing to change when its batch was rendered. For a revoke: where the round looked for the entry, if that is known.
+    pub idle: Option<String>,
     /// A grant that changes an access. The access stays as it is until this request is merged.
     pub changes: bool,
     /// A revoke of the same access was admitted after it.
@@ -69,9 +70,9 @@ pub struct MemberEnd {
 const READ_MEMBERS: &str = "/* members.read */ \
     SELECT r.id, r.operation_id, o.subject_id, o.target_key, o.action, o.requested_by, \
            o.withdraw_requested_at IS NOT NULL AS withdraw_requested, o.version, b.expiry_rejections, r.content_attempts, \
-           r.suspect_of IS NOT NULL AS is_suspect, EXISTS (SELECT 1 FROM merge_batch_member m \
-               WHERE m.batch_id = r.batch_id AND m.operation_id = r.operation_id AND m.outcome IS NULL AND m.evidence = 'idle') AS is_idle, \
-           o.changes, o.changes = 1 AND b.operation_id <> o.operation_id AS is_overtaken, \
+           r.suspect_of IS NOT NULL AS is_suspect, (SELECT SUBSTRING(m.evidence, 6) FROM merge_batch_member m \
+               WHERE m.batch_id = r.batch_id AND m.operation_id = r.operation_id AND m.outcome IS NULL AND m.evidence LIKE 'idle%') AS idle, \
+           o.changes, o.action = 1 AND b.operation_id <> o.operation_id AS is_overtaken, \
            DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at \
     FROM merge_batch_request r \
     JOIN operation o ON o.operation_id = r.operation_id \
@@ -118,9 +119,10 @@ const RECORD_OPEN_OUTCOMES: &str = "/* members.record_open_outcomes */ \
     SET m.outcome = j.outcome, m.evidence = j.evidence WHERE m.outcome IS NULL";
 
 const NOTE_IDLE_OPEN_MEMBERS: &str = "/* members.note_idle_open_members */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
+        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', evidence VARCHAR(1024) PATH '$.m')) AS j \
     STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = ? AND m.operation_id = j.operation_id \
-    SET m.evidence = 'idle' WHERE m.outcome IS NULL";
+    SET m.evidence = j.evidence WHERE m.outcome IS NULL";
 
 /// Reads the members that are still in the batch, ordered by their rows.
 pub fn read(batch: BatchId) -> Statement {
@@ -144,7 +146,8 @@ fn transition(member: &Member, outcome: MemberOutcome) -> (OperationStatus, Opti
     };
     match member.action {
         // The access is in force with or without the change, so no operator has to look at a change that failed.
-        Action::Grant if member.changes => {
+        // A grant that a revoke has overtaken must not be tried again.
+        Action::Grant if member.changes || member.is_overtaken => {
             let to = if to == OperationStatus::Failed { OperationStatus::Rejected } else { to };
             (to, (!member.is_overtaken).then_some((Changing, Active)))
         }
@@ -156,7 +159,8 @@ fn transition(member: &Member, outcome: MemberOutcome) -> (OperationStatus, Opti
 /// An expiry revoke that is rejected for the third time is not tried again automatically.
 fn count_expiry_rejections(mut end: MemberEnd) -> MemberEnd {
     let is_expiry = end.member.requested_by == Principal::expiry().as_str();
-    if is_expiry && matches!(end.outcome, MemberOutcome::Rejected | MemberOutcome::Expelled) {
+    let is_failed_restore = end.member.changes && end.outcome == MemberOutcome::Failed;
+    if is_expiry && (is_failed_restore || matches!(end.outcome, MemberOutcome::Rejected | MemberOutcome::Expelled)) {
         end.member.expiry_rejections += 1;
         if end.member.expiry_rejections >= EXPIRY_REJECTIONS_MAX {
             tracing::error!(event = "alarm", alarm = "expiry_revoke_failed", operation = %end.member.operation, rejections = end.member.expiry_rejections);
@@ -172,7 +176,7 @@ pub struct OfBatch<'i> {
     /// Writes of the batch, of contents and of waiting rows.
     pub writes: Vec<Statement>,
     /// Members that stay in the batch with nothing to change.
-    pub idle: &'i [OperationId],
+    pub idle: &'i [Idle],
     pub effects: Vec<Effect>,
 }
 
@@ -209,7 +213,9 @@ pub async fn end(
         writes.extend([(RECORD_OPEN_OUTCOMES, (rows, batch.id).into()), (EXPECT_KEPT, (chunk.len(),).into())]);
     }
     for chunk in idle.chunks(CHUNK) {
-        writes.extend([(NOTE_IDLE_OPEN_MEMBERS, (json!(chunk).to_string(), batch.id).into()), (EXPECT_KEPT, (chunk.len(),).into())]);
+        let evidence = |one: &Idle| clip(format!("idle {}", one.looked_at).trim_end());
+        let rows = json_rows(chunk, |one| Some(json!({ "o": one.operation, "m": evidence(one) })));
+        writes.extend([(NOTE_IDLE_OPEN_MEMBERS, (rows, batch.id).into()), (EXPECT_KEPT, (chunk.len(),).into())]);
     }
     effects.extend(events(batch, &ends));
     writes.extend(outbox::insert(&effects));

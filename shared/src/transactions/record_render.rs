@@ -7,7 +7,7 @@
 use serde_json::json;
 
 pub use crate::decide::render::Expelled;
-use crate::decide::render::Members;
+use crate::decide::render::{Idle, Members};
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::outbox::{CausingBatch, Effect};
@@ -27,7 +27,7 @@ pub struct RecordRender {
     pub start_sha: String,
     pub expelled: Vec<Expelled>,
     /// Members without anything to change. Their records say so after the merge.
-    pub idle: Vec<OperationId>,
+    pub idle: Vec<Idle>,
     /// Changes completed with the present content of the files, so that they can be undone.
     pub learnt: Members,
 }

@@ -102,11 +102,12 @@ impl Succeed {
             return MemberEnd { member, outcome, peer_limit: None, code, evidence };
         }
         // A member without anything to change has a code that says so, even if the others changed files.
-        let code = if member.is_idle { Some(ALREADY_APPLIED) } else { self.code };
-        let evidence = match (code.filter(|_| member.is_idle || mr_url.is_none()), member.action) {
-            (Some(ALREADY_APPLIED), Action::Revoke) => {
-                Some("nothing to remove: the target branch already had the requested content".to_owned())
-            }
+        let code = if member.idle.is_some() { Some(ALREADY_APPLIED) } else { self.code };
+        let evidence = match (code.filter(|_| member.idle.is_some() || mr_url.is_none()), member.action) {
+            (Some(ALREADY_APPLIED), Action::Revoke) => Some(match member.idle.as_deref().unwrap_or_default() {
+                "" => "nothing to remove: the target branch already had the requested content".to_owned(),
+                place => format!("nothing to remove: the entry was not found in {place}. Check whether it has another name or place now"),
+            }),
             (Some(ALREADY_APPLIED), Action::Grant) => {
                 Some("nothing to add: the target branch already had the requested content".to_owned())
             }

@@ -53,6 +53,7 @@ mod no_connection;
 mod obstructions;
 mod ops;
 mod outages;
+mod places;
 mod plans;
 mod rearming;
 mod record;

@@ -5,6 +5,7 @@ mod gateway;
 mod held_push;
 mod journeys;
 mod killed;
+mod large;
 mod local_server;
 mod outages;
 mod people;

@@ -12,7 +12,7 @@ use crate::site::{LIMIT, Site, until};
 const SECRET: &str = "secret-of-the-webhook";
 
 /// The binary that `make test-gitea` has built, without the settings of the user who runs the tests.
-fn muster(words: &[&str]) -> Command {
+pub fn muster(words: &[&str]) -> Command {
     let own = std::env::current_exe().expect("a test knows its own file");
     let mut command = Command::new(own.ancestors().nth(2).expect("the folder of the build").join("muster"));
     command.args(words).env_clear().env("MUSTER_PROFILES", "/nowhere/profiles.toml").stdin(Stdio::null()).kill_on_drop(true);
@@ -20,7 +20,7 @@ fn muster(words: &[&str]) -> Command {
 }
 
 /// Starts a server that gets the repository's webhooks, and returns it with its address.
-async fn serve(site: &Site, schedule_s: &str) -> (Child, String) {
+pub async fn serve(site: &Site, schedule_s: &str) -> (Child, String) {
     let gitea = site.repository.gitea();
     let settings = [
         ("DATABASE_URL", site.world.url()),

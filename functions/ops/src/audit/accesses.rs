@@ -5,18 +5,18 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use adapters::forge::{Forge, ProjectRef};
+use adapters::forge::Forge;
 use adapters::outbound::Outbound;
 use adapters::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::ids::PartitionKey;
 use shared::read::accesses::{self, Access, Sample};
-use shared::read::{batch, spellings};
-use shared::transactions::command::{self, Command, Concerns};
-use shared::transactions::record_command::RecordCommand;
+use shared::read::{partitions, spellings};
+use shared::transactions::command::Command;
 
-use crate::differing::{Difference, compared, described};
+use crate::branch::Scope;
+use crate::differing::{Difference, compared, described, record_gone};
 use crate::drift;
 
 /// Accesses that one audit compares. This takes about ten calls to the forge.
@@ -31,10 +31,10 @@ pub(super) async fn look<F: Forge, E: Outbound>(relay: &Relay<F, E>, order: &Com
     let (mut differing, mut unasked, mut looked_at) = (Vec::new(), Vec::new(), 0);
     for partition in partitions {
         let here: Vec<&Access> = all.iter().filter(|access| access.partition == *partition).collect();
-        let Some((path, id, target_branch)) = batch::project(&relay.store, partition).await? else { continue };
+        let Some(scope) = partitions::partition(&relay.store, partition).await?.map(Scope::of) else { continue };
         let until = stop_at.min(Instant::now() + LIMIT);
-        let project = ProjectRef { path, id, target_branch };
-        let mut found = match tokio::time::timeout_at(until.into(), compared(&relay.forge, &project, &here)).await {
+        let project = scope.project();
+        let mut found = match tokio::time::timeout_at(until.into(), compared(&relay.forge, &project, &scope.places, &here)).await {
             Ok(Ok(found)) => found,
             Ok(Err(error)) => {
                 unasked.push(format!("the accesses of {partition}: {error}"));
@@ -67,15 +67,3 @@ pub(super) async fn look<F: Forge, E: Outbound>(relay: &Relay<F, E>, order: &Com
     }))
 }
 
-/// There is one record for each grant. Admission finds it by its key.
-async fn record_gone<F: Forge, E: Outbound>(relay: &Relay<F, E>, access: &Access, order: &Command) -> Result<(), StoreError> {
-    let reason = "its file is missing on the target branch";
-    let Some(token) = access.granted_by.bytes() else { return Ok(()) };
-    let command = Command { token, ..Command::new("vanished", order.actor.clone(), reason, order.dry_run) };
-    if !command.is_recorded(&relay.store).await? {
-        let concerns = Concerns { operation: Some(access.granted_by.clone()), ..Concerns::default() };
-        let change = command::Change { before: Value::Null, after: json!({ "gone": true }) };
-        let _ = relay.store.run(&RecordCommand { command, concerns, change }).await?;
-    }
-    Ok(())
-}

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::ground::{Access, Ground, Partition, Seats, Underway};
 use super::{Admission, AdmitOutcome, Member, Terms};
 use crate::decide::belongs::others_paths;
-use crate::decide::wanted::{path_problems, wanted};
-use crate::ids::{OperationId, PartitionKey, TargetKey};
+use crate::decide::wanted::{path_problems, removing, wanted};
+use crate::ids::{OperationId, PartitionKey, Principal, TargetKey};
 use crate::moment::Moment;
-use crate::request::{Change, Request, can_expire, is_same, replace};
+use crate::request::{Change, Earlier, PathRow, Request, can_expire, is_same, replace};
 use crate::state::{AccessStatus, Action, OperationStatus};
 
 /// A request that is admitted, with the data for its rows.
@@ -17,6 +17,7 @@ pub(super) struct Admitted<'m> {
     pub member: &'m Member,
     pub partition: PartitionKey,
     pub change: Change,
+    pub paths: Vec<PathRow>,
     /// The access before this request.
     pub from: Option<Access>,
     pub asks_round: bool,
@@ -141,17 +142,32 @@ fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: bool) -> Resul
     let refused = |problems| AdmitOutcome::PathRefused { problems };
     let changed = from.as_ref().filter(|access| request.action == Action::Grant && access.is_changeable());
     let earlier = from.as_ref().filter(|_| changed.is_none()).map(|access| &access.granted);
-    let mut change = wanted(request, &partition.layout, earlier).map_err(refused)?;
+    let unfinished = from.as_ref().filter(|access| request.action == Action::Revoke && access.has_unfinished_grant());
+    let mut change = match unfinished {
+        // That grant has written nothing, unless it is merged later.
+        Some(access) if request.change.is_none() => {
+            removing(Change { behind: Some(access.operation.clone()), ..Change::default() }, &partition.layout)
+        }
+        _ => wanted(request, &partition.layout, earlier).map_err(refused)?,
+    };
+    change.is_temporary |= request.is_temporary;
     if let Some(access) = changed {
-        if is_same(&access.granted, &change) && access.expires_at == request.expires_at.map(Moment::to_sql) {
+        let as_listed = change.entries.as_ref().and_then(|_| partition.layout.as_listed(&access.granted, request));
+        let granted = as_listed.as_ref().unwrap_or(&access.granted);
+        let has_same_end = access.expires_at == request.expires_at.map(Moment::to_sql);
+        if is_same(granted, &change) && has_same_end {
             return Err(held());
         }
         change = replace(&access.granted, change).map_err(refused)?;
         if request.expires_at.is_some() {
             can_expire(&change).map_err(refused)?;
         }
+        if !is_restore(member) {
+            change.is_temporary |= has_same_end && access.granted.is_temporary;
+            change.earlier = Some(Box::new(Earlier::of(granted, access.expires_at.as_deref().and_then(Moment::from_sql))));
+        }
     }
-    if request.action == Action::Revoke && request.change.is_none() {
+    if request.action == Action::Revoke && request.change.is_none() && unfinished.is_none() {
         change.behind =
             from.as_ref().filter(|one| one.underway.as_ref().is_some_and(Underway::is_in_batch)).map(|one| one.operation.clone());
     }
@@ -165,6 +181,7 @@ fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: bool) -> Resul
     Ok(Admitted {
         member,
         partition: target.partition.clone(),
+        paths: change.path_rows(|path| partition.layout.has_entries_in(path)),
         change,
         from,
         asks_round: false,
@@ -189,9 +206,16 @@ fn within_limits(member: &Member, key: &PartitionKey, partition: &Partition, gro
 
 fn allows(member: &Member, access: Option<&Access>) -> bool {
     match member.request.action {
+        // An access that is gone gets no earlier state back.
+        Action::Grant if is_restore(member) => access.is_some_and(Access::is_changeable),
         Action::Grant => access.is_none_or(Access::takes_grant),
         Action::Revoke => access.is_some_and(|access| access.takes_revoke(&member.principal)),
     }
+}
+
+/// Whether Muster itself asks for this grant, to restore the earlier state of an expired access.
+fn is_restore(member: &Member) -> bool {
+    member.principal == Principal::expiry()
 }
 
 /// Whether the request contains its own change, and revokes an access that Muster has not stored or that has ended.

@@ -83,15 +83,15 @@ pub(super) struct Access {
     /// after a failed request.
     pub granted: Change,
     pub expires_at: Option<String>,
-    /// The request that changes this access, if the access is CHANGING.
+    /// The grant that has not ended, if the access is APPLYING or CHANGING.
     pub underway: Option<Underway>,
     /// The audit found that the grant's change is missing on the target branch.
     pub is_gone: bool,
-    /// The last request, if it is a grant that failed: a new grant replaces it.
+    /// The last request, if it is a grant that failed: a new grant or a revoke ends it.
     pub failed_grant: Option<FailedGrant>,
 }
 
-/// The request that changes an access.
+/// A grant that waits or is in a batch.
 #[derive(Debug, Clone)]
 pub(super) struct Underway {
     pub version: u64,
@@ -115,14 +115,20 @@ impl Access {
 
     /// An access can only be changed if the change of its grant is known.
     pub fn takes_grant(&self) -> bool {
-        self.is_free() || (self.is_changeable() && self.granted.paths() > 0)
+        self.is_free() || (self.is_changeable() && !self.granted.is_empty())
+    }
+
+    /// Whether the grant that would give this access waits, is in a batch or has failed.
+    pub fn has_unfinished_grant(&self) -> bool {
+        self.status == AccessStatus::Applying || self.failed_grant.is_some()
     }
 
     /// Muster does not revoke an expired access while a request prolongs it.
     pub fn takes_revoke(&self, by: &Principal) -> bool {
         match &self.underway {
+            Some(_) if self.status == AccessStatus::Applying => *by != Principal::expiry(),
             Some(underway) => !underway.is_prolonging || *by != Principal::expiry(),
-            None => self.status == AccessStatus::Active,
+            None => self.status == AccessStatus::Active || self.failed_grant.is_some() && *by != Principal::expiry(),
         }
     }
 

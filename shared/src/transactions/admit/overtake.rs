@@ -1,5 +1,5 @@
-//! Revokes an access that another request is changing. A waiting change is withdrawn. A change in a batch is not tried again if it
-//! fails, and the revoke is claimed after it, because that batch holds the partition's slot.
+//! Revokes an access that has a grant which waits or is in a batch. A waiting grant is withdrawn. A grant in a batch is not tried again if
+//! it fails, and the revoke is claimed after it, because that batch holds the partition's slot.
 
 use super::decide::Admitted;
 use super::ground::Underway;

@@ -162,9 +162,9 @@ fn add_target(row: TargetRow, ground: &mut Ground) -> Result<(), StoreError> {
     if let (Some(version), Some(path_template), Some(prefixes), Some(priority_max), Some(waiting_max)) =
         (row.partition_version, row.path_template, row.allowed_prefixes, row.priority_max, row.waiting_max)
     {
-        let corrupt = |what: &str, why: serde_json::Error| StoreError::corrupt(format!("{what} of {}: {why}", target.partition));
-        let allowed_prefixes = serde_json::from_str(&prefixes).map_err(|why| corrupt("allowed prefixes", why))?;
-        let layout = Layout::stored(&path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", why))?;
+        let corrupt = |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of {}: {why}", target.partition));
+        let allowed_prefixes = serde_json::from_str(&prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
+        let layout = Layout::stored(&path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
         let (is_closed, is_idle) = (row.partition_is_closed, row.is_idle);
         let partition = Partition { version, is_closed, is_idle, layout, allowed_prefixes, priority_max, waiting_max };
         ground.partitions.insert(target.partition.clone(), partition);
@@ -179,7 +179,7 @@ fn access_of(row: AccessRow) -> Result<((SubjectId, TargetKey), Access), StoreEr
     let granted = granted.map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?.unwrap_or_default();
     let (waiting_row, is_prolonging) = (row.waiting_row, row.is_prolonging.unwrap_or_default());
     let access = Access {
-        status: row.status,
+        status: if row.status == AccessStatus::Active && row.change_version.is_some() { AccessStatus::Changing } else { row.status },
         operation: row.operation_id,
         version: row.version,
         granted,

@@ -1,6 +1,6 @@
-//! Admits a grant that replaces a failed one. The failed grant is CLOSED in the same transaction, so it is not tried again.
+//! Admits a grant or a revoke after a failed grant. The failed grant is CLOSED in the same transaction, so it is not tried again.
 //!
-//! If the failed grant is found on the target branch later, it becomes MERGED. The access still belongs to the new grant.
+//! If the failed grant is found on the target branch later, it becomes MERGED. The access still belongs to the new request.
 
 use mysql_async::Params;
 use serde_json::{Value, json};
@@ -81,7 +81,8 @@ pub(super) fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let row = |(one, old, failed): (&Admitted<'_>, &Access, &FailedGrant)| -> Params {
         let state = |status: OperationStatus, version: u64| json!({ "status": status.name(), "version": version }).to_string();
         let (before, after) = (state(OperationStatus::Failed, failed.version), state(OperationStatus::Closed, failed.version + 1));
-        let (key, reason) = (format!("close_failed:{}", old.operation), format!("sent again as {}", one.member.operation));
+        let how = if one.member.request.action == Action::Grant { "sent again as" } else { "revoked by" };
+        let (key, reason) = (format!("close_failed:{}", old.operation), format!("{how} {}", one.member.operation));
         (key, &one.member.principal, reason, &failed.partition, &old.operation, before, after).into()
     };
     insert(INSERT_CLOSINGS, replaced(admitted).map(row))

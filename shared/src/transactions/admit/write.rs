@@ -64,6 +64,16 @@ const REVOKE_ACTIVE_BINDINGS: &str = "/* admit.revoke_active_bindings */ \
     SET b.status = 3, b.operation_id = j.operation_id, b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
     WHERE b.status = 2 AND b.operation_id = j.old_operation AND b.version = j.old_version";
 
+/// The access expires at once. So if this revoke does not merge, the sweep revokes the access again, and it never counts as granted.
+const REVOKE_UNFINISHED_BINDINGS: &str = "/* admit.revoke_unfinished_bindings */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.s', \
+        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
+        old_operation VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
+    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
+    SET b.status = 3, b.operation_id = j.operation_id, b.granted_by_operation_id = j.old_operation, b.expires_at = CURRENT_TIMESTAMP(6), \
+        b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
+    WHERE b.operation_id = j.old_operation AND b.version = j.old_version";
+
 const INSERT_BINDING_HISTORY: &str = "/* admit.insert_binding_history */ \
     INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) VALUES (?, ?, ?, ?, ?, ?)";
 
@@ -125,7 +135,7 @@ fn requests(admitted: &[Admitted<'_>], now: &str) -> Result<Vec<Statement>, Stor
         waiting.push((operation, partition, rank.0, rank.1, rank.2, bytes, grant_expires_at, &member.principal, turn).into());
         contents.push((operation, serde_json::to_string(change)?).into());
         let row = |row: PathRow| Params::from((operation, row.path, partition, row.deletes, row.places, row.creates));
-        paths.extend(change.path_rows().into_iter().map(row));
+        paths.extend(one.paths.iter().cloned().map(row));
         let asked = (&request.subject, &request.target, request.action, &member.principal, request.approval(), request.priority);
         operations
             .push((operation, partition, asked.0, asked.1, asked.2, asked.3, asked.4, asked.5, expires_at, now, now, one.changes()).into());
@@ -139,6 +149,7 @@ fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let key = |one: &Admitted<'_>| (one.member.request.subject.clone(), one.member.request.target.clone());
     sorted.sort_by_cached_key(|one| key(one));
     let (mut absent, mut reset, mut changed, mut revoked) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut unfinished = Vec::new();
     for one @ Admitted { member, from, .. } in sorted {
         let (operation, request) = (&member.operation, &member.request);
         let expires_at = request.expires_at.map(Moment::to_sql);
@@ -151,11 +162,12 @@ fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
         match request.action {
             Action::Grant if one.changes() => changed.push(row),
             Action::Grant => reset.push(row),
+            Action::Revoke if old.has_unfinished_grant() => unfinished.push(row),
             Action::Revoke => revoked.push(row),
         }
     }
     let mut rows = insert(INSERT_ABSENT_BINDINGS, absent);
-    let lists = [(RESET_READ_BINDINGS, reset), (CHANGE_ACTIVE_BINDINGS, changed), (REVOKE_ACTIVE_BINDINGS, revoked)];
+    let lists = [(RESET_READ_BINDINGS, reset), (CHANGE_ACTIVE_BINDINGS, changed), (REVOKE_ACTIVE_BINDINGS, revoked), (REVOKE_UNFINISHED_BINDINGS, unfinished)];
     for (sql, list) in lists.into_iter().filter(|(_, list)| !list.is_empty()) {
         let count = list.len();
         rows.extend([(sql, (Value::from(list).to_string(),).into()), (EXPECT_CHANGED, (count,).into())]);

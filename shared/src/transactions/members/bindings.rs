@@ -21,8 +21,8 @@ const MOVE_APPLIED_BINDINGS: &str = "/* members.move_applied_bindings */ \
     SET b.status = j.to_status, b.expiry_rejections = j.rejections, \
         b.granted_by_operation_id = IF(j.is_granted = 1, j.operation_id, b.granted_by_operation_id), \
         b.operation_id = IF(j.changes = 1 AND j.is_granted = 0, b.granted_by_operation_id, b.operation_id), \
-        b.expires_at = IF(j.changes = 1 AND j.is_granted = 1, CAST(j.expires_at AS DATETIME(6)), \
-            IF(j.ends_now = 1, CURRENT_TIMESTAMP(6), b.expires_at)), \
+        b.expires_at = IF(j.ends_now = 1, CURRENT_TIMESTAMP(6), \
+            IF(j.changes = 1 AND j.is_granted = 1, CAST(j.expires_at AS DATETIME(6)), b.expires_at)), \
         b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
     WHERE b.status = j.from_status AND b.operation_id = j.operation_id";
 
@@ -54,7 +54,7 @@ pub(super) fn move_bindings(batch: &CausingBatch, actor: &str, ends: &[MemberEnd
     for chunk in moving.chunks(CHUNK) {
         let rows = json_rows(chunk, |(end, from, to)| {
             let is_granted = end.member.action == Action::Grant && end.outcome == MemberOutcome::Merged;
-            // Its requester withdrew it too late: its access expires now, so the sweep revokes it.
+            // Its requester withdrew it too late: its access expires now, so the sweep restores the earlier state.
             let ends_now = is_granted && end.member.withdraw_requested;
             Some(json!({
                 "o": end.member.operation, "u": end.member.subject_id, "t": end.member.target_key,

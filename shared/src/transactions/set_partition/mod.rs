@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use crate::error::StoreError;
 use crate::ids::{BatchId, PartitionKey};
+use crate::layout::Listing;
 use crate::read::partitions::{self, Partition, partition_from, select_partition};
 use crate::settings::{PartitionWish, Settings};
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
@@ -222,7 +223,7 @@ impl SetPartition {
             (&settings.target_branch).into(),
             settings.project_id.into(),
             settings.layout().stored_path_template().into(),
-            settings.entry_template.as_ref().map(|entry| json!(entry).to_string()).into(),
+            settings.listing.as_ref().map(Listing::column).into(),
             json!(settings.allowed_prefixes).to_string().into(),
             settings.message_template.as_deref().into(),
         ];

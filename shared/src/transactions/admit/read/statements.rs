@@ -39,12 +39,12 @@ pub(super) const READ_TARGETS: &str = concat!(
 );
 
 /// Accesses, each with: the content of its grant (for a revoke, and if it is in force); whether the audit found its change missing on the
-/// branch; the request that changes it; and its last request with the content, if that is a grant that failed. A request that prolongs an
+/// branch; its grant that waits or is in a batch; and its last request with the content, if that is a grant that failed. A request that prolongs an
 /// expired access prevents its revoke for a day at most. A row of the list without `folded_subject` selects the given spelling of the
 /// subject. A row with `folded_subject` selects all other spellings.
 pub(super) const READ_BINDINGS: &str = concat!(
     "/* admit.read_bindings */ \
-    SELECT b.subject_id, b.target_key, IF(l.operation_id IS NULL, b.status, 7) AS status, b.operation_id, b.version, c.content, \
+    SELECT b.subject_id, b.target_key, b.status, b.operation_id, b.version, c.content, \
         EXISTS (SELECT 1 FROM audit_record a WHERE a.dedup_key \
             = CONVERT(CONCAT('vanished:', REPLACE(b.granted_by_operation_id, '-', '')) USING ascii) COLLATE ascii_bin) AS is_gone, \
         IF(b.status = 5, (SELECT CONCAT_WS(' ', o.version, r.id, o.partition_key) FROM operation o FORCE INDEX (PRIMARY) \
@@ -60,7 +60,7 @@ pub(super) const READ_BINDINGS: &str = concat!(
     LEFT JOIN spelling y FORCE INDEX (PRIMARY) ON y.kind = 1 AND y.folded = j.folded_subject AND y.spelled <> j.subject_id \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) \
         ON b.subject_id = IF(j.folded_subject IS NULL, j.subject_id, y.spelled) AND b.target_key = COALESCE(e.target_key, z.spelled, j.target_key) \
-    LEFT JOIN operation l FORCE INDEX (PRIMARY) ON l.operation_id = b.operation_id AND b.status = 2 AND l.changes = 1 AND l.status IN (1, 2) \
+    LEFT JOIN operation l FORCE INDEX (PRIMARY) ON l.operation_id = b.operation_id AND l.action = 1 AND l.status IN (1, 2) \
     LEFT JOIN merge_batch_request w FORCE INDEX (uk_operation_id) ON w.operation_id = l.operation_id AND w.batch_id IS NULL \
     LEFT JOIN operation_content c FORCE INDEX (PRIMARY) \
         ON c.operation_id = IF(b.status = 5, b.operation_id, IF(j.wants_content = 1 OR b.status = 2, b.granted_by_operation_id, NULL))"

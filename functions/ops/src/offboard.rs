@@ -1,0 +1,190 @@
+//! offboard: ends every access of one person in all partitions, also the accesses that Muster has not recorded.
+//!
+//! For each partition it reads the branch, adopts the person's entries, and admits all revokes in one transaction, so that one round takes
+//! them. The same order, or its dry run, later shows what is left.
+
+use std::collections::BTreeSet;
+use std::convert::Infallible;
+use std::time::{Duration, Instant};
+
+use adapters::forge::Forge;
+use adapters::outbound::Outbound;
+use adapters::relay::Relay;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use shared::StoreError;
+use shared::ids::{OperationId, PartitionKey, RequestKey, SubjectId};
+use shared::read::accesses::{Unended, unended};
+use shared::read::partitions::partitions;
+use shared::request::{self, Entries, Request};
+use shared::state::{Action, OperationStatus};
+use shared::transactions::admit::{AdmitOutcome, Member, admit_all, admit_one};
+use shared::transactions::command::{Change, Command, CommandOutcome, Concerns};
+use shared::transactions::record_command::RecordCommand;
+use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
+
+use crate::adoption::{self, Adoption};
+use crate::answer::{Answer, Shown};
+use crate::branch::{self, Cursor, Scope};
+use crate::fields::Fields;
+
+/// The next part of a branch is read only if this much time is left.
+const TIME_FOR_PART: Duration = Duration::from_secs(10);
+/// Mentions that an answer lists.
+const MENTIONS_MAX: usize = 1_000;
+
+/// Where the next order continues.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Position {
+    partition: String,
+    branch: Cursor,
+}
+
+#[derive(Debug, Default)]
+struct Report {
+    requests: Vec<Value>,
+    entries: Vec<Value>,
+    mentions: Vec<Value>,
+    unreadable: Shown,
+    refused: Vec<String>,
+    parts_read: usize,
+}
+
+pub async fn offboard<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+    let command = fields.command("offboard");
+    let (subject, from) = (fields.needed_id("subject_id", SubjectId::parse), branch::after::<Position>(&mut fields));
+    let problems = fields.end(Vec::new());
+    let (Some(command), Some(subject), true) = (command, subject, problems.is_empty()) else { return Ok(Answer::malformed(problems)) };
+    let (mut report, mut next) = (Report::default(), None);
+    let open = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none());
+    for partition in open.filter(|partition| partition.key.as_str() >= from.partition.as_str()) {
+        let cursor = if partition.key.as_str() == from.partition { from.branch.clone() } else { Cursor::default() };
+        let scope = Scope { subject: Some(subject.clone()), ..Scope::of(partition) };
+        if let Some(branch) = read_branch(relay, &scope, cursor, &command, stop_at, &mut report).await? {
+            next = Some(Position { partition: scope.partition.key.to_string(), branch });
+            break;
+        }
+        revoke_all(relay, &scope.partition.key, &subject, &command, &mut report).await?;
+    }
+    let Report { requests, entries, mentions, unreadable, refused, .. } = report;
+    let state = json!({ "subject_id": subject, "revokes": requests.len() });
+    let outcome: CommandOutcome<Infallible> = if requests.is_empty() && entries.is_empty() && refused.is_empty() {
+        CommandOutcome::Already { state }
+    } else {
+        let change = Change { before: Value::Null, after: state };
+        relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?
+    };
+    Ok(Answer::from_outcome(outcome, |never| match never {})
+        .with("requests", requests.into())
+        .with("entries", entries.into())
+        .with("mentions", mentions.into())
+        .with("unreadable", unreadable.sentences())
+        .with("refused", refused.into())
+        .with("next", branch::next(next)))
+}
+
+/// Finds and adopts the person's entries. Returns where to continue, if the time is over.
+async fn read_branch<F: Forge, E: Outbound>(
+    relay: &Relay<F, E>,
+    scope: &Scope,
+    cursor: Cursor,
+    command: &Command,
+    stop_at: Instant,
+    report: &mut Report,
+) -> Result<Option<Cursor>, StoreError> {
+    let (key, mut reader, mut adoption) = (&scope.partition.key, scope.reader(cursor), Adoption::default());
+    while reader.cursor().is_some() && (report.parts_read == 0 || Instant::now() + TIME_FOR_PART < stop_at) {
+        report.parts_read += 1;
+        let branch = match reader.read(relay).await? {
+            Ok(branch) => branch,
+            // The recorded accesses are revoked nevertheless.
+            Err(error) => {
+                report.refused.push(format!("partition {key}: the target branch could not be read: {error}"));
+                return Ok(None);
+            }
+        };
+        for ((_, target), found) in &branch.found.accesses {
+            report.entries.extend(found.paths().into_iter().map(|path| json!({ "partition": key, "target_key": target, "path": path })));
+        }
+        let mentions = branch.found.mentions.iter().take(MENTIONS_MAX.saturating_sub(report.mentions.len()));
+        report.mentions.extend(mentions.map(|mention| json!({ "partition": key, "path": mention.path, "line": mention.line })));
+        report.unreadable.extend(branch.found.unreadable.iter().map(|sentence| format!("partition {key}: {sentence}")));
+        let adopted = adoption::adopt(relay, scope, &branch, command, stop_at, &mut adoption).await?;
+        report.refused.extend(adopted.err().map(|why| format!("partition {key}: {why}")));
+        reader.pass(&branch);
+    }
+    if adoption.preempted + adoption.unreached > 0 {
+        report.refused.push(format!("partition {key}: some entries could not be recorded now; order it again"));
+    }
+    report.refused.extend(adoption.refused.into_values());
+    if command.dry_run {
+        let recorded = unended(&relay.store, scope.subject.as_ref().ok_or_else(|| StoreError::corrupt("an offboarding without a person"))?).await?;
+        let listed = report.entries.iter().filter(|entry| entry["partition"] == key.as_str()).filter_map(|entry| entry["target_key"].as_str());
+        let unrecorded: BTreeSet<&str> = listed.filter(|target| recorded.iter().all(|access| access.target.as_str() != *target)).collect();
+        report.requests.extend(unrecorded.into_iter().map(|target| json!({ "target_key": target, "partition": key })));
+    }
+    Ok(reader.cursor().cloned())
+}
+
+/// Makes sure that each recorded access of the person in this partition has a revoke under way.
+async fn revoke_all<F: Forge, E: Outbound>(
+    relay: &Relay<F, E>,
+    partition: &PartitionKey,
+    subject: &SubjectId,
+    command: &Command,
+    report: &mut Report,
+) -> Result<(), StoreError> {
+    let mut accesses = unended(&relay.store, subject).await?;
+    accesses.retain(|access| access.partition == *partition);
+    let has_revoke = |access: &Unended| {
+        access.action == Action::Revoke && matches!(access.status, OperationStatus::Waiting | OperationStatus::InBatch | OperationStatus::Failed)
+    };
+    let (revoked, others): (Vec<Unended>, Vec<Unended>) = accesses.into_iter().partition(has_revoke);
+    let shown = |access: &Unended, operation: &OperationId| json!({ "operation_id": operation, "target_key": access.target, "partition": partition });
+    let known = report.requests.len();
+    for access in &revoked {
+        if access.status == OperationStatus::Failed && !command.dry_run {
+            let again = Recover { operation: access.operation.clone(), version: access.version, to: RecoverTo::Waiting, actor: command.actor.clone() };
+            if relay.store.run(&again).await? != RecoverOutcome::Recovered {
+                report.refused.push(format!("{}: its revoke {} is FAILED and cannot wait again now", access.target, access.operation));
+                continue;
+            }
+        }
+        report.requests.push(shown(access, &access.operation));
+    }
+    if command.dry_run {
+        report.requests.extend(others.iter().map(|access| json!({ "target_key": access.target, "partition": partition })));
+        return Ok(());
+    }
+    let members: Vec<Member> = others.iter().map(|access| revoke(access, command, None)).collect::<Result<_, _>>()?;
+    for (access, answer) in others.iter().zip(admit_all(&relay.store, &members, true).await) {
+        let is_listed = report.entries.iter().any(|entry| entry["target_key"] == access.target.as_str());
+        let answer = match answer {
+            // Muster cannot undo the grant, but the layout finds the entries.
+            Ok(AdmitOutcome::PathRefused { .. }) if is_listed => {
+                let entries = request::Change { entries: Some(Entries::Removed), ..request::Change::default() };
+                Ok(admit_one(&relay.store, revoke(access, command, Some(entries))?, true).await?)
+            }
+            other => other,
+        };
+        match answer {
+            Ok(AdmitOutcome::Admitted(admission)) => report.requests.push(shown(access, &admission.operation)),
+            Ok(AdmitOutcome::PathRefused { problems }) => report.refused.push(format!("{}: {}", access.target, problems.join("; "))),
+            Ok(other) => report.refused.push(format!("{}: the revoke was not admitted ({}); order it again", access.target, other.name())),
+            Err(error) => report.refused.push(format!("{}: {error}; order it again", access.target)),
+        }
+    }
+    // If this call fails, the schedule starts the round.
+    if report.requests.len() > known
+        && let Err(error) = relay.outbound.start_round(partition).await
+    {
+        tracing::warn!(event = "round_not_started", %partition, error);
+    }
+    Ok(())
+}
+
+fn revoke(access: &Unended, command: &Command, change: Option<request::Change>) -> Result<Member, StoreError> {
+    let operation = OperationId::new();
+    let request = Request { change, ..Request::expiry_revoke(access.subject.clone(), access.target.clone()) };
+    Ok(Member { principal: command.actor.clone(), key: RequestKey::parse(format!("offboard:{operation}"))?, operation, request, is_operator: true })
+}

@@ -1,0 +1,92 @@
+//! Finds the files in which a layout may keep the entries of some accesses.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use places::{Places, Wish};
+use shared::decide::render::{BaseFile, BaseFiles};
+use shared::paths::{check_names, folders_above};
+
+use crate::forge::{Depth, FolderEntry, Forge, ForgeError, Kind, ProjectRef};
+
+/// Most files whose path does not show their target. Each round and each part of a survey reads all of them, in one invocation.
+pub const SEARCHED_FILES_MAX: usize = 1_000;
+
+#[derive(Debug, Default)]
+pub(crate) struct Sources {
+    /// Paths that follow from the names of the accesses. They may not exist.
+    pub paths: BTreeSet<String>,
+    /// Files that a wildcard matches.
+    listed: Vec<FolderEntry>,
+}
+
+pub(crate) async fn of_wishes<F: Forge>(
+    forge: &F,
+    project: &ProjectRef,
+    commit: &str,
+    places: &Places,
+    wishes: &[Wish],
+) -> Result<Sources, ForgeError> {
+    let (mut paths, mut folders) = (BTreeSet::new(), BTreeMap::new());
+    for wish in wishes {
+        let sources = places.sources(Some(wish));
+        paths.extend(sources.paths.into_iter().filter(|path| is_possible(path)));
+        for (folder, is_deep) in sources.folders {
+            *folders.entry(folder).or_default() |= is_deep;
+        }
+    }
+    let mut listed = list(forge, project, commit, &folders).await?;
+    listed.retain(|file| places.is_source(&file.path, None) && wishes.iter().any(|wish| places.is_source(&file.path, Some(wish))));
+    refuse_too_many(listed.iter().filter(|file| places.target_of_path(&file.path).is_none()).count())?;
+    Ok(Sources { paths, listed })
+}
+
+/// Whether Git can have a file at this path. The forge refuses questions for other paths.
+pub(crate) fn is_possible(path: &str) -> bool {
+    check_names(path).is_ok() && path.split('/').all(|part| !matches!(part, "" | "." | ".."))
+}
+
+/// The entries of these folders, without the folders among them. `true`: also the entries of all subfolders.
+pub(crate) async fn list<F: Forge>(
+    forge: &F,
+    project: &ProjectRef,
+    commit: &str,
+    folders: &BTreeMap<String, bool>,
+) -> Result<Vec<FolderEntry>, ForgeError> {
+    let is_covered = |folder: &str| {
+        !folder.is_empty() && std::iter::once("").chain(folders_above(folder)).any(|above| folders.get(above) == Some(&true))
+    };
+    let mut all = Vec::new();
+    for (folder, is_deep) in folders.iter().filter(|(folder, _)| !is_covered(folder) && (folder.is_empty() || is_possible(folder))) {
+        let entries = forge.list_folder(project, commit, folder, if *is_deep { Depth::All } else { Depth::One }).await?;
+        all.extend(entries.into_iter().filter(|entry| entry.kind != Kind::Folder));
+    }
+    Ok(all)
+}
+
+pub(crate) fn refuse_too_many(files: usize) -> Result<(), ForgeError> {
+    if files <= SEARCHED_FILES_MAX {
+        return Ok(());
+    }
+    let detail = format!(
+        "the places match {files} files whose path does not show their target, and the limit is {SEARCHED_FILES_MAX}; capture the target \
+         in the path of a place, or use narrower paths"
+    );
+    Err(ForgeError::Refused { detail })
+}
+
+impl Sources {
+    /// Completes the files that were found at [`Self::paths`] and their folders. Returns all paths.
+    pub fn add_to(self, found: &mut BaseFiles) -> BTreeSet<String> {
+        let Self { mut paths, listed } = self;
+        for path in &paths {
+            // The file may exist behind the link, so it does not count as absent.
+            let link = folders_above(path).filter_map(|folder| found.get(folder)).find(|above| matches!(above.kind, Kind::Link | Kind::Submodule));
+            found.extend(link.cloned().map(|link| (path.clone(), link)));
+        }
+        for FolderEntry { path, kind, blob_id } in listed {
+            found.entry(path.clone()).or_insert(BaseFile { kind, blob_id, sha256: None, text: None });
+            paths.insert(path);
+        }
+        paths
+    }
+}

@@ -1,0 +1,149 @@
+//! What a survey finds for a range of targets.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use places::{Access, Entry, Places};
+use shared::decide::forgotten::Forgotten;
+use shared::ids::{SubjectId, TargetKey};
+use shared::layout::folded;
+use shared::request::Change;
+
+use super::Only;
+use crate::forge::FolderEntry;
+
+/// By person and target.
+pub type Accesses = BTreeMap<(SubjectId, TargetKey), Found>;
+
+/// An access on the branch.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Found {
+    /// It has a file of its own, which is not read yet.
+    File { path: String, blob_id: String },
+    /// The grant that describes its entries.
+    Entries(Box<Change>),
+}
+
+/// A line that names a person, and is not an entry.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Mention {
+    pub path: String,
+    /// Counted from 1.
+    pub line: usize,
+}
+
+#[derive(Debug, Default)]
+pub struct Part {
+    pub accesses: Accesses,
+    /// The targets that have a list, also an empty one.
+    pub targets: BTreeSet<TargetKey>,
+    /// Files and entries that cannot be read, each with the reason.
+    pub unreadable: Vec<String>,
+    /// Numbers of the places that found a list or an entry.
+    pub matched: BTreeSet<usize>,
+    pub mentions: Vec<Mention>,
+    /// Folded name of the last target of the part before.
+    after: Option<String>,
+    /// Folded name of its last target. `None`: no part follows.
+    pub last: Option<String>,
+    /// Files of the later parts.
+    pub files_left: usize,
+}
+
+/// What some files contain.
+#[derive(Debug, Default)]
+pub(super) struct Findings {
+    /// By folded target, each with the blob of its file.
+    entries: BTreeMap<String, Vec<(Entry, String)>>,
+    /// By their folded names.
+    targets: BTreeMap<String, String>,
+    unreadable: Vec<String>,
+    matched: BTreeSet<usize>,
+    mentions: Vec<Mention>,
+}
+
+impl Found {
+    pub fn paths(&self) -> BTreeSet<&str> {
+        match self {
+            Self::File { path, .. } => BTreeSet::from([path.as_str()]),
+            Self::Entries(granted) => granted.undo.iter().map(|file| file.path.as_str()).collect(),
+        }
+    }
+}
+
+impl Findings {
+    pub fn add(&mut self, places: &Places, only: Only<'_>, file: &FolderEntry, text: Result<String, String>) {
+        let text = match text {
+            Ok(text) => text,
+            Err(why) => return self.unreadable.push(format!("{}: {why}", file.path)),
+        };
+        let mut reading = places.read(&file.path, &text);
+        let (subject, target) = (only.subject.map(SubjectId::folded), only.target.map(TargetKey::folded));
+        let is_wanted = |wanted: &Option<String>, name: &str| wanted.as_ref().is_none_or(|wanted| *wanted == edits::folded(name));
+        reading.entries.retain(|entry| is_wanted(&subject, &entry.access.subject) && is_wanted(&target, &entry.access.target));
+        if let Some(person) = only.subject {
+            self.mentions.extend(mentions(person, &file.path, &text, &reading.entries));
+        }
+        for entry in reading.entries {
+            self.entries.entry(edits::folded(&entry.access.target)).or_default().push((entry, file.blob_id.clone()));
+        }
+        self.targets.extend(reading.targets.into_iter().filter(|name| is_wanted(&target, name)).map(|name| (edits::folded(&name), name)));
+        self.unreadable.append(&mut reading.unreadable);
+        self.matched.append(&mut reading.matched);
+    }
+}
+
+/// The lines that name the person and stay when the person's entries are removed.
+fn mentions(person: &SubjectId, path: &str, text: &str, entries: &[Entry]) -> Vec<Mention> {
+    let name = Forgotten::new(person, "", &[], &[]);
+    if name.text(text).is_none() {
+        return Vec::new();
+    }
+    let removals: Vec<Vec<edits::Edit>> = entries.iter().filter_map(Entry::removal).map(|edit| vec![edit]).collect();
+    let after = edits::apply(path, Some(text), &removals).text.unwrap_or_default();
+    let staying: BTreeSet<&str> = after.lines().collect();
+    let lines = text.lines().zip(1..).filter(|(line, _)| staying.contains(line) && name.text(line).is_some());
+    lines.map(|(_, line)| Mention { path: path.to_owned(), line }).collect()
+}
+
+impl Part {
+    /// `shared`: the files whose path does not show their target. Their problems belong to the first part.
+    pub(super) fn of(places: &Places, own: Findings, shared: &Findings, range: (Option<String>, Option<String>), files_left: usize) -> Self {
+        let Findings { entries, targets, unreadable, matched, mentions } = own;
+        let mut part = Self { unreadable, matched, mentions, after: range.0, last: range.1, files_left, ..Self::default() };
+        if part.after.is_none() {
+            part.unreadable.extend(shared.unreadable.iter().cloned());
+            part.mentions.extend(shared.mentions.iter().cloned());
+            part.matched.extend(&shared.matched);
+        }
+        let names = targets.iter().chain(&shared.targets).filter(|(folded, _)| part.has_folded(folded));
+        part.targets = names.filter_map(|(_, name)| TargetKey::parse(name.as_str()).ok()).collect();
+        let mut by_access: BTreeMap<Access, Vec<&(Entry, String)>> = BTreeMap::new();
+        for found in entries.iter().chain(&shared.entries).filter(|(folded, _)| part.has_folded(folded)).flat_map(|(_, found)| found) {
+            by_access.entry(folded(&found.0.access)).or_default().push(found);
+        }
+        by_access.into_values().for_each(|found| part.add(places, &found));
+        part
+    }
+
+    fn add(&mut self, places: &Places, found: &[&(Entry, String)]) {
+        let Some((first, blob_id)) = found.first() else { return };
+        let subject = SubjectId::parse(first.access.subject.as_str());
+        match subject.and_then(|subject| Ok((subject, TargetKey::parse(first.access.target.as_str())?))) {
+            Ok(key) if places.needs_texts() => {
+                let entries: Vec<&Entry> = found.iter().map(|(entry, _)| entry).collect();
+                self.accesses.insert(key, Found::Entries(Box::new(Change::of_entries(places, &entries))));
+            }
+            Ok(key) => drop(self.accesses.insert(key, Found::File { path: first.path.clone(), blob_id: blob_id.clone() })),
+            Err(why) => self.unreadable.push(format!("{}: {why}", first.path)),
+        }
+    }
+
+    /// Whether the target is in the range of this part.
+    pub fn has(&self, target: &TargetKey) -> bool {
+        self.has_folded(&target.folded())
+    }
+
+    fn has_folded(&self, target: &str) -> bool {
+        self.after.as_deref().is_none_or(|after| target > after) && self.last.as_deref().is_none_or(|last| target <= last)
+    }
+}

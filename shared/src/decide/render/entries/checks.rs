@@ -1,0 +1,127 @@
+//! Finds the members whose result would differ from what they report.
+
+use std::collections::BTreeSet;
+
+use edits::Action;
+use places::{Files, Outcome, Places, Wish};
+
+use super::{Listed, Outcomes, overlay};
+use crate::decide::render::{BaseFiles, Expelled, Kind, Members, OBSTRUCTED, at, render};
+use crate::ids::OperationId;
+use crate::paths;
+use crate::request::{Base, Change, PurposeKind};
+
+/// Code of a revoke if the file that should contain the entry does not exist. The entry may be in a file that Muster does not read.
+pub const ENTRY_FILE_MISSING: &str = "entry_file_missing";
+
+type Misfit = (&'static str, String);
+
+fn expel(operation: &OperationId, (code, reason): Misfit) -> Expelled {
+    Expelled { operation: operation.clone(), code, reason }
+}
+
+/// Checks that need only the start commit.
+pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &BaseFiles) -> Vec<Expelled> {
+    let misfit = |member @ (_, change): &(OperationId, Change)| {
+        let purpose = change.purpose.as_ref()?;
+        match purpose.kind {
+            PurposeKind::Grant => None,
+            PurposeKind::Restore => {
+                let is_deleted = change.files.iter().any(|file| matches!(file.base, Some(Base::Written(_))) && at(base, &file.path).is_none());
+                let is_removed = change.entries.is_some() && start.of(&purpose.access).is_empty();
+                let reason = "the access is not on the target branch any more, so its earlier state is not restored";
+                (is_deleted || is_removed).then(|| ("base_mismatch", reason.to_owned()))
+            }
+            PurposeKind::OwnRevoke | PurposeKind::Undo { .. } => adds_access(places, member, start, base),
+        }
+    };
+    members.iter().filter_map(|member| Some(expel(&member.0, misfit(member)?))).collect()
+}
+
+/// A revoke never adds an access.
+fn adds_access(places: &Places, member: &(OperationId, Change), start: &Listed, base: &BaseFiles) -> Option<Misfit> {
+    let change = &member.1;
+    let written = change.files.iter().filter(|file| file.content.is_some()).map(|file| &file.path);
+    let added = change.edits.iter().filter(|file| matches!(file.edit.action, Action::Add { .. } | Action::Set(_))).map(|file| &file.path);
+    if !written.chain(added).any(|path| places.is_source(path, None)) {
+        return None;
+    }
+    let alone = render(std::slice::from_ref(member), base, &[String::new()]);
+    let mut files = Files::new();
+    overlay(&mut files, alone.files.iter().map(|file| (&file.path, &file.content)));
+    let after = Listed::read(places, &files);
+    let new = after.not_in(start)?;
+    Some(("revoke_adds_access", format!("the change would add an access to {} in {:?}; a revoke never adds one", new.access.target, new.path)))
+}
+
+/// Checks of what the places did. `idle`: the members whose own files and edits changed nothing.
+pub(super) fn after(
+    places: &Places,
+    members: &Members,
+    outcomes: &Outcomes<'_>,
+    idle: &BTreeSet<OperationId>,
+    start: &Listed,
+    base: &BaseFiles,
+    allowed_prefixes: &[String],
+) -> Vec<Expelled> {
+    let misfit = |(operation, change): &(OperationId, Change)| {
+        let (wish, outcome) = outcomes.get(operation)?;
+        let is_unchanged = idle.contains(operation) && outcome.edits.is_empty() && start.of(&wish.access).is_empty();
+        let lost = if is_unchanged { lost_file(places, change, wish, outcome, start, base) } else { None };
+        lost.or_else(|| outcome.edits.keys().find_map(|path| wrong_path(path, change, wish, base, allowed_prefixes)))
+    };
+    members.iter().filter_map(|member| Some(expel(&member.0, misfit(member)?))).collect()
+}
+
+/// A revoke found nothing to remove. That is no proof if the file which had the entry is gone.
+fn lost_file(places: &Places, change: &Change, wish: &Wish, outcome: &Outcome, start: &Listed, base: &BaseFiles) -> Option<Misfit> {
+    let Some(PurposeKind::Undo { needs_file: true, .. }) = change.purpose.as_ref().map(|purpose| &purpose.kind) else { return None };
+    if start.has_list(&wish.access.target) && change.entries.is_some() {
+        return None;
+    }
+    let is_lost = |path: &&String| at(base, path).is_none() && (outcome.is_file_missing || !places.is_source(path, Some(wish)));
+    let place = match change.edits.iter().map(|file| &file.path).find(is_lost) {
+        Some(path) => path,
+        None if change.paths() == 0 && outcome.is_file_missing => &outcome.looked_at,
+        None => return None,
+    };
+    let reason = format!(
+        "the file with the entry was not found ({place}), so the access may still exist. If the file has moved, correct the places of the \
+         partition. If the target does not exist any more, close it with set_target. Then revoke again"
+    );
+    Some((ENTRY_FILE_MISSING, reason))
+}
+
+/// A revoke may write outside the allowed prefixes, because an access must stay revocable.
+fn wrong_path(path: &str, change: &Change, wish: &Wish, base: &BaseFiles, allowed_prefixes: &[String]) -> Option<Misfit> {
+    if let Err(why) = paths::check_path(path).and_then(|()| paths::check_names(path)) {
+        return Some(("path_not_allowed", why));
+    }
+    if wish.attributes.is_some() && !paths::is_allowed(path, allowed_prefixes) {
+        return Some(("path_not_allowed", format!("{path:?} is outside the path prefixes that the partition allows")));
+    }
+    if change.files.iter().any(|file| file.path == path) {
+        return Some(("entry_stays", format!("the access would still be in {path:?} after the change; remove it there")));
+    }
+    let is_in_the_way = |part: &&str| base.get(*part).is_some_and(|found| (found.kind == Kind::Folder) == (*part == path));
+    let taken = paths::folders_above(path).chain([path]).find(is_in_the_way)?;
+    Some((OBSTRUCTED, format!("{taken:?} is {} on the target branch, so {path:?} cannot be written", base[taken].kind.name())))
+}
+
+/// Members whose result another member takes back by `requires`. The revoke stays in the batch, because an access that must go, goes.
+pub(super) fn contradicted(places: &Places, outcomes: &Outcomes<'_>, files: &Files) -> Vec<Expelled> {
+    let wishes: Vec<Wish> = outcomes.values().map(|(wish, _)| (*wish).clone()).collect();
+    let mut expelled = Vec::new();
+    for ((operation, (wish, _)), held) in outcomes.iter().zip(places.holds(files, &wishes)) {
+        let Err(why) = held else { continue };
+        let adds_it = |(_, (_, outcome)): &(&&OperationId, &(&Wish, Outcome))| {
+            outcome.implied.iter().any(|other| other.attributes.is_some() && crate::layout::folded(&other.access) == crate::layout::folded(&wish.access))
+        };
+        let loser = outcomes.iter().find(adds_it).filter(|_| wish.attributes.is_none()).map_or(operation, |(grant, _)| grant);
+        let reason = format!("another request of the same batch contradicts this one ({why}); send it again if you still want it");
+        expelled.push(expel(loser, ("contradicted", reason)));
+    }
+    expelled.sort_by(|a, b| a.operation.cmp(&b.operation));
+    expelled.dedup_by(|a, b| a.operation == b.operation);
+    expelled
+}

@@ -1,0 +1,137 @@
+//! The places of a partition, as an operator gives them and as the column `entry_template` stores them.
+
+use edits::Format;
+use places::Places;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::paths;
+
+/// The column stores `places` as an entry template with this path. A version of Muster without places reads that template, and refuses
+/// each grant, because the path is absolute.
+const PLACES_PATH: &str = "/places, which this version of Muster cannot write";
+/// The column is a TEXT.
+const COLUMN_BYTES_MAX: usize = 65_535;
+
+/// The setting that gives the places.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Form {
+    EntryTemplate,
+    Places,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Listing {
+    pub form: Form,
+    /// The value of the setting.
+    pub written: Value,
+    pub places: Places,
+}
+
+/// The members of `entry_template`. It is stored and shown without those that have their default.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EntryTemplate {
+    path: String,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    at: Vec<Value>,
+    value: Value,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    by: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    format: Option<Format>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    document: Option<usize>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    create: bool,
+}
+
+impl Form {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::EntryTemplate => "entry_template",
+            Self::Places => "places",
+        }
+    }
+}
+
+impl Listing {
+    /// The error lists all problems, one sentence each.
+    pub fn of_places(written: Value) -> Result<Self, Vec<String>> {
+        Ok(Self { form: Form::Places, places: Places::parse(&written)?, written })
+    }
+
+    /// The error lists all problems, one sentence each.
+    pub fn of_entry_template(written: Value) -> Result<Self, Vec<String>> {
+        const EXAMPLE: &str = r#"{"path": "teams/{target_key}.yaml", "at": ["members"], "value": "{subject_id}"}"#;
+        let template: EntryTemplate =
+            serde_json::from_value(written).map_err(|why| vec![format!("entry_template is not like {EXAMPLE}: {why}")])?;
+        let written = json!(template);
+        Ok(Self { form: Form::EntryTemplate, places: Places::of_entry_template(&written)?, written })
+    }
+
+    pub(super) fn stored(column: &str) -> Result<Self, String> {
+        let mut stored: Value = serde_json::from_str(column).map_err(|why| why.to_string())?;
+        let listing = if stored["path"] == PLACES_PATH { Self::of_places(stored["value"].take()) } else { Self::of_entry_template(stored) };
+        listing.map_err(|problems| problems.join("; "))
+    }
+
+    /// The value for the column `entry_template`.
+    pub fn column(&self) -> String {
+        match self.form {
+            Form::EntryTemplate => self.written.to_string(),
+            Form::Places => json!({ "path": PLACES_PATH, "value": self.written }).to_string(),
+        }
+    }
+
+    /// Problems with the other settings of the partition and with the rules for paths, one sentence each.
+    pub fn problems(&self, allowed_prefixes: &[String]) -> Vec<String> {
+        let name = self.form.name();
+        let mut problems = Vec::new();
+        for start in self.places.fixed_starts() {
+            if !allowed_prefixes.is_empty() && !paths::is_allowed(&start, allowed_prefixes) {
+                problems.push(format!("the path {start:?} of {name} does not lie below any of the allowed_prefixes {allowed_prefixes:?}; a prefix for a folder ends with /"));
+            }
+        }
+        for pattern in self.places.patterns() {
+            let refused = paths::check_path(&pattern).err();
+            problems.extend(refused.map(|why| format!("{name} makes a path that no request may write: {why}")));
+        }
+        if self.column().len() > COLUMN_BYTES_MAX {
+            problems.push(format!("{name} is longer than {COLUMN_BYTES_MAX} bytes; use captures and wildcards instead of a place for each file"));
+        }
+        problems
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn an_entry_template_must_identify_one_access() {
+        let problems = |written| Listing::of_entry_template(written).map_or_else(|all| all, |listing| listing.problems(&["teams/".into()]));
+        assert_eq!(problems(json!({ "path": "teams/{target_key}.yaml", "at": ["members"], "value": "{subject_id}" })), [""; 0]);
+        for (written, said) in [
+            (json!({ "path": "teams/{target_key}.yaml", "value": "x" }), "lacks {subject_id}"),
+            (json!({ "path": "teams/a.yaml", "value": "{subject_id}" }), "lacks {target_key}"),
+            (json!({ "path": "other/{target_key}.yaml", "value": "{subject_id}" }), "does not lie below"),
+            (json!({ "path": "teams/{target_key}.bin", "value": "{subject_id}" }), "format"),
+            (json!({ "path": "teams/.github/{target_key}.yaml", "value": "{subject_id}" }), "no request may write"),
+            (json!({ "path": "teams/{team}/{target_key}.yaml", "value": "{subject_id}" }), "a brace"),
+            (json!({ "path": "teams/{target_key}.yaml", "at": [1], "value": "{subject_id}" }), "not by its position"),
+        ] {
+            let problems = problems(written);
+            assert!(problems.iter().any(|problem| problem.contains(said)), "{said}: {problems:?}");
+        }
+    }
+
+    #[test]
+    fn a_version_without_places_reads_the_column_and_refuses_its_path() {
+        let listing = Listing::of_places(json!([{ "path": "teams/{target_key}.yaml", "at": ["members"] }])).unwrap();
+        let as_released: EntryTemplate = serde_json::from_str(&listing.column()).unwrap();
+        assert!(paths::check_path(&as_released.path).unwrap_err().contains("is absolute"));
+        assert_eq!(Listing::stored(&listing.column()).unwrap(), listing);
+    }
+}

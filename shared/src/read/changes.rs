@@ -1,0 +1,132 @@
+//! The changes of requests, each with the facts about its access that a round needs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use edits::{Action as Edited, collide};
+use mysql_async::prelude::FromRow;
+use places::Access;
+use serde_json::json;
+
+use crate::decide::render::Members;
+use crate::error::StoreError;
+use crate::ids::{OperationId, PartitionKey, Principal};
+use crate::request::{Change, FileEdit, Purpose, PurposeKind, undo};
+use crate::state::Action;
+use crate::store::Store;
+
+/// Contents read by one statement: at most this many requests of at most 256 KiB.
+const CONTENT_CHUNK: usize = 50;
+
+/// Each request with its content. A revoke also has the grant of its access.
+const READ_CONTENTS: &str = "/* changes.read_contents */ \
+    SELECT request.operation_id, content.content, request.partition_key, request.subject_id, request.target_key, request.action, \
+        request.requested_by, granted.operation_id AS granted_by, granted_content.content AS granted, \
+        COALESCE(granted.status = 3, 0) AS is_granted, target.closed_at IS NOT NULL AS is_target_closed \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = j.operation_id \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = j.operation_id \
+    LEFT JOIN binding FORCE INDEX (PRIMARY) \
+        ON request.action = 2 AND binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
+    LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = binding.target_key \
+    LEFT JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
+    LEFT JOIN operation_content granted_content FORCE INDEX (PRIMARY) ON granted_content.operation_id = granted.operation_id";
+
+/// The merged grants of these persons' accesses in force.
+const READ_GRANTS_IN_FORCE: &str = "/* changes.read_grants_in_force */ \
+    SELECT binding.subject_id, binding.target_key, granted.partition_key, content.content \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS j \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = j.subject_id \
+    STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
+    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
+    WHERE binding.status IN (2, 3, 5) AND granted.status = 3";
+
+#[derive(FromRow)]
+struct Row {
+    operation_id: OperationId,
+    content: String,
+    partition_key: PartitionKey,
+    subject_id: String,
+    target_key: String,
+    action: Action,
+    requested_by: String,
+    granted_by: Option<OperationId>,
+    granted: Option<String>,
+    is_granted: bool,
+    is_target_closed: bool,
+}
+
+/// The changes of these requests, in their order. Requests with a purged content are left out.
+pub async fn changes(store: &Store, operations: &[&OperationId]) -> Result<Members, StoreError> {
+    let mut all = Vec::with_capacity(operations.len());
+    for chunk in operations.chunks(CONTENT_CHUNK) {
+        let rows = store.rows::<Row>(READ_CONTENTS, (json!(chunk).to_string(),)).await?;
+        let mut read = BTreeMap::new();
+        let mut sharing = Vec::new();
+        for row in rows {
+            let (change, may_share) = with_purpose(&row)?;
+            read.insert(row.operation_id.clone(), change);
+            sharing.extend(may_share.then_some(row));
+        }
+        keep_shared_entries(store, &sharing, &mut read).await?;
+        all.extend(chunk.iter().filter_map(|operation| read.remove_entry(*operation)));
+    }
+    Ok(all)
+}
+
+fn parsed(of: &dyn std::fmt::Display, content: &str) -> Result<Change, StoreError> {
+    serde_json::from_str(content).map_err(|why| StoreError::corrupt(format!("content of request {of}: {why}")))
+}
+
+/// Also says whether the change undoes edits of a caller, which another grant may have made, too.
+fn with_purpose(row: &Row) -> Result<(Change, bool), StoreError> {
+    let mut change = parsed(&row.operation_id, &row.content)?;
+    let granted = row.granted_by.as_ref().zip(row.granted.as_ref()).map(|(id, content)| parsed(id, content)).transpose()?;
+    let undone = granted.as_ref().and_then(|granted| undo(granted).ok());
+    // A revoke may be requested while a grant of its access is in a batch. If that grant was merged, the revoke undoes it.
+    if let Some(undone) = undone.as_ref().filter(|_| row.is_granted && change.behind == row.granted_by) {
+        (change.files, change.edits) = (undone.files.clone(), undone.edits.clone());
+    }
+    let is_undo = change.behind.is_some()
+        || change.entries.is_some()
+        || undone.is_some_and(|undone| (&undone.files, &undone.edits) == (&change.files, &change.edits));
+    let kind = match row.action {
+        Action::Grant if row.requested_by == Principal::expiry().as_str() => PurposeKind::Restore,
+        Action::Grant => PurposeKind::Grant,
+        Action::Revoke if is_undo => PurposeKind::Undo { kept: Vec::new(), needs_file: row.is_granted && !row.is_target_closed },
+        Action::Revoke => PurposeKind::OwnRevoke,
+    };
+    let may_share = is_undo && granted.is_some_and(|granted| !granted.edits.is_empty());
+    change.purpose = Some(Purpose { access: Access { subject: row.subject_id.clone(), target: row.target_key.clone() }, kind });
+    Ok((change, may_share))
+}
+
+/// Notes the edits of each revoke that would remove an entry which another access of the same person needs.
+async fn keep_shared_entries(store: &Store, revokes: &[Row], changes: &mut BTreeMap<OperationId, Change>) -> Result<(), StoreError> {
+    if revokes.is_empty() {
+        return Ok(());
+    }
+    let subjects: BTreeSet<&String> = revokes.iter().map(|row| &row.subject_id).collect();
+    let grants = store.rows::<(String, String, PartitionKey, String)>(READ_GRANTS_IN_FORCE, (json!(subjects).to_string(),)).await?;
+    for row in revokes {
+        let mut needed: Vec<FileEdit> = Vec::new();
+        for (subject, target, partition, content) in &grants {
+            if *subject == row.subject_id && *target != row.target_key && *partition == row.partition_key {
+                let other = parsed(&format_args!("of an access to {target}"), content)?;
+                needed.extend(if other.entries.is_some() { other.undo } else { other.edits.into_iter().filter(adds).collect() });
+            }
+        }
+        let is_needed = |file: &&FileEdit| {
+            needed.iter().any(|other| other.path == file.path && other.edit.at == file.edit.at && collide(&other.edit, &file.edit))
+        };
+        if let Some(Change { edits, purpose: Some(Purpose { kind: PurposeKind::Undo { kept, .. }, .. }), .. }) =
+            changes.get_mut(&row.operation_id)
+        {
+            kept.extend(edits.iter().filter(|file| !adds(file)).filter(is_needed).cloned());
+        }
+    }
+    Ok(())
+}
+
+fn adds(file: &FileEdit) -> bool {
+    matches!(file.edit.action, Edited::Add { .. } | Edited::Set(_))
+}

@@ -1,0 +1,47 @@
+//! `offboard` ends every access of a person.
+
+use std::time::Duration;
+
+use local::gitlab::PipelinePlan;
+use muster_tests::{grant, revoke};
+use serde_json::json;
+
+use super::{CORE, assert_agree, ended, file, finish, order, organization, with_places};
+
+#[tokio::test]
+async fn offboard_removes_recorded_and_unrecorded_entries_in_one_commit() {
+    let empty = "members: [ben]\n";
+    let teams = ["hand", "failed", "waiting", "stuck"].map(|name| format!("teams/{name}.yaml"));
+    let mut files = vec![("org.yaml", "members: [ben, Kim]\nowner: kim\n"), (CORE, empty), (&teams[0], "members: [kim, ben]\n")];
+    files.extend(teams[1..].iter().map(|path| (path.as_str(), empty)));
+    let journey = with_places(organization(), &files).await;
+    for team in ["core", "stuck"] {
+        journey.world.admitted(grant("kim", team)).await;
+    }
+    finish(&journey).await;
+    journey.forge.set_pipeline(PipelinePlan::fail(Duration::ZERO));
+    for request in [grant("kim", "failed"), revoke("kim", "stuck")] {
+        assert!(ended(&journey, request).await.starts_with("FAILED"));
+    }
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    journey.world.admitted(grant("kim", "waiting")).await;
+
+    let (before, commits) = (journey.world.snapshot().await, journey.forge.merge_requests().len());
+    let rehearsed = order(&journey, "offboard", json!({ "subject_id": "KIM", "dry_run": true })).await;
+    assert_eq!(journey.world.snapshot().await, before, "a dry run wrote something");
+    let done = order(&journey, "offboard", json!({ "subject_id": "KIM" })).await;
+    for (answer, outcome) in [(rehearsed, "dry_run"), (done, "done")] {
+        let count = |name: &str| answer[name].as_array().map(Vec::len);
+        assert_eq!((&answer["outcome"], count("requests"), count("entries"), count("refused")), (&json!(outcome), Some(6), Some(4), Some(0)));
+    }
+    finish(&journey).await;
+    assert_eq!(journey.forge.merge_requests().len(), commits + 1);
+    assert!(teams.iter().all(|path| file(&journey, path) == empty) && file(&journey, CORE) == empty);
+    assert_eq!(journey.world.count("binding WHERE status <> 6").await, 0);
+
+    let left = order(&journey, "offboard", json!({ "subject_id": "kim", "dry_run": true })).await;
+    let mention = json!([{ "partition": "default", "path": "org.yaml", "line": 2 }]);
+    assert_eq!((&left["outcome"], &left["entries"], &left["mentions"]), (&json!("already"), &json!([]), &mention));
+    super::adopt(&journey).await;
+    assert_agree(&journey).await;
+}
