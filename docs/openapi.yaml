@@ -207,6 +207,7 @@ paths:
                       expires_at: { $ref: "#/components/schemas/NewRequest/properties/expires_at" }
                       attributes: { $ref: "#/components/schemas/NewRequest/properties/attributes" }
                       approval_ref: { $ref: "#/components/schemas/NewRequest/properties/approval_ref" }
+                      temporary: { $ref: "#/components/schemas/NewRequest/properties/temporary" }
                       change: { $ref: "#/components/schemas/NewRequest/properties/change" }
                       priority: { $ref: "#/components/schemas/NewRequest/properties/priority" }
             examples:
@@ -464,7 +465,7 @@ paths:
               properties:
                 action:
                   enum: [status, show, why, plan, doctor, list_partitions, list_targets, set_partition, set_target, pause, resume, abort,
-                         requeue, unblock, accept, withdraw, recover, reopen, adopt, drift, audit, purge, forget, round]
+                         requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
             examples:
@@ -811,6 +812,9 @@ components:
             Data for the file or entry that a grant without `change` writes, as the partition's layout defines. Muster refuses an
             attribute that has no place in an entry.
           type: [object, "null"]
+        temporary:
+          type: [boolean, "null"]
+          description: Needs `expires_at`. With `true`, the earlier state of the access returns at that time. Otherwise all access ends then.
         approval_ref:
           description: Reference to the approval. Muster stores it and does not check it.
           type: [string, "null"]
@@ -929,6 +933,9 @@ components:
         operation_id: { $ref: "#/components/schemas/OperationId" }
         status: { $ref: "#/components/schemas/RequestStatus" }
         duplicate: { type: boolean }
+        notice:
+          type: string
+          description: Only for a single grant with `expires_at`. Says what happens to the access at that time.
         target_is_new:
           description: >-
             No operator has set up the target, and no earlier request named it, so it may be a typing error. Omitted if false.

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use local::gitea::Ci;
+use local::gitea::{Ci, TARGET_BRANCH, User};
 use serde_json::json;
 
 use crate::serve::{muster, serve};
@@ -16,6 +16,23 @@ fn team(number: usize) -> (String, String) {
     let member = |at: usize| format!("  - \"person-{}@example.com\"\n", (number * 7 + at * 13) % PERSONS);
     let members: String = (0..MEMBERS[number % MEMBERS.len()]).map(member).collect();
     (format!("teams/team-{number}.yml"), format!("---\nname: \"team-{number}\"\nmembers:\n{members}"))
+}
+
+/// Uses Git, because Gitea's API starts several processes for each file.
+fn push_teams(site: &Site, count: usize) {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let header = format!("http.extraHeader=Authorization: token {}", site.repository.gitea().token(User::Person));
+    let git = |words: &[&str]| {
+        let settings = ["-c", &header, "-c", "user.name=Person", "-c", "user.email=person@example.com", "-c", "http.proxy="];
+        let done = std::process::Command::new("git").current_dir(&folder).args(settings).args(words).output().expect("Git runs");
+        assert!(done.status.success(), "{done:?}");
+    };
+    git(&["clone", &site.repository.url(), "."]);
+    std::fs::create_dir(folder.path().join("teams")).expect("a new folder");
+    (0..count).map(team).for_each(|(path, text)| std::fs::write(folder.path().join(path), text).expect("a new file"));
+    git(&["add", "."]);
+    git(&["commit", "--quiet", "--message", "Add the teams"]);
+    git(&["push", "origin", TARGET_BRANCH]);
 }
 
 /// Seconds that a command takes.
@@ -39,8 +56,8 @@ async fn adopt_by_size() {
     let sizes = local::environment::variable("FILES").unwrap_or_else(|| "2500 25000".to_owned());
     let mut table = "| files | accesses | adopt, s | ms for each file | drift, s | grant to MERGED, s | peak of the server, MB |\n|-|-|-|-|-|-|-|\n".to_owned();
     for count in sizes.split_whitespace().map(|size| size.parse::<usize>().expect("FILES has numbers")) {
-        let files: Vec<(String, String)> = (0..count).map(team).collect();
-        let site = Site::with_files(&files.iter().map(|(path, text)| (path.as_str(), text.as_str())).collect::<Vec<_>>()).await;
+        let site = Site::new().await;
+        push_teams(&site, count);
         site.set_partition(json!({ "places": [{ "path": "teams/{target_key}.yml", "at": ["members"] }] })).await;
         let (server, url) = serve(&site, "60").await;
         let adopt_s = timed(&url, &["adopt", "--reason", "benchmark"]).await;

@@ -148,9 +148,10 @@ impl Reference {
     /// A grant that was taken back too late ends at once.
     fn merge(&mut self, n: usize) {
         self.end(n, OperationStatus::Merged);
-        let Request { subject, revokes, changes, is_wished_back, .. } = self.requests[n];
-        if is_wished_back && !revokes && !changes {
-            self.accesses[subject].as_mut().expect("an access").ends_s = Some(self.now_s);
+        let Request { subject, revokes, is_wished_back, .. } = self.requests[n];
+        let access = self.accesses[subject].as_mut().expect("an access");
+        if is_wished_back && !revokes && access.request == n {
+            access.ends_s = Some(self.now_s);
         }
     }
 
@@ -190,18 +191,22 @@ impl Reference {
         self.requests[request].changes = changes;
     }
 
-    /// A revoke withdraws a change that waits, and follows a change that is in a batch.
+    /// A revoke ends a grant that waits or has failed, and follows a grant that is in a batch.
     fn revoke(&mut self, subject: usize) {
         let request = self.requests.len();
         let Some(access) = self.accesses[subject].as_mut() else { return };
-        if !matches!(access.status, AccessStatus::Active | AccessStatus::Changing) {
+        let has_failed_grant = access.status == AccessStatus::Failed && !self.requests[access.request].revokes;
+        if access.status == AccessStatus::Applying || has_failed_grant {
+            (access.granted, access.ends_s) = (Some(access.request), Some(self.now_s));
+        } else if !matches!(access.status, AccessStatus::Active | AccessStatus::Changing) {
             return;
         }
-        let change = (access.status == AccessStatus::Changing).then_some(access.request);
+        let change = (access.status != AccessStatus::Active).then_some(access.request);
         (access.status, access.request) = (AccessStatus::Revoking, request);
         if let Some(change) = change.map(|n| &mut self.requests[n]) {
             match change.status {
                 OperationStatus::Waiting => change.status = OperationStatus::Withdrawn,
+                OperationStatus::Failed => change.status = OperationStatus::Closed,
                 _ => change.is_wished_back = true,
             }
         }
