@@ -732,6 +732,83 @@
   replacement: "None::<Misfit>"
   killers: [obstructions::an_obstructed_path_rejects_only_its_own_request]
 
+- id: S-admit-unfinished-expires
+  what: "the access of an ended grant expires at once"
+  statement: admit.revoke_unfinished_bindings
+  text: "b.expires_at = CURRENT_TIMESTAMP(6), "
+  replacement: ""
+  killers: [places::revoking::a_grant_stays_ended_if_its_revoke_is_withdrawn]
+
+- id: S-members-withdrawn-ends
+  what: "a grant that was withdrawn too late ends at once"
+  statement: members.move_applied_bindings
+  text: "j.ends_now = 1"
+  replacement: "j.ends_now = 1 AND j.changes = 0"
+  killers: [places::returning::the_earlier_role_returns_if_a_promotion_is_withdrawn_in_its_batch]
+
+- id: R-entries-file-lost
+  what: "a revoke needs the file of its entry"
+  file: shared/src/decide/render/entries/checks.rs
+  text: "lost_file(places, change, wish, outcome, start, base)"
+  replacement: "None::<Misfit>"
+  killers: [places::revoking::a_revoke_follows_a_moved_file_or_tells_the_operators]
+
+- id: R-entries-revoke-adds
+  what: "a revoke never adds an access"
+  file: shared/src/decide/render/entries/checks.rs
+  text: "adds_access(places, member, start, base)"
+  replacement: "None::<Misfit>"
+  killers: [places::revoking::a_revoke_with_its_own_change_removes_the_access_or_is_rejected]
+
+- id: R-entries-stays
+  what: "the own file of a revoke does not keep the access"
+  file: shared/src/decide/render/entries/checks.rs
+  text: "change.files.iter().any(|file| file.path == path)"
+  replacement: "false"
+  killers: [places::revoking::a_revoke_with_its_own_change_removes_the_access_or_is_rejected]
+
+- id: R-entries-restore
+  what: "an access that a person removed is not restored"
+  file: shared/src/decide/render/entries/checks.rs
+  text: "is_deleted || is_removed"
+  replacement: "false"
+  killers: [places::returning::all_access_ends_if_the_earlier_state_cannot_return]
+
+- id: R-entries-contradicted
+  what: "a member does not take back the result of another"
+  file: shared/src/decide/render/entries.rs
+  text: "checks::contradicted(places, &outcomes, &files)"
+  replacement: "Vec::<Expelled>::new()"
+  killers: [places::revoking::a_revoke_wins_over_a_grant_of_the_same_batch_that_requires_its_access]
+
+- id: R-entries-kept
+  what: "an entry stays while another access needs it"
+  file: shared/src/decide/render/entries.rs
+  text: "kept.contains(file)"
+  replacement: "false"
+  killers: [places::revoking::an_entry_stays_while_another_access_needs_it]
+
+- id: R-entries-after-merge
+  what: "the layout checks each result after the merge"
+  file: pipeline/src/contents.rs
+  text: "landed::unheld_wishes(places, members, &now)"
+  replacement: "Vec::<Expelled>::new()"
+  killers: [places::revoking::a_revoke_fails_if_the_merge_has_another_entry_of_its_access]
+
+- id: R-entries-whole-file
+  what: "a whole file of the layout does not share a batch with entries"
+  file: shared/src/request/stored.rs
+  text: "is_layout_file(&file.path)"
+  replacement: "false"
+  killers: [places::reading::a_whole_file_of_the_layout_and_its_entries_land_in_separate_batches]
+
+- id: R-restore-limit
+  what: "a restore that keeps failing ends the access"
+  file: shared/src/read/expiry.rs
+  text: "failures < RESTORES_MAX"
+  replacement: "true"
+  killers: [places::returning::all_access_ends_if_the_earlier_state_cannot_return]
+
 - id: R-render-twins
   what: "a path that differs from another by letter case only is refused"
   file: pipeline/src/contents.rs

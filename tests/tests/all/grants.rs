@@ -163,6 +163,26 @@ async fn three_database_users_admit_claim_and_merge_a_request() {
 }
 
 #[tokio::test]
+async fn settle_records_required_accesses_and_ops_offboards_with_their_rights() {
+    let all = Divided::new().await;
+    let files = [("access/org.yaml", Some("[]\n")), ("access/teams/db.yaml", Some("[]\n"))];
+    all.journey.forge.push_as("dora", "main", &files, "Our teams").await.expect("a push");
+    let places = json!([
+        { "path": "access/org.yaml", "at": [], "target": "org" },
+        { "path": "access/teams/{target_key}.yaml", "at": [], "requires": "org" },
+    ]);
+    all.ordered(json!({"action": "set_partition", "partition": "default", "places": places})).await;
+    for (request, target, status) in [(grant("ann", "db"), "org", "ACTIVE"), (revoke("ann", "org"), "db", "REVOKING")] {
+        all.admitted(request).await;
+        all.settled(all.claimed().await, Progress::Succeeded).await;
+        assert_eq!(all.journey.binding_of("ann", target).await, status);
+    }
+    all.admitted(grant("ben", "db")).await;
+    let answer = all.ordered(json!({"action": "offboard", "subject_id": "ben"})).await;
+    assert_eq!((&answer["requests"][0]["target_key"], &answer["refused"]), (&json!("db"), &json!([])), "{answer}");
+}
+
+#[tokio::test]
 async fn failures_operator_actions_and_sweeps_have_their_rights() {
     let all = Divided::new().await;
     all.journey.forge.set_pipeline(PipelinePlan::fail(Duration::from_millis(50)));

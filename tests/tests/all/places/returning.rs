@@ -88,8 +88,9 @@ async fn all_access_ends_if_the_earlier_state_cannot_return() {
         ended(&journey, admin(true)).await;
         if is_removed_by_hand {
             push(&journey, &[(CORE, NOBODY)]).await;
+        } else {
+            journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "reader: [ann]".into(), after: Duration::ZERO });
         }
-        journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "reader: [ann]".into(), after: Duration::ZERO });
         for _ in 0..3 {
             expire(&journey, "ann").await;
         }
