@@ -35,7 +35,7 @@ pub(crate) fn change(tree: &mut Tree, index: &mut Index, document: usize, edit: 
     let at = way_back(tree, edit, around.item);
     // The removed entry may have been the last one that named the tables around it.
     let create = around.may_vanish && matches!(edit.action, Action::Remove { .. } | Action::Unset);
-    let inverse = |(action, was)| Edit { at: at.clone(), action, was, format: edit.format, document, create, any_case: edit.any_case };
+    let inverse = |(action, was)| Edit { at: at.clone(), action, was, document, create, ..*edit };
     Ok(back.into_iter().map(inverse).collect())
 }
 

@@ -44,7 +44,7 @@ pub fn describe(edits: &[Edit]) -> String {
 }
 
 /// A place in a file: `teams[name=core].members`.
-pub(crate) fn place(at: &[Step]) -> String {
+pub fn place(at: &[Step]) -> String {
     let mut text = String::new();
     for step in at {
         match step {

@@ -33,6 +33,24 @@ pub struct Edit {
     pub create: bool,
     /// Whether `Add` and `Remove` find an item that differs only by letter case. For an object, this applies to the value of `by`.
     pub any_case: bool,
+    /// Where a new item or key goes. `None`: `Kept` for a list item, `Append` for a key.
+    pub order: Option<Order>,
+    /// Whether a list or map with a YAML anchor may be changed, although aliases repeat it. As JSON: `"anchors": "edit"`.
+    pub anchors: bool,
+}
+
+/// Where a new item goes in its list, or a new key in its map. No other entry moves.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Order {
+    /// Sorted without letter case.
+    Caseless,
+    /// Sorted by bytes: capital letters come first.
+    Bytes,
+    /// At the end.
+    Append,
+    /// Sorted if there are three or more entries and they are sorted, else at the end.
+    Kept,
 }
 
 /// One step of the path to a place.
@@ -92,6 +110,16 @@ struct Members {
     create: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     any_case: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    order: Option<Order>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    anchors: Option<Anchors>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Anchors {
+    Edit,
 }
 
 /// Distinguishes a written `null` from a missing member.
@@ -103,7 +131,7 @@ impl TryFrom<Members> for Edit {
     type Error = String;
 
     fn try_from(members: Members) -> Result<Self, String> {
-        let Members { at, add, remove, set, unset, by, was, format, document, create, any_case } = members;
+        let Members { at, add, remove, set, unset, by, was, format, document, create, any_case, order, anchors } = members;
         let in_list = add.is_some() || remove.is_some();
         if let (Some(key), Some(value)) = (&by, add.as_ref().or(remove.as_ref()))
             && value.get(key).is_none()
@@ -131,15 +159,17 @@ impl TryFrom<Members> for Edit {
             return Err("with \"set\" and \"unset\", \"at\" ends with the key that changes".into());
         }
         let was = was.map(|value| (!value.is_null()).then_some(value));
-        Ok(Self { at, action, was, format, document, create, any_case })
+        Ok(Self { at, action, was, format, document, create, any_case, order, anchors: anchors.is_some() })
     }
 }
 
 impl From<Edit> for Members {
     fn from(edit: Edit) -> Self {
-        let Edit { at, action, was, format, document, create, any_case } = edit;
+        let Edit { at, action, was, format, document, create, any_case, order, anchors } = edit;
         let was = was.map(|value| value.unwrap_or(Value::Null));
-        let mut members = Self { at, add: None, remove: None, set: None, unset: None, by: None, was, format, document, create, any_case };
+        let anchors = anchors.then_some(Anchors::Edit);
+        let mut members =
+            Self { at, add: None, remove: None, set: None, unset: None, by: None, was, format, document, create, any_case, order, anchors };
         match action {
             Action::Add { value, by } => (members.add, members.by) = (Some(value), by),
             Action::Remove { value, by } => (members.remove, members.by) = (Some(value), by),

@@ -27,7 +27,7 @@ impl Format {
             "json" | "jsonc" => Some(Self::Json),
             "toml" => Some(Self::Toml),
             "hcl" | "tf" | "tfvars" => Some(Self::Hcl),
-            "txt" | "list" | "lst" => Some(Self::Lines),
+            "txt" | "list" | "lst" | "csv" => Some(Self::Lines),
             _ => None,
         }
     }

@@ -43,14 +43,14 @@ mod verify;
 mod yaml;
 
 pub use collide::collide;
-pub use describe::describe;
-pub use edit::{Action, Edit, Step};
+pub use describe::{describe, place};
+pub use edit::{Action, Edit, Order, Step};
 pub use format::Format;
 pub use lasting::lasting;
 pub use names::{folded, is_same_entry};
 pub use number::{AsWritten, number, rounded, written};
 pub use plan::{Applied, MemberResult, apply, holds, inverse};
-pub use read::documents;
+pub use read::{documents, documents_as_written, is_alias};
 pub use refusal::{Cause, Refusal};
 
 /// A longer file is refused: it takes too much time and memory to read.

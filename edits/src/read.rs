@@ -1,18 +1,57 @@
 //! Reads the values of a file, for code that looks for unknown entries.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use crate::tree::{Id, Kind, Pair, Tree};
 use crate::values::value_of;
 use crate::{Cause, Format, Refusal, syntax};
+
+/// Name of the only member of an object that represents an alias. It contains a control character, so no file uses it by chance.
+const ALIAS: &str = "\u{1f}alias";
 
 /// The value of each document of a file; only YAML has several. Dates, expressions and numbers that JSON cannot write are text.
 ///
 /// # Errors
 /// If the file cannot be read. The message is written for a requester who wants to edit the file.
 pub fn documents(path: &str, text: &str, format: Option<Format>) -> Result<Vec<Value>, Refusal> {
+    read_with(path, text, format, value_of)
+}
+
+/// Like [`documents`], but only with what is written at each place. A YAML alias is a marker: see [`is_alias`]. A value without quotes is
+/// text if a number or a boolean would be written in another way: `0123`, `1e3`, `1.10`, `True`.
+///
+/// # Errors
+/// If the file cannot be read.
+pub fn documents_as_written(path: &str, text: &str, format: Option<Format>) -> Result<Vec<Value>, Refusal> {
+    read_with(path, text, format, as_written)
+}
+
+/// Whether a value of [`documents_as_written`] stands for a YAML alias.
+pub fn is_alias(value: &Value) -> bool {
+    value.get(ALIAS).is_some()
+}
+
+fn as_written(tree: &Tree, id: Id) -> Value {
+    match &tree.nodes[id].kind {
+        Kind::Alias(_) => json!({ ALIAS: true }),
+        Kind::Plain(text) => {
+            let value = value_of(tree, id);
+            let again = value.to_string();
+            if again == *text { value } else { text.as_str().into() }
+        }
+        Kind::List(items) => items.iter().map(|item| as_written(tree, *item)).collect(),
+        Kind::Map(pairs) => {
+            let pair = |pair: &Pair| Some((tree.text(pair.key)?.to_owned(), as_written(tree, pair.value)));
+            Value::Object(pairs.iter().filter_map(pair).collect())
+        }
+        Kind::Text(_) | Kind::Null => value_of(tree, id),
+    }
+}
+
+fn read_with(path: &str, text: &str, format: Option<Format>, value: fn(&Tree, Id) -> Value) -> Result<Vec<Value>, Refusal> {
     let read = || {
         let tree = syntax::read(format.or_else(|| Format::of(path)).ok_or(Cause::UnknownFormat)?, text)?;
-        Ok(tree.documents.iter().map(|root| value_of(&tree, *root)).collect())
+        Ok(tree.documents.iter().map(|root| value(&tree, *root)).collect())
     };
     read().map_err(|cause| Refusal { file: path.to_owned(), place: String::new(), cause })
 }
@@ -20,8 +59,6 @@ pub fn documents(path: &str, text: &str, format: Option<Format>) -> Result<Vec<V
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
-    use serde_json::json;
-
     use super::*;
 
     #[test]
@@ -39,5 +76,12 @@ mod tests {
         assert_eq!(documents("a.yaml", "--- 1\n--- 2\n", None).unwrap(), [json!(1), json!(2)]);
         assert!(documents("a.bin", "", None).unwrap_err().to_string().contains("format"));
         assert!(documents("a.json", "{", None).is_err());
+    }
+
+    #[test]
+    fn values_as_written_keep_their_text_and_do_not_follow_aliases() {
+        let read = documents_as_written("a.yaml", "a: &a [0123, 1e3, 1.10, True, true, 7]\nb: [*a, eve]\n", None).unwrap();
+        assert_eq!(read[0]["a"], json!(["0123", "1e3", "1.10", "True", true, 7]));
+        assert!(is_alias(&read[0]["b"][0]) && !is_alias(&read[0]["b"][1]) && !is_alias(&read[0]));
     }
 }

@@ -45,7 +45,7 @@ fn edit() -> impl Strategy<Value = Edit> {
     ];
     (vec(step, 0..3), key(), action).prop_map(|(mut at, last, action)| {
         at.push(Step::Key(last));
-        Edit { at, action, was: None, format: None, document: None, create: false, any_case: false }
+        Edit { at, action, was: None, format: None, document: None, create: false, any_case: false, order: None, anchors: false }
     })
 }
 
