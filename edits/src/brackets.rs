@@ -1,41 +1,77 @@
 //! Writes lists and maps between brackets, with commas. All formats share this code.
 
-use crate::rewrite::{Change, Entry};
-use crate::tree::Id;
+use std::ops::Range;
 
-/// Removes the deleted entries of a list or map between brackets, and writes the `new` ones.
-///
-/// `bare_lines`: a line end also separates two entries, without a comma.
-pub(crate) fn rewrite(change: &mut Change<'_>, id: Id, new: &[String], bare_lines: bool) {
-    let place = change.place(id);
+use crate::layout::{self, Line};
+use crate::models::New;
+use crate::rewrite::{Change, Entry, Parent};
+use crate::tree::Id;
+use crate::{Format, hcl};
+
+/// Removes the deleted entries of a list or map between brackets, and writes the new ones.
+pub(crate) fn rewrite(change: &mut Change<'_>, parent: Option<Parent>, id: Id) {
+    let (source, place) = (change.source, change.place(id));
     let (open, close) = (place.start + 1, place.end.saturating_sub(1));
-    let entries = change.old_entries(id);
-    let Some(last) = entries.last() else { return fill(change, open, close, new) };
-    let list = Brackets::new(change, &entries, bare_lines);
+    let (entries, added) = (change.old_entries(id), change.added(id));
+    let is_hcl = change.dialect.format == Format::Hcl;
+    let list = Brackets::new(change, &entries, is_hcl && source.byte(place.start) == Some(b'{'));
+    let Some(last) = entries.last() else { return list.fill(change, parent, id) };
     let trailing = list.tails[entries.len() - 1] > last.end;
     let kept = entries.iter().rposition(|entry| !entry.gone);
-    if kept.is_none() && new.is_empty() && list.only_entries(change, open, close) {
-        return change.splice.cut(open..close);
+    if kept.is_none() && added.is_empty() && list.only_entries(change, open, 0..entries.len(), close) {
+        let keeps_lines = is_hcl && source.starts_line(close) && hcl::collapsing_breaks_alignment(source, place);
+        if !keeps_lines {
+            return change.splice.cut(open..close);
+        }
     }
+    let appends = added.last().is_some_and(|group| group.after == kept);
     if let Some(kept) = kept {
         let (end, tail) = (entries[kept].end, list.tails[kept]);
         let comma = tail > end;
-        if comma && new.is_empty() && !trailing && kept + 1 < entries.len() {
+        if comma && !appends && !trailing && kept + 1 < entries.len() {
             change.splice.cut(tail - 1..tail);
-        } else if !comma && !new.is_empty() && !list.bare(change, kept) {
+        } else if !comma && appends && !list.bare(change, kept) {
             change.splice.put(end, ",");
         }
     }
-    if !new.is_empty() {
-        list.append(change, kept, new, trailing);
+    for group in &added {
+        match (group.after, entries.iter().position(|entry| !entry.gone)) {
+            (None, Some(first)) => list.prepend(change, first, &group.entries),
+            (after, _) => list.append(change, after, &group.entries, trailing || after != kept),
+        }
     }
-    (0..entries.len()).filter(|at| entries[*at].gone).for_each(|at| list.drop(change, at));
+    let mut from = 0;
+    for at in 0..entries.len() {
+        let shares_line = entries.get(at + 1).is_some_and(|next| next.gone && list.is_on_line_of(change, at + 1));
+        if entries[at].gone && !shares_line {
+            list.drop(change, from, at);
+        }
+        if !entries[at].gone || !shares_line {
+            from = at + 1;
+        }
+    }
+    // Brackets that shared their line with a removed entry move to the nearest entry that stays.
+    if let (Some(first), Some(kept)) = (entries.iter().position(|entry| !entry.gone), kept) {
+        let prepends = added.first().is_some_and(|group| group.after.is_none());
+        if first > 0
+            && !prepends
+            && !source.starts_line(entries[0].start)
+            && list.only_entries(change, open, 0..first, entries[first].start)
+        {
+            change.splice.cut(entries[0].start..entries[first].start);
+        }
+        let moves = last.gone && !source.starts_line(close) && !(appends && list.owns_lines(change, kept));
+        if moves && list.only_entries(change, list.tails[kept], kept + 1..entries.len(), close) {
+            change.splice.cut(list.tails[kept]..list.tails[entries.len() - 1]);
+        }
+    }
 }
 
 struct Brackets<'e> {
     entries: &'e [Entry],
     /// For each entry, the first byte behind the entry and its comma.
     tails: Vec<usize>,
+    /// Whether a line end also separates two entries, without a comma.
     bare_lines: bool,
 }
 
@@ -53,73 +89,104 @@ impl<'e> Brackets<'e> {
         change.source.starts_line(self.entries[at].start) && change.source.ends_line(self.tails[at])
     }
 
+    /// Whether only spaces are between an entry and the one before it.
+    fn is_on_line_of(&self, change: &Change<'_>, at: usize) -> bool {
+        change.source.spaces_before(self.entries[at].start) == self.tails[at - 1]
+    }
+
     /// Whether an entry needs no comma behind it, because it has its own line and the format allows that.
     fn bare(&self, change: &Change<'_>, at: usize) -> bool {
         self.bare_lines && self.tails[at] == self.entries[at].end && self.owns_lines(change, at)
     }
 
-    /// Whether the only comments between the brackets are on the lines of entries.
-    fn only_entries(&self, change: &Change<'_>, open: usize, close: usize) -> bool {
-        let mut from = open;
-        for (at, entry) in self.entries.iter().enumerate() {
-            if !change.source.is_blank(from, entry.start) {
+    /// Whether the only comments from `from` to `to` are those that go with these entries.
+    fn only_entries(&self, change: &Change<'_>, mut from: usize, entries: Range<usize>, to: usize) -> bool {
+        for at in entries {
+            if !change.source.is_blank(from, self.entries[at].top) {
                 return false;
             }
             from = if self.owns_lines(change, at) { change.source.next_line(self.tails[at]) } else { self.tails[at] };
         }
-        change.source.is_blank(from, close)
+        change.source.is_blank(from, to)
     }
 
-    fn append(&self, change: &mut Change<'_>, kept: Option<usize>, new: &[String], trailing: bool) {
-        let source = change.source;
+    /// The space behind a comma between two entries on one line.
+    fn gap(&self) -> &'static str {
+        if self.entries.get(1).is_some_and(|second| second.start == self.tails[0]) { "" } else { " " }
+    }
+
+    /// Writes new entries in the way of the one at `beside`: as whole lines if it has its own. `trailing`: with a comma behind the last.
+    fn text(&self, change: &Change<'_>, beside: usize, new: &[New], trailing: bool) -> String {
+        let line = Line { indent: change.source.line_indent(self.entries[beside].start), is_own: self.owns_lines(change, beside) };
+        separated(change, new, line, if self.bare(change, beside) { "" } else { "," }, self.gap(), trailing)
+    }
+
+    fn prepend(&self, change: &mut Change<'_>, first: usize, new: &[New]) {
+        let text = self.text(change, first, new, true);
+        if self.owns_lines(change, first) {
+            change.splice.put_lines(change.above(&self.entries[first]), text);
+        } else {
+            change.splice.put(self.entries[first].start, text + self.gap());
+        }
+    }
+
+    fn append(&self, change: &mut Change<'_>, kept: Option<usize>, new: &[New], trailing: bool) {
         let beside = kept.unwrap_or(self.entries.len() - 1);
-        let Entry { start, end, .. } = self.entries[beside];
-        let tail = self.tails[beside];
+        let (text, tail) = (self.text(change, beside, new, trailing), self.tails[beside]);
         if self.owns_lines(change, beside) {
-            let (indent, bare) = (source.indent_of(start), self.bare(change, beside));
-            let lines = separated(new, if bare { "" } else { "," }, trailing && !bare, &format!("{}{indent}", source.line_end));
-            return change.splice.put_lines_after(source, tail, format!("{indent}{lines}"));
-        }
-        let between = if beside > 0 { &source.text[self.tails[beside - 1]..start] } else { " " };
-        let gap = if between.bytes().all(|byte| byte == b' ') { between } else { " " };
-        let entries = separated(new, ",", trailing, gap);
-        match kept {
-            Some(_) => change.splice.put(tail.max(end), format!("{gap}{entries}")),
-            None => change.splice.put(tail, entries),
+            change.splice.put_lines_after(change.source, tail, text);
+        } else {
+            change.splice.put(tail, format!("{}{text}", kept.map_or("", |_| self.gap())));
         }
     }
 
-    fn drop(&self, change: &mut Change<'_>, at: usize) {
+    /// Removes entries that follow each other on one line.
+    fn drop(&self, change: &mut Change<'_>, first: usize, last: usize) {
         let source = change.source;
-        let (start, tail) = (self.entries[at].start, self.tails[at]);
-        match self.entries.get(at + 1) {
-            _ if self.owns_lines(change, at) => change.splice.cut_lines(source, start..tail),
-            Some(next) if source.text[tail..next.start].bytes().all(|byte| byte == b' ') => change.splice.cut(start..next.start),
-            _ if at == 0 => change.splice.cut(start..tail),
+        let (start, tail) = (self.entries[first].start, self.tails[last]);
+        match self.entries.get(last + 1) {
+            _ if source.starts_line(start) && source.ends_line(tail) => change.splice.cut_lines(source, start..tail),
+            Some(next) if self.is_on_line_of(change, last + 1) => change.splice.cut(start..next.start),
+            _ if first == 0 || source.starts_line(start) => change.splice.cut(start..tail),
             _ => change.splice.cut(source.spaces_before(start)..tail),
         }
     }
+
+    /// Fills empty brackets.
+    fn fill(&self, change: &mut Change<'_>, parent: Option<Parent>, id: Id) {
+        let (source, place) = (change.source, change.place(id));
+        let (open, close) = (place.start + 1, place.end.saturating_sub(1));
+        let whole = change.instead(parent, id);
+        let new = change.children(id, whole.model);
+        if new.is_empty() {
+            return;
+        }
+        let indent = source.line_indent(close);
+        if source.starts_line(close) {
+            let line = Line { indent: &format!("{indent}{}", change.indent_step()), is_own: true };
+            let trailing = matches!(change.dialect.format, Format::Toml | Format::Hcl);
+            let text = separated(change, &new, line, if self.bare_lines { "" } else { "," }, "", trailing);
+            change.splice.put_lines(source.line_start(close), text);
+        } else if source.is_blank(open, close) {
+            replace(change, parent, id, id);
+        } else {
+            let text = separated(change, &new, Line { indent, is_own: false }, ",", " ", false);
+            change.splice.put(close, text);
+        }
+    }
 }
 
-/// Fills empty brackets.
-fn fill(change: &mut Change<'_>, open: usize, close: usize, new: &[String]) {
-    let source = change.source;
-    if new.is_empty() {
-        return;
-    }
-    if source.is_blank(open, close) {
-        change.splice.cut(open..close);
-        change.splice.put(open, new.join(", "));
-    } else if source.starts_line(close) {
-        // The brackets contain a comment. It keeps its lines.
-        let indent = format!("{}  ", source.indent_of(close));
-        let lines = separated(new, ",", false, &format!("{}{indent}", source.line_end));
-        change.splice.put_lines(source.line_start(close), format!("{indent}{lines}"));
-    } else {
-        change.splice.put(close, new.join(", "));
-    }
+/// Writes `new` in the place of `old`.
+pub(crate) fn replace(change: &mut Change<'_>, parent: Option<Parent>, old: Id, new: Id) {
+    let (source, place) = (change.source, change.place(old));
+    let line = Line { indent: source.line_indent(place.start), is_own: parent.is_some() && source.starts_line(place.mark) };
+    let text = layout::value(change, change.instead(parent, new), line);
+    change.splice.cut(place.start..place.end);
+    change.splice.put(place.start, text);
 }
 
-fn separated(new: &[String], comma: &str, trailing: bool, gap: &str) -> String {
-    new.join(&format!("{comma}{gap}")) + if trailing { comma } else { "" }
+fn separated(change: &Change<'_>, new: &[New], line: Line<'_>, comma: &str, gap: &str, trailing: bool) -> String {
+    let (indent, gap) = if line.is_own { (line.indent, change.source.line_end) } else { ("", gap) };
+    let entries: Vec<String> = new.iter().map(|new| format!("{indent}{}", layout::entry(change, *new, line))).collect();
+    entries.join(&format!("{comma}{gap}")) + if trailing { comma } else { "" }
 }

@@ -7,7 +7,7 @@ use crate::locate::{Spot, keys_in_use, locate, name, push_item, push_pair, refus
 use crate::number::rounded;
 use crate::tree::{Id, Kind, Slot, Tree};
 use crate::values::{fits, plant, same, value_of};
-use crate::{Action, Cause, Edit, Step, describe};
+use crate::{Action, Cause, Edit, Order, Step, describe};
 
 /// Applies one edit. Returns the edits that undo it, in the order in which to apply them; none if nothing had to change.
 pub(crate) fn change(tree: &mut Tree, index: &mut Index, document: usize, edit: &Edit) -> Result<Vec<Edit>, Cause> {
@@ -28,6 +28,9 @@ pub(crate) fn change(tree: &mut Tree, index: &mut Index, document: usize, edit: 
         Action::Set(value) => set(tree, index, spot, edit, value)?,
         Action::Unset => unset(tree, spot, edit)?,
     };
+    if around.read_only && !back.is_empty() {
+        return Err(Cause::NotWritable { reason: "a document inside a text can be changed only in a YAML block text with \"|\"".into() });
+    }
     if let (Some((list, at)), false) = (around.item, back.is_empty()) {
         index.changed_item(tree, list, at);
     }
@@ -35,7 +38,8 @@ pub(crate) fn change(tree: &mut Tree, index: &mut Index, document: usize, edit: 
     let at = way_back(tree, edit, around.item);
     // The removed entry may have been the last one that named the tables around it.
     let create = around.may_vanish && matches!(edit.action, Action::Remove { .. } | Action::Unset);
-    let inverse = |(action, was)| Edit { at: at.clone(), action, was, document, create, ..*edit };
+    let order = edit.order.filter(|_| matches!(edit.action, Action::Remove { .. } | Action::Unset));
+    let inverse = |(action, was)| Edit { at: at.clone(), action, was, document, create, order, ..*edit };
     Ok(back.into_iter().map(inverse).collect())
 }
 
@@ -111,7 +115,7 @@ fn add(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
                     let mut order = keys_in_use(tree, id);
                     order.extend(by.filter(|key| !order.iter().any(|known| known == key)).map(str::to_owned));
                     let item = plant(tree, value, &order);
-                    push_item(tree, index, id, item);
+                    push_item(tree, index, id, item, by, edit.order.unwrap_or(Order::Kept));
                 }
                 found => return Err(Cause::WrongType { expected: "a list", found: name(found) }),
             }
@@ -119,7 +123,7 @@ fn add(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
         Spot::NoKey(map) if edit.create => {
             let list = first(tree);
             if let Some(Step::Key(key)) = edit.at.last() {
-                push_pair(tree, index, map, key, list);
+                push_pair(tree, index, map, key, list, Order::Append);
             }
         }
         Spot::NoKey(_) | Spot::Nowhere => return Err(Cause::Missing { what: describe::place(&edit.at) }),
@@ -133,12 +137,14 @@ fn remove(tree: &mut Tree, index: &mut Index, spot: Spot, value: &Value, by: Opt
     if !matches!(tree.nodes[list].kind, Kind::List(_) | Kind::Null) {
         return Err(Cause::WrongType { expected: "a list", found: name(&tree.nodes[list].kind) });
     }
-    let mut back = Vec::new();
-    for at in index.items(tree, list, &identity(value, by)) {
+    let (mut back, identity) = (Vec::new(), identity(value, by));
+    let name = identity.as_object().filter(|pairs| pairs.len() == 1).and_then(|pairs| pairs.values().next()).unwrap_or(&identity);
+    let name = name.as_str().map_or_else(|| name.to_string(), str::to_owned);
+    for at in index.items(tree, list, &identity) {
         let item = tree.items(list)[at];
         refuse_shared_within(tree, item)?;
         back.push((Action::Add { value: value_of(tree, item), by: by.map(str::to_owned) }, None));
-        tree.remove(item);
+        tree.remove(list, at, name.clone());
     }
     // The undo adds an entry once, even if the list contained it twice.
     back.dedup();
@@ -167,7 +173,7 @@ fn set(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
             expect(edit, None)?;
             let new = plant(tree, value, &[]);
             if let Some(Step::Key(key)) = edit.at.last() {
-                push_pair(tree, index, map, key, new);
+                push_pair(tree, index, map, key, new, edit.order.unwrap_or(Order::Append));
             }
             Ok(vec![(Action::Unset, None)])
         }
@@ -186,7 +192,8 @@ fn unset(tree: &mut Tree, spot: Spot, edit: &Edit) -> Result<Back, Cause> {
     refuse_shared_within(tree, pair.value)?;
     let old = value_of(tree, pair.value);
     expect(edit, Some(&old))?;
-    tree.remove(pair.key);
+    let key = tree.text(pair.key).unwrap_or_default().to_owned();
+    tree.remove(map, index, key);
     Ok(vec![(Action::Set(old), Some(None))])
 }
 

@@ -6,6 +6,7 @@ use serde_json::{Map, Value};
 
 use crate::names::folded;
 use crate::number::{rounded, written};
+use crate::order::Orders;
 use crate::tree::{Id, Kind, Tree};
 use crate::values::{as_map, fits, holds_pairs, value_of};
 
@@ -18,6 +19,7 @@ pub(crate) struct Index {
     maps: HashMap<Id, Positions>,
     /// By list, and by the key whose value is the item's name. Its words are folded names.
     names: HashMap<(Id, Option<String>), Positions>,
+    pub orders: Orders,
 }
 
 impl Index {
@@ -74,6 +76,7 @@ impl Index {
 
     /// Adds the last pair of a map to the index.
     pub fn added_key(&mut self, tree: &Tree, map: Id, key: &str) {
+        self.orders.changed(map, tree.count(map) - 1);
         if let Some(positions) = self.maps.get_mut(&map) {
             positions.entry(key.to_owned()).or_default().push(tree.pairs(map).len() - 1);
         }
@@ -81,6 +84,7 @@ impl Index {
 
     /// Adds a new or changed list item to the index.
     pub fn changed_item(&mut self, tree: &Tree, list: Id, at: usize) {
+        self.orders.changed(list, at);
         if let Some(positions) = self.lists.get_mut(&list) {
             note(tree, tree.items(list)[at], at, positions);
         }

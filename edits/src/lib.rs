@@ -12,23 +12,29 @@
 //! - Removing a missing entry is a success too, even if its list or file is missing: `changed` is false.
 //! - A list item is selected by its content (`{"name": "core"}`), never by its position: positions change whenever an item is added.
 //! - The keys of an added object have the order of its neighbours. Without neighbours, the key of `by` comes first.
+//! - A sorted list stays sorted, and a new entry is laid out like its neighbours.
 
 mod assignments;
 mod brackets;
 mod change;
 mod collide;
+mod comments;
 mod describe;
 mod edit;
+mod embedded;
 mod exchange;
 mod format;
 mod hcl;
 mod index;
 mod json;
 mod lasting;
+mod layout;
 mod lines;
 mod locate;
+mod models;
 mod names;
 mod number;
+mod order;
 mod plan;
 mod read;
 mod refusal;

@@ -1,8 +1,8 @@
 //! Finds the place that an edit names, from the root of a document.
 
 use crate::index::Index;
-use crate::tree::{Id, Kind, Shape, Slot, Tree};
-use crate::{Action, Cause, Edit, Step, describe};
+use crate::tree::{Id, Kind, Pair, Shape, Slot, Tree};
+use crate::{Action, Cause, Edit, Order, Step, describe, embedded};
 
 /// Where the path of an edit ends.
 #[derive(Debug, Clone, Copy)]
@@ -22,6 +22,8 @@ pub(crate) struct Around {
     /// Whether a table between that item and the place exists only in the headers of its subtables. Such a table disappears with its last
     /// subtable.
     pub may_vanish: bool,
+    /// Whether the place is in an embedded document that can only be read.
+    pub read_only: bool,
 }
 
 /// Finds the place of an edit and its surroundings. Creates missing parts of the path if the edit says so.
@@ -33,8 +35,10 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
         let last = done + 1 == edit.at.len();
         let missing = || Cause::Missing { what: describe::place(&edit.at[..=done]) };
         let id = tree.at(slot);
-        refuse_shared(tree, id)?;
-        if matches!(tree.nodes[id].kind, Kind::Null) {
+        refuse_shared(tree, id, edit)?;
+        let enters = matches!(step, Step::Key(key) if key == embedded::STEP);
+        let is_empty_text = tree.text(id) == Some("") && !tree.embedded.contains_key(&id);
+        if matches!(tree.nodes[id].kind, Kind::Null) || enters && is_empty_text {
             if takes_away {
                 return Ok((Spot::Nowhere, around));
             }
@@ -42,7 +46,7 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
             if !may_make {
                 return Err(missing());
             }
-            let empty = tree.add(empty_for(step), None);
+            let empty = empty_for(tree, step);
             tree.replace(slot, empty);
         }
         let id = tree.at(slot);
@@ -54,8 +58,8 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
                 None if takes_away => return Ok((Spot::Nowhere, around)),
                 None if !edit.create => return Err(missing()),
                 None => {
-                    let value = tree.add(empty_for(&edit.at[done + 1]), None);
-                    push_pair(tree, index, id, key, value);
+                    let value = empty_for(tree, &edit.at[done + 1]);
+                    push_pair(tree, index, id, key, value, Order::Append);
                     Slot::Value { map: id, index: tree.pairs(id).len() - 1 }
                 }
             },
@@ -65,29 +69,35 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
                 [] if !edit.create => return Err(missing()),
                 [] => {
                     let item = crate::values::plant(tree, &pairs.clone().into(), &keys_in_use(tree, id));
-                    push_item(tree, index, id, item);
+                    let by = pairs.keys().next().filter(|_| pairs.len() == 1).map(String::as_str);
+                    push_item(tree, index, id, item, by, edit.order.filter(|order| *order == Order::Append).unwrap_or(Order::Kept));
                     Slot::Item { list: id, index: tree.items(id).len() - 1 }
                 }
                 [..] => return Err(Cause::Ambiguous { what: describe::place(&edit.at[..=done]) }),
             },
+            (Kind::Text(_), _) if enters => {
+                around.read_only |= !embedded::enter(tree, id)?;
+                Slot::Embedded { text: id }
+            }
             (found, Step::Key(_)) => return Err(Cause::WrongType { expected: "a map", found: name(found) }),
             (found, Step::Item(_)) => return Err(Cause::WrongType { expected: "a list", found: name(found) }),
         };
         if let Slot::Item { list, index } = slot {
-            around = Around { item: Some((list, index)), may_vanish: false };
+            around = Around { item: Some((list, index)), may_vanish: false, ..around };
         } else if !last || edit.action != Action::Unset {
             let shape = tree.nodes[tree.at(slot)].place.map(|place| place.shape);
             around.may_vanish |= matches!(shape, Some(Shape::Tables | Shape::Implied));
         }
     }
-    refuse_shared(tree, tree.at(slot))?;
+    refuse_shared(tree, tree.at(slot), edit)?;
     Ok((Spot::There(slot), around))
 }
 
-/// A value that an anchor shares with another place cannot be changed at one place alone.
-fn refuse_shared(tree: &Tree, id: Id) -> Result<(), Cause> {
+/// A value that an anchor shares with another place cannot be changed at one place alone. With `anchors`, the edit means all places.
+fn refuse_shared(tree: &Tree, id: Id, edit: &Edit) -> Result<(), Cause> {
     let node = &tree.nodes[id];
-    let shared = matches!(node.kind, Kind::Alias(_)) || node.anchor.is_some_and(|anchor| tree.aliased.contains(&anchor));
+    let allowed = edit.anchors && matches!(node.kind, Kind::List(_) | Kind::Map(_));
+    let shared = matches!(node.kind, Kind::Alias(_)) || !allowed && node.anchor.is_some_and(|anchor| tree.aliased.contains(&anchor));
     if shared { Err(Cause::Shared) } else { Ok(()) }
 }
 
@@ -106,27 +116,31 @@ pub(crate) fn refuse_shared_within(tree: &Tree, id: Id) -> Result<(), Cause> {
     })
 }
 
-fn empty_for(step: &Step) -> Kind {
+fn empty_for(tree: &mut Tree, step: &Step) -> Id {
     match step {
-        Step::Key(_) => Kind::Map(Vec::new()),
-        Step::Item(_) => Kind::List(Vec::new()),
+        Step::Key(key) if key == embedded::STEP => embedded::plant(tree),
+        Step::Key(_) => tree.add(Kind::Map(Vec::new()), None),
+        Step::Item(_) => tree.add(Kind::List(Vec::new()), None),
     }
 }
 
-pub(crate) fn push_pair(tree: &mut Tree, index: &mut Index, map: Id, key: &str, value: Id) {
-    tree.push_pair(map, key, value);
-    index.added_key(tree, map, key);
+pub(crate) fn push_pair(tree: &mut Tree, index: &mut Index, map: Id, name: &str, value: Id, order: Order) {
+    let key = tree.add(Kind::Text(name.to_owned()), None);
+    let rank = index.orders.rank(tree, map, key, None, order);
+    tree.push(map, Pair { key, value }, rank);
+    index.added_key(tree, map, name);
 }
 
-pub(crate) fn push_item(tree: &mut Tree, index: &mut Index, list: Id, item: Id) {
-    tree.push_item(list, item);
+pub(crate) fn push_item(tree: &mut Tree, index: &mut Index, list: Id, item: Id, by: Option<&str>, order: Order) {
+    let rank = index.orders.rank(tree, list, item, by, order);
+    tree.push(list, Pair { key: item, value: item }, rank);
     index.changed_item(tree, list, tree.items(list).len() - 1);
 }
 
 /// The keys of the last map in a list, in their order.
 pub(crate) fn keys_in_use(tree: &Tree, list: Id) -> Vec<String> {
-    let last = tree.items(list).iter().rev().find(|item| !tree.nodes[**item].gone && !tree.pairs(**item).is_empty());
-    last.into_iter().flat_map(|item| tree.live_pairs(*item)).filter_map(|pair| tree.text(pair.key).map(str::to_owned)).collect()
+    let last = tree.live_items(list).rfind(|item| !tree.pairs(*item).is_empty());
+    last.into_iter().flat_map(|item| tree.live_pairs(item)).filter_map(|pair| tree.text(pair.key).map(str::to_owned)).collect()
 }
 
 pub(crate) fn name(kind: &Kind) -> &'static str {
@@ -144,6 +158,10 @@ pub(crate) fn name(kind: &Kind) -> &'static str {
 pub(crate) fn exists(tree: &Tree, root: Id, at: &[Step]) -> bool {
     let Some((step, rest)) = at.split_first() else { return true };
     match step {
+        Step::Key(key) if key == embedded::STEP && matches!(tree.nodes[root].kind, Kind::Text(_)) => match tree.embedded.get(&root) {
+            Some(document) => exists(tree, document.root, rest),
+            None => embedded::read(tree.text(root).unwrap_or_default()).is_ok_and(|inner| exists(&inner, inner.documents[0], rest)),
+        },
         Step::Key(key) => tree.live_pairs(root).any(|pair| tree.text(pair.key) == Some(key) && exists(tree, pair.value, rest)),
         Step::Item(pairs) => tree.live_items(root).any(|item| crate::values::holds_pairs(tree, item, pairs) && exists(tree, item, rest)),
     }

@@ -159,7 +159,10 @@ impl Plan<'_> {
             if self.work > MAX_WORK_BYTES {
                 return Err(Cause::TooMuchWork);
             }
-            let tree = syntax::read(format, text.unwrap_or_default())?;
+            let mut tree = syntax::read(format, text.unwrap_or_default())?;
+            if format == Format::Lines && self.path.to_ascii_lowercase().ends_with(".csv") {
+                tree.heading = lines::heading(&tree);
+            }
             self.work += text.map_or(0, str::len);
             *open = Some(Open { format, tree, index: Index::default(), exists: text.is_some() });
         }

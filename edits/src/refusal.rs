@@ -28,6 +28,8 @@ pub enum Cause {
     TwoFormats { other: crate::Format },
     #[error("the file cannot be read as {format}: {reason}")]
     Unreadable { format: crate::Format, reason: String },
+    #[error("\"|yaml\" needs a text with one YAML document: {reason}")]
+    NoDocument { reason: String },
     #[error("{what} does not exist; send \"create\" to make it")]
     Missing { what: String },
     #[error("the edit needs {expected} there, but the file has {found}")]

@@ -1,24 +1,54 @@
 //! Walks through a changed tree and writes each change into the text.
 
-use crate::Cause;
+use std::cell::OnceCell;
+
+use crate::layout::Dialect;
+use crate::models::{Namesakes, New};
 use crate::source::Source;
-use crate::splice::Splice;
+use crate::splice::{Splice, Written};
 use crate::tree::{Id, Place, Tree};
+use crate::{Cause, comments};
 
 /// Writes changes in one format.
 pub(crate) trait Writer {
-    /// Writes the removed and added entries of a list or map in the text. `parent` is the list or map around it, if there is one.
-    fn entries(&self, change: &mut Change<'_>, parent: Option<Id>, id: Id) -> Result<(), Cause>;
+    fn dialect(&self) -> Dialect;
+
+    /// Writes the removed and added entries of a list or map in the text.
+    fn entries(&self, change: &mut Change<'_>, parent: Option<Parent>, id: Id) -> Result<(), Cause>;
 
     /// Replaces `old` with `new`.
-    fn value(&self, change: &mut Change<'_>, parent: Option<Id>, old: Id, new: Id) -> Result<(), Cause>;
+    fn value(&self, change: &mut Change<'_>, parent: Option<Parent>, old: Id, new: Id) -> Result<(), Cause>;
+
+    /// Formats the text after all changes.
+    fn finish(&self, _old: &str, new: Written) -> String {
+        new.text
+    }
+}
+
+/// The list, map or text around a node, and the position of the node in it.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Parent {
+    pub id: Id,
+    pub at: usize,
 }
 
 /// A changed tree, its original text, and the changes of that text.
 pub(crate) struct Change<'t> {
     pub tree: &'t Tree,
     pub source: &'t Source<'t>,
+    pub dialect: Dialect,
     pub splice: Splice,
+    pub namesakes: OnceCell<Namesakes<'t>>,
+    /// Indentation of the first list and of the first map below a key.
+    pub yaml_steps: [OnceCell<Option<usize>>; 2],
+    indent_step: OnceCell<&'t str>,
+}
+
+/// New entries that follow each other.
+pub(crate) struct Group {
+    /// The position of the old entry before them. `None`: no old entry before them stays.
+    pub after: Option<usize>,
+    pub entries: Vec<New>,
 }
 
 /// An entry of a list or map of the text.
@@ -28,6 +58,10 @@ pub(crate) struct Entry {
     pub key: Id,
     /// The list item, or the value of the pair.
     pub value: Id,
+    /// The end of the entry before it, or 0.
+    pub floor: usize,
+    /// The start of the comments that are removed with the entry; without such comments, `start`.
+    pub top: usize,
     pub start: usize,
     pub end: usize,
     pub gone: bool,
@@ -35,38 +69,42 @@ pub(crate) struct Entry {
 
 /// Writes all changes of the tree.
 pub(crate) fn rewrite(tree: &Tree, source: &Source<'_>, writer: &dyn Writer) -> Result<String, Cause> {
-    let mut change = Change { tree, source, splice: Splice::default() };
+    let (namesakes, yaml_steps, indent_step) = Default::default();
+    let mut change = Change { tree, source, dialect: writer.dialect(), splice: Splice::default(), namesakes, yaml_steps, indent_step };
     for root in &tree.documents {
         change.visit(writer, None, *root)?;
     }
-    Ok(change.splice.write(source))
+    Ok(writer.finish(source.text, change.splice.write(source)))
 }
 
-impl Change<'_> {
+impl<'t> Change<'t> {
     /// Writes the inner changes first: if two insertions have the same place, the inner one belongs before the outer one.
-    fn visit(&mut self, writer: &dyn Writer, parent: Option<Id>, id: Id) -> Result<(), Cause> {
-        let node = &self.tree.nodes[id];
+    fn visit(&mut self, writer: &dyn Writer, parent: Option<Parent>, id: Id) -> Result<(), Cause> {
+        let (tree, node) = (self.tree, &self.tree.nodes[id]);
         if node.place.is_none() {
             return match node.replaces {
                 Some(old) => writer.value(self, parent, old, id),
                 None => Ok(()),
             };
         }
+        if let Some(document) = tree.embedded.get(&id).filter(|document| document.writable) {
+            return self.visit(writer, Some(Parent { id, at: 0 }), document.root);
+        }
         let mut changed = false;
-        for item in self.tree.items(id) {
-            changed |= self.tree.nodes[*item].gone || self.is_new(*item);
-            if !self.tree.nodes[*item].gone {
-                self.visit(writer, Some(id), *item)?;
+        for (at, entry) in (0..).map_while(|at| tree.entry(id, at)).enumerate() {
+            if tree.nodes[entry.key].gone || self.is_new(entry.key) {
+                changed = true;
+            } else {
+                self.visit(writer, Some(Parent { id, at }), entry.value)?;
             }
         }
-        for pair in self.tree.pairs(id) {
-            let gone = self.tree.nodes[pair.key].gone;
-            changed |= gone || self.is_new(pair.key);
-            if !gone && !self.is_new(pair.key) {
-                self.visit(writer, Some(id), pair.value)?;
-            }
+        if !changed {
+            return Ok(());
         }
-        if changed { writer.entries(self, parent, id) } else { Ok(()) }
+        for entry in self.old_entries(id).iter().filter(|entry| entry.top < entry.start) {
+            self.splice.cut(entry.top..self.source.line_start(entry.start));
+        }
+        writer.entries(self, parent, id)
     }
 
     pub fn is_new(&self, id: Id) -> bool {
@@ -81,24 +119,51 @@ impl Change<'_> {
 
     /// The entries of a list or map that are in the text.
     pub fn old_entries(&self, id: Id) -> Vec<Entry> {
-        let items = self.tree.items(id).iter().map(|item| (*item, *item));
-        let pairs = self.tree.pairs(id).iter().map(|pair| (pair.key, pair.value));
-        let old = items.chain(pairs).filter(|(first, _)| !self.is_new(*first));
-        old.map(|(first, value)| Entry {
-            key: first,
-            value,
-            start: self.place(first).mark,
-            end: self.place(value).end,
-            gone: self.tree.nodes[first].gone,
+        let mut before = 0;
+        let old = (0..).map_while(|at| self.tree.entry(id, at)).filter(|entry| !self.is_new(entry.key));
+        old.map(|entry| {
+            let (start, end, gone) = (self.place(entry.key).mark, self.place(entry.value).end, self.tree.nodes[entry.key].gone);
+            let floor = std::mem::replace(&mut before, end);
+            let name = gone.then(|| self.tree.removed_as.get(&entry.key)).flatten();
+            let top = name.and_then(|name| comments::naming(self.source, start, floor, name)).unwrap_or(start);
+            Entry { key: entry.key, value: entry.value, floor, top, start, end, gone }
         })
         .collect()
     }
 
-    /// Writes the new entries of a list or map with `write`, which takes the key, if there is one, and the value.
-    pub fn new_entries(&self, id: Id, mut write: impl FnMut(Option<Id>, Id) -> String) -> Vec<String> {
-        let live = |id: &Id| self.is_new(*id) && !self.tree.nodes[*id].gone;
-        let items = self.tree.items(id).iter().filter(|item| live(item)).map(|item| (None, *item));
-        let pairs = self.tree.pairs(id).iter().filter(|pair| live(&pair.key)).map(|pair| (Some(pair.key), pair.value));
-        items.chain(pairs).map(|(key, value)| write(key, value)).collect()
+    /// The new entries of a list or map, in their order.
+    pub fn added(&self, id: Id) -> Vec<Group> {
+        let (mut groups, mut after) = (Vec::<Group>::new(), None);
+        for (at, entry) in self.tree.sequence(id).filter_map(|at| Some((at, self.tree.entry(id, at)?))) {
+            if !self.is_new(entry.key) {
+                after = Some(at);
+                continue;
+            }
+            let new = self.imitate(entry, Some(Parent { id, at: after.unwrap_or(0) }));
+            match groups.last_mut().filter(|group| group.after == after) {
+                Some(group) => group.entries.push(new),
+                None => groups.push(Group { after, entries: vec![new] }),
+            }
+        }
+        groups
+    }
+
+    /// The start of the first line of an entry with its comments. A comment at the top of the file counts only if it names the entry.
+    pub fn above(&self, entry: &Entry) -> usize {
+        let (tree, source) = (self.tree, self.source);
+        let top = comments::above(source, entry.start, entry.floor).last();
+        let named = || {
+            let names = tree.pairs(entry.key).iter().map(|pair| pair.value).chain([entry.key]).filter_map(|id| tree.text(id));
+            names.filter_map(|name| comments::naming(source, entry.start, entry.floor, name)).min()
+        };
+        top.filter(|top| !matches!(source.text[..*top].trim(), "" | "---")).or_else(named).unwrap_or(source.line_start(entry.start))
+    }
+
+    /// One level of indentation: that of the first indented line.
+    pub fn indent_step(&self) -> &'t str {
+        self.indent_step.get_or_init(|| {
+            let lines = self.source.text.lines().filter(|line| !line.trim().is_empty() && !line.trim_start().starts_with('*'));
+            lines.map(|line| &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]).find(|step| !step.is_empty()).unwrap_or("  ")
+        })
     }
 }

@@ -33,7 +33,19 @@ impl<'t> Source<'t> {
 
     /// The first byte of the line that holds `at`.
     pub fn line_start(&self, at: usize) -> usize {
-        self.text.as_bytes()[..at].iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1)
+        self.text[..at].rfind('\n').map_or(0, |end| end + 1)
+    }
+
+    /// The white space at the start of the line that holds `at`.
+    pub fn line_indent(&self, at: usize) -> &'t str {
+        let line = &self.text[self.line_start(at)..at];
+        &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]
+    }
+
+    /// Whether the line before the one that holds `at` is blank.
+    pub fn follows_blank_line(&self, at: usize) -> bool {
+        let start = self.line_start(at);
+        start > 0 && self.is_blank(self.line_start(start - 1), start)
     }
 
     /// The first byte of the next line, or the end of the text.

@@ -17,6 +17,21 @@ enum Insertion {
     Lines(String),
 }
 
+/// A text with all changes.
+pub(crate) struct Written {
+    pub text: String,
+    /// The ranges of the original text that stayed, and where each starts now.
+    kept: Vec<(Range<usize>, usize)>,
+}
+
+impl Written {
+    /// Where a byte of the original text is now, if it stayed.
+    pub fn place_of(&self, old: usize) -> Option<usize> {
+        let (range, start) = self.kept.get(self.kept.partition_point(|(range, _)| range.end <= old))?;
+        Some(start + old.checked_sub(range.start)?)
+    }
+}
+
 impl Splice {
     /// Removes a range. Ranges may overlap.
     pub fn cut(&mut self, range: Range<usize>) {
@@ -46,19 +61,20 @@ impl Splice {
     }
 
     /// The text with all changes. It ends with a line end only if the original text did, or was empty.
-    pub fn write(mut self, source: &Source<'_>) -> String {
+    pub fn write(mut self, source: &Source<'_>) -> Written {
         let text = source.text;
         let mut written = String::with_capacity(text.len() + 256);
         self.insertions.sort_by_key(|(at, _)| *at);
         self.cuts.sort_by_key(|cut| cut.start);
         let mut cuts = self.cuts.into_iter().peekable();
-        let mut read = 0;
+        let (mut read, mut kept) = (0, Vec::new());
         let mut copy_to = |written: &mut String, to: usize| {
             while read < to {
                 match cuts.next_if(|cut| cut.start <= read) {
                     Some(cut) => read = read.max(cut.end),
                     None => {
                         let stop = cuts.peek().map_or(to, |cut| cut.start.min(to));
+                        kept.push((read..stop, written.len()));
                         written.push_str(&text[read..stop]);
                         read = stop;
                     }
@@ -82,6 +98,6 @@ impl Splice {
         if !text.is_empty() && !text.ends_with('\n') && written.ends_with('\n') {
             written.truncate(written.len() - source.line_end.len());
         }
-        written
+        Written { text: written, kept }
     }
 }

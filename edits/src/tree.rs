@@ -17,7 +17,23 @@ pub(crate) struct Tree {
     pub anchors: HashMap<usize, Id>,
     /// The anchors that have an alias.
     pub aliased: HashSet<usize>,
+    /// The documents inside text values that edits have entered, by the node of the text.
+    pub embedded: HashMap<Id, Embedded>,
+    /// The text that the places refer to. Only YAML keeps it, to read embedded documents.
+    pub text: String,
+    /// The line with the column names of a table. It stays the first line.
+    pub heading: Option<Id>,
+    /// The names by which edits removed entries.
+    pub removed_as: HashMap<Id, String>,
+    /// The number of undone changes.
+    pub undone: usize,
     done: Vec<Done>,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Embedded {
+    pub root: Id,
+    pub writable: bool,
 }
 
 #[derive(Debug)]
@@ -30,6 +46,9 @@ pub(crate) struct Node {
     pub gone: bool,
     /// The node of the text that this one replaces.
     pub replaces: Option<Id>,
+    /// The positions of the existing entries, in the order of the new text. A new entry always gets the last position, so no position
+    /// changes. `None`: the order of the positions.
+    pub sequence: Option<Vec<usize>>,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -83,7 +102,8 @@ pub(crate) enum Shape {
 #[derive(Debug)]
 enum Done {
     Pushed(Id),
-    Removed(Id),
+    Sequenced(Id),
+    Removed { id: Id, at: usize, rank: Option<usize> },
     Replaced { slot: Slot, old: Id },
 }
 
@@ -91,19 +111,21 @@ enum Done {
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Slot {
     Document(usize),
+    Embedded { text: Id },
     Item { list: Id, index: usize },
     Value { map: Id, index: usize },
 }
 
 impl Tree {
     pub fn add(&mut self, kind: Kind, place: Option<Place>) -> Id {
-        self.nodes.push(Node { kind, place, tag: None, anchor: None, gone: false, replaces: None });
+        self.nodes.push(Node { kind, place, tag: None, anchor: None, gone: false, replaces: None, sequence: None });
         self.nodes.len() - 1
     }
 
     pub fn at(&self, slot: Slot) -> Id {
         match slot {
             Slot::Document(index) => self.documents[index],
+            Slot::Embedded { text } => self.embedded[&text].root,
             Slot::Item { list, index } => self.items(list)[index],
             Slot::Value { map, index } => self.pairs(map)[index].value,
         }
@@ -119,12 +141,30 @@ impl Tree {
         if let Kind::Map(pairs) = &self.nodes[map].kind { pairs } else { &[] }
     }
 
-    pub fn live_items(&self, list: Id) -> impl Iterator<Item = Id> + '_ {
-        self.items(list).iter().copied().filter(|item| !self.nodes[*item].gone)
+    /// The number of entries of a list or map, including removed ones.
+    pub fn count(&self, id: Id) -> usize {
+        self.items(id).len() + self.pairs(id).len()
+    }
+
+    /// The entry at a position of a list or map. A list item is its own key.
+    pub fn entry(&self, id: Id, at: usize) -> Option<Pair> {
+        self.items(id).get(at).map(|item| Pair { key: *item, value: *item }).or_else(|| self.pairs(id).get(at).copied())
+    }
+
+    /// The positions of the existing entries, in their order.
+    pub fn sequence(&self, id: Id) -> impl DoubleEndedIterator<Item = usize> + '_ {
+        let kept = self.nodes[id].sequence.as_deref();
+        let all = 0..kept.map_or(self.count(id), |_| 0);
+        let live = all.filter(move |at| self.entry(id, *at).is_some_and(|entry| !self.nodes[entry.key].gone));
+        kept.unwrap_or_default().iter().copied().chain(live)
+    }
+
+    pub fn live_items(&self, list: Id) -> impl DoubleEndedIterator<Item = Id> + '_ {
+        self.sequence(list).filter_map(move |at| self.items(list).get(at).copied())
     }
 
     pub fn live_pairs(&self, map: Id) -> impl Iterator<Item = Pair> + '_ {
-        self.pairs(map).iter().copied().filter(|pair| !self.nodes[pair.key].gone)
+        self.sequence(map).filter_map(move |at| self.pairs(map).get(at).copied())
     }
 
     /// The text of a key or another single value.
@@ -136,25 +176,42 @@ impl Tree {
         }
     }
 
-    pub fn push_item(&mut self, list: Id, item: Id) {
-        if let Kind::List(items) = &mut self.nodes[list].kind {
-            items.push(item);
-            self.done.push(Done::Pushed(list));
+    /// Prepares a list or map for entries that do not go to its end.
+    pub fn keep_sequence(&mut self, id: Id) {
+        if self.nodes[id].sequence.is_none() {
+            self.nodes[id].sequence = Some(self.sequence(id).collect());
+            self.done.push(Done::Sequenced(id));
         }
     }
 
-    pub fn push_pair(&mut self, map: Id, key: &str, value: Id) {
-        let key = self.add(Kind::Text(key.to_owned()), None);
-        if let Kind::Map(pairs) = &mut self.nodes[map].kind {
-            pairs.push(Pair { key, value });
-            self.done.push(Done::Pushed(map));
+    /// Adds an entry behind `rank` others, or else at the end. A rank needs [`Tree::keep_sequence`].
+    pub fn push(&mut self, id: Id, entry: Pair, rank: Option<usize>) {
+        let at = self.count(id);
+        match &mut self.nodes[id].kind {
+            Kind::List(items) => items.push(entry.value),
+            Kind::Map(pairs) => pairs.push(entry),
+            _ => return,
         }
+        if let Some(sequence) = &mut self.nodes[id].sequence {
+            sequence.insert(rank.unwrap_or(sequence.len()), at);
+        }
+        self.done.push(Done::Pushed(id));
     }
 
-    /// Marks a list item, or the pair of a key, as removed.
-    pub fn remove(&mut self, id: Id) {
-        self.nodes[id].gone = true;
-        self.done.push(Done::Removed(id));
+    /// Marks an entry of a list or map as removed. Comments above it with this name go with it.
+    pub fn remove(&mut self, id: Id, at: usize, name: String) {
+        let Some(entry) = self.entry(id, at) else { return };
+        self.nodes[entry.key].gone = true;
+        self.removed_as.insert(entry.key, name);
+        let rank = self.leave_sequence(id, at);
+        self.done.push(Done::Removed { id, at, rank });
+    }
+
+    fn leave_sequence(&mut self, id: Id, at: usize) -> Option<usize> {
+        let sequence = self.nodes[id].sequence.as_mut()?;
+        let rank = sequence.iter().position(|held| *held == at)?;
+        sequence.remove(rank);
+        Some(rank)
     }
 
     pub fn replace(&mut self, slot: Slot, new: Id) {
@@ -167,6 +224,7 @@ impl Tree {
     fn hang(&mut self, slot: Slot, id: Id) {
         match slot {
             Slot::Document(index) => self.documents[index] = id,
+            Slot::Embedded { text } => drop(self.embedded.entry(text).and_modify(|document| document.root = id)),
             Slot::Item { list, index } => {
                 if let Kind::List(items) = &mut self.nodes[list].kind {
                     items[index] = id;
@@ -187,13 +245,25 @@ impl Tree {
 
     pub fn undo_to(&mut self, now: usize) {
         while self.done.len() > now {
+            self.undone += 1;
             match self.done.pop() {
-                Some(Done::Pushed(id)) => match &mut self.nodes[id].kind {
-                    Kind::List(items) => drop(items.pop()),
-                    Kind::Map(pairs) => drop(pairs.pop()),
-                    _ => {}
-                },
-                Some(Done::Removed(id)) => self.nodes[id].gone = false,
+                Some(Done::Pushed(id)) => {
+                    self.leave_sequence(id, self.count(id) - 1);
+                    match &mut self.nodes[id].kind {
+                        Kind::List(items) => drop(items.pop()),
+                        Kind::Map(pairs) => drop(pairs.pop()),
+                        _ => {}
+                    }
+                }
+                Some(Done::Sequenced(id)) => self.nodes[id].sequence = None,
+                Some(Done::Removed { id, at, rank }) => {
+                    if let Some(entry) = self.entry(id, at) {
+                        self.nodes[entry.key].gone = false;
+                    }
+                    if let Some((sequence, rank)) = self.nodes[id].sequence.as_mut().zip(rank) {
+                        sequence.insert(rank, at);
+                    }
+                }
                 Some(Done::Replaced { slot, old }) => self.hang(slot, old),
                 None => {}
             }

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use crate::embedded;
 use crate::tree::{Id, Kind, Pair, Shape, Tree};
 
 /// Whether both trees have the same value. Anchors may have other numbers, but must connect the same nodes; the order
@@ -27,6 +28,10 @@ impl Pairing<'_> {
         }
         if let (Some(a), Some(b)) = (x.anchor, y.anchor) {
             self.anchors.insert(a, b);
+        }
+        if let (Some(document), Kind::Text(text)) = (self.wanted.embedded.get(&a).filter(|document| document.writable), &y.kind) {
+            let Ok(read) = embedded::read(text) else { return false };
+            return Pairing { wanted: self.wanted, read: &read, anchors: HashMap::new() }.equal(document.root, read.documents[0]);
         }
         match (&x.kind, &y.kind) {
             (Kind::Alias(a), Kind::Alias(b)) => self.anchors.get(a) == Some(b),

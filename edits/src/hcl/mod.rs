@@ -1,30 +1,43 @@
 //! HCL, the language of Terraform files.
 
+mod align;
 mod read;
 
 use serde_json::Value;
 
-use crate::Cause;
-use crate::assignments::{body, bracketed, replace};
-use crate::rewrite::{Change, Writer};
+use crate::assignments::{body, key_needs_quotes, replace};
+use crate::layout::Dialect;
+use crate::rewrite::{Change, Parent, Writer};
+use crate::splice::Written;
 use crate::tree::{Id, Shape};
+use crate::{Cause, Format, brackets};
 
+pub(crate) use align::collapsing_breaks_alignment;
 pub(crate) use read::read;
 
 pub(crate) struct Hcl;
 
 impl Writer for Hcl {
-    fn entries(&self, change: &mut Change<'_>, _: Option<Id>, id: Id) -> Result<(), Cause> {
+    fn dialect(&self) -> Dialect {
+        let key = |name: &str, like| if like == Shape::Plain && !key_needs_quotes(name) { name.to_owned() } else { quote(name, like) };
+        Dialect { format: Format::Hcl, text: quote, key, needs_quotes: |_| true, key_needs_quotes }
+    }
+
+    fn entries(&self, change: &mut Change<'_>, parent: Option<Parent>, id: Id) -> Result<(), Cause> {
         match change.place(id).shape {
             Shape::Tables => return blocks(change, id),
-            Shape::Lines | Shape::Implied => return body(change, id, quote),
-            _ => bracketed(change, id, quote, change.source.byte(change.place(id).start) == Some(b'{')),
+            Shape::Lines | Shape::Implied => return body(change, id, &change.added(id)),
+            _ => brackets::rewrite(change, parent, id),
         }
         Ok(())
     }
 
-    fn value(&self, change: &mut Change<'_>, _: Option<Id>, old: Id, new: Id) -> Result<(), Cause> {
-        replace(change, old, new, quote)
+    fn value(&self, change: &mut Change<'_>, parent: Option<Parent>, old: Id, new: Id) -> Result<(), Cause> {
+        replace(change, parent, old, new)
+    }
+
+    fn finish(&self, old: &str, new: Written) -> String {
+        align::realign(old, &new)
     }
 }
 
@@ -36,11 +49,11 @@ fn quote(text: &str, _: Shape) -> String {
 
 /// Removes blocks of one type. Refuses new blocks, because a JSON value does not show which of its pairs are nested blocks.
 fn blocks(change: &mut Change<'_>, id: Id) -> Result<(), Cause> {
-    if !change.new_entries(id, |_, _| String::new()).is_empty() {
+    if !change.added(id).is_empty() {
         return Err(Cause::NotWritable { reason: "blocks can be changed and removed, but not added".into() });
     }
     for entry in change.old_entries(id).iter().filter(|entry| entry.gone) {
-        crate::assignments::cut_table(change, entry.start, entry.end);
+        crate::assignments::cut_table(change, entry.top, entry.end);
     }
     Ok(())
 }

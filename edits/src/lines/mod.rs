@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 
-use crate::rewrite::{Change, Writer};
+use crate::layout::Dialect;
+use crate::rewrite::{Change, Parent, Writer};
 use crate::tree::{Id, Kind, Place, Shape, Tree};
-use crate::{Cause, describe};
+use crate::{Cause, Format, describe};
 
 pub(crate) struct Lines;
 
@@ -33,23 +34,40 @@ fn entry(line: &str) -> &str {
     comment.map_or(line, |(at, _)| &line[..at]).trim_end()
 }
 
+/// The first line of a table, if it looks like column names: it has no address, no digit, and no value that a line below repeats.
+pub(crate) fn heading(tree: &Tree) -> Option<Id> {
+    let (first, others) = tree.items(*tree.documents.first()?).split_first()?;
+    let fields = |line: &Id| tree.text(*line).unwrap_or_default().split([',', ';', '\t']).map(str::trim);
+    let is_repeated = others.iter().any(|line| fields(line).zip(fields(first)).any(|(a, b)| a == b));
+    (!is_repeated && !tree.text(*first)?.contains(|c: char| c == '@' || c.is_ascii_digit())).then_some(*first)
+}
+
 impl Writer for Lines {
-    fn entries(&self, change: &mut Change<'_>, _: Option<Id>, id: Id) -> Result<(), Cause> {
+    fn dialect(&self) -> Dialect {
+        let bare = |text: &str, _| text.to_owned();
+        Dialect { format: Format::Lines, text: bare, key: bare, needs_quotes: |_| false, key_needs_quotes: |_| false }
+    }
+
+    fn entries(&self, change: &mut Change<'_>, _: Option<Parent>, id: Id) -> Result<(), Cause> {
         let source = change.source;
         let old = change.old_entries(id);
         for gone in old.iter().filter(|entry| entry.gone) {
             change.splice.cut_lines(source, gone.start..gone.end);
         }
-        let new = change.new_entries(id, |_, item| change.tree.text(item).unwrap_or_default().to_owned());
-        if !new.is_empty() {
-            // New entries go directly after the last entry, so that the text behind the list stays behind it.
-            let at = old.last().map_or(source.text.len(), |last| source.next_line(last.end));
-            change.splice.put_lines(at, new.join(source.line_end));
+        let first = old.iter().find(|entry| !entry.gone);
+        for group in change.added(id) {
+            let at = match (group.after, first) {
+                (None, Some(first)) => change.above(first),
+                // New entries go directly after an entry, so that the text behind the list stays behind it.
+                (after, _) => after.map(|at| &old[at]).or(old.last()).map_or(source.text.len(), |last| source.next_line(last.end)),
+            };
+            let lines: Vec<&str> = group.entries.iter().filter_map(|new| change.tree.text(new.value)).collect();
+            change.splice.put_lines(at, lines.join(source.line_end));
         }
         Ok(())
     }
 
-    fn value(&self, _: &mut Change<'_>, _: Option<Id>, _: Id, _: Id) -> Result<(), Cause> {
+    fn value(&self, _: &mut Change<'_>, _: Option<Parent>, _: Id, _: Id) -> Result<(), Cause> {
         Err(Cause::WrongType { expected: "a map", found: "a list" })
     }
 }

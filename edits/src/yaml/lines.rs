@@ -1,8 +1,8 @@
 //! Lists and maps with a line for each entry.
 
-use super::{emit, neighbour, style};
-use crate::rewrite::{Change, Entry};
-use crate::tree::{Id, Kind, Shape};
+use super::emit;
+use crate::rewrite::{Change, Entry, Group};
+use crate::tree::{Id, Kind};
 
 /// Removes the deleted entries of a list or map, and writes the new ones.
 pub(super) fn rewrite(change: &mut Change<'_>, id: Id) {
@@ -10,17 +10,37 @@ pub(super) fn rewrite(change: &mut Change<'_>, id: Id) {
     let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return };
     let source = change.source;
     let indent = source.indent_of(last.start);
-    let new = new_entries(change, id, last, indent.len()).join(&format!("{}{indent}", source.line_end));
-    let Some(kept) = entries.iter().rfind(|entry| !entry.gone) else {
-        return if new.is_empty() { empty(change, id, &entries) } else { replace_all(change, &entries, &new) };
+    let is_map = |id: Id| matches!(change.tree.nodes[id].kind, Kind::Map(_));
+    // If blank lines separate all objects, a new object gets one, too.
+    let is_spaced =
+        entries.len() > 1 && entries[1..].iter().all(|entry| is_map(entry.value) && source.follows_blank_line(change.above(entry)));
+    let gap = if is_spaced { source.line_end } else { "" };
+    let between = format!("{}{gap}{indent}", source.line_end);
+    let text = |group: &Group| group.entries.iter().map(|new| emit::entry(change, *new, indent.len())).collect::<Vec<_>>().join(&between);
+    let added: Vec<_> = change.added(id).iter().map(|group| (group.after, text(group))).collect();
+    let Some(next) = entries.iter().find(|entry| !entry.gone) else {
+        return match added.first() {
+            Some((_, new)) => replace_all(change, &entries, new),
+            None => empty(change, id, &entries),
+        };
     };
-    if !new.is_empty() {
-        change.splice.put_lines_after(source, kept.end, format!("{indent}{new}"));
+    for (after, new) in added {
+        match after {
+            Some(at) => change.splice.put_lines_after(source, entries[at].end, format!("{gap}{indent}{new}")),
+            None if source.starts_line(first.start) => change.splice.put_lines(change.above(next), format!("{indent}{new}{gap}")),
+            None => change.splice.put(next.start, new + &between),
+        }
+    }
+    if is_spaced && source.starts_line(first.start) {
+        let loses_gap = |entry: &&Entry| if entry.start > next.start { entry.gone } else { entry.start > first.start };
+        for entry in entries.iter().filter(loses_gap) {
+            let top = change.above(entry);
+            change.splice.cut(source.line_start(top - 1)..top);
+        }
     }
     let mut gone = entries.iter().filter(|entry| entry.gone).peekable();
     if first.gone && !source.starts_line(first.start) {
         // The next remaining entry moves to the place of the first one, behind the dash of the surrounding list item.
-        let next = entries.iter().find(|entry| !entry.gone).unwrap_or(kept);
         if source.text.get(source.line_stop(first.end)..next.start).is_some_and(|between| between.contains('#')) {
             change.splice.cut(first.start..source.line_stop(first.end));
             gone.next();
@@ -30,20 +50,6 @@ pub(super) fn rewrite(change: &mut Change<'_>, id: Id) {
         }
     }
     gone.for_each(|entry| change.splice.cut_lines(source, entry.start..entry.end));
-}
-
-fn new_entries(change: &Change<'_>, id: Id, last: &Entry, indent: usize) -> Vec<String> {
-    let (tree, source) = (change.tree, change.source);
-    let style = style(change, neighbour(change, id));
-    let behind_dash = source.text.get(last.start + 1..last.end).unwrap_or_default();
-    let spaces = behind_dash.len() - behind_dash.trim_start_matches(' ').len();
-    let gap = if spaces == 0 || behind_dash[spaces..].starts_with(['\r', '\n', '#']) { " " } else { &behind_dash[..spaces] };
-    let in_brackets = matches!(tree.nodes[last.value].kind, Kind::Map(_)) && change.place(last.value).shape == Shape::Brackets;
-    change.new_entries(id, |key, value| match key {
-        Some(key) => emit::pair(tree, key, value, indent, style),
-        None if in_brackets => format!("-{gap}{}", emit::inline(tree, value, style.like, false)),
-        None => emit::item(tree, value, indent, gap, style),
-    })
 }
 
 /// Writes brackets for a list or map that lost all entries. Without brackets it would be read as null.

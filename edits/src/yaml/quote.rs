@@ -56,6 +56,10 @@ pub(super) fn quote(text: &str, like: Shape, in_brackets: bool) -> String {
     if safe && like != Shape::DoubleQuoted { text.to_owned() } else { in_double_quotes(text) }
 }
 
+pub(super) fn needs_quotes(text: &str) -> bool {
+    quote(text, Shape::Plain, true) != text
+}
+
 fn must_escape(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}')
 }

@@ -22,6 +22,7 @@ pub(crate) fn read(text: &str) -> Result<Tree, String> {
         let root = tree.add(Kind::Null, Some(end));
         tree.documents.push(root);
     }
+    text.clone_into(&mut tree.text);
     Ok(tree)
 }
 
