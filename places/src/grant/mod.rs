@@ -1,0 +1,170 @@
+//! Plans a grant: which entries stay, change or go, and which targets it requires.
+
+mod add;
+mod change;
+
+use std::collections::BTreeSet;
+
+use edits::folded;
+use serde_json::Value;
+
+use crate::offer::Offer;
+use crate::place::Place;
+use crate::plan::{PERSON, Plan, hidden, shown};
+use crate::scan::Found;
+use crate::survey::Survey;
+use crate::text::{Marks, ROLE, agree, is_same};
+use crate::{Access, Attributes, Wish};
+
+/// Most targets that one grant may require. A longer chain is a cycle that makes ever longer names.
+const REQUIRED_MAX: usize = 32;
+
+/// A grant, compared with the entries of its access.
+struct Compared<'s> {
+    /// The attributes of the entry afterwards.
+    wanted: Attributes,
+    /// The entry that already has them.
+    keeper: Option<&'s Found>,
+    /// The entries with another role or another value of an attribute.
+    others: Vec<&'s Found>,
+}
+
+impl<'s> Survey<'s> {
+    fn compare(&self, access: &Access, attributes: &Attributes) -> Result<Compared<'s>, String> {
+        let mut wanted = self.places.entry_attributes(access, attributes)?;
+        let entries = self.entries(access);
+        let keeps_role = !attributes.contains_key(ROLE);
+        if keeps_role && wanted.is_empty() {
+            return Ok(Compared { wanted, keeper: entries.first().copied(), others: Vec::new() });
+        }
+        if let Some(role) = self.attributes(entries).filter(|_| keeps_role).and_then(|mut now| now.remove(ROLE)) {
+            wanted.insert(ROLE.to_owned(), role);
+        }
+        let has_role = |found: &Found| match (found.attributes.get(ROLE), wanted.get(ROLE)) {
+            (Some(has), Some(wanted)) => is_same(has, wanted),
+            (has, wanted) => has.is_none() && wanted.is_none_or(|role| role == ""),
+        };
+        let has = |found: &Found, name: &str, value: &Value| found.attributes.get(name).map(|has| is_same(has, value));
+        let has_all = |found: &Found| wanted.iter().all(|(name, value)| has(found, name, value).unwrap_or(value == ""));
+        let differs = |found: &Found| !has_role(found) || wanted.iter().any(|(name, value)| has(found, name, value) == Some(false));
+        let keeper = entries.iter().copied().find(|found| has_role(found) && has_all(found));
+        let others = entries.iter().copied().filter(|found| differs(found)).collect();
+        Ok(Compared { wanted, keeper, others })
+    }
+
+    /// Whether an entry with another role stays, because the place of the wanted entry requires it.
+    fn stays(&self, other: &Found, place: &Place) -> bool {
+        place.requires_own_target() && !self.place(other).requires_own_target()
+    }
+
+    pub fn has_grant(&self, access: &Access, attributes: &Attributes) -> Result<(), String> {
+        let Compared { keeper, others, .. } = self.compare(access, attributes)?;
+        let other = match keeper {
+            Some(keeper) => others.iter().find(|other| !self.stays(other, self.place(keeper))),
+            None => others.first().or(self.entries(access).first()),
+        };
+        match (other, keeper, self.broken_file(access)) {
+            (Some(other), ..) => Err(format!(
+                "{} has {:?} with the attributes {}",
+                shown(&other.node),
+                access.subject,
+                Value::from(other.attributes.clone())
+            )),
+            (None, Some(_), _) => Ok(()),
+            (None, None, Some(problem)) => Err(problem.sentence.clone()),
+            (None, None, None) => Err(format!("{} has no entry of {:?}", self.looked_at(access), access.subject)),
+        }
+    }
+
+    pub fn grant(&self, wish: &Wish, attributes: &Attributes) -> Result<Plan, String> {
+        let access = &wish.access;
+        let mut plan = Plan { reads: BTreeSet::from([folded(&access.target), PERSON.to_owned()]), ..Plan::default() };
+        let Compared { wanted, keeper, mut others } = self.compare(access, attributes)?;
+        let (place, marks) = match keeper {
+            Some(keeper) => (self.place(keeper), keeper.marks.clone()),
+            None => {
+                self.refuse_hidden(access)?;
+                let entries = self.entries(access);
+                let offers = self.places.offers(access, &wanted, &self.attributes(entries).unwrap_or_default())?;
+                match changeable(entries, &offers) {
+                    Some((found, offer)) => {
+                        others.retain(|other| !std::ptr::eq(*other, found));
+                        (offer.place, self.change(&mut plan, found, offer, &mut others)?)
+                    }
+                    None => self.add(&mut plan, access, &offers, attributes)?,
+                }
+            }
+        };
+        for other in others.iter().filter(|other| !self.stays(other, place)) {
+            plan.changes(&other.node, &access.target, -1);
+            plan.remove(self.place(other), other, false);
+        }
+        let mut open = vec![(place, marks)];
+        if place.requires_own_target() {
+            let mut base =
+                self.entries(access).iter().filter(|found| self.stays(found, place)).map(|found| (self.place(found), found.marks.clone()));
+            open.push(base.next().map_or_else(|| self.add_required(&mut plan, access, attributes).map(|(entry, _)| entry), Ok)?);
+        }
+        self.require(&mut plan, access, attributes, open)?;
+        Ok(plan)
+    }
+
+    fn refuse_hidden(&self, access: &Access) -> Result<(), String> {
+        let wish = || Wish { access: access.clone(), attributes: None };
+        self.obstacle(access, false).map_or(Ok(()), |problem| Err(hidden(&problem.sentence, &wish())))
+    }
+
+    /// Adds the person to the targets that these entries require, and to those that they require.
+    fn require(&self, plan: &mut Plan, access: &Access, attributes: &Attributes, mut open: Vec<(&'s Place, Marks)>) -> Result<(), String> {
+        while let Some((place, marks)) = open.pop() {
+            let Some(Ok(target)) = place.requires.as_ref().map(|required| required.fill(&marks)) else { continue };
+            if !plan.reads.insert(folded(&target)) {
+                continue;
+            }
+            if plan.reads.len() > REQUIRED_MAX {
+                return Err(format!("the target {:?} requires more than {REQUIRED_MAX} other targets; check \"requires\"", access.target));
+            }
+            let required = Access { subject: access.subject.clone(), target };
+            open.extend(self.entries(&required).iter().map(|found| (self.place(found), found.marks.clone())));
+            if self.entries(&required).is_empty() {
+                let (entry, written) = self.add_required(plan, &required, attributes).map_err(|why| {
+                    format!("the target {:?} requires the target {:?}, so grant that first: {why}", access.target, required.target)
+                })?;
+                open.push(entry);
+                plan.outcome.implied.push(Wish { access: required, attributes: Some(written) });
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds an entry that no request has asked for. It gets no role, or the only role, or the role of a member. Muster guesses no other.
+    fn add_required(&self, plan: &mut Plan, access: &Access, given: &Attributes) -> Result<((&'s Place, Marks), Attributes), String> {
+        self.refuse_hidden(access)?;
+        let mut kept = given.clone();
+        kept.remove(ROLE);
+        let offers = |role: Option<&str>| {
+            let wanted = role.iter().map(|role| (ROLE.to_owned(), Value::from(*role))).collect();
+            let mut offers = self.places.offers(access, &wanted, &kept)?;
+            offers.retain(|offer| !offer.place.requires_own_target());
+            if offers.is_empty() { Err(format!("no place has the plain members of {:?}", access.target)) } else { Ok(offers) }
+        };
+        let offers = offers(None).or_else(|why| {
+            let mut possible: Vec<_> =
+                self.places.roles(access).into_iter().filter_map(|role| Some((role, offers(Some(role)).ok()?))).collect();
+            let is_only = possible.len() == 1;
+            possible.retain(|(role, _)| is_only || matches!(*role, "member" | "members"));
+            possible.into_iter().next().map(|(_, offers)| offers).ok_or(why)
+        })?;
+        let (place, marks) = self.add(plan, access, &offers, given)?;
+        let written = place.attributes(&marks);
+        Ok(((place, marks), written))
+    }
+}
+
+/// An entry that can get the wanted attributes where it is. Its present form comes first.
+fn changeable<'s, 'o>(entries: &[&'s Found], offers: &'o [Offer<'s>]) -> Option<(&'s Found, &'o Offer<'s>)> {
+    entries.iter().find_map(|found| {
+        let here = offers.iter().filter(|offer| offer.place.index == found.node.place && agree(&offer.marks, &found.node.marks));
+        here.min_by_key(|offer| offer.form != found.form).map(|offer| (*found, offer))
+    })
+}

@@ -1,0 +1,137 @@
+//! Finds the places and forms that can hold a grant, without the files.
+
+use serde_json::Value;
+
+use crate::form::Form;
+use crate::place::{Place, Template};
+use crate::text::{Capture, Marks, ROLE, Text, is_same, scalar};
+use crate::{Access, Attributes, Places};
+
+/// A way to write a grant.
+pub(crate) struct Offer<'p> {
+    pub place: &'p Place,
+    /// The number of the form.
+    pub form: usize,
+    /// The ids, and the attributes that the entry or its location has.
+    pub marks: Marks,
+}
+
+pub(crate) fn missing(name: &str, marks: &Marks) -> String {
+    if marks.contains_key(name) {
+        format!("attributes.{name} is not a text, a number or a boolean")
+    } else {
+        format!("attributes.{name} is missing; the partition of this target stores it with the person")
+    }
+}
+
+impl Places {
+    /// Checks a grant without the files: a place can have its target, its role is known, no attribute is missing, and each attribute has a
+    /// place. The attributes of a `record` are needed only for a new record, so [`write`](Self::write) checks them.
+    pub fn check_grant(&self, access: &Access, attributes: &Attributes) -> Result<(), String> {
+        if !self.needs_texts() {
+            return Ok(());
+        }
+        let wanted = self.entry_attributes(access, attributes)?;
+        self.offers(access, &wanted, &Attributes::new()).map(drop)
+    }
+
+    /// The attributes of a grant that belong to its entry. `Err`: one of them has no place.
+    pub(crate) fn entry_attributes(&self, access: &Access, attributes: &Attributes) -> Result<Attributes, String> {
+        let scopes = self.scopes_of(access);
+        if scopes.is_empty() {
+            return Err(format!("no place of this partition can have the target {:?}", access.target));
+        }
+        let mut wanted = Attributes::new();
+        for (name, value) in attributes.iter().filter(|(_, value)| !value.is_null()) {
+            let in_record = |place: &Place| place.record.as_ref().is_some_and(|(_, form)| form.has(name));
+            if scopes.iter().any(|(place, _)| self.all[*place].has_attribute(name)) {
+                wanted.insert(name.clone(), value.clone());
+            } else if let Some(Template { value: entry, .. }) = &self.all[0].template {
+                // A caller may send back the whole entry, as `GET /accesses` shows it.
+                if entry.get(name) != Some(value) {
+                    return Err(format!(
+                        "attributes.{name} has no place in the entries of this partition; leave it out, or ask an operator to add \
+                         {{attributes.{name}}} to the partition's entry_template"
+                    ));
+                }
+            } else if !self.places().any(in_record) {
+                return Err(format!(
+                    "attributes.{name} has no place in the entries of the target {:?}; leave it out, or ask an operator to add {{{name}}} \
+                     to the partition's places",
+                    access.target
+                ));
+            }
+        }
+        Ok(wanted)
+    }
+
+    /// The ways to write an entry with the `wanted` attributes, in the order of the places. `kept` has values for other attributes.
+    pub(crate) fn offers(&self, access: &Access, wanted: &Attributes, kept: &Attributes) -> Result<Vec<Offer<'_>>, String> {
+        let (mut offers, mut lacks, mut has_role) = (Vec::new(), None, false);
+        let role = wanted.get(ROLE);
+        for (place, ids) in self.scopes_of(access).into_iter().map(|(place, ids)| (&self.all[place], ids)) {
+            for (number, form) in place.forms().iter().enumerate().filter(|(_, form)| place.takes_role(form, role)) {
+                has_role = true;
+                let has = |name: &str| place.location().chain(form.captures()).any(|capture| capture.name == *name);
+                let mut marks: Marks =
+                    kept.iter().chain(wanted).filter(|(name, _)| has(name)).map(|(n, v)| (n.clone(), v.clone())).collect();
+                marks.extend(ids.clone());
+                if let Some(name) = wanted.keys().find(|name| *name != ROLE && !has(name)) {
+                    lacks.get_or_insert(format!("attributes.{name} has no place in an entry with this role; leave it out"));
+                } else if let Some(problem) = place.lacks(form, &marks) {
+                    lacks.get_or_insert(problem);
+                } else {
+                    offers.push(Offer { place, form: number, marks });
+                }
+            }
+        }
+        let known = self.roles(access).join(", ");
+        match (role, lacks) {
+            _ if !offers.is_empty() => Ok(offers),
+            (_, Some(problem)) if has_role => Err(problem),
+            (Some(role), _) => Err(format!("the role {role} is unknown for the target {:?}; the known roles are: {known}", access.target)),
+            (None, _) if known.is_empty() => Err(missing(ROLE, &Marks::new())),
+            (None, _) => Err(format!("attributes.role is missing; the known roles of the target {:?} are: {known}", access.target)),
+        }
+    }
+
+    pub(crate) fn roles(&self, access: &Access) -> Vec<&str> {
+        let mut roles = Vec::new();
+        for role in self.scopes_of(access).iter().flat_map(|(place, _)| self.all[*place].roles()) {
+            if !roles.contains(&role) {
+                roles.push(role);
+            }
+        }
+        roles
+    }
+}
+
+impl Place {
+    fn has_attribute(&self, name: &str) -> bool {
+        name == ROLE && self.role.is_some() || self.captures().any(|capture| capture.name == name && !capture.is_id)
+    }
+
+    /// Whether an entry of this form can have this role, or none.
+    fn takes_role(&self, form: &Form, role: Option<&Value>) -> bool {
+        let captures: Vec<&Capture> = self.location().chain(form.captures()).filter(|one| one.name == ROLE && !one.is_id).collect();
+        match (role, &self.role) {
+            (Some(role), Some(fixed)) => is_same(role, &fixed.as_str().into()),
+            (Some(role), None) => !captures.is_empty() && captures.iter().all(|capture| capture.allows(&scalar(role).unwrap_or_default())),
+            (None, fixed) => fixed.is_none() && captures.is_empty(),
+        }
+    }
+
+    /// Why an entry of this form cannot be written with these values. The files may still show an attribute above the target's list.
+    fn lacks(&self, form: &Form, marks: &Marks) -> Option<String> {
+        let steps = self.at[self.needed_steps()..].iter().map(|way| way.fill(marks).map(drop));
+        let path = Some(&self.path)
+            .filter(|path| path.has(crate::text::SUBJECT) && self.template.is_none())
+            .map(|path| Text::fill(path, marks).map(drop));
+        let unfilled = steps.chain(path).chain([form.fill(marks).map(drop)]).find_map(Result::err);
+        let refused = |capture: &Capture| {
+            let value = marks.get(&capture.name).filter(|value| !capture.allows(&scalar(value).unwrap_or_default()))?;
+            Some(format!("attributes.{} is {value}, but must be one of: {}", capture.name, capture.choices.join(", ")))
+        };
+        unfilled.map(|name| missing(&name, marks)).or_else(|| self.location().chain(form.captures()).find_map(refused))
+    }
+}

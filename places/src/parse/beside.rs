@@ -1,0 +1,97 @@
+//! Reads `leavers` and `record`. Each becomes a place of its own, so that the reader finds the persons in them.
+
+use serde_json::{Map, Value};
+
+use super::syntax::Parser;
+use crate::form::Form;
+use crate::place::{Place, Purpose, Shape, Way};
+use crate::text::{SUBJECT, Text, braced};
+
+impl Parser {
+    /// Adds the new places to `beside`, which will follow `count` places.
+    pub(super) fn leavers_and_record(&mut self, members: &Map<String, Value>, place: &mut Place, count: usize, beside: &mut Vec<Place>) {
+        if let Some(members) = self.object(members, "leavers", &["at", "when"]) {
+            let leavers = Place { index: count + beside.len(), ..self.leavers(members, place) };
+            place.leavers = Some((leavers.index, self.word(members, "when", &["last", "always"]) == Some("last")));
+            beside.push(leavers);
+        }
+        if let Some(members) = self.object(members, "record", &["path", "at", "value"]) {
+            let value = self.form(members.get("value").unwrap_or(&Value::Null));
+            let records = Place { index: count + beside.len(), ..self.records(members, place, &value) };
+            place.record = Some((records.index, value));
+            beside.push(records);
+        }
+    }
+
+    fn object<'m>(&mut self, members: &'m Map<String, Value>, name: &str, known: &[&str]) -> Option<&'m Map<String, Value>> {
+        let object = members.get(name).filter(|value| !value.is_null())?.as_object();
+        match object {
+            Some(object) => self.only(object, known, &format!("{name:?}")),
+            None => self.refuse(format!("{name:?} must be an object; its members are {}", known.join(", "))),
+        }
+        object
+    }
+
+    fn leavers(&mut self, members: &Map<String, Value>, of: &Place) -> Place {
+        let at = self.at(members.get("at"));
+        if !matches!(at.last(), Some(Way::Key(_))) || at == of.at {
+            self.refuse("\"leavers\" needs an \"at\" that ends with the key of another list");
+        }
+        self.can_be_written(&at, of, "leavers");
+        let named = of.forms().iter().filter(|form| form.has(SUBJECT) && !form.pairs().is_empty()).map(Form::ids);
+        let forms = std::iter::once(Form::Text(self.text(SUBJECT))).chain(named).collect();
+        Place { purpose: Purpose::Leavers, at, shape: Shape::Item(forms), ..in_files_of(of) }
+    }
+
+    fn records(&mut self, members: &Map<String, Value>, of: &Place, value: &Form) -> Place {
+        let mut place = Place { purpose: Purpose::Records, at: self.at(members.get("at")), ..in_files_of(of) };
+        if !members.contains_key("value") {
+            self.refuse("\"record\" needs a \"value\"");
+        }
+        if let Some(pattern) = self.string(members, "path") {
+            place = Place { pattern: pattern.to_owned(), path: self.path(pattern), has_own_path: true, format: None, ..place };
+            place.format = of.format.filter(|_| place.format_of(pattern).is_none());
+            if place.path.has_wildcard() || place.at.iter().any(Way::has_wildcard) || place.format_of(pattern).is_none() {
+                self.refuse("the path of \"record\" must show the format, and neither it nor its \"at\" can have a wildcard");
+            }
+        }
+        self.can_be_written(&place.at, of, "record");
+        match place.at.last() {
+            _ if place.has_own_path && place.path.has(SUBJECT) => {
+                if value.pairs().is_empty() {
+                    self.refuse("the \"value\" of a record in its own file must be an object with at least one key");
+                }
+            }
+            Some(Way::Key(key)) if key.has(SUBJECT) => {
+                place.shape = Shape::Pair(key.clone(), Form::Any);
+                place.at.pop();
+            }
+            Some(Way::Key(_)) if value.has(SUBJECT) => place.shape = Shape::Item(vec![naming(value)]),
+            _ => self.refuse("\"record\" needs {subject_id} in its \"path\", or in the last key of its \"at\""),
+        }
+        place
+    }
+
+    /// The steps that `at` does not share with its place must be known from an entry of this place.
+    fn can_be_written(&mut self, at: &[Way], of: &Place, member: &str) {
+        let own = &at[at.iter().zip(&of.at).take_while(|(a, b)| a == b).count()..];
+        if own.iter().any(Way::has_wildcard) {
+            self.refuse(format!("the \"at\" of {member:?} can have a wildcard only where it starts like the \"at\" of the place"));
+        }
+        for capture in own.iter().flat_map(Way::captures).filter(|capture| !of.captures().any(|known| known.name == capture.name)) {
+            self.refuse(format!("the \"at\" of {member:?} has {}, which the place does not capture", braced(&capture.name)));
+        }
+    }
+}
+
+fn in_files_of(place: &Place) -> Place {
+    let files = Place::of_files(&place.pattern, place.path.clone());
+    Place { has_own_path: false, target: Text(Vec::new()), format: place.format, order: place.order, anchors: place.anchors, ..files }
+}
+
+/// The first pair of a record that names the person. Its other pairs may have changed.
+fn naming(value: &Form) -> Form {
+    let is_name = |(_, form): &&(String, Form)| form.has(SUBJECT);
+    let pair = value.pairs().iter().filter(is_name).min_by_key(|(_, form)| form.weight());
+    pair.map_or_else(|| value.clone(), |pair| Form::Object(vec![pair.clone()]))
+}
