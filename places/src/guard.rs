@@ -1,19 +1,27 @@
 //! Decides whether a caller's own change may alter the access of another person or target.
 
-use edits::{Action, Edit, Step};
+use edits::{Action, Edit, Format, Step, folded};
 use serde_json::Value;
 
 use crate::form::Form;
-use crate::place::{Place, Shape, Way, YAML};
+use crate::place::{Place, Purpose, Shape, Way, YAML};
 use crate::text::{Marks, Mode, SUBJECT, agree, is_same, scalar};
-use crate::{Access, Places};
+use crate::{Access, Places, lines};
 
 const OTHER_TARGET: &str = "contains the accesses of another target in the layout of the partition";
+const OTHER_RECORD: &str = "is the record of another person";
 const OTHER_PEOPLE: &str = "also contains accesses of other people";
 
 impl Places {
     /// Why a change of `path` may alter another access than `access`. `None`: it cannot. `edit` is `None` for a whole file.
     pub fn touches_others(&self, access: &Access, path: &str, edit: Option<&Edit>) -> Option<&'static str> {
+        let is_others = |marks: &Marks| marks.get(SUBJECT).and_then(scalar).is_some_and(|name| folded(&name) != folded(&access.subject));
+        let mut records = self.all.iter().filter(|place| place.purpose == Purpose::Records && place.shape == Shape::File);
+        if records.any(|place| place.path.matches(path, &Marks::new(), Mode::Path).iter().any(is_others)) {
+            return Some(OTHER_RECORD);
+        }
+        // Through an anchor, an edit of any part of a file may change a list of accesses.
+        let edit = edit.filter(|edit| !edit.anchors);
         self.places().find_map(|place| {
             let (own, readings) = (place.marks_of(access), place.path.matches(path, &Marks::new(), Mode::Path));
             let guard =
@@ -78,8 +86,8 @@ impl Guard<'_> {
     /// Whether an edit in the list or map of the entries changes only the caller's entry.
     fn is_own_entry(&self, edit: &Edit, steps: &[Step], marks: &Marks) -> bool {
         let place = self.place;
-        let separators = crate::lines::separators(place.forms());
-        let is_line = place.at.is_empty() && place.template.is_none() && place.format_of(&place.pattern) == Some(edits::Format::Lines);
+        let separators = lines::separators(place.forms());
+        let is_line = place.at.is_empty() && place.template.is_none() && place.format_of(&place.pattern) == Some(Format::Lines);
         let mode = if is_line { Mode::Line(&separators) } else { Mode::Value };
         let names_own = |value: &Value, by: Option<&str>| {
             let read = |form: &Form| {

@@ -1,7 +1,7 @@
 //! Lines with separators, such as `username = ann` and `ann,admin`. Spaces around a separator do not count.
 
 use crate::form::Form;
-use crate::text::{Marks, Part, SUBJECT, Text, scalar};
+use crate::text::{Marks, Part, Text, scalar};
 
 /// Headings of the column with the person, without letter case and punctuation.
 const HEADINGS: &str = "user users username userid login name person member members email emailaddress mail subject subjectid id uid \
@@ -31,6 +31,7 @@ pub(crate) fn after<'t>(literal: &str, mut text: &'t str, separators: &str) -> O
     for wanted in tight(literal, separators).chars() {
         text = match wanted {
             _ if separators.contains(wanted) => text.trim_start().strip_prefix(wanted)?.trim_start(),
+            _ if wanted.is_whitespace() && text.is_empty() => text,
             _ if wanted.is_whitespace() => text.strip_prefix(char::is_whitespace)?.trim_start(),
             _ => text.strip_prefix(wanted)?,
         };
@@ -50,6 +51,12 @@ fn tight(literal: &str, separators: &str) -> String {
         }
     }
     tight
+}
+
+/// Whether a line may be cut here between a capture and a `*`.
+pub(crate) fn is_border(before: &str, behind: &str, separators: &str) -> bool {
+    let separates = |c: Option<char>| c.is_none_or(|c| c.is_whitespace() || separators.contains(c));
+    separates(before.chars().next_back()) || separates(behind.chars().next())
 }
 
 /// The value of one part of a line. `None`: the text is more than one part.
@@ -74,15 +81,15 @@ fn is_in_word(c: char) -> bool {
     c.is_alphanumeric() || c == '_'
 }
 
-/// Whether the first line of a CSV file, with these values, has the headings of the columns.
-pub(crate) fn is_heading(marks: &Marks) -> bool {
-    let name = marks.get(SUBJECT).and_then(scalar).unwrap_or_default().to_ascii_lowercase().replace(['_', '-', ' '], "");
+/// Whether a cell in the first line of a CSV file is the heading of the column with the persons.
+pub(crate) fn is_heading(cell: &str) -> bool {
+    let name = cell.to_ascii_lowercase().replace(['_', '-', ' '], "");
     HEADINGS.split(' ').any(|heading| heading == name)
 }
 
 /// Whether a line has headings, although it fits no form.
 pub(crate) fn has_headings(line: &str) -> bool {
-    line.split([',', ';', '\t']).any(|cell| is_heading(&Marks::from([(SUBJECT.to_owned(), cell.trim().trim_matches('"').into())])))
+    line.split([',', ';', '\t']).any(|cell| is_heading(cell.trim().trim_matches('"')))
 }
 
 /// A new line, with the spaces and quotes of its neighbour. `Err`: the name of a capture without a value.

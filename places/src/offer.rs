@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::form::Form;
 use crate::place::{Place, Template};
-use crate::text::{Capture, Marks, ROLE, Text, is_same, scalar};
+use crate::text::{Capture, Marks, ROLE, SUBJECT, is_same, scalar};
 use crate::{Access, Attributes, Places};
 
 /// A way to write a grant.
@@ -124,9 +124,7 @@ impl Place {
     /// Why an entry of this form cannot be written with these values. The files may still show an attribute above the target's list.
     fn lacks(&self, form: &Form, marks: &Marks) -> Option<String> {
         let steps = self.at[self.needed_steps()..].iter().map(|way| way.fill(marks).map(drop));
-        let path = Some(&self.path)
-            .filter(|path| path.has(crate::text::SUBJECT) && self.template.is_none())
-            .map(|path| Text::fill(path, marks).map(drop));
+        let path = Some(&self.path).filter(|path| path.has(SUBJECT) && self.template.is_none()).map(|path| path.fill(marks).map(drop));
         let unfilled = steps.chain(path).chain([form.fill(marks).map(drop)]).find_map(Result::err);
         let refused = |capture: &Capture| {
             let value = marks.get(&capture.name).filter(|value| !capture.allows(&scalar(value).unwrap_or_default()))?;

@@ -83,7 +83,12 @@ impl Survey<'_> {
                 let growth = plan.growth.entry(key).or_default();
                 *growth -= 1;
                 let is_empty = node.sizes[steps].checked_add_signed(before + *growth) == Some(0);
-                if !place.removes_empty || !is_empty || steps < person.max(1) || node.at[steps - 1] == Step::Key(YAML.to_owned()) {
+                if !place.removes_empty
+                    || !is_empty
+                    || node.is_fragile
+                    || steps < person.max(1)
+                    || node.at[steps - 1] == Step::Key(YAML.to_owned())
+                {
                     break;
                 }
                 outermost = Some(steps);

@@ -7,7 +7,7 @@ use edits::{Format, Step, folded};
 use serde_json::Value;
 
 use crate::form::{Form, MERGE};
-use crate::place::{Place, Purpose, Shape};
+use crate::place::{Place, Purpose, Shape, YAML};
 use crate::text::{Marks, Mode, SUBJECT, scalar};
 use crate::walk::Walk;
 use crate::{Access, Attributes, Places, lines};
@@ -51,6 +51,8 @@ pub(crate) struct Found {
     pub item: Value,
     /// Whether only a wish that names this access finds the entry.
     pub is_hidden: bool,
+    /// Whether only the name fits the form. A revoke removes such an entry, but it is no result of a grant.
+    pub is_misfit: bool,
 }
 
 /// Something that cannot be read, and may hide an entry.
@@ -148,7 +150,18 @@ impl Scan {
         let target = place.target.fill(&marks).ok().filter(|target| !place.is_excepted(target))?;
         let (access, attributes, (form, position)) = (Access { subject, target }, place.attributes(&marks), at);
         let (key, item) = (key.map(str::to_owned), item.clone());
-        self.found.push(Found { node: node.clone(), access, attributes, marks, form, position, key, item, is_hidden: node.is_hidden });
+        self.found.push(Found {
+            node: node.clone(),
+            access,
+            attributes,
+            marks,
+            form,
+            position,
+            key,
+            item,
+            is_hidden: node.is_hidden,
+            is_misfit: false,
+        });
         self.found.last_mut()
     }
 }
@@ -171,12 +184,11 @@ impl Walk<'_> {
             let may_be_heading = position == 0 && is_lines && node.path.to_ascii_lowercase().ends_with(".csv");
             let line = item.as_str().unwrap_or_default();
             match read(item) {
-                Some((_, readings)) if may_be_heading && lines::is_heading(&readings[0]) => {}
                 Some((form, _)) if self.is_expression(&place.forms()[form], item) => self.problem(Some(position), item, "is an expression"),
                 Some((form, readings)) => {
                     for (nth, marks) in readings.into_iter().enumerate() {
                         if let Some(found) = self.scan.entry(place, &node, marks, (form, position), None, item) {
-                            found.is_hidden |= nth > 0;
+                            found.is_hidden |= nth > 0 || may_be_heading && lines::is_heading(&found.access.subject);
                         }
                     }
                 }
@@ -193,7 +205,8 @@ impl Walk<'_> {
         // In an entry template, the name alone identifies an object. So a revoke removes it, whatever its other keys are.
         let named = self.place.template.as_ref().and_then(|_| self.place.forms()[0].ids().matches(item, &node.marks, Mode::Value).pop());
         if let Some(found) = named.and_then(|marks| self.scan.entry(self.place, node, marks, (0, position), None, item)) {
-            found.is_hidden = true;
+            (found.is_hidden, found.is_misfit) = (true, true);
+            // The item is found, so it hides nothing.
             self.scan.problems.last_mut().into_iter().for_each(|problem| problem.text = Some("".into()));
         }
     }
@@ -219,7 +232,8 @@ impl Walk<'_> {
 
     /// HCL gives an expression as its text. A name has quotes in the file.
     fn is_expression(&self, form: &Form, item: &Value) -> bool {
-        let Some(quoted) = &self.quoted else { return false };
+        let is_embedded = self.node.at.iter().any(|step| matches!(step, Step::Key(key) if key == YAML));
+        let Some(quoted) = self.quoted.as_ref().filter(|_| !is_embedded) else { return false };
         match item {
             Value::String(text) => text.contains("${") || !quoted.contains(text.as_str()),
             _ => form.pairs().iter().any(|(key, form)| form.has_id() && item.get(key).is_some_and(|name| self.is_expression(form, name))),

@@ -147,7 +147,12 @@ fn read(parts: &[Part], text: &str, marks: &Marks, mode: Mode<'_>, found: &mut V
         if found.len() >= most {
             return;
         }
-        if matches!(rest.first(), Some(Part::Literal(next)) if after(next, left, mode).is_none()) {
+        let can_end = match (rest.first(), mode) {
+            (Some(Part::Literal(next)), _) => after(next, left, mode).is_some(),
+            (Some(next), Mode::Line(separators)) if [part, next].contains(&&Part::Star) => lines::is_border(taken, left, separators),
+            _ => true,
+        };
+        if !can_end {
             continue;
         }
         let marks = match (part, mode) {

@@ -7,7 +7,7 @@ use crate::form::Form;
 use crate::offer::{Offer, missing};
 use crate::place::{Place, Shape};
 use crate::plan::{PERSON, Plan, at_beside, below, shown};
-use crate::scan::Node;
+use crate::scan::{Found, Node};
 use crate::sources::new_path;
 use crate::survey::Survey;
 use crate::text::{Marks, Mode, SUBJECT, agree};
@@ -34,7 +34,7 @@ impl<'s> Survey<'s> {
         let rest = place.at[node.ends.len()..].iter().map(|way| way.fill(&marks).map_err(|name| missing(&name, &marks)));
         let at = node.at.iter().cloned().map(Ok).chain(rest).collect::<Result<Vec<_>, _>>()?;
         let value = item(place, form, &marks, &node.path, &node.neighbour)?;
-        let create = place.template.as_ref().map_or(!node.is_list || node.sizes.last() == Some(&0), |template| template.create);
+        let create = place.template.as_ref().map_or(!node.is_list, |template| template.create);
         // A new list is the same for all who plan it, but the person's own parent or file could get two spellings.
         if place.is_below_person() && !node.is_list {
             plan.writes.insert(PERSON.to_owned());
@@ -121,7 +121,7 @@ impl<'s> Survey<'s> {
     fn add_record(&self, plan: &mut Plan, place: &Place, node: &Node, marks: &Marks, given: &Attributes) -> Result<(), String> {
         let Some((records, form)) = place.record.as_ref().map(|(records, form)| (&self.places.all[*records], form)) else { return Ok(()) };
         let subject = marks.get(SUBJECT).and_then(Value::as_str).unwrap_or_default();
-        let is_there = |found: &&crate::scan::Found| agree(&found.marks, marks) && (records.has_own_path || found.node.path == node.path);
+        let is_there = |found: &&Found| agree(&found.marks, marks) && (records.has_own_path || found.node.path == node.path);
         if self.beside(records.index, subject).iter().any(is_there) {
             return Ok(());
         }

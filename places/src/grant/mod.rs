@@ -17,7 +17,7 @@ use crate::text::{Marks, ROLE, agree, is_same};
 use crate::{Access, Attributes, Wish};
 
 /// Most targets that one grant may require. A longer chain is a cycle that makes ever longer names.
-const REQUIRED_MAX: usize = 32;
+const REQUIRED_MAX: usize = 30;
 
 /// A grant, compared with the entries of its access.
 struct Compared<'s> {
@@ -33,6 +33,12 @@ impl<'s> Survey<'s> {
     fn compare(&self, access: &Access, attributes: &Attributes) -> Result<Compared<'s>, String> {
         let mut wanted = self.places.entry_attributes(access, attributes)?;
         let entries = self.entries(access);
+        if let Some(Found { node, item, .. }) = entries.iter().find(|found| found.is_misfit) {
+            return Err(format!(
+                "{}: the list already has {item}, which differs from the entry_template; change or remove it first",
+                shown(node)
+            ));
+        }
         let keeps_role = !attributes.contains_key(ROLE);
         if keeps_role && wanted.is_empty() {
             return Ok(Compared { wanted, keeper: entries.first().copied(), others: Vec::new() });
@@ -116,12 +122,13 @@ impl<'s> Survey<'s> {
 
     /// Adds the person to the targets that these entries require, and to those that they require.
     fn require(&self, plan: &mut Plan, access: &Access, attributes: &Attributes, mut open: Vec<(&'s Place, Marks)>) -> Result<(), String> {
+        let known = plan.reads.len();
         while let Some((place, marks)) = open.pop() {
             let Some(Ok(target)) = place.requires.as_ref().map(|required| required.fill(&marks)) else { continue };
             if !plan.reads.insert(folded(&target)) {
                 continue;
             }
-            if plan.reads.len() > REQUIRED_MAX {
+            if plan.reads.len() > known + REQUIRED_MAX {
                 return Err(format!("the target {:?} requires more than {REQUIRED_MAX} other targets; check \"requires\"", access.target));
             }
             let required = Access { subject: access.subject.clone(), target };

@@ -1,5 +1,9 @@
 //! Tests of the crate `places`, through its public functions.
 #![allow(clippy::unwrap_used)]
 
+mod batches;
 mod cases;
+mod language;
+mod refusals;
 mod repository;
+mod templates;
