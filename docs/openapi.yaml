@@ -856,7 +856,7 @@ components:
         at:
           description: >-
             The place in the file. A string is a key. An object selects the list item that has its pairs. Without `at`, the place
-            is the root, or the lines of a plain list.
+            is the root, or the lines of a plain list. The step `|yaml` enters the YAML document inside a text value.
           type: array
           items: { type: [string, object] }
         add:
@@ -892,6 +892,14 @@ components:
             of `by`.
           type: boolean
           default: false
+        order:
+          description: >-
+            Where a new item or key goes. `kept` keeps three or more sorted entries sorted, and otherwise appends. The default is
+            `kept` for an item and `append` for a key.
+          enum: [caseless, bytes, append, kept]
+        anchors:
+          description: Allows changing a list or map with a YAML anchor, although aliases repeat it.
+          enum: [edit]
       oneOf:
         - required: [add]
         - required: [remove]

@@ -34,8 +34,9 @@ pub(crate) fn rewrite(change: &mut Change<'_>, parent: Option<Parent>, id: Id) {
             change.splice.put(end, ",");
         }
     }
+    let first = entries.iter().position(|entry| !entry.gone);
     for group in &added {
-        match (group.after, entries.iter().position(|entry| !entry.gone)) {
+        match (group.after, first) {
             (None, Some(first)) => list.prepend(change, first, &group.entries),
             (after, _) => list.append(change, after, &group.entries, trailing || after != kept),
         }
@@ -51,15 +52,13 @@ pub(crate) fn rewrite(change: &mut Change<'_>, parent: Option<Parent>, id: Id) {
         }
     }
     // Brackets that shared their line with a removed entry move to the nearest entry that stays.
-    if let (Some(first), Some(kept)) = (entries.iter().position(|entry| !entry.gone), kept) {
-        let prepends = added.first().is_some_and(|group| group.after.is_none());
-        if first > 0
-            && !prepends
-            && !source.starts_line(entries[0].start)
-            && list.only_entries(change, open, 0..first, entries[first].start)
-        {
-            change.splice.cut(entries[0].start..entries[first].start);
-        }
+    let first = first.unwrap_or(entries.len() - 1);
+    let gets_lines = added.first().is_some_and(|group| group.after.is_none()) && list.owns_lines(change, first);
+    let stays = (kept.is_some() || !added.is_empty()) && !gets_lines;
+    if stays && !source.starts_line(entries[0].start) && list.only_entries(change, open, 0..first, entries[first].start) {
+        change.splice.cut(entries[0].start..entries[first].start);
+    }
+    if let Some(kept) = kept {
         let moves = last.gone && !source.starts_line(close) && !(appends && list.owns_lines(change, kept));
         if moves && list.only_entries(change, list.tails[kept], kept + 1..entries.len(), close) {
             change.splice.cut(list.tails[kept]..list.tails[entries.len() - 1]);

@@ -102,7 +102,9 @@ fn add(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
                     tree.replace(slot, list);
                 }
                 Kind::List(_) => {
-                    let known = index.items(tree, id, &identity(value, by));
+                    let mut known = index.items(tree, id, &identity(value, by));
+                    // A name counts only where it is written: an alias may stand for another name tomorrow.
+                    known.retain(|at| value.is_object() || !matches!(tree.nodes[tree.items(id)[*at]].kind, Kind::Alias(_)));
                     if known.iter().any(|at| fits(tree, tree.items(id)[*at], value)) {
                         return Ok(Vec::new());
                     }
@@ -112,7 +114,7 @@ fn add(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
                             expected: describe::value(value),
                         });
                     }
-                    let mut order = keys_in_use(tree, id);
+                    let mut order = if value.is_object() { keys_in_use(tree, id) } else { Vec::new() };
                     order.extend(by.filter(|key| !order.iter().any(|known| known == key)).map(str::to_owned));
                     let item = plant(tree, value, &order);
                     push_item(tree, index, id, item, by, edit.order.unwrap_or(Order::Kept));

@@ -37,7 +37,7 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
         let id = tree.at(slot);
         refuse_shared(tree, id, edit)?;
         let enters = matches!(step, Step::Key(key) if key == embedded::STEP);
-        let is_empty_text = tree.text(id) == Some("") && !tree.embedded.contains_key(&id);
+        let is_empty_text = tree.text(id) == Some("") && tree.nodes[id].place.is_some_and(|place| place.shape != Shape::BlockText);
         if matches!(tree.nodes[id].kind, Kind::Null) || enters && is_empty_text {
             if takes_away {
                 return Ok((Spot::Nowhere, around));

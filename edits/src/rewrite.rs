@@ -7,7 +7,7 @@ use crate::models::{Namesakes, New};
 use crate::source::Source;
 use crate::splice::{Splice, Written};
 use crate::tree::{Id, Place, Tree};
-use crate::{Cause, comments};
+use crate::{Cause, Format, comments};
 
 /// Writes changes in one format.
 pub(crate) trait Writer {
@@ -156,7 +156,10 @@ impl<'t> Change<'t> {
             let names = tree.pairs(entry.key).iter().map(|pair| pair.value).chain([entry.key]).filter_map(|id| tree.text(id));
             names.filter_map(|name| comments::naming(source, entry.start, entry.floor, name)).min()
         };
-        top.filter(|top| !matches!(source.text[..*top].trim(), "" | "---")).or_else(named).unwrap_or(source.line_start(entry.start))
+        let heads_plain_list = self.dialect.format == Format::Lines && entry.floor == 0;
+        top.filter(|top| !heads_plain_list && !matches!(source.text[..*top].trim(), "" | "---"))
+            .or_else(named)
+            .unwrap_or(source.line_start(entry.start))
     }
 
     /// One level of indentation: that of the first indented line.

@@ -1,10 +1,10 @@
 //! Random chains of edits, and damaged files: the editor never panics and never writes a wrong value.
 
 use crate::team::{FORMATS, NAMES, file, joins, leaves, read};
-use edits::{Edit, Format, apply, holds};
+use edits::{Edit, Format, Order, apply, holds};
 use proptest::collection::vec;
 use proptest::prelude::*;
-use proptest::sample::select;
+use proptest::sample::{select, subsequence};
 
 /// A member of a batch: the names that join or leave, and whether it ends with an impossible edit.
 type Member = (Vec<(bool, &'static str)>, bool);
@@ -19,11 +19,17 @@ fn edits_of(format: Format, (changes, impossible): &Member) -> Vec<Edit> {
     changes.iter().map(change).chain(impossible.then_some(nowhere)).collect()
 }
 
+/// Where a name belongs: at its sorted place if the list has three or more names and is sorted, else at the end.
+fn rank(list: &[String], name: &str) -> usize {
+    let sorted = [str::to_lowercase, str::to_owned].into_iter().find(|key| list.len() > 2 && list.is_sorted_by_key(|known| key(known)));
+    sorted.map_or(list.len(), |key| list.partition_point(|known| key(known) <= key(name)))
+}
+
 /// What the list should hold after a member.
 fn follow(list: &mut Vec<String>, (changes, impossible): &Member) {
     for (adds, name) in changes.iter().filter(|_| !impossible) {
         match adds {
-            true if !list.iter().any(|known| known == name) => list.push((*name).to_owned()),
+            true if !list.iter().any(|known| known == name) => list.insert(rank(list, name), (*name).to_owned()),
             true => {}
             false => list.retain(|known| known != name),
         }
@@ -59,6 +65,21 @@ proptest! {
         let (others_again, mut again) = read(format, &undone).expect("a readable file");
         again.sort_unstable();
         prop_assert_eq!((others_again, again), (others, start.iter().map(|name| (*name).to_owned()).collect()));
+    }
+
+    #[test]
+    fn additions_give_the_same_bytes_together_and_one_by_one(
+        format in select(&FORMATS[..]), style in 0..6_u8, start in subsequence(&NAMES[..], 0..6), sorted in any::<bool>(),
+        additions in vec((select(&NAMES[..]), select(&[None, None, Some(Order::Caseless), Some(Order::Bytes), Some(Order::Append)][..])), 2..6),
+    ) {
+        let mut start: Vec<&str> = start;
+        if sorted {
+            start.sort_by_key(|name| name.to_lowercase());
+        }
+        let before = Some(file(format, style, &start));
+        let members: Vec<Vec<Edit>> = additions.iter().map(|(name, order)| vec![Edit { order: *order, ..joins(format, name) }]).collect();
+        let one_by_one = members.chunks(1).fold(before.clone(), |text, member| apply("team", text.as_deref(), member).text);
+        prop_assert_eq!(apply("team", before.as_deref(), &members).text, one_by_one);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use crate::team::{FORMATS, file, joins, leaves};
+use crate::team::{FORMATS, file, joins, leaves, read};
 use edits::{Cause, Edit, Format, apply};
 use serde_json::json;
 
@@ -29,23 +29,23 @@ fn a_thousand_edits_of_a_long_file_are_applied() {
 }
 
 fn a_thousand_edits(people: usize) {
-    let names: Vec<String> = (0..people).map(|number| format!("person-{number}@department.example.com")).collect();
+    let mut names: Vec<String> = (0..people).map(|number| format!("person-{number}@department.example.com")).collect();
+    names.sort_unstable();
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     for format in FORMATS {
         let text = file(format, 0, &names);
         let members: Vec<Vec<Edit>> = (0..1000)
-            .map(
-                |number| {
-                    if number % 2 == 0 { joins(format, &format!("new-{number}")) } else { leaves(format, names[number * people / 1000]) }
-                },
-            )
+            .map(|number| {
+                if number % 2 == 0 { joins(format, &format!("person-{number}-new")) } else { leaves(format, names[number * people / 1000]) }
+            })
             .map(|edit| vec![edit])
             .collect();
         let start = Instant::now();
         let applied = apply("team", Some(&text), &members);
         println!("{format}: 1,000 edits of {} bytes in {:?}", text.len(), start.elapsed());
         assert!(applied.outcomes.iter().all(|outcome| outcome.as_ref().is_ok_and(|result| result.changed)));
-        assert_eq!(applied.text.map(|text| text.matches("new-").count()), Some(500));
+        let (_, listed) = read(format, &applied.text.expect("the file")).expect("a readable file");
+        assert!(listed.is_sorted() && listed.iter().filter(|name| name.ends_with("-new")).count() == 500);
     }
 }
 
@@ -131,6 +131,21 @@ fn a_set_is_refused_if_the_old_value_differs_from_was() {
     assert_eq!(refusal("a.yaml", "owner: eve\n", &set), "a.yaml: owner: the value is eve, not dan as \"was\" says");
     let new = edit(json!({"at": ["owner"], "set": "ann", "was": null}));
     assert_eq!(refusal("a.yaml", "owner: eve\n", &new), "a.yaml: owner: the value is eve, not absent as \"was\" says");
+}
+
+#[test]
+fn a_document_inside_a_text_is_refused_with_the_cause() {
+    let edit = serde_json::from_value(json!({"at": ["users", "|yaml"], "add": "ann"})).expect("an edit");
+    assert!(refusal("a.yaml", "users: >\n  [ben]\n", &edit).ends_with("only in a YAML block text with \"|\""));
+    assert!(refusal("a.yaml", "users: |\n  [ben\n", &edit).contains("needs a text with one YAML document"));
+}
+
+#[test]
+fn the_column_names_of_a_table_stay_its_first_line() {
+    let edit: Edit = serde_json::from_value(json!({"add": "ann,dev", "order": "bytes"})).expect("an edit");
+    let added = |text| apply("a.csv", Some(text), &[vec![edit.clone()]]).text.expect("the file");
+    assert_eq!(added("user,role\nben,dev\ncat,dev\n"), "user,role\nann,dev\nben,dev\ncat,dev\n");
+    assert_eq!(added("ben,dev\ncat,dev\n"), "ann,dev\nben,dev\ncat,dev\n");
 }
 
 #[test]

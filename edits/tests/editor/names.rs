@@ -79,7 +79,7 @@ fn an_entry_that_gets_another_role_keeps_its_line() {
     assert_eq!(changed(text, &dev, &json!({ "user": "ann", "end": "may" })), other_keys);
     let list = "members:\n  - user: Ann  # since May\n    roles: [dev]\n  - user: ben\n";
     let roles = |role: &str| json!({ "user": "ann", "roles": [role] });
-    assert_eq!(changed(list, &roles("dev"), &roles("lead")), list.replace("[dev]", "\n      - lead").replace("roles: ", "roles:"));
+    assert_eq!(changed(list, &roles("dev"), &roles("lead")), list.replace("[dev]", "[lead]"));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use edits::{Action, Cause, Edit, Format, Refusal, Step, apply};
+use edits::{Action, Cause, Edit, Format, Order, Refusal, Step, apply};
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -45,7 +45,17 @@ fn edit() -> impl Strategy<Value = Edit> {
     ];
     (vec(step, 0..3), key(), action).prop_map(|(mut at, last, action)| {
         at.push(Step::Key(last));
-        Edit { at, action, was: None, format: None, document: None, create: false, any_case: false, order: None, anchors: false }
+        Edit {
+            at,
+            action,
+            was: None,
+            format: None,
+            document: None,
+            create: false,
+            any_case: false,
+            order: Some(Order::Append),
+            anchors: false,
+        }
     })
 }
 
