@@ -515,6 +515,20 @@
   replacement: ""
   killers: [guards_one_by_one::a_changed_active_access_stops_its_revoke]
 
+- id: S-admit-unfinished-status
+  what: "the grant of the access has not ended"
+  statement: admit.revoke_unfinished_bindings
+  text: "b.status IN (1, 5) AND "
+  replacement: ""
+  killers: [guards_one_by_one::a_changed_access_with_a_failed_grant_stops_its_revoke]
+
+- id: S-admit-unfinished-version
+  what: "the access is in the version read"
+  statement: admit.revoke_unfinished_bindings
+  text: " AND b.version = j.old_version"
+  replacement: ""
+  killers: [guards_one_by_one::a_changed_access_with_a_failed_grant_stops_its_revoke]
+
 - id: S-admit-revoke-all
   what: "the access is as it was read"
   statement: admit.revoke_active_bindings

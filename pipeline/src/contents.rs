@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 
 use places::{Places, Wish};
 use shared::decide::landed::{self, Judged};
-use shared::decide::render::{BaseFile, BaseFiles, Kind, Listed, Members, Rendered, explicit_part, folders_written, mismatched, render_with_places, texts_of, unexplained};
+use shared::decide::render::{
+    BaseFile, BaseFiles, Kind, Listed, Members, Rendered, explicit_part, folders_written, mismatched, render_with_places, texts_of,
+    unexplained,
+};
 use shared::decide::twins::{Names, folders_of_new_names, twins};
 use shared::paths::folders_above;
 use shared::request::{Base, Change};
@@ -19,7 +22,13 @@ use crate::sources;
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn base<F: Forge>(forge: &F, project: &ProjectRef, commit: &str, places: &Places, members: &Members) -> Result<BaseFiles, ForgeError> {
+pub async fn base<F: Forge>(
+    forge: &F,
+    project: &ProjectRef,
+    commit: &str,
+    places: &Places,
+    members: &Members,
+) -> Result<BaseFiles, ForgeError> {
     let changes = || members.iter().map(|(_, change)| change);
     let whole = changes().flat_map(Change::all_files);
     let mut queries: Vec<PathQuery> =
@@ -67,7 +76,9 @@ async fn read_texts<F: Forge>(
 ) -> Result<(), ForgeError> {
     let wanted: Vec<(String, String)> = paths
         .iter()
-        .filter_map(|path| Some((path.clone(), files.get(path).filter(|file| file.kind == Kind::File && file.text.is_none())?.blob_id.clone())))
+        .filter_map(|path| {
+            Some((path.clone(), files.get(path).filter(|file| file.kind == Kind::File && file.text.is_none())?.blob_id.clone()))
+        })
         .collect();
     for ((path, _), text) in wanted.iter().zip(texts(forge, project, commit, &wanted).await?) {
         if let Some(file) = files.get_mut(path) {

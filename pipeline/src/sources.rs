@@ -80,7 +80,8 @@ impl Sources {
         let Self { mut paths, listed } = self;
         for path in &paths {
             // The file may exist behind the link, so it does not count as absent.
-            let link = folders_above(path).filter_map(|folder| found.get(folder)).find(|above| matches!(above.kind, Kind::Link | Kind::Submodule));
+            let link =
+                folders_above(path).filter_map(|folder| found.get(folder)).find(|above| matches!(above.kind, Kind::Link | Kind::Submodule));
             found.extend(link.cloned().map(|link| (path.clone(), link)));
         }
         for FolderEntry { path, kind, blob_id } in listed {

@@ -46,7 +46,13 @@ impl<'s> Survey<'s> {
     ///
     /// # Errors
     /// The forge could not be asked, or the layout has too many such files.
-    pub async fn begin<F: Forge>(forge: &F, project: &ProjectRef, commit: String, places: &'s Places, only: Only<'s>) -> Result<Self, ForgeError> {
+    pub async fn begin<F: Forge>(
+        forge: &F,
+        project: &ProjectRef,
+        commit: String,
+        places: &'s Places,
+        only: Only<'s>,
+    ) -> Result<Self, ForgeError> {
         let sources = places.sources(None);
         let mut files: BTreeMap<String, FolderEntry> =
             list(forge, project, &commit, &sources.folders).await?.into_iter().map(|file| (file.path.clone(), file)).collect();
@@ -101,7 +107,11 @@ impl<'s> Survey<'s> {
         }
         for some in files.chunks(TEXTS_AT_ONCE) {
             let blobs: Vec<(String, String)> = some.iter().map(|file| (file.path.clone(), file.blob_id.clone())).collect();
-            let read = if self.places.needs_texts() { texts(forge, project, &self.commit, &blobs).await? } else { vec![Ok(String::new()); some.len()] };
+            let read = if self.places.needs_texts() {
+                texts(forge, project, &self.commit, &blobs).await?
+            } else {
+                vec![Ok(String::new()); some.len()]
+            };
             for (file, text) in some.iter().zip(read) {
                 findings.add(self.places, self.only, file, text);
             }

@@ -75,6 +75,14 @@ pub struct Entry {
     /// Number of the place, from 0.
     pub place: usize,
     pub path: String,
+    removal: Option<edits::Edit>,
+}
+
+impl Entry {
+    /// The edit of its file that removes only this entry. `None`: the entry is an own file.
+    pub fn removal(&self) -> Option<edits::Edit> {
+        self.removal.clone()
+    }
 }
 
 /// The result that a request asks for.
@@ -149,7 +157,8 @@ impl Places {
             let (access, attributes) = (found.access.clone(), found.attributes.clone());
             reading.matched.insert(found.node.place);
             reading.targets.insert(access.target.clone());
-            reading.entries.push(Entry { access, attributes, place: found.node.place, path: path.to_owned() });
+            let removal = plan::removal(&self.all[found.node.place], found, true);
+            reading.entries.push(Entry { access, attributes, place: found.node.place, path: path.to_owned(), removal });
         }
         let mut seen = BTreeSet::new();
         reading.unreadable = scan.problems.iter().map(|problem| &problem.sentence).filter(|one| seen.insert(*one)).cloned().collect();

@@ -51,23 +51,32 @@ impl Plan {
         }
     }
 
-    /// Removes an entry. With `is_all`, the edit may name only the person, and so also removes entries with other attributes.
+    /// Removes an entry, or deletes an own file.
     pub fn remove(&mut self, place: &Place, found: &Found, is_all: bool) {
-        let Found { node, item, .. } = found;
-        let form = &place.forms()[found.form];
-        let edit = match (&place.shape, &found.key) {
-            (Shape::File, _) => return drop(self.outcome.edits.insert(node.path.to_string(), Vec::new())),
-            (_, Some(key)) => place.edit(node.document, below(&node.at, key), Action::Unset),
-            _ if form.pairs().is_empty() => place.edit(node.document, node.at.clone(), Action::Remove { value: item.clone(), by: None }),
-            _ => {
-                // A fixed pair, such as `kind: User`, separates the entry from other items with the same name.
-                let is_named = place.template.is_some() || form.pairs().iter().all(|(_, form)| form.captures().next().is_some());
-                let by = form.by().filter(|key| is_all && is_named && !item[key].is_object()).map(str::to_owned);
-                place.edit(node.document, node.at.clone(), Action::Remove { value: form.pairs_of(item).into(), by })
-            }
-        };
-        self.push(&node.path, edit);
+        match removal(place, found, is_all) {
+            Some(edit) => self.push(&found.node.path, edit),
+            None => drop(self.outcome.edits.insert(found.node.path.to_string(), Vec::new())),
+        }
     }
+}
+
+/// The edit that removes an entry. With `is_all`, it may name only the person, and so also removes entries with other attributes. `None`:
+/// the entry is an own file.
+pub(crate) fn removal(place: &Place, found: &Found, is_all: bool) -> Option<Edit> {
+    let Found { node, item, .. } = found;
+    let form = &place.forms()[found.form];
+    let edit = match (&place.shape, &found.key) {
+        (Shape::File, _) => return None,
+        (_, Some(key)) => place.edit(node.document, below(&node.at, key), Action::Unset),
+        _ if form.pairs().is_empty() => place.edit(node.document, node.at.clone(), Action::Remove { value: item.clone(), by: None }),
+        _ => {
+            // A fixed pair, such as `kind: User`, separates the entry from other items with the same name.
+            let is_named = place.template.is_some() || form.pairs().iter().all(|(_, form)| form.captures().next().is_some());
+            let by = form.by().filter(|key| is_all && is_named && !item[key].is_object()).map(str::to_owned);
+            place.edit(node.document, node.at.clone(), Action::Remove { value: form.pairs_of(item).into(), by })
+        }
+    };
+    Some(edit)
 }
 
 pub(crate) fn below(at: &[Step], key: &str) -> Vec<Step> {

@@ -103,7 +103,9 @@ fn is_invisible(c: char) -> bool {
 /// Whether the path is below one of the prefixes. A prefix names a folder and ends with `/`, or names one file, or is empty and allows
 /// everything.
 pub fn is_allowed(path: &str, prefixes: &[String]) -> bool {
-    prefixes.iter().any(|prefix| if prefix.is_empty() || prefix.ends_with('/') { path.starts_with(prefix.as_str()) } else { path == prefix })
+    prefixes
+        .iter()
+        .any(|prefix| if prefix.is_empty() || prefix.ends_with('/') { path.starts_with(prefix.as_str()) } else { path == prefix })
 }
 
 /// Checks a prefix that an operator sets.

@@ -246,7 +246,8 @@ mod tests {
     #[test]
     fn every_refusal_has_its_problem_type_and_the_current_state() {
         let operation = OperationId::new();
-        let held = |action, status| answer_for(AdmitOutcome::BindingHeld { status, operation: status.map(|_| operation.clone()) }, action, None);
+        let held =
+            |action, status| answer_for(AdmitOutcome::BindingHeld { status, operation: status.map(|_| operation.clone()) }, action, None);
         let problem = held(Action::Grant, Some(AccessStatus::Applying)).unwrap_err();
         assert_eq!((problem.kind.status, problem.kind.name), (409, "binding-held"));
         assert_eq!(problem.to_json()["binding"], serde_json::json!({"status": "APPLYING", "operation_id": operation}));

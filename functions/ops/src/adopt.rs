@@ -126,7 +126,8 @@ async fn adopt_part<F: Forge, E: Outbound>(
             done.vanished += usize::from(record_gone(relay, access, command).await?);
         }
     }
-    let known: BTreeSet<String> = stored.iter().chain(branch.found.accesses.keys().map(|(_, target)| target)).map(TargetKey::folded).collect();
+    let known: BTreeSet<String> =
+        stored.iter().chain(branch.found.accesses.keys().map(|(_, target)| target)).map(TargetKey::folded).collect();
     let empty: BTreeMap<String, &TargetKey> = branch.found.targets.iter().map(|target| (target.folded(), target)).collect();
     for (_, target) in empty.into_iter().filter(|(folded, _)| !known.contains(folded)) {
         done.targets += usize::from(create_target(relay, scope, target, command).await?);
@@ -135,11 +136,17 @@ async fn adopt_part<F: Forge, E: Outbound>(
 }
 
 /// Returns whether the target is new. A target of another partition stays there.
-async fn create_target<F: Forge, E: Outbound>(relay: &Relay<F, E>, scope: &Scope, target: &TargetKey, order: &Command) -> Result<bool, StoreError> {
+async fn create_target<F: Forge, E: Outbound>(
+    relay: &Relay<F, E>,
+    scope: &Scope,
+    target: &TargetKey,
+    order: &Command,
+) -> Result<bool, StoreError> {
     if targets::target(&relay.store, &spellings::target(&relay.store, target).await?).await?.is_some() {
         return Ok(false);
     }
     let command = Command::new("set_target", order.actor.clone(), order.reason.clone(), order.dry_run);
-    let transaction = SetTarget { target: target.clone(), partition: Some(scope.partition.key.clone()), capacity: None, closed: None, command };
+    let transaction =
+        SetTarget { target: target.clone(), partition: Some(scope.partition.key.clone()), capacity: None, closed: None, command };
     Ok(matches!(relay.store.run(&transaction).await?, CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. }))
 }

@@ -129,7 +129,8 @@ impl Scope {
 /// Reads `after`, which an earlier answer gave as `next`.
 pub fn after<T: serde::de::DeserializeOwned + Default>(fields: &mut Fields) -> T {
     let read = fields.text("after").map(|text| serde_json::from_str(&text));
-    read.and_then(|read| read.map_err(|_| fields.wrong("after is not the value that an earlier answer gave as next")).ok()).unwrap_or_default()
+    read.and_then(|read| read.map_err(|_| fields.wrong("after is not the value that an earlier answer gave as next")).ok())
+        .unwrap_or_default()
 }
 
 /// The value of `next`.

@@ -42,13 +42,21 @@ pub(crate) struct Comparison {
     pub differing: Vec<(Access, Difference)>,
 }
 
-pub(crate) async fn compared<F: Forge>(forge: &F, project: &ProjectRef, places: &Places, accesses: &[&Access]) -> Result<Differing, ForgeError> {
+pub(crate) async fn compared<F: Forge>(
+    forge: &F,
+    project: &ProjectRef,
+    places: &Places,
+    accesses: &[&Access],
+) -> Result<Differing, ForgeError> {
     if accesses.is_empty() {
         return Ok(Differing::new());
     }
     let member = |access: &&Access| {
         let named = places::Access { subject: access.subject.to_string(), target: access.target.to_string() };
-        (access.granted_by.clone(), Change { purpose: Some(Purpose { access: named, kind: PurposeKind::Grant }), ..access.granted.lasting() })
+        (
+            access.granted_by.clone(),
+            Change { purpose: Some(Purpose { access: named, kind: PurposeKind::Grant }), ..access.granted.lasting() },
+        )
     };
     let members: Members = accesses.iter().map(member).collect();
     let head = forge.target_head(project).await?;
@@ -114,7 +122,9 @@ fn is_as_granted(access: &Access, branch: &Branch) -> bool {
 
 pub(crate) fn described(access: &Access, difference: &Difference) -> Value {
     let reason = match difference {
-        Difference::Gone => "its change is missing on the target branch; after adopt or an audit has recorded this, a new grant writes it again",
+        Difference::Gone => {
+            "its change is missing on the target branch; after adopt or an audit has recorded this, a new grant writes it again"
+        }
         Difference::Changed { reason } => reason,
     };
     json!({

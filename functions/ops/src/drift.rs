@@ -100,7 +100,11 @@ pub async fn of_some<F: Forge, E: Outbound>(relay: &Relay<F, E>, hour: u64, unti
     Ok((found.into(), unasked))
 }
 
-async fn read_unrecorded<F: Forge, E: Outbound>(relay: &Relay<F, E>, scope: &Scope, found: &mut Counted) -> Result<Result<(), ForgeError>, StoreError> {
+async fn read_unrecorded<F: Forge, E: Outbound>(
+    relay: &Relay<F, E>,
+    scope: &Scope,
+    found: &mut Counted,
+) -> Result<Result<(), ForgeError>, StoreError> {
     let mut reader = scope.reader(Cursor::default());
     while reader.cursor().is_some() {
         let branch = match reader.read(relay).await? {

@@ -118,8 +118,10 @@ async fn read_branch<F: Forge, E: Outbound>(
     }
     report.refused.extend(adoption.refused.into_values());
     if command.dry_run {
-        let recorded = unended(&relay.store, scope.subject.as_ref().ok_or_else(|| StoreError::corrupt("an offboarding without a person"))?).await?;
-        let listed = report.entries.iter().filter(|entry| entry["partition"] == key.as_str()).filter_map(|entry| entry["target_key"].as_str());
+        let recorded =
+            unended(&relay.store, scope.subject.as_ref().ok_or_else(|| StoreError::corrupt("an offboarding without a person"))?).await?;
+        let listed =
+            report.entries.iter().filter(|entry| entry["partition"] == key.as_str()).filter_map(|entry| entry["target_key"].as_str());
         let unrecorded: BTreeSet<&str> = listed.filter(|target| recorded.iter().all(|access| access.target.as_str() != *target)).collect();
         report.requests.extend(unrecorded.into_iter().map(|target| json!({ "target_key": target, "partition": key })));
     }
@@ -137,14 +139,20 @@ async fn revoke_all<F: Forge, E: Outbound>(
     let mut accesses = unended(&relay.store, subject).await?;
     accesses.retain(|access| access.partition == *partition);
     let has_revoke = |access: &Unended| {
-        access.action == Action::Revoke && matches!(access.status, OperationStatus::Waiting | OperationStatus::InBatch | OperationStatus::Failed)
+        access.action == Action::Revoke
+            && matches!(access.status, OperationStatus::Waiting | OperationStatus::InBatch | OperationStatus::Failed)
     };
     let (revoked, others): (Vec<Unended>, Vec<Unended>) = accesses.into_iter().partition(has_revoke);
     let shown = |access: &Unended, operation: &OperationId| json!({ "operation_id": operation, "target_key": access.target, "partition": partition });
     let known = report.requests.len();
     for access in &revoked {
         if access.status == OperationStatus::Failed && !command.dry_run {
-            let again = Recover { operation: access.operation.clone(), version: access.version, to: RecoverTo::Waiting, actor: command.actor.clone() };
+            let again = Recover {
+                operation: access.operation.clone(),
+                version: access.version,
+                to: RecoverTo::Waiting,
+                actor: command.actor.clone(),
+            };
             if relay.store.run(&again).await? != RecoverOutcome::Recovered {
                 report.refused.push(format!("{}: its revoke {} is FAILED and cannot wait again now", access.target, access.operation));
                 continue;
@@ -186,5 +194,11 @@ async fn revoke_all<F: Forge, E: Outbound>(
 fn revoke(access: &Unended, command: &Command, change: Option<request::Change>) -> Result<Member, StoreError> {
     let operation = OperationId::new();
     let request = Request { change, ..Request::expiry_revoke(access.subject.clone(), access.target.clone()) };
-    Ok(Member { principal: command.actor.clone(), key: RequestKey::parse(format!("offboard:{operation}"))?, operation, request, is_operator: true })
+    Ok(Member {
+        principal: command.actor.clone(),
+        key: RequestKey::parse(format!("offboard:{operation}"))?,
+        operation,
+        request,
+        is_operator: true,
+    })
 }

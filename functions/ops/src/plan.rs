@@ -90,7 +90,8 @@ async fn changes<F: Forge>(forge: &F, plan: &Plan, members: &Members) -> Result<
     let settings = &plan.partition.settings;
     let project = ProjectRef { path: settings.project.clone(), id: settings.project_id, target_branch: settings.target_branch.clone() };
     let start_sha = forge.target_head(&project).await?;
-    let (_, rendered) = first_rendering(forge, &project, &start_sha, &settings.layout().places(), members, &settings.allowed_prefixes).await?;
+    let (_, rendered) =
+        first_rendering(forge, &project, &start_sha, &settings.layout().places(), members, &settings.allowed_prefixes).await?;
     Ok(summary(&start_sha, &rendered))
 }
 

@@ -49,14 +49,21 @@ pub(super) async fn revoke_expired_accesses<F: Forge, E: Outbound>(
 }
 
 /// Returns whether the earlier state is on its way. If Muster refuses to restore it, the whole access must end.
-async fn restore_earlier<F: Forge, E: Outbound>(relay: &Relay<F, E>, access: &ExpiredAccess, report: &mut SweepReport) -> Result<bool, StoreError> {
+async fn restore_earlier<F: Forge, E: Outbound>(
+    relay: &Relay<F, E>,
+    access: &ExpiredAccess,
+    report: &mut SweepReport,
+) -> Result<bool, StoreError> {
     let Some(earlier) = noted(expiry::earlier_state(&relay.store, access).await.map(Some), report)? else { return Ok(true) };
     let Some(earlier) = earlier else { return Ok(false) };
     let key = RequestKey::parse(format!("restore-{}", access.idempotency_key()))?;
     let request = Request::restoring(access.subject.clone(), access.target.clone(), earlier);
     let member = Member { principal: Principal::expiry(), key, operation: OperationId::new(), request, is_operator: true };
     let outcome = noted(admit_one(&relay.store, member, true).await.map(Some), report)?;
-    Ok(matches!(outcome, None | Some(AdmitOutcome::Admitted(_) | AdmitOutcome::Replayed(_) | AdmitOutcome::Preempted | AdmitOutcome::Unknown)))
+    Ok(matches!(
+        outcome,
+        None | Some(AdmitOutcome::Admitted(_) | AdmitOutcome::Replayed(_) | AdmitOutcome::Preempted | AdmitOutcome::Unknown)
+    ))
 }
 
 /// Returns whether the revoke was admitted now.

@@ -35,7 +35,8 @@ pub(super) async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -
             }
             // This revoke finds no entry in the next round, and closes the access.
             None if status == Some(AccessStatus::Active) => {
-                let (key, request) = (RequestKey::parse(format!("implied:{}:{number}", batch.token.hex()))?, Request::expiry_revoke(subject, target));
+                let (key, request) =
+                    (RequestKey::parse(format!("implied:{}:{number}", batch.token.hex()))?, Request::expiry_revoke(subject, target));
                 removed.push(Member { principal: Principal::muster(), key, operation: OperationId::new(), request, is_operator: true });
             }
             Some(_) | None => {}

@@ -125,11 +125,16 @@ pub(super) async fn ask_target<F: Forge, E: Outbound>(
         let project = project_of(batch);
         let (commit, is_exact) = match relay.forge.target_contains(&project, &carried).await? {
             Containment::No => return Ok(Landed::without_commit(OnTarget::No)),
-            Containment::Yes { commit } => (commit, members.iter().all(|(_, change)| change.all_edits().next().is_none() && change.wish().is_none())),
+            Containment::Yes { commit } => {
+                (commit, members.iter().all(|(_, change)| change.all_edits().next().is_none() && change.wish().is_none()))
+            }
             Containment::OtherContent { commit, .. } => (commit, false),
         };
-        let missing =
-            if is_exact { Vec::new() } else { missing(&relay.forge, &project, start_sha, &commit, &batch.layout.places(), &members, Judged::AsRendered).await? };
+        let missing = if is_exact {
+            Vec::new()
+        } else {
+            missing(&relay.forge, &project, start_sha, &commit, &batch.layout.places(), &members, Judged::AsRendered).await?
+        };
         if !missing.is_empty() {
             // The log does not contain the paths, because they contain names of people.
             tracing::warn!(event = "other_content", batch = %batch.id, commit, members = missing.len());

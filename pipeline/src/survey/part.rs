@@ -107,7 +107,13 @@ fn mentions(person: &SubjectId, path: &str, text: &str, entries: &[Entry]) -> Ve
 
 impl Part {
     /// `shared`: the files whose path does not show their target. Their problems belong to the first part.
-    pub(super) fn of(places: &Places, own: Findings, shared: &Findings, range: (Option<String>, Option<String>), files_left: usize) -> Self {
+    pub(super) fn of(
+        places: &Places,
+        own: Findings,
+        shared: &Findings,
+        range: (Option<String>, Option<String>),
+        files_left: usize,
+    ) -> Self {
         let Findings { entries, targets, unreadable, matched, mentions } = own;
         let mut part = Self { unreadable, matched, mentions, after: range.0, last: range.1, files_left, ..Self::default() };
         if part.after.is_none() {

@@ -93,7 +93,8 @@ fn by_layout(template: &str, request: &Request, path: &str, doing: Doing, neighb
     let is_known = |folder: &str| {
         let below = paths::from_template(&template[folder.len()..], &request.subject, &request.target);
         access_of(&format!("{path}{below}")).is_some_and(|Access { subject, target }| {
-            folder.contains(TARGET) && neighbours.targets.contains(&target) || folder.contains(SUBJECT) && neighbours.subjects.contains(&subject)
+            folder.contains(TARGET) && neighbours.targets.contains(&target)
+                || folder.contains(SUBJECT) && neighbours.subjects.contains(&subject)
         })
     };
     folders_above(template).any(is_known).then_some("is a folder for other accesses in the layout of the partition")

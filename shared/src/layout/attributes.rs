@@ -8,7 +8,8 @@ use crate::request::Change;
 /// `None`: the change contains no attributes.
 pub fn attributes(change: &Change, subject: &str, target: &str) -> Option<Map<String, Value>> {
     if let Some(listed) = change.listed_attributes() {
-        let given: Map<String, Value> = listed.iter().filter(|(_, value)| !value.is_null()).map(|(name, value)| (name.clone(), edits::rounded(value))).collect();
+        let given: Map<String, Value> =
+            listed.iter().filter(|(_, value)| !value.is_null()).map(|(name, value)| (name.clone(), edits::rounded(value))).collect();
         return Some(given).filter(|given| !given.is_empty());
     }
     let of_file = change.files.iter().filter_map(|file| file.content.as_deref()).find_map(|text| of_own_file(text, subject, target));

@@ -98,7 +98,9 @@ impl Listing {
             problems.extend(refused.map(|why| format!("{name} makes a path that no request may write: {why}")));
         }
         if self.column().len() > COLUMN_BYTES_MAX {
-            problems.push(format!("{name} is longer than {COLUMN_BYTES_MAX} bytes; use captures and wildcards instead of a place for each file"));
+            problems.push(format!(
+                "{name} is longer than {COLUMN_BYTES_MAX} bytes; use captures and wildcards instead of a place for each file"
+            ));
         }
         problems
     }

@@ -104,7 +104,8 @@ mod tests {
 
     #[test]
     fn a_stored_edit_of_an_entry_template_gives_its_attributes() {
-        let template = json!({ "path": "{target_key}.yaml", "at": ["members"], "value": { "user": "{subject_id}", "role": "{attributes.role}" } });
+        let template =
+            json!({ "path": "{target_key}.yaml", "at": ["members"], "value": { "user": "{subject_id}", "role": "{attributes.role}" } });
         let layout = Layout { path_template: String::new(), listing: Some(Listing::of_entry_template(template).unwrap()) };
         let edit = json!({ "path": "db.yaml", "at": ["members"], "add": { "user": "ann", "role": "admin" }, "by": "user" });
         let granted: Change = serde_json::from_value(json!({ "edits": [edit] })).unwrap();

@@ -239,7 +239,8 @@ pub async fn kept_contents(store: &Store, batch: BatchId) -> Result<Members, Sto
 
 /// The existing contents, and the id of one request without content, if there is one.
 async fn read_contents(store: &Store, batch: BatchId) -> Result<(Members, Option<OperationId>), StoreError> {
-    let ids: Vec<OperationId> = store.rows::<(OperationId,)>(LIST_MEMBERS_NOT_EXPELLED, (batch,)).await?.into_iter().map(|(id,)| id).collect();
+    let ids: Vec<OperationId> =
+        store.rows::<(OperationId,)>(LIST_MEMBERS_NOT_EXPELLED, (batch,)).await?.into_iter().map(|(id,)| id).collect();
     let all = changes(store, &ids.iter().collect::<Vec<_>>()).await?;
     // Both lists have the same order.
     let gone = ids.into_iter().enumerate().find(|(at, id)| all.get(*at).is_none_or(|(read, _)| read != id)).map(|(_, id)| id);

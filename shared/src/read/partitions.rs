@@ -100,7 +100,8 @@ pub async fn partitions(store: &Store) -> Result<Vec<Partition>, StoreError> {
 }
 
 pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
-    let corrupt = |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of the partition {}: {why}", row.partition_key));
+    let corrupt =
+        |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of the partition {}: {why}", row.partition_key));
     let allowed_prefixes = serde_json::from_str(&row.allowed_prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
     let layout = Layout::stored(&row.path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
     let limits: Limits = serde_json::from_str(&row.limits).map_err(|why| corrupt("limits", &why))?;

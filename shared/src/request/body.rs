@@ -40,8 +40,18 @@ pub(super) struct BodyChange<'j> {
 }
 
 const MEMBERS_TOLD: usize = 50;
-const MEMBERS: [&str; 10] =
-    ["idempotency_key", "subject_id", "target_key", "action", "expires_at", "attributes", "approval_ref", "change", "priority", "temporary"];
+const MEMBERS: [&str; 10] = [
+    "idempotency_key",
+    "subject_id",
+    "target_key",
+    "action",
+    "expires_at",
+    "attributes",
+    "approval_ref",
+    "change",
+    "priority",
+    "temporary",
+];
 
 impl<'j> Body<'j> {
     /// An error means that the text is no JSON object. Errors in single members are added to `problems`.

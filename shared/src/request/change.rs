@@ -182,6 +182,7 @@ fn by_path<'c>(edits: impl IntoIterator<Item = &'c FileEdit>) -> BTreeMap<&'c st
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+    use crate::request::EDITED;
     use serde_json::json;
 
     #[test]
@@ -202,7 +203,7 @@ mod tests {
     #[test]
     fn a_version_without_edits_cannot_delete_an_edited_file() {
         let change: Change = serde_json::from_value(json!({ "edits": [{ "path": "a.yaml", "at": ["members"], "add": "ann" }] })).unwrap();
-        let rows = change.path_rows();
+        let rows = change.path_rows(|_| false);
         let undone: Vec<&str> = rows.iter().filter(|row| !row.deletes).map(|row| row.path.as_str()).collect();
         assert_eq!(undone, [EDITED]);
         assert!(crate::paths::check_path(EDITED).unwrap_err().contains("is absolute"));

@@ -23,9 +23,9 @@ pub use body::{EDITS_MAX, FILES_MAX};
 pub use change::{Base, Change, FileChange, FileEdit, Touched, blob_id};
 pub use earlier::Earlier;
 pub use entries::{Entries, Implied, Purpose, PurposeKind};
-pub use stored::{EDITED, PathRow};
 pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
 pub use replace::{is_same, replace};
+pub use stored::{EDITED, PathRow};
 pub use text::{other_than_json, text_of};
 pub use undo::{can_expire, tells_its_opposite, undo};
 
@@ -135,8 +135,20 @@ impl Request {
             return Err(problems);
         };
         let (attributes, approval_ref) = (parsed.attributes, parsed.approval_ref);
-        let mut request =
-            Self { subject, target, action, expires_at, attributes, approval_ref, change, priority, bytes, is_endless, is_temporary, asked: None };
+        let mut request = Self {
+            subject,
+            target,
+            action,
+            expires_at,
+            attributes,
+            approval_ref,
+            change,
+            priority,
+            bytes,
+            is_endless,
+            is_temporary,
+            asked: None,
+        };
         if request.change.is_none() && action == Action::Grant {
             request.bytes = limits::template_bytes(&request).map_err(|why| vec![why])?.max(bytes);
         }

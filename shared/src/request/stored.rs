@@ -60,7 +60,8 @@ impl<'de> Deserialize<'de> for Change {
             }
 
             fn visit_map<A: MapAccess<'de>>(self, members: A) -> Result<Change, A::Error> {
-                let Stored { files, edits, undo, instead_of, behind, entries, implied, earlier, is_temporary } = Stored::deserialize(MapAccessDeserializer::new(members))?;
+                let Stored { files, edits, undo, instead_of, behind, entries, implied, earlier, is_temporary } =
+                    Stored::deserialize(MapAccessDeserializer::new(members))?;
                 Ok(Change { files, edits, undo, instead_of, behind, entries, implied, earlier, is_temporary, purpose: None })
             }
         }
@@ -126,4 +127,3 @@ fn place(edit: Edit) -> Edit {
     };
     Edit { action, was: None, create: false, ..edit }
 }
-

@@ -167,9 +167,10 @@ mod tests {
 
     #[test]
     fn an_entry_template_can_be_set_kept_and_removed() {
-        let entry =
-            Listing::of_entry_template(serde_json::json!({ "path": "access/{target_key}.yaml", "at": ["members"], "value": "{subject_id}" }))
-                .unwrap();
+        let entry = Listing::of_entry_template(
+            serde_json::json!({ "path": "access/{target_key}.yaml", "at": ["members"], "value": "{subject_id}" }),
+        )
+        .unwrap();
         let with_entry = PartitionWish { path_template: None, entry_template: Some(Some(entry.clone())), ..wish() }.over(None).unwrap();
         assert_eq!(
             (with_entry.listing.as_ref(), with_entry.path_template.as_str()),
@@ -192,15 +193,8 @@ mod tests {
             ..PartitionWish::default()
         };
         let problems = bad.over(None).unwrap_err().join("\n");
-        for part in [
-            "project \"https",
-            "below muster/",
-            "lacks {target_key}",
-            "a brace",
-            "not lie below",
-            "absolute",
-            "max_requests 5000",
-        ] {
+        for part in ["project \"https", "below muster/", "lacks {target_key}", "a brace", "not lie below", "absolute", "max_requests 5000"]
+        {
             assert!(problems.contains(part), "{part}\n{problems}");
         }
         let missing = PartitionWish::default().over(None).unwrap_err();

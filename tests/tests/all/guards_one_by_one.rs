@@ -148,6 +148,14 @@ async fn a_changed_active_access_stops_its_revoke() {
 }
 
 #[tokio::test]
+async fn a_changed_access_with_a_failed_grant_stops_its_revoke() {
+    let revokes = |store: Store, _: &OperationId, _| outcome_of(store, admit(revoke("alice", "db")));
+    let at = ("admit", "admit.revoke_unfinished_bindings");
+    meddled(Before::Failed, revokes, at, "UPDATE binding SET status = 6", "binding_held", ("operation", 1)).await;
+    meddled(Before::Failed, revokes, at, "UPDATE binding SET version = version + 1", "preempted", ("operation", 1)).await;
+}
+
+#[tokio::test]
 async fn a_changed_active_access_stops_a_change_request() {
     let changes = |store: Store, _: &OperationId, _| outcome_of(store, admit(with_role("alice", "db", "admin")));
     let at = ("admit", "admit.change_active_bindings");

@@ -54,7 +54,9 @@ fn peak_mb(process: u32) -> u64 {
 #[ignore = "a benchmark: make bench-adopt"]
 async fn adopt_by_size() {
     let sizes = local::environment::variable("FILES").unwrap_or_else(|| "2500 25000".to_owned());
-    let mut table = "| files | accesses | adopt, s | ms for each file | drift, s | grant to MERGED, s | peak of the server, MB |\n|-|-|-|-|-|-|-|\n".to_owned();
+    let mut table =
+        "| files | accesses | adopt, s | ms for each file | drift, s | grant to MERGED, s | peak of the server, MB |\n|-|-|-|-|-|-|-|\n"
+            .to_owned();
     for count in sizes.split_whitespace().map(|size| size.parse::<usize>().expect("FILES has numbers")) {
         let site = Site::new().await;
         push_teams(&site, count);

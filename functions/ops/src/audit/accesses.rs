@@ -66,4 +66,3 @@ pub(super) async fn look<F: Forge, E: Outbound>(relay: &Relay<F, E>, order: &Com
         "looked_at": looked_at, "active": count, "differing": differing, "without_access": without_access, "unasked": unasked, "twins": twins,
     }))
 }
-

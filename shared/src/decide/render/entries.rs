@@ -38,8 +38,11 @@ pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, 
         }
         let mut files = texts.clone();
         overlay(&mut files, rendered.files.iter().map(|file| (&file.path, &file.content)));
-        let (operations, wanted): (Vec<&OperationId>, Vec<Wish>) =
-            left.iter().filter_map(|(operation, _)| wishes.get_key_value(operation)).map(|(operation, wish)| (*operation, wish.clone())).unzip();
+        let (operations, wanted): (Vec<&OperationId>, Vec<Wish>) = left
+            .iter()
+            .filter_map(|(operation, _)| wishes.get_key_value(operation))
+            .map(|(operation, wish)| (*operation, wish.clone()))
+            .unzip();
         let written = places.write(&files, &wanted);
         overlay(&mut files, written.files.iter());
         let (mut outcomes, mut refused) = (Outcomes::new(), Vec::new());
@@ -59,7 +62,8 @@ pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, 
             continue;
         }
         add_written(&mut rendered.files, written.files, &outcomes, base, &texts);
-        rendered.idle = left.iter().filter(|(operation, _)| idle.contains(operation)).filter_map(|one| idle_of(one, &outcomes, &start)).collect();
+        rendered.idle =
+            left.iter().filter(|(operation, _)| idle.contains(operation)).filter_map(|one| idle_of(one, &outcomes, &start)).collect();
         let end = Listed::read(places, &files);
         rendered.learnt = learnt::learnt(places, members, rendered.learnt, &outcomes, &idle, &start, &end);
         return Rendered { expelled, ..rendered };
@@ -106,7 +110,13 @@ fn overlay<'f>(files: &mut Files, changed: impl Iterator<Item = (&'f String, &'f
 }
 
 /// Adds the files that the places changed to those that the members named.
-fn add_written(files: &mut Vec<RenderedFile>, written: BTreeMap<String, Option<String>>, outcomes: &Outcomes<'_>, base: &BaseFiles, texts: &Files) {
+fn add_written(
+    files: &mut Vec<RenderedFile>,
+    written: BTreeMap<String, Option<String>>,
+    outcomes: &Outcomes<'_>,
+    base: &BaseFiles,
+    texts: &Files,
+) {
     let mut edits: BTreeMap<String, Vec<edits::Edit>> = BTreeMap::new();
     for file in files.extract_if(.., |file| written.contains_key(&file.path)) {
         edits.insert(file.path, file.edits);
@@ -132,7 +142,11 @@ fn idle_of((operation, change): &(OperationId, Change), outcomes: &Outcomes<'_>,
             let edited = change.edits.iter().map(|file| format!("{}: {}", file.path, edits::place(&file.edit.at)));
             let named: BTreeSet<String> = edited.chain(change.files.iter().map(|file| file.path.clone())).collect();
             let named = named.iter().map(|place| place.trim_end_matches([':', ' '])).collect::<Vec<_>>().join(", ");
-            if named.is_empty() || change.entries.is_some() && start.has_list(&outcomes[operation].0.access.target) { outcome.looked_at.clone() } else { named }
+            if named.is_empty() || change.entries.is_some() && start.has_list(&outcomes[operation].0.access.target) {
+                outcome.looked_at.clone()
+            } else {
+                named
+            }
         }
         _ => String::new(),
     };

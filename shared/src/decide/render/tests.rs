@@ -142,7 +142,13 @@ fn a_request_with_a_refused_edit_changes_no_file() {
 fn an_edit_that_changes_nothing_renders_no_file() {
     let (rendered, operations) =
         edits(&[json!([{ "path": "a/list.txt", "add": "ben" }]), json!([{ "path": "a/list.txt", "remove": "eve" }])]);
-    assert_eq!(rendered, Rendered { idle: operations.into_iter().map(|operation| Idle { operation, looked_at: String::new() }).collect(), ..Rendered::default() });
+    assert_eq!(
+        rendered,
+        Rendered {
+            idle: operations.into_iter().map(|operation| Idle { operation, looked_at: String::new() }).collect(),
+            ..Rendered::default()
+        }
+    );
 }
 
 /// The text of `a/t.yaml` after this change, and the change as it is read from the store.

@@ -72,7 +72,7 @@ const REVOKE_UNFINISHED_BINDINGS: &str = "/* admit.revoke_unfinished_bindings */
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.status = 3, b.operation_id = j.operation_id, b.granted_by_operation_id = j.old_operation, b.expires_at = CURRENT_TIMESTAMP(6), \
         b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.operation_id = j.old_operation AND b.version = j.old_version";
+    WHERE b.status IN (1, 5) AND b.operation_id = j.old_operation AND b.version = j.old_version";
 
 const INSERT_BINDING_HISTORY: &str = "/* admit.insert_binding_history */ \
     INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) VALUES (?, ?, ?, ?, ?, ?)";
@@ -167,7 +167,12 @@ fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
         }
     }
     let mut rows = insert(INSERT_ABSENT_BINDINGS, absent);
-    let lists = [(RESET_READ_BINDINGS, reset), (CHANGE_ACTIVE_BINDINGS, changed), (REVOKE_ACTIVE_BINDINGS, revoked), (REVOKE_UNFINISHED_BINDINGS, unfinished)];
+    let lists = [
+        (RESET_READ_BINDINGS, reset),
+        (CHANGE_ACTIVE_BINDINGS, changed),
+        (REVOKE_ACTIVE_BINDINGS, revoked),
+        (REVOKE_UNFINISHED_BINDINGS, unfinished),
+    ];
     for (sql, list) in lists.into_iter().filter(|(_, list)| !list.is_empty()) {
         let count = list.len();
         rows.extend([(sql, (Value::from(list).to_string(),).into()), (EXPECT_CHANGED, (count,).into())]);

@@ -32,7 +32,10 @@ async fn offboard_removes_recorded_and_unrecorded_entries_in_one_commit() {
     let done = order(&journey, "offboard", json!({ "subject_id": "KIM" })).await;
     for (answer, outcome) in [(rehearsed, "dry_run"), (done, "done")] {
         let count = |name: &str| answer[name].as_array().map(Vec::len);
-        assert_eq!((&answer["outcome"], count("requests"), count("entries"), count("refused")), (&json!(outcome), Some(6), Some(4), Some(0)));
+        assert_eq!(
+            (&answer["outcome"], count("requests"), count("entries"), count("refused")),
+            (&json!(outcome), Some(6), Some(4), Some(0))
+        );
     }
     finish(&journey).await;
     assert_eq!(journey.forge.merge_requests().len(), commits + 1);

@@ -11,8 +11,10 @@ use super::{CORE, adopt, drift, ended, file, order, push, teams, with_places};
 
 #[tokio::test]
 async fn unreadable_files_and_entries_and_unmatched_places_are_named() {
-    let places = json!([{ "path": "teams/{target_key}.yaml", "at": ["members"] }, { "path": "groups/{target_key}.yaml", "at": ["members"] }]);
-    let files = [(CORE, "members:\n  - ann\n  - {group: web}\n"), ("teams/web.yaml", "members: [\n"), ("teams/empty.yaml", "members: []\n")];
+    let places =
+        json!([{ "path": "teams/{target_key}.yaml", "at": ["members"] }, { "path": "groups/{target_key}.yaml", "at": ["members"] }]);
+    let files =
+        [(CORE, "members:\n  - ann\n  - {group: web}\n"), ("teams/web.yaml", "members: [\n"), ("teams/empty.yaml", "members: []\n")];
     let journey = with_places(places, &files).await;
     for answer in [drift(&journey).await, adopt(&journey).await] {
         let starts = |name: &str| -> Vec<&str> {
@@ -35,7 +37,9 @@ async fn a_file_with_a_literal_name_is_adopted_and_revoked() {
 async fn an_unknown_role_is_refused_with_the_known_roles() {
     let journey = with_places(teams(), &[(CORE, "reader: []\n")]).await;
     let outcome = journey.world.run(&admit(with_role("ann", "core", "owner"))).await;
-    assert!(matches!(&outcome, AdmitOutcome::PathRefused { problems } if ["reader", "admin"].iter().all(|role| problems[0].contains(role))));
+    assert!(
+        matches!(&outcome, AdmitOutcome::PathRefused { problems } if ["reader", "admin"].iter().all(|role| problems[0].contains(role)))
+    );
 }
 
 #[tokio::test]
@@ -44,7 +48,8 @@ async fn an_allowed_prefix_may_name_one_file() {
     push(&journey, &[("OWNERS", "ann\n")]).await;
     for (path, outcome) in [("OWNERS_ALIASES", "refused"), ("OWNERS", "done")] {
         let places = json!([{ "path": path, "at": [], "format": "lines", "target": "owners" }]);
-        let set = order(&journey, "set_partition", json!({ "partition": "default", "places": places, "allowed_prefixes": ["OWNERS"] })).await;
+        let set =
+            order(&journey, "set_partition", json!({ "partition": "default", "places": places, "allowed_prefixes": ["OWNERS"] })).await;
         assert_eq!(set["outcome"], outcome, "{set}");
     }
     ended(&journey, muster_tests::grant("ben", "owners")).await;
@@ -74,7 +79,8 @@ async fn a_large_repository_is_read_in_parts_that_continue_one_another() {
             event["after"] = after;
         }
         // With less than ten seconds, an order reads one part.
-        let mut answer = ops::handle(&journey.relay, event, Instant::now() + std::time::Duration::from_millis(9_900)).await.expect("an answer");
+        let mut answer =
+            ops::handle(&journey.relay, event, Instant::now() + std::time::Duration::from_millis(9_900)).await.expect("an answer");
         counts.push(answer["drift"]["without_access"]["count"].take());
         after = answer["drift"]["next"].take();
         if after.is_null() {

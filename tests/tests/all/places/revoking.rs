@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use adapters::settlement::Progress;
-use local::gitlab::{PipelinePlan, Status};
+use local::gitlab::{PipelinePlan, PipelineStatus};
 use muster_tests::journey::Journey;
 use muster_tests::logged::Lines;
 use muster_tests::{admit, grant, request, revoke, with_role, withdraw};
@@ -11,7 +11,9 @@ use serde_json::{Value, json};
 use shared::request::Request;
 use shared::transactions::admit::AdmitOutcome;
 
-use super::{CORE, adopt, assert_agree, end_of, ended, expire, file, finish, grant_with, order, organization, push, set_places, teams, with_places};
+use super::{
+    CORE, adopt, assert_agree, end_of, ended, expire, file, finish, grant_with, order, organization, push, set_places, teams, with_places,
+};
 
 const TEAM: &str = "reader:\n  - ben\n";
 const OWN_FILE: &str = "access/db/ann.json";
@@ -153,7 +155,10 @@ async fn an_expiry_deletes_an_own_file_in_any_form() {
     let paths = ["access/db/ann%40example.com.json", "access/db/ann@example.com.json"];
     push(&journey, &paths.map(|path| (path, "{\n\t\"subject_id\": \"ann@example.com\"\n}\n"))).await;
     expire(&journey, "ann@example.com").await;
-    assert_eq!((paths.map(|path| journey.file_on_main(path)), journey.binding_of("ann@example.com", "db").await), ([None, None], "CLOSED".into()));
+    assert_eq!(
+        (paths.map(|path| journey.file_on_main(path)), journey.binding_of("ann@example.com", "db").await),
+        ([None, None], "CLOSED".into())
+    );
 }
 
 #[tokio::test]
@@ -177,7 +182,7 @@ async fn a_revoke_fails_if_the_merge_has_another_entry_of_its_access() {
     let batch = journey.claimed().await;
     journey.armed(batch).await;
     push(&journey, &[(CORE, &team("dan, ann", "ann, ben"))]).await;
-    journey.forge.end_pipeline(journey.forge.merge_requests()[0].pipeline.as_ref().expect("a pipeline").id, Status::Success);
+    journey.forge.end_pipeline(journey.forge.merge_requests()[0].pipeline.as_ref().expect("a pipeline").id, PipelineStatus::Success);
     journey.settle_until(batch, Progress::Succeeded).await;
     assert!(end_of(&journey, &revoked).await.starts_with("FAILED merged_other_content"));
     assert_eq!(journey.binding_of("ben", "core").await, "CLOSED");
@@ -187,7 +192,9 @@ async fn a_revoke_fails_if_the_merge_has_another_entry_of_its_access() {
 async fn after_a_revert_adopt_lets_the_same_request_work_again() {
     let journey = with_ann().await;
     let granted = file(&journey, CORE);
-    for (reverted, again, result) in [(TEAM, with_role("ann", "core", "reader"), granted.as_str()), (granted.as_str(), revoke("ann", "core"), TEAM)] {
+    for (reverted, again, result) in
+        [(TEAM, with_role("ann", "core", "reader"), granted.as_str()), (granted.as_str(), revoke("ann", "core"), TEAM)]
+    {
         if again.action == shared::state::Action::Revoke {
             ended(&journey, again.clone()).await;
         }

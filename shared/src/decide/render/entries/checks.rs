@@ -27,7 +27,8 @@ pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &
         match purpose.kind {
             PurposeKind::Grant => None,
             PurposeKind::Restore => {
-                let is_deleted = change.files.iter().any(|file| matches!(file.base, Some(Base::Written(_))) && at(base, &file.path).is_none());
+                let is_deleted =
+                    change.files.iter().any(|file| matches!(file.base, Some(Base::Written(_))) && at(base, &file.path).is_none());
                 let is_removed = change.entries.is_some() && start.of(&purpose.access).is_empty();
                 let reason = "the access is not on the target branch any more, so its earlier state is not restored";
                 (is_deleted || is_removed).then(|| ("base_mismatch", reason.to_owned()))
@@ -51,7 +52,10 @@ fn adds_access(places: &Places, member: &(OperationId, Change), start: &Listed, 
     overlay(&mut files, alone.files.iter().map(|file| (&file.path, &file.content)));
     let after = Listed::read(places, &files);
     let new = after.not_in(start)?;
-    Some(("revoke_adds_access", format!("the change would add an access to {} in {:?}; a revoke never adds one", new.access.target, new.path)))
+    Some((
+        "revoke_adds_access",
+        format!("the change would add an access to {} in {:?}; a revoke never adds one", new.access.target, new.path),
+    ))
 }
 
 /// Checks of what the places did. `idle`: the members whose own files and edits changed nothing.
@@ -115,7 +119,10 @@ pub(super) fn contradicted(places: &Places, outcomes: &Outcomes<'_>, files: &Fil
     for ((operation, (wish, _)), held) in outcomes.iter().zip(places.holds(files, &wishes)) {
         let Err(why) = held else { continue };
         let adds_it = |(_, (_, outcome)): &(&&OperationId, &(&Wish, Outcome))| {
-            outcome.implied.iter().any(|other| other.attributes.is_some() && crate::layout::folded(&other.access) == crate::layout::folded(&wish.access))
+            outcome
+                .implied
+                .iter()
+                .any(|other| other.attributes.is_some() && crate::layout::folded(&other.access) == crate::layout::folded(&wish.access))
         };
         let loser = outcomes.iter().find(adds_it).filter(|_| wish.attributes.is_none()).map_or(operation, |(grant, _)| grant);
         let reason = format!("another request of the same batch contradicts this one ({why}); send it again if you still want it");

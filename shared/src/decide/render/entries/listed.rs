@@ -55,7 +55,9 @@ pub fn texts_of(places: &Places, base: &BaseFiles) -> Files {
         Kind::Folder => None,
         Kind::File if places.needs_texts() => file.text.clone(),
         Kind::File => Some(Ok(String::new())),
-        kind @ (Kind::Link | Kind::Submodule) => Some(Err(format!("it is {} or lies below one, and Muster does not follow it", kind.name()))),
+        kind @ (Kind::Link | Kind::Submodule) => {
+            Some(Err(format!("it is {} or lies below one, and Muster does not follow it", kind.name())))
+        }
     };
     base.iter().filter_map(|(path, file)| Some((path.clone(), text(file)?))).collect()
 }
