@@ -73,12 +73,12 @@ impl Change<'_> {
         New { model: old.map(|old| old.value).filter(|old| is_text(old) && is_text(&value)).or(new.model), ..new }
     }
 
-    /// The first text that shows which quotes the authors prefer. A text that needs its quotes shows that only for other such texts.
+    /// The first text that shows which quotes the authors prefer. A text that needs quotes shows at most their kind.
     fn quoted_like(&self, new: &str, others: impl Iterator<Item = Id>, needs_quotes: fn(&str) -> bool) -> Option<Id> {
         let needed = needs_quotes(new);
         others.filter(|id| self.place(*id).shape != Shape::BlockText).find(|id| match &self.tree.nodes[*id].kind {
             Kind::Text(_) if self.quotes(Some(*id)) == Shape::Plain => !needed,
-            Kind::Text(text) => needed || !needs_quotes(text),
+            Kind::Text(text) => !needs_quotes(text) || needed && self.quotes(Some(*id)) == Shape::SingleQuoted,
             _ => false,
         })
     }
