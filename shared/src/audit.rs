@@ -75,11 +75,11 @@ pub const INVARIANTS: &[Invariant] = &[
     },
     Invariant {
         id: "I5.held",
-        sentence: "a request that has not ended is the last request of its access, except a change in a batch that a revoke has overtaken",
+        sentence: "a request that has not ended is the last request of its access, except a grant in a batch that a revoke has overtaken",
         sql: "/* audit.i5_held */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
               LEFT JOIN binding b ON b.subject_id = o.subject_id AND b.target_key = o.target_key \
               WHERE o.status IN (1, 2, 5) AND (b.operation_id IS NULL OR b.operation_id <> o.operation_id) \
-                AND NOT (o.changes = 1 AND o.status = 2 AND o.withdraw_requested_at IS NOT NULL)",
+                AND NOT (o.action = 1 AND o.status = 2 AND o.withdraw_requested_at IS NOT NULL)",
     },
     Invariant {
         id: "I5.state",

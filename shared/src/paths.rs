@@ -244,9 +244,12 @@ mod tests {
     }
 
     #[test]
-    fn a_prefix_must_name_a_folder() {
-        assert!(check_prefix("access").is_err() && check_prefix("/a/").is_err() && check_prefix("../").is_err());
+    fn a_prefix_names_a_folder_or_one_file() {
+        assert!(check_prefix("/a/").is_err() && check_prefix("../").is_err());
         assert!(check_prefix("access/").is_ok() && check_prefix("").is_ok());
+        let one_file = ["OWNERS".to_owned()];
+        assert!(check_prefix("OWNERS").is_ok() && is_allowed("OWNERS", &one_file));
+        assert!(!is_allowed("OWNERS_ALIASES", &one_file) && !is_allowed("OWNERS/x", &one_file));
         assert!(is_allowed("access/x", &["access/".into()]) && !is_allowed("accessx/x", &["access/".into()]));
     }
 }

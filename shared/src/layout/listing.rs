@@ -10,6 +10,8 @@ use crate::paths;
 /// The column stores `places` as an entry template with this path. A version of Muster without places reads that template, and refuses
 /// each grant, because the path is absolute.
 const PLACES_PATH: &str = "/places, which this version of Muster cannot write";
+const SUBJECT: &str = "{subject_id}";
+const TARGET: &str = "{target_key}";
 /// The column is a TEXT.
 const COLUMN_BYTES_MAX: usize = 65_535;
 
@@ -46,6 +48,30 @@ struct EntryTemplate {
     create: bool,
 }
 
+impl EntryTemplate {
+    fn problems(&self) -> Vec<String> {
+        let mut problems = Vec::new();
+        let text = json!([self.path, self.at, self.value]).to_string();
+        for (mark, who) in [(SUBJECT, "people"), (TARGET, "targets")] {
+            if !text.contains(mark) {
+                problems.push(format!("entry_template lacks {mark}, so that two {who} would share one entry"));
+            }
+        }
+        let path = self.path.replace(SUBJECT, "a").replace(TARGET, "a");
+        if path.contains(['{', '}']) {
+            problems.push(format!("the path of entry_template contains a brace that belongs to neither {SUBJECT} nor {TARGET}"));
+        }
+        if self.format.or_else(|| Format::of(&path)).is_none() {
+            problems
+                .push("the path of entry_template does not show the file's format; give \"format\": yaml, json, toml, hcl or lines".into());
+        }
+        if let Some(key) = self.by.as_ref().filter(|key| self.value.get(key).is_none()) {
+            problems.push(format!("entry_template: \"by\" is the key {key:?}, which the value does not have"));
+        }
+        problems
+    }
+}
+
 impl Form {
     pub fn name(self) -> &'static str {
         match self {
@@ -66,13 +92,21 @@ impl Listing {
         const EXAMPLE: &str = r#"{"path": "teams/{target_key}.yaml", "at": ["members"], "value": "{subject_id}"}"#;
         let template: EntryTemplate =
             serde_json::from_value(written).map_err(|why| vec![format!("entry_template is not like {EXAMPLE}: {why}")])?;
+        let problems = template.problems();
+        if !problems.is_empty() {
+            return Err(problems);
+        }
         let written = json!(template);
         Ok(Self { form: Form::EntryTemplate, places: Places::of_entry_template(&written)?, written })
     }
 
     pub(super) fn stored(column: &str) -> Result<Self, String> {
         let mut stored: Value = serde_json::from_str(column).map_err(|why| why.to_string())?;
-        let listing = if stored["path"] == PLACES_PATH { Self::of_places(stored["value"].take()) } else { Self::of_entry_template(stored) };
+        let listing = if stored["path"] == PLACES_PATH {
+            Self::of_places(stored["value"].take())
+        } else {
+            Places::of_entry_template(&stored).map(|places| Self { form: Form::EntryTemplate, written: stored, places })
+        };
         listing.map_err(|problems| problems.join("; "))
     }
 
