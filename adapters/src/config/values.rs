@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use serde_json::Value;
+
 /// Where a stack runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stage {
@@ -48,12 +50,24 @@ pub struct OperatorRule {
 }
 
 impl OperatorRule {
-    /// Whether the text of a claim holds the value, as the whole text or as one entry of a list. API Gateway passes a
-    /// list as one text, `[a b]`; issuers write lists as `a b`, `a,b` or `["a","b"]`.
-    pub fn is_met_by(&self, claim: &str) -> bool {
-        let inside = claim.trim().trim_start_matches('[').trim_end_matches(']');
-        claim == self.value
-            || inside.split(|c: char| c == ',' || c.is_whitespace()).any(|one| one.trim_matches('"') == self.value && !one.is_empty())
+    /// Whether the claim is the value, or a list with exactly this entry.
+    pub fn is_met_by(&self, claim: &Value) -> bool {
+        match claim {
+            Value::Array(entries) => entries.iter().any(|entry| entry.as_str() == Some(&self.value)),
+            Value::String(text) => self.is_met_by_text(text),
+            _ => false,
+        }
+    }
+
+    /// Some issuers write a list as one text: `a,b`, `[a, b]` or `["a","b"]`. A space separates only scopes, because the name of a group
+    /// can contain spaces.
+    pub fn is_met_by_text(&self, text: &str) -> bool {
+        if let Ok(list @ Value::Array(_)) = serde_json::from_str(text) {
+            return self.is_met_by(&list);
+        }
+        let is_scope = ["scope", "scp"].contains(&self.claim.as_str());
+        let inside = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(text);
+        text == self.value || inside.split(|c: char| c == ',' || (is_scope && c == ' ')).any(|one| one.trim() == self.value)
     }
 }
 
@@ -70,16 +84,20 @@ pub struct SignIn {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
     fn an_operator_claim_can_be_a_string_or_a_list() {
         let rule = OperatorRule { claim: "groups".into(), value: "ops".into() };
-        for yes in ["ops", "a ops", "a,ops", "[a ops b]", "[ops]", r#"["a","ops"]"#, r#"["a", "ops"]"#, " ops "] {
-            assert!(rule.is_met_by(yes), "{yes}");
+        for yes in ["ops", "a,ops", "[a, ops, b]", "[ops]", r#"["a","ops"]"#, r#"["a", "ops"]"#, " ops "] {
+            assert!(rule.is_met_by(&json!(yes)), "{yes}");
         }
-        for no in ["", "[]", "opsx", "xops", "dev-ops", "ops/readers", "OPS", r#"["a"]"#] {
-            assert!(!rule.is_met_by(no), "{no}");
+        for no in ["", "[]", "opsx", "xops", "dev-ops", "ops/readers", "OPS", r#"["a"]"#, "former ops", r#"["a,ops"]"#] {
+            assert!(!rule.is_met_by(&json!(no)), "{no}");
         }
+        assert!(rule.is_met_by(&json!(["a", "ops"])) && !rule.is_met_by(&json!(["former ops", "a,ops"])));
+        assert!(OperatorRule { claim: "scope".into(), ..rule }.is_met_by(&json!("openid ops")));
     }
 }

@@ -3,10 +3,12 @@
 use adapters::config::OperatorRule;
 use adapters::problem::Problem;
 use lambda_http::aws_lambda_events::apigw::ApiGatewayRequestAuthorizer;
+use lambda_http::http::HeaderMap;
 use lambda_http::request::RequestContext;
 use lambda_http::{Request, RequestExt};
 use shared::ids::Principal;
 
+use crate::operators::is_operator;
 use crate::{AdmitState, problems};
 
 /// An authenticated caller.
@@ -22,7 +24,7 @@ impl Caller {
             Some(RequestContext::ApiGatewayV2(context)) => context.authorizer.as_ref(),
             _ => None,
         };
-        identify(authorizer, state.dev_principal.as_ref(), state.operators.as_ref())
+        identify(authorizer, request.headers(), state.dev_principal.as_ref(), state.operators.as_ref())
     }
 
     /// Whether this caller may read, withdraw and close the requests of `requester`.
@@ -38,13 +40,13 @@ impl Caller {
 
 fn identify(
     authorizer: Option<&ApiGatewayRequestAuthorizer>,
+    headers: &HeaderMap,
     dev_principal: Option<&Principal>,
     operators: Option<&OperatorRule>,
 ) -> Result<Caller, Problem> {
     if let Some(claims) = authorizer.and_then(|one| one.jwt.as_ref()).map(|jwt| &jwt.claims) {
         let sub = claims.get("sub").ok_or_else(|| problems::no_principal("the token has no claim sub"))?;
-        let is_operator = operators.is_some_and(|rule| claims.get(&rule.claim).is_some_and(|claim| rule.is_met_by(claim)));
-        return caller(sub, is_operator);
+        return caller(sub, operators.is_some_and(|rule| is_operator(rule, claims, headers)));
     }
     if let Some(iam) = authorizer.and_then(|one| one.iam.as_ref()) {
         let arn = iam.user_arn.as_deref().ok_or_else(|| problems::no_principal("the signature names no user ARN"))?;
@@ -63,7 +65,7 @@ fn identify(
         return caller(without_session(arn), is_operator);
     }
     match dev_principal {
-        Some(principal) => caller(principal.as_str(), operators.is_some_and(|rule| rule.is_met_by(principal.as_str()))),
+        Some(principal) => caller(principal.as_str(), operators.is_some_and(|rule| rule.is_met_by_text(principal.as_str()))),
         None => Err(problems::no_principal("no authorizer has identified the caller")),
     }
 }
@@ -99,6 +101,14 @@ mod tests {
 
     use super::*;
 
+    fn identify(
+        authorizer: Option<&ApiGatewayRequestAuthorizer>,
+        dev: Option<&Principal>,
+        rule: Option<&OperatorRule>,
+    ) -> Result<Caller, Problem> {
+        super::identify(authorizer, &HeaderMap::new(), dev, rule)
+    }
+
     fn authorizer(context: serde_json::Value) -> ApiGatewayRequestAuthorizer {
         serde_json::from_value(context).unwrap()
     }
@@ -110,7 +120,7 @@ mod tests {
     #[test]
     fn a_token_identifies_the_caller_and_operators() {
         let ops = rule("groups", "ops");
-        let alice = authorizer(json!({"jwt": {"claims": {"sub": "alice", "groups": "[dev ops]"}, "scopes": null}}));
+        let alice = authorizer(json!({"jwt": {"claims": {"sub": "alice", "groups": "[ops]"}, "scopes": null}}));
         let bob = authorizer(json!({"jwt": {"claims": {"sub": "bob", "groups": "[dev]"}}}));
         let found = identify(Some(&alice), None, Some(&ops)).unwrap();
         assert_eq!((found.principal.as_str(), found.is_operator), ("alice", true));

@@ -10,6 +10,7 @@ mod bounded;
 mod caller;
 pub mod csv;
 mod history;
+mod operators;
 pub mod page;
 mod post_batch;
 mod post_request;

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use ::admit::AdmitState;
 use adapters::config::OperatorRule;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use lambda_http::http::HeaderMap;
 use muster_tests::World;
 use serde_json::{Value, json};
@@ -131,10 +133,12 @@ pub fn grant_body(subject: &str) -> Value {
 
 /// An event of an HTTP API whose JWT authorizer accepted `who`.
 pub fn event(who: &str, method: &str, path: &str, query: &str, body: Option<&str>) -> Value {
-    let groups = if who == OLGA { "[developers operators]" } else { "[developers]" };
+    let groups = if who == OLGA { ["developers", "operators"] } else { ["developers", "former operators"] };
+    let token = format!("Bearer e30.{}.c2ln", URL_SAFE_NO_PAD.encode(json!({ "sub": who, "groups": groups }).to_string()));
+    let groups = format!("[{}]", groups.join(" "));
     json!({
         "version": "2.0", "routeKey": "$default", "rawPath": path, "rawQueryString": query,
-        "headers": { "content-type": "application/json" },
+        "headers": { "content-type": "application/json", "authorization": token },
         "requestContext": {
             "stage": "$default",
             "http": { "method": method, "path": path, "protocol": "HTTP/1.1", "sourceIp": "192.0.2.7", "userAgent": "test" },
