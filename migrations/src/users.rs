@@ -50,7 +50,7 @@ async fn make(
     roles: &BTreeMap<String, Opts>,
 ) -> Result<(), MigrationError> {
     // In this mode, a backslash starts an escape sequence in a text, as `quoted` expects.
-    session.query_drop("SET SESSION sql_mode = 'STRICT_ALL_TABLES'").await.map_err(MigrationError::Unreachable)?;
+    session.query_drop("SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES'").await.map_err(MigrationError::Unreachable)?;
     for (user, password) in passwords {
         let refused = |error| MigrationError::User { user: (*user).to_owned(), source: without_text(error) };
         let identified = format!("{}@'%' IDENTIFIED BY {} REQUIRE SSL", quoted(user), quoted(password));

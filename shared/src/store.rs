@@ -24,11 +24,13 @@ pub(crate) use options::STATEMENTS;
 pub use options::{STATEMENTS_OF_ADMISSION, StoreOptions};
 
 /// One SET per connection: an isolation level without gap locks, the clock in UTC, a short limit on lock waits, and
-/// `wait_timeout`, after which the server ends the session of a client that froze or vanished.
+/// `wait_timeout`, after which the server ends the session of a client that froze or vanished. The character set repeats that of the
+/// handshake, because the server's `init_connect` can change it afterwards.
 const SESSION: &str = concat!(
     "SET SESSION ",
     crate::isolation_variable!(),
     " = 'READ-COMMITTED', time_zone = '+00:00', innodb_lock_wait_timeout = 3, wait_timeout = 10, \
+     character_set_client = utf8mb4, character_set_results = utf8mb4, collation_connection = utf8mb4_general_ci, \
      sql_mode = 'STRICT_ALL_TABLES,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION,ONLY_FULL_GROUP_BY'"
 );
 

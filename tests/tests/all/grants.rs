@@ -444,3 +444,22 @@ fn the_security_guide_has_the_table_of_all_rights() {
         format!("{before}{}{}", table_of(&statements()), &rest[rows..])
     });
 }
+
+/// The server runs `init_connect` only for users without administrator rights.
+#[tokio::test]
+async fn text_is_stored_unchanged_if_the_server_gives_each_session_another_character_set() {
+    let divided = Divided::new().await;
+    let world = &divided.journey.world;
+    let user = named(&database(world).await, "admit");
+    // The setting belongs to the whole server, so it acts only on the user of this test.
+    let latin1 = ["character_set_client", "character_set_connection", "character_set_results"]
+        .map(|name| format!("{name} = IF(USER() LIKE '{user}@%', 'latin1', @@{name})"));
+    world.sql(&format!("SET GLOBAL init_connect = \"SET @was_run = 1, {}\"", latin1.join(", ")), ()).await;
+    let store = divided.store("admit").await;
+    let seen = store.first::<(Option<u8>, String)>("/* test.text */ SELECT @was_run, 'ö'", ()).await;
+    let admitted = store.run(&admit(grant("jörg", "db"))).await;
+    world.sql("SET GLOBAL init_connect = ''", ()).await;
+    assert!(matches!(admitted, Ok(AdmitOutcome::Admitted(_))), "{admitted:?}");
+    assert_eq!(seen.expect("an answer"), Some((Some(1), "ö".to_owned())));
+    assert_eq!(world.scalar::<String>("SELECT subject_id FROM operation", ()).await, "jörg");
+}
