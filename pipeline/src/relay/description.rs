@@ -3,6 +3,7 @@
 //! Text from requesters stands only in code, where a forge shows no links, mentions or HTML, and runs no commands.
 
 use serde_json::Value;
+use shared::decide::message::ISSUE_VERBS;
 use shared::decide::render::Members;
 use shared::ids::{SubjectId, TargetKey};
 use shared::layout::Layout;
@@ -18,8 +19,6 @@ use super::open::trailer;
 const NAMED_MAX: usize = 100;
 /// Longest text in a cell of the table, in characters.
 const CELL_MAX: usize = 255;
-/// A forge closes or reopens an issue if its number follows a word with one of these parts. GitLab does so also in code.
-const ISSUE_VERBS: [&str; 5] = ["clos", "fix", "resolv", "implement", "reopen"];
 
 const HEADING: &str = "| Action | Subject | Target | Role | Ends (UTC) | Requested by | Approval |\n|-|-|-|-|-|-|-|\n";
 
@@ -95,7 +94,7 @@ fn code(text: &str) -> String {
     if text.trim().is_empty() { String::new() } else { format!("`{text}{more}`") }
 }
 
-/// One line that closes no issue, skips no pipeline, and does not change the direction of the text after it.
+/// One line that closes no issue, mentions no user, skips no pipeline, and does not change the direction of the text after it.
 fn inert(text: &str) -> String {
     let is_hidden = |character: char| character.is_control() || matches!(character, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     let is_verb = |word: &str| ISSUE_VERBS.iter().any(|verb| word.to_lowercase().contains(verb));
@@ -104,7 +103,22 @@ fn inert(text: &str) -> String {
     let may_skip = ["[skip", "[ci", "[no ci", "[actions"].iter().any(|start| line.to_lowercase().contains(start));
     let line = if may_skip { line.replace('[', "[\u{2060}") } else { line };
     // The forges look for a plain space after the verb, and a no-break space looks the same.
+    let line = without_references(&line);
     line.split_inclusive(' ').map(|word| if is_verb(word) { word.replace(' ', "\u{a0}") } else { word.to_owned() }).collect()
+}
+
+/// Breaks `#12`, `!12` and `@ann` with a word joiner. A server can have its own verbs that close issues, and code means nothing in a
+/// commit message. An e-mail address is no mention and stays as it is, so that people can search for it.
+fn without_references(line: &str) -> String {
+    let mut text = String::with_capacity(line.len());
+    for character in line.chars() {
+        let is_mention = character == '@' && !text.ends_with(|before: char| before.is_ascii_alphanumeric());
+        text.push(character);
+        if is_mention || matches!(character, '#' | '!') {
+            text.push('\u{2060}');
+        }
+    }
+    text
 }
 
 #[cfg(test)]
@@ -114,10 +128,11 @@ mod tests {
     #[test]
     fn a_requesters_text_cannot_leave_its_cell_or_close_an_issue() {
         for (given, written) in [
-            ("CHG-1 @all <b>", "`CHG-1 @all <b>`"),
+            ("CHG-1 @all <b>", "`CHG-1 @\u{2060}all <b>`"),
+            ("ann@example.com schließt #7, a/b!8", "`ann@example.com schließt #\u{2060}7, a/b!\u{2060}8`"),
             ("a` | [x](y) `", "`a' ¦ [x](y) '`"),
             ("a\n/merge\r\u{202e}", "`a\u{fffd}/merge\u{fffd}\u{fffd}`"),
-            ("Fixes #12, (closes: #13", "`Fixes\u{a0}#12, (closes:\u{a0}#13`"),
+            ("Fixes #12, (closes: #13", "`Fixes\u{a0}#\u{2060}12, (closes:\u{a0}#\u{2060}13`"),
             ("[Skip CI]", "`[\u{2060}Skip CI]`"),
             ("  ", ""),
         ] {

@@ -6,6 +6,8 @@ pub const TEMPLATE_MAX: usize = 1_024;
 const TITLE_MAX: usize = 255;
 /// Most approvals that are listed. The rest is counted.
 const NAMED_REFS: usize = 20;
+/// A forge closes or reopens an issue if its number follows a word with one of these parts. GitLab does so also in code.
+pub const ISSUE_VERBS: [&str; 5] = ["clos", "fix", "resolv", "implement", "reopen"];
 const PLACES: [&str; 4] = ["{approval_refs}", "{count}", "{partition}", "{batch_id}"];
 
 /// Values for the placeholders of a template.
@@ -73,7 +75,19 @@ fn plain(text: &str) -> String {
     if ["wip", "draft"].contains(&text.trim().to_lowercase().as_str()) {
         return format!("_{}", text.trim());
     }
-    text.trim().chars().map(|character| if character.is_alphanumeric() || "-_./".contains(character) { character } else { '_' }).collect()
+    let text: String = text
+        .trim()
+        .chars()
+        .map(|character| if character.is_alphanumeric() || "-_./".contains(character) { character } else { '_' })
+        .collect();
+    if completes_a_command(&text.to_lowercase()) { text + "_" } else { text }
+}
+
+/// Whether the template's own text can make a command of it: `{approval_refs} #12` closes an issue, `[{approval_refs}]` skips a pipeline.
+fn completes_a_command(text: &str) -> bool {
+    let mut stems = ["", "e", "s", "es", "ed", "ing"].iter().filter_map(|ending| text.strip_suffix(ending));
+    stems.any(|stem| ISSUE_VERBS.iter().any(|verb| stem.ends_with(verb)))
+        || ["skip_ci", "ci_skip"].contains(&text.replace('-', "_").as_str())
 }
 
 #[cfg(test)]
@@ -103,6 +117,15 @@ mod tests {
         let text = message("X {approval_refs}", &values(&["[skip ci]", "closes #1", "@all", "a\nMuster-Batch: 00", "{count}"]));
         assert_eq!(text, "X _skip_ci_, closes__1, _all, a_Muster-Batch__00, _count_");
         assert_eq!(message("{approval_refs}: access", &values(&["WIP"])), "_WIP: access");
+    }
+
+    #[test]
+    fn user_text_completes_no_command_of_the_template() {
+        for (given, written) in
+            [("Fixes", "Fixes_"), ("CHG-1.close", "CHG-1.close_"), ("skip ci", "skip_ci_"), ("CI-skip", "CI-skip_"), ("FIX-1", "FIX-1")]
+        {
+            assert_eq!(message("[{approval_refs}] {approval_refs} #12", &values(&[given])), format!("[{written}] {written} #12"));
+        }
     }
 
     #[test]
