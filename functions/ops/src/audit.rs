@@ -4,6 +4,7 @@
 
 pub(crate) mod accesses;
 mod forge;
+pub(crate) mod rewritten;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -72,7 +73,8 @@ pub async fn audit<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Field
     }
     tokio::time::sleep(SECOND_LOOK_AFTER).await;
     let mut second = look(store, &window).await?;
-    second.extend(of_forge(&forge::look(relay, &scope.of_suspects(&asked), forge_until(stop_at)).await?));
+    let asked_again = forge::look(relay, &scope.of_suspects(&asked), forge_until(stop_at)).await?;
+    second.extend(of_forge(&asked_again));
     let confirmed = seen_twice(&first, &second);
     tracing::info!(event = "audited", broken = confirmed.len());
     let passing = first.keys().filter(|at| !confirmed.contains_key(at)).map(|at| invariant(*at).0).collect::<Vec<_>>();
@@ -82,6 +84,9 @@ pub async fn audit<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Field
     for (at, ids) in &confirmed {
         // The caller gets the ids. The log does not, because some of them contain names of people.
         tracing::error!(event = "alarm", alarm = "invariant_broken", invariant = invariant(*at).0, breaches = ids.len());
+    }
+    for (batch, partition) in asked_again.rewritten.iter().filter(|(batch, _)| asked.rewritten.contains_key(batch)) {
+        rewritten::report(store, &command, partition, *batch).await?;
     }
     let (stopped, is_new) = stop_rounds(store, &confirmed, &command).await?;
     let after = json!({ "broken": names(&confirmed), "paused": stopped });

@@ -17,6 +17,7 @@ use shared::transactions::pause::{Pause, Rounds};
 use shared::transactions::set_partition::{PartitionRefusal, SetPartition};
 
 use crate::answer::Answer;
+use crate::audit::rewritten;
 use crate::fields::Fields;
 
 /// Added to the answer for the partition `default`.
@@ -173,8 +174,11 @@ async fn set_rounds<F: Forge, E: Outbound>(
     let (Some(command), Some(partition), true) = (command, key, problems.is_empty()) else {
         return Ok(Answer::malformed(problems));
     };
+    // This comes first, so that an audit between the two steps does not pause the partition again.
+    let accepted = if rounds == Rounds::Resumed { rewritten::accept(relay, &command, &partition).await? } else { Vec::new() };
     let outcome = relay.store.run(&Pause { partition, rounds, command }).await?;
-    Ok(Answer::from_outcome(outcome, |refusal| Answer::refused(refusal, Value::Null)))
+    let answer = Answer::from_outcome(outcome, |refusal| Answer::refused(refusal, Value::Null));
+    Ok(if accepted.is_empty() { answer } else { answer.with("accepted_batches", json!(accepted)) })
 }
 
 pub async fn list<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {

@@ -13,12 +13,13 @@ use crate::places;
 /// Folders that the build does not need.
 const LEFT_OUT: [&str; 4] = [".git", ".muster", ".aws-sam", "target"];
 /// Crate roots that get the function `mutated`, which the mutants call. Mutants of Rust are only in these crates.
-const CRATE_ROOTS: [&str; 6] = [
+const CRATE_ROOTS: [&str; 7] = [
     "shared/src/lib.rs",
     "edits/src/lib.rs",
     "pipeline/src/lib.rs",
     "adapters/src/lib.rs",
     "functions/admit/src/handler.rs",
+    "functions/ops/src/handler.rs",
     "functions/settle/src/handler.rs",
 ];
 

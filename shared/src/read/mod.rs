@@ -20,6 +20,7 @@ pub mod plan;
 pub mod rejected;
 pub mod requesters;
 pub mod requests;
+pub mod rewritten;
 pub mod spellings;
 pub mod status;
 pub mod targets;

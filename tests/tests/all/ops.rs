@@ -14,6 +14,7 @@ mod partitions;
 mod recovering;
 mod requests;
 mod retention;
+mod rewritten;
 mod said;
 mod targets;
 

@@ -16,6 +16,8 @@ use shared::read::batch::{self, Batch};
 use shared::read::landed::{Landed, landed};
 use shared::read::waiting;
 
+use super::rewritten;
+
 /// Settled batches that one audit checks. Each takes two to four calls to the forge.
 const BATCHES_MAX: u32 = 20;
 
@@ -50,6 +52,8 @@ pub(super) struct Seen {
     pub unasked: Vec<String>,
     /// The next audit continues from here, towards older batches; `None` if there are none.
     pub before: Option<BatchId>,
+    /// Merged batches that the target branch no longer has as they were merged.
+    pub rewritten: BTreeMap<BatchId, PartitionKey>,
     suspects: BTreeSet<BatchId>,
 }
 
@@ -178,6 +182,9 @@ async fn settled<F: Forge, E: Outbound>(
     if facts.as_ref().is_some_and(|facts| facts.state == MrState::Opened) {
         seen.found(Rule::OneOpen, batch.id, format!("{} {}{}", batch.id, relay.forge.words().sign, batch.mr_iid.unwrap_or_default()));
     }
+    if one.on_target && rewritten::is_accepted(&relay.store, batch.id).await? {
+        return Ok(Ok(()));
+    }
     // After retention has removed the contents, only the commit and its trailer are compared.
     let Some(carried) = carried(&relay.store, batch, facts.as_ref()).await? else { return Ok(Ok(())) };
     let on_target = match relay.forge.target_contains(&project_of(batch), &carried).await {
@@ -190,6 +197,7 @@ async fn settled<F: Forge, E: Outbound>(
         (false, Containment::OtherContent { .. }) => {}
         (true, Containment::No | Containment::OtherContent { .. }) | (false, Containment::Yes { .. }) => {
             seen.found(Rule::OnTarget, batch.id, batch.id.to_string());
+            seen.rewritten.extend(one.on_target.then(|| (batch.id, batch.partition.clone())));
         }
     }
     Ok(Ok(()))

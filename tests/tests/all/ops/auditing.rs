@@ -215,7 +215,7 @@ async fn an_audit_keeps_the_pause_reason_of_an_operator() {
     assert_eq!(reason, "because of a test");
 }
 
-async fn landed(journey: &Journey, subject: &str) -> BatchId {
+pub(super) async fn landed(journey: &Journey, subject: &str) -> BatchId {
     journey.world.admitted(grant(subject, "db")).await;
     let batch = journey.claimed().await;
     journey.settle_until(batch, Progress::Succeeded).await;
