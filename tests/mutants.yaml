@@ -1982,6 +1982,42 @@
   replacement: "false"
   killers: [verdicts::a_job_that_fails_once_convicts_no_request, settlement_table::the_document_shows_every_cell_as_it_is_decided]
 
+- id: R-start-on-target
+  what: "a batch whose start commit has left the target branch is made again"
+  file: shared/src/decide/settlement.rs
+  text: "asked.start_on_target == Some(false)"
+  replacement: "false"
+  killers: [rewrites::a_merge_does_not_bring_back_a_commit_that_a_force_push_removed]
+
+- id: R-arm-after-rewrite
+  what: "auto-merge is not set after a force-push"
+  file: pipeline/src/relay/merge.rs
+  text: "self.forge.has_auto_merge() && self.refuses_rewritten_target(&batch).await?"
+  replacement: "false"
+  killers: [rewrites::auto_merge_is_not_set_after_a_force_push]
+
+- id: R-other-target
+  what: "a merge request with another target branch ends its batch"
+  file: pipeline/src/settlement/look.rs
+  text: "facts.target_branch != batch.target_branch"
+  replacement: "false"
+  killers: [rewrites::a_batch_is_made_again_if_its_merge_request_gets_another_target]
+
+- id: R-rerun-limits
+  what: "the time limits apply while failed jobs run again"
+  file: shared/src/decide/settlement.rs
+  within: "return within_limits(batch, Next::RunAgain);"
+  text: "within_limits(batch, Next::RunAgain)"
+  replacement: "Next::RunAgain"
+  killers: [stalls::a_batch_whose_jobs_never_run_again_ends_by_its_limit]
+
+- id: R-rewrite-restored
+  what: "resume does not accept a batch that is on the target branch again"
+  file: functions/ops/src/audit/rewritten.rs
+  text: "!is_restored(&relay, batch).await?"
+  replacement: "true"
+  killers: [ops::rewritten::resume_accepts_the_batches_that_a_force_push_removed_and_no_others]
+
 - id: R-convictions
   what: "convictions in a row are a verdict on the pipeline"
   file: shared/src/decide/settlement.rs

@@ -11,7 +11,7 @@ mod waiting;
 use std::time::{Duration, Instant};
 
 use shared::StoreError;
-use shared::decide::settlement::{MergeRequestState, Next};
+use shared::decide::settlement::{MergeRequestState, Next, TARGET_CHANGED, TARGET_REWRITTEN};
 use shared::ids::{BatchId, Principal};
 use shared::read::batch::{self, Batch, UNBLOCKED};
 use shared::state::FailCause;
@@ -113,7 +113,12 @@ async fn act<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, observed
     let store = &relay.store;
     let message = |code: &str| clip(&explain(relay.forge.words(), code, observed.facts.as_ref(), decided.said.as_deref()));
     let (outcome, progress) = match decided.next {
-        Next::Wait | Next::AskTarget | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => return Ok(Step::Wait(None)),
+        Next::AskTarget | Next::AskStart | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => return Ok(Step::Wait(None)),
+        Next::Wait | Next::WaitForPeople => return Ok(Step::Wait(None)),
+        Next::WaitWithAlarm => {
+            tracing::error!(event = "alarm", alarm = "batch_overdue", batch = %batch.id, step = batch.step);
+            return Ok(Step::Wait(None));
+        }
         Next::WaitForTarget => return Ok(Step::Wait(Some(WAITS_FOR_TARGET))),
         Next::RunAgain => match run_again(&relay.forge, batch, observed.facts.as_ref()).await {
             Some(Rerun::Started) => return Ok(Step::Wait(Some(RUN_AGAIN))),
@@ -227,6 +232,11 @@ pub async fn reconcile(store: &Store, batch: &Batch, merge_sha: String) -> Resul
 fn explain(words: ForgeWords, code: &str, facts: Option<&MrFacts>, said: Option<&str>) -> String {
     let Some(facts) = facts else { return format!("{code}: the batch has no {}", words.merge_request) };
     let mut text = format!("{code}: {}", facts.url);
+    match code {
+        TARGET_REWRITTEN => text += ", a force-push removed the batch's start commit from the target branch",
+        TARGET_CHANGED => text += &format!(", its target branch was changed to {}", facts.target_branch),
+        _ => {}
+    }
     if let Some(url) = &facts.pipeline_url {
         text += &format!(", pipeline {url}");
     }

@@ -168,6 +168,10 @@ impl Forge for Gitea {
         self.repository(project).await?.target_contains(carried).await
     }
 
+    async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> Answer<bool> {
+        self.repository(project).await?.is_on_target(commit).await
+    }
+
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> Answer<TargetHealth> {
         self.repository(project).await?.target_health(commit).await
     }

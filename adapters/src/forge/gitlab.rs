@@ -159,6 +159,10 @@ impl Forge for GitLab {
         git::target_contains(&contains::Repository { client: &self.client, project }, carried).await
     }
 
+    async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> Result<bool, ForgeError> {
+        Ok(contains::reachable(&self.client, project, commit).await?.is_some())
+    }
+
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> Result<TargetHealth, ForgeError> {
         pipelines::target_health(&self.client, project, commit).await
     }

@@ -21,6 +21,7 @@ macro_rules! forward_forge_calls {
             withdraw(project: &$crate::forge::ProjectRef, iid: u64) -> $crate::forge::MrFacts;
             observe(project: &$crate::forge::ProjectRef, branch: &str, iid: Option<u64>) -> Option<$crate::forge::MrFacts>;
             target_contains(project: &$crate::forge::ProjectRef, carried: &$crate::forge::Carried) -> $crate::forge::Containment;
+            is_on_target(project: &$crate::forge::ProjectRef, commit: &str) -> bool;
             target_health(project: &$crate::forge::ProjectRef, commit: &str) -> $crate::forge::TargetHealth;
             job_failure(project: &$crate::forge::ProjectRef, facts: &$crate::forge::MrFacts) -> $crate::forge::JobFailure;
             run_again(project: &$crate::forge::ProjectRef, facts: &$crate::forge::MrFacts) -> $crate::forge::Rerun;

@@ -150,6 +150,9 @@ pub trait Forge: Send + Sync {
     /// Asks Git, not the merge request, whether the batch's work is reachable from the target branch.
     fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> impl Future<Output = Answer<Containment>> + Send;
 
+    /// Whether the history of the target branch contains `commit`. A force-push can remove it. One or two calls.
+    fn is_on_target(&self, project: &ProjectRef, commit: &str) -> impl Future<Output = Answer<bool>> + Send;
+
     /// Result of the target branch's own last finished pipeline at or before `commit`, and of the newest one.
     fn target_health(&self, project: &ProjectRef, commit: &str) -> impl Future<Output = Answer<TargetHealth>> + Send;
 

@@ -8,7 +8,7 @@ use shared::transactions::note_progress::NoteProgress;
 
 use super::open::trailer;
 use super::{Effected, Performed, Relay, message, project_of};
-use crate::forge::{ArmAnswer, Forge, MrState, PipelineState, Rerun};
+use crate::forge::{Answer, ArmAnswer, Forge, MrState, PipelineState, Rerun};
 use crate::outbound::Outbound;
 use crate::settlement::RUN_AGAIN;
 
@@ -18,6 +18,10 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
         let (true, Some(iid), Some(head_sha)) = (batch.may_proceed(), batch.mr_iid, batch.head_sha.as_deref()) else {
             return Ok(Performed::Done);
         };
+        // Without auto-merge, this check comes directly before the merge.
+        if self.forge.has_auto_merge() && self.refuses_rewritten_target(&batch).await? {
+            return Ok(Performed::Done);
+        }
         if batch.is_unblocked() {
             // If the pipeline failed or was cancelled before, it runs again, and the new run decides.
             let facts = self.forge.observe(&project_of(&batch), &batch.branch(), Some(iid)).await?;
@@ -57,6 +61,22 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
                 Ok(Performed::Done)
             }
         }
+    }
+
+    /// After a force-push, the batch's commit can have ancestors that were removed from the target branch. A merge would bring them back.
+    pub(crate) async fn is_start_on_target(&self, batch: &Batch) -> Answer<bool> {
+        let Some(start_sha) = &batch.start_sha else { return Ok(true) };
+        self.forge.is_on_target(&project_of(batch), start_sha).await
+    }
+
+    /// Whether a force-push forbids the merge. The settlement then reads the same facts, and makes the batch again.
+    pub(super) async fn refuses_rewritten_target(&self, batch: &Batch) -> Answer<bool> {
+        if self.is_start_on_target(batch).await? {
+            return Ok(false);
+        }
+        tracing::info!(event = "arming_refused", batch = %batch.id, reason = "its start commit is no longer on the target branch");
+        self.outbound.remind(batch.project_id, &batch.branch()).await;
+        Ok(true)
     }
 
     pub(super) async fn disarm(&self, batch: Batch) -> Effected {

@@ -23,7 +23,10 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
             Some(carried) => self.forge.target_contains(&project, &carried).await? != Containment::No,
             None => false,
         };
-        // The attempt is recorded in that case too, because it makes the settlement ask Git about an open merge request.
+        if !has_landed && self.refuses_rewritten_target(batch).await? {
+            return Ok(Performed::Done);
+        }
+        // The attempt is recorded for a landed batch too, because it makes the settlement ask Git about an open merge request.
         let begins = NoteMergeAttempt { batch: batch.id, token: LeaseToken::random(), attempt: Attempt::Begins };
         let is_allowed = self.store.run(&begins).await? == NoteMergeAttemptOutcome::Noted;
         if !is_allowed || has_landed {

@@ -1,7 +1,7 @@
 //! Reads the facts that the decision asks for, until it can act.
 
 use shared::StoreError;
-use shared::decide::settlement::{Asked, Jobs, Next, OnTarget, Target, decide};
+use shared::decide::settlement::{Asked, Jobs, Next, OnTarget, Target, decide, undecided};
 use shared::read::batch::Batch;
 use shared::transactions::record_render::Expelled;
 
@@ -39,8 +39,12 @@ pub(super) async fn decide_fully<F: Forge, E: Outbound>(
                 asked.on_target = Some(landed.on_target);
                 (merge_sha, missing) = (landed.commit, landed.missing);
             }
+            Next::AskStart if asked.start_on_target.is_none() => match relay.is_start_on_target(batch).await {
+                Ok(is_there) => asked.start_on_target = Some(is_there),
+                Err(error) => return Ok(unanswered(&error, batch)),
+            },
             Next::AskJobs if asked.jobs.is_none() => {
-                let Some(facts) = &observed.facts else { return Ok(unknown()) };
+                let Some(facts) = &observed.facts else { return Ok(unknown(batch)) };
                 match relay.forge.job_failure(&project_of(batch), facts).await {
                     Ok(JobFailure::Script { runs }) => asked.jobs = Some(Jobs::Script { runs }),
                     // No further run is possible, so it counts as if all runs were used.
@@ -66,7 +70,7 @@ pub(super) async fn decide_fully<F: Forge, E: Outbound>(
             Next::AskConvictions if asked.convicted_in_a_row.is_none() => {
                 asked.convicted_in_a_row = Some(convictions::before(&relay.store, batch).await?);
             }
-            Next::AskTarget | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => return Ok(unknown()),
+            Next::AskTarget | Next::AskStart | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => return Ok(unknown(batch)),
             next => return Ok(Decided { next, merge_sha, missing, said }),
         }
     }
@@ -74,10 +78,10 @@ pub(super) async fn decide_fully<F: Forge, E: Outbound>(
 
 fn unanswered(error: &ForgeError, batch: &Batch) -> Decided {
     report(error, batch);
-    unknown()
+    unknown(batch)
 }
 
 /// The batch waits, because facts for the decision are missing.
-fn unknown() -> Decided {
-    Decided { next: Next::Wait, merge_sha: None, missing: Vec::new(), said: None }
+fn unknown(batch: &Batch) -> Decided {
+    Decided { next: undecided(&batch.state()), merge_sha: None, missing: Vec::new(), said: None }
 }

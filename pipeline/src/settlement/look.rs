@@ -54,6 +54,7 @@ fn state_of(batch: &Batch, facts: &MrFacts) -> MergeRequestState {
                 PipelineState::Absent | PipelineState::Underway | PipelineState::Passed | PipelineState::Manual => Pipeline::Open,
             },
             stuck: match facts.mergeability {
+                _ if facts.target_branch != batch.target_branch => Some(Stuck::OtherTarget),
                 Mergeability::Conflict => Some(Stuck::Conflict),
                 Mergeability::MaybeConflict if batch.step == CONFLICT_SUSPECTED && batch.step_age_s >= CONFLICT_CERTAIN_S => {
                     Some(Stuck::Conflict)

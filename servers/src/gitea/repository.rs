@@ -118,6 +118,15 @@ impl Repository {
         made["commit"]["sha"].as_str().map(str::to_owned).with_context(|| format!("no commit in {made}"))
     }
 
+    /// Allows force-pushes to the target branch, and moves it to `commit` as [`User::Person`].
+    pub async fn force_push(&self, commit: &str) -> Result<()> {
+        let rule = json!({ "enable_force_push": true });
+        self.call(User::Admin, "PATCH", &format!("/branch_protections/{TARGET_BRANCH}"), rule).await?.ok()?;
+        let signed_in = format!("http.extraHeader=Authorization: token {}", self.gitea.token(User::Person));
+        let moved = format!("+{commit}:refs/heads/{TARGET_BRANCH}");
+        output(self.git_command().args(["-c", &signed_in, "push", &self.url(), &moved])).await.map(drop)
+    }
+
     /// Sets the status [`CHECK`] of a commit.
     pub async fn post_status(&self, commit: &str, status: Status) -> Result<()> {
         self.post_described_status(commit, status, "").await

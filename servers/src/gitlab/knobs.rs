@@ -16,6 +16,8 @@ pub struct Knobs {
     pub flaky_pipelines: u32,
     /// Merge requests have pipelines of their branch instead of their own.
     pub branch_pipelines: bool,
+    /// The pipeline of a merge request has only a trigger job with `strategy: depend`. The job runs in a child pipeline.
+    pub child_pipelines: bool,
     /// Merge requests that a merge train drops. Their pipeline fails together with the changes before them on the train, and they stay
     /// open.
     pub train_drops: u32,
@@ -85,6 +87,7 @@ impl Default for Knobs {
             job_failure_reason: "script_failure".to_owned(),
             flaky_pipelines: 0,
             branch_pipelines: false,
+            child_pipelines: false,
             train_drops: 0,
             opened_earlier_s: 0,
             moved_to: None,

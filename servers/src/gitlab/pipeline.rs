@@ -125,6 +125,9 @@ pub(crate) struct Pipeline {
     pub of_branch: Option<String>,
     /// Cause of the pipeline if it is not a push: `schedule`, `web`.
     pub caused_by: Option<String>,
+    /// The pipeline that runs the job. This pipeline then has only a trigger job, and the status of its child.
+    pub child: Option<u64>,
+    pub parent: Option<u64>,
     pub sha: String,
     pub status: Status,
     /// Its final status, and the time until then; `None`: it hangs.
@@ -151,6 +154,8 @@ impl Pipeline {
             runs_on,
             of_branch: None,
             caused_by: None,
+            child: None,
+            parent: None,
             sha,
             status: Status::Pending,
             verdict,
@@ -163,8 +168,15 @@ impl Pipeline {
         }
     }
 
+    /// Moves the job into a new child pipeline, which gets the next id.
+    pub fn trigger_child(&mut self) -> Self {
+        let child = Self { id: self.id + 1, parent: Some(self.id), caused_by: Some("parent_pipeline".to_owned()), ..self.clone() };
+        self.child = Some(child.id);
+        child
+    }
+
     pub fn is_for(&self, iid: u64) -> bool {
-        self.runs_on == RunsOn::MergeRequest(iid) || self.runs_on == RunsOn::Train(iid)
+        self.parent.is_none() && (self.runs_on == RunsOn::MergeRequest(iid) || self.runs_on == RunsOn::Train(iid))
     }
 
     pub fn reference(&self) -> String {
@@ -184,29 +196,26 @@ impl Pipeline {
         }
     }
 
-    /// Runs the failed job again, as GitLab does. Without a failed job it changes nothing.
-    pub fn retry(&mut self) {
-        if matches!(self.status, Status::Failed | Status::Canceled) {
-            if self.is_flaky {
-                self.verdict = self.verdict.map(|(_, after)| (Status::Success, after));
-            }
-            self.enter(Status::Running);
-            self.finished_at = None;
+    /// Prepares the next run of the failed job. `false`: there is no such job. GitLab's retry of a pipeline skips trigger jobs.
+    pub fn retry(&mut self) -> bool {
+        let has_job = self.child.is_none() && matches!(self.status, Status::Failed | Status::Canceled);
+        if has_job && self.is_flaky {
+            self.verdict = self.verdict.map(|(_, after)| (Status::Success, after));
         }
+        has_job
     }
 
     pub fn enter(&mut self, status: Status) {
         self.status = status;
         self.since = Instant::now();
         self.updated_at = OffsetDateTime::now_utc();
-        if !status.is_active() {
-            self.finished_at = Some(self.updated_at);
-        }
+        self.finished_at = (!status.is_active()).then_some(self.updated_at);
     }
 
     /// Time and status of the next step.
     pub fn next(&self) -> Option<(Instant, Status)> {
         match (self.status, self.verdict) {
+            _ if self.child.is_some() => None,
             (Status::Pending, _) => Some((self.since + PENDING, Status::Running)),
             (Status::Running, Some((verdict, after))) => Some((self.since + after, verdict)),
             _ => None,

@@ -201,6 +201,9 @@ impl App {
         }
         if skipped {
             pipeline.enter(Status::Skipped);
+        } else if world.knobs.child_pipelines {
+            let child = pipeline.trigger_child();
+            world.pipelines.insert(child.id, child);
         }
         world.pipelines.insert(id, pipeline);
         self.announce_pipeline(&mut world, id);

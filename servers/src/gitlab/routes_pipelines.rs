@@ -42,6 +42,7 @@ pub(crate) async fn list(call: Call) -> ApiResult<Response> {
             && is("ref", &pipeline.reference())
             && is("status", pipeline.status.name())
             && is("source", pipeline.source())
+            && (pipeline.parent.is_none() || params.filled("source").is_some())
     };
     let mut views: Vec<Value> = {
         let world = app.world();
@@ -82,14 +83,14 @@ pub(crate) async fn retry(call: Call) -> ApiResult {
     let id = call.id("pid")?;
     {
         let mut world = call.app.world();
-        world.pipelines.get_mut(&id).ok_or_else(|| ApiError::not_found(""))?.retry();
-        call.app.announce_pipeline(&mut world, id);
+        if world.pipelines.get_mut(&id).ok_or_else(|| ApiError::not_found(""))?.retry() {
+            call.app.enter(&mut world, id, Status::Running);
+        }
     }
-    call.app.wake.notify_one();
     Ok(created(shown(&call.app, id)?))
 }
 
-/// `GET pipelines/:id/jobs?scope[]=&include_retried=`: the one job of each pipeline, with its failed runs.
+/// `GET pipelines/:id/jobs?scope[]=&include_retried=`: the one job of a pipeline without a child, with its failed runs.
 pub(crate) async fn jobs(call: Call) -> ApiResult<Response> {
     let Call { app, params, .. } = &call;
     let id = call.id("pid")?;
@@ -108,7 +109,9 @@ pub(crate) async fn jobs(call: Call) -> ApiResult<Response> {
         if !is_failed {
             runs.insert(0, view(found.id * 100 + 99, found.status.name(), None));
         }
-        if !retried {
+        if found.child.is_some() {
+            runs.clear();
+        } else if !retried {
             runs.truncate(1);
         }
         runs.into_iter().filter(|run| scope.is_empty() || scope.iter().any(|wanted| run["status"] == wanted.as_str())).collect()
@@ -116,8 +119,22 @@ pub(crate) async fn jobs(call: Call) -> ApiResult<Response> {
     Ok(paged(&call, &views))
 }
 
-/// `GET pipelines/:id/bridges`: always empty, because no pipeline has children.
+/// `GET pipelines/:id/bridges?scope[]=`: the trigger job of a pipeline with a child.
 pub(crate) async fn bridges(call: Call) -> ApiResult<Response> {
-    shown(&call.app, call.id("pid")?)?;
-    Ok(paged(&call, &[]))
+    let Call { app, params, .. } = &call;
+    let (id, scope) = (call.id("pid")?, params.list("scope"));
+    let views: Vec<Value> = {
+        let world = app.world();
+        let found = world.pipelines.get(&id).ok_or_else(|| ApiError::not_found(""))?;
+        let is_wanted = scope.is_empty() || scope.iter().any(|wanted| wanted == found.status.name());
+        let child = found.child.filter(|_| is_wanted).and_then(|child| world.pipelines.get(&child));
+        let view = |child| {
+            json!({
+                "id": id * 100 + 98, "name": "trigger", "stage": "test", "status": found.status.name(), "ref": found.reference(),
+                "allow_failure": false, "pipeline": views::pipeline(app, found), "downstream_pipeline": views::pipeline(app, child),
+            })
+        };
+        child.map(view).into_iter().collect()
+    };
+    Ok(paged(&call, &views))
 }

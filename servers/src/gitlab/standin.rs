@@ -200,6 +200,12 @@ impl StandIn {
         self.app.add_branch_pipeline(branch, status, Some("schedule".to_owned())).await
     }
 
+    /// A person changes the target branch of a merge request.
+    pub fn retarget_as(&self, iid: u64, branch: &str, person: &str) -> Result<()> {
+        let changed = self.app.edit(iid, true, branch.to_owned(), &Person::named(person));
+        changed.map_err(|error| anyhow::anyhow!("the change was refused: {}", error.body))
+    }
+
     /// A person approves a merge request.
     pub fn approve_as(&self, iid: u64, person: &str) {
         self.app.approve(iid, Person::named(person));

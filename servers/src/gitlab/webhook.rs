@@ -91,10 +91,12 @@ impl App {
         self.queue(world, "Pipeline Hook", action, &body);
     }
 
-    /// Moves a pipeline to a status and queues the event.
+    /// Moves a pipeline to a status, together with its parent or child, and queues the events.
     pub fn enter(&self, world: &mut World, id: u64, status: Status) {
-        let reason = world.knobs.job_failure_reason.clone();
-        if let Some(pipeline) = world.pipelines.get_mut(&id) {
+        let relative = world.pipelines.get(&id).and_then(|pipeline| pipeline.parent.or(pipeline.child));
+        for id in [id].into_iter().chain(relative) {
+            let reason = world.knobs.job_failure_reason.clone();
+            let Some(pipeline) = world.pipelines.get_mut(&id) else { continue };
             pipeline.enter(status);
             if status == Status::Failed {
                 pipeline.failed_runs.push(FailedRun { id: id * 100 + pipeline.failed_runs.len() as u64, reason });

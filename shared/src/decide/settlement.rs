@@ -14,6 +14,12 @@ const MERGED_OTHER_CONTENT: &str = "merged_other_content";
 /// Code of a batch if its pipeline failed by its content.
 pub const PIPELINE_FAILED: &str = "pipeline_failed";
 
+/// Code of a batch whose start commit was removed from the target branch. Its merge would bring the removed commits back.
+pub const TARGET_REWRITTEN: &str = "target_rewritten";
+
+/// Code of a batch whose merge request has got another target branch.
+pub const TARGET_CHANGED: &str = "target_changed";
+
 /// A call to merge has ended after this time, with or without an answer.
 const MERGE_CALL_S: i64 = 20;
 
@@ -22,7 +28,12 @@ pub enum Next {
     Wait,
     /// The target branch's own pipeline fails. No time limit applies until this pipeline has passed again.
     WaitForTarget,
+    /// The merge request needs an action of people. No time limit applies, because a withdrawn merge request would lose its approvals.
+    WaitForPeople,
+    /// A time limit has passed, but the batch cannot be ended safely without an answer of the forge. Operators get an alarm.
+    WaitWithAlarm,
     AskTarget,
+    AskStart,
     AskJobs,
     AskTargetPipeline,
     AskConvictions,
@@ -47,6 +58,19 @@ pub enum Next {
 
 /// Decides one step. If the result is a question, call this function again with the answer.
 pub fn decide(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> Next {
+    match by_merge_attempt(batch, merge_request, asked) {
+        Next::Wait => undecided(batch),
+        next => next,
+    }
+}
+
+/// The result if the facts allow no action, or if a question gets no answer. A failing batch has the alarm `failing_too_long` instead.
+pub fn undecided(batch: &BatchState) -> Next {
+    let is_late = batch.status == BatchStatus::Running && !batch.failing && batch.overdue.is_some() && !batch.is_merge_uncertain();
+    if is_late { Next::WaitWithAlarm } else { Next::Wait }
+}
+
+fn by_merge_attempt(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> Next {
     let Some(age_s) = batch.merge_attempt_age_s.filter(|_| batch.status.is_active()) else { return by_status(batch, merge_request, asked) };
     // After a call to merge, the forge can call a merge request open or closed although its commit reaches the target branch.
     match (merge_request, asked.on_target) {
@@ -102,8 +126,8 @@ fn finish_failing(merge_request: &MergeRequestState, asked: Asked) -> Next {
 
 /// Asks Git before a batch is given up. If its commit is on the target branch, the batch has succeeded, even if the verdict was a failure.
 fn confirm(verdict: Next, asked: Asked) -> Next {
-    if matches!(verdict, Next::Wait | Next::WaitForTarget | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions | Next::RunAgain)
-    {
+    let waits = matches!(verdict, Next::Wait | Next::WaitForTarget | Next::WaitForPeople | Next::RunAgain);
+    if waits || matches!(verdict, Next::AskStart | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions) {
         return verdict;
     }
     match asked.on_target {
@@ -125,26 +149,9 @@ fn confirm(verdict: Next, asked: Asked) -> Next {
 fn run(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> Next {
     match merge_request {
         MergeRequestState::Unreachable => Next::Wait,
-        MergeRequestState::None => match batch.overdue {
-            Some(overdue) => infrastructure(batch, overdue.code()),
-            None => Next::Wait,
-        },
+        MergeRequestState::None => within_limits(batch, Next::Wait),
         MergeRequestState::Opened { foreign_head: true, .. } => Next::Block { code: "foreign_head" },
-        MergeRequestState::Opened { pipeline: Pipeline::Failed | Pipeline::Canceled, .. } if batch.unblocked => Next::RunAgain,
-        MergeRequestState::Opened { pipeline, stuck, .. } => match (pipeline, stuck) {
-            (Pipeline::Failed, _) => failed(batch, asked),
-            (Pipeline::FailedOnTrain, _) => infrastructure(batch, "dropped_from_train"),
-            (_, Some(Stuck::Conflict)) => infrastructure(batch, "conflict"),
-            (_, Some(Stuck::NeedsRebase)) => infrastructure(batch, "needs_rebase"),
-            (Pipeline::Canceled, _) => infrastructure(batch, "pipeline_canceled"),
-            (Pipeline::Skipped, _) => infrastructure(batch, "pipeline_skipped"),
-            // No time limit applies, because a withdrawn merge request would lose its approvals.
-            (Pipeline::Open, Some(Stuck::Person)) => Next::Wait,
-            (Pipeline::Open, None) => match batch.overdue {
-                Some(overdue) => infrastructure(batch, overdue.code()),
-                None => Next::Wait,
-            },
-        },
+        MergeRequestState::Opened { pipeline, stuck, .. } => opened(batch, *pipeline, *stuck, asked),
         MergeRequestState::Locked => match batch.overdue {
             Some(_) => Next::Block { code: "locked_past_deadline" },
             None => Next::Wait,
@@ -158,6 +165,29 @@ fn run(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> N
         MergeRequestState::ClosedByUs => infrastructure(batch, "closed_by_us"),
         MergeRequestState::BranchDeleted => infrastructure(batch, "branch_deleted"),
     }
+}
+
+fn opened(batch: &BatchState, pipeline: Pipeline, stuck: Option<Stuck>, asked: Asked) -> Next {
+    match (pipeline, stuck) {
+        // In these cases the pipeline has not tested the batch with the present target branch, so its result does not count.
+        (_, Some(Stuck::OtherTarget)) => infrastructure(batch, TARGET_CHANGED),
+        _ if asked.start_on_target.is_none() => Next::AskStart,
+        _ if asked.start_on_target == Some(false) => infrastructure(batch, TARGET_REWRITTEN),
+        (Pipeline::Failed | Pipeline::Canceled, _) if batch.unblocked => within_limits(batch, Next::RunAgain),
+        (Pipeline::Failed, _) => failed(batch, asked),
+        (Pipeline::FailedOnTrain, _) => infrastructure(batch, "dropped_from_train"),
+        (_, Some(Stuck::Conflict)) => infrastructure(batch, "conflict"),
+        (_, Some(Stuck::NeedsRebase)) => infrastructure(batch, "needs_rebase"),
+        (Pipeline::Canceled, _) => infrastructure(batch, "pipeline_canceled"),
+        (Pipeline::Skipped, _) => infrastructure(batch, "pipeline_skipped"),
+        (Pipeline::Open, Some(Stuck::Person)) => Next::WaitForPeople,
+        (Pipeline::Open, None) => within_limits(batch, Next::Wait),
+    }
+}
+
+/// `next`, unless a time limit has passed.
+fn within_limits(batch: &BatchState, next: Next) -> Next {
+    batch.overdue.map_or(next, |overdue| infrastructure(batch, overdue.code()))
 }
 
 /// A BLOCKED batch changes only if its merge request was merged, or closed by a person.
@@ -187,7 +217,7 @@ pub fn infrastructure(batch: &BatchState, code: &'static str) -> Next {
 fn failed(batch: &BatchState, asked: Asked) -> Next {
     let script_runs = match asked.jobs {
         None => return Next::AskJobs,
-        Some(Jobs::Running) => return Next::Wait,
+        Some(Jobs::Running) => return within_limits(batch, Next::Wait),
         Some(Jobs::Infrastructure) => return infrastructure(batch, "jobs_not_run"),
         Some(Jobs::Script { runs }) => runs,
     };
@@ -204,7 +234,7 @@ fn failed(batch: &BatchState, asked: Asked) -> Next {
 /// Decides about a request that failed alone. A job may fail once by chance, and a pipeline that fails for every request is broken.
 fn convict(batch: &BatchState, asked: Asked, script_runs: u64) -> Next {
     if script_runs <= batch.job_retries {
-        return Next::RunAgain;
+        return within_limits(batch, Next::RunAgain);
     }
     match asked.convicted_in_a_row {
         None => Next::AskConvictions,
@@ -215,3 +245,6 @@ fn convict(batch: &BatchState, asked: Asked, script_runs: u64) -> Next {
 
 #[cfg(test)]
 mod tests;
+
+#[cfg(test)]
+mod limit_tests;

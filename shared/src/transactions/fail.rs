@@ -5,7 +5,7 @@
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
 use crate::decide::bisect::Members;
-use crate::decide::settlement::MERGE_UNCERTAIN_S;
+use crate::decide::settlement::{MERGE_UNCERTAIN_S, TARGET_CHANGED, TARGET_REWRITTEN};
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{Effect, kind};
@@ -60,8 +60,8 @@ impl Guarded for Fail {
     }
 }
 
-/// Codes of a batch that conflicts with a newer push.
-const OUTDATED: [&str; 2] = ["conflict", "needs_rebase"];
+/// Codes of a batch that no longer fits its target branch.
+const OUTDATED: [&str; 4] = ["conflict", "needs_rebase", TARGET_REWRITTEN, TARGET_CHANGED];
 
 /// Codes of a batch whose message comes from the forge. It may contain a path, and so the name of a person, of any member.
 pub const FORGE_CODES: [&str; 2] = ["commit_refused", "forge_refused"];

@@ -38,6 +38,7 @@ fn merge_request_states() -> Vec<(&'static str, MergeRequestState)> {
         ("opened, conflict", opened(false, Pipeline::Open, Some(Stuck::Conflict))),
         ("opened, needs rebase", opened(false, Pipeline::Open, Some(Stuck::NeedsRebase))),
         ("opened, waits for people", opened(false, Pipeline::Open, Some(Stuck::Person))),
+        ("opened, with another target branch", opened(false, Pipeline::Open, Some(Stuck::OtherTarget))),
         ("opened, foreign head", opened(true, Pipeline::Open, None)),
         ("locked", MergeRequestState::Locked),
         ("merged", MergeRequestState::Merged),
@@ -49,8 +50,13 @@ fn merge_request_states() -> Vec<(&'static str, MergeRequestState)> {
 }
 
 /// A script of the project failed, the pipeline of the target branch passed, and no request was convicted before.
-const ANSWERS: Asked =
-    Asked { on_target: None, jobs: Some(Jobs::Script { runs: 2 }), target: Some(Target::Green), convicted_in_a_row: Some(0) };
+const ANSWERS: Asked = Asked {
+    on_target: None,
+    start_on_target: Some(true),
+    jobs: Some(Jobs::Script { runs: 2 }),
+    target: Some(Target::Green),
+    convicted_in_a_row: Some(0),
+};
 
 fn plain(status: BatchStatus, failing: bool) -> BatchState {
     BatchState {
@@ -70,9 +76,10 @@ fn plain(status: BatchStatus, failing: bool) -> BatchState {
 /// Answers questions until the decision is an action, and returns whether Git was asked.
 fn act(batch: &BatchState, merge_request: &MergeRequestState, on_target: OnTarget, answers: Asked) -> (Next, bool) {
     let mut asked = Asked::default();
-    for _ in 0..5 {
+    for _ in 0..6 {
         match decide(batch, merge_request, asked) {
             Next::AskTarget => asked.on_target = Some(on_target),
+            Next::AskStart => asked.start_on_target = answers.start_on_target,
             Next::AskJobs => asked.jobs = answers.jobs,
             Next::AskTargetPipeline => asked.target = answers.target,
             Next::AskConvictions => asked.convicted_in_a_row = answers.convicted_in_a_row,
@@ -86,6 +93,8 @@ fn in_words(next: &Next) -> String {
     match next {
         Next::Wait => "wait".into(),
         Next::WaitForTarget => "wait for the target".into(),
+        Next::WaitForPeople => "wait for people".into(),
+        Next::WaitWithAlarm => "wait, alarm `batch_overdue`".into(),
         Next::RunAgain => "run its failed jobs again".into(),
         Next::HoldPartition => "hold the partition, then begin_fail infrastructure `pipeline_fails_everybody`".into(),
         Next::Succeed => "succeed".into(),
@@ -94,7 +103,9 @@ fn in_words(next: &Next) -> String {
         Next::Block { code } => format!("block `{code}`"),
         Next::LateMerge => "reconcile_late_merge".into(),
         Next::Ended => "nothing".into(),
-        Next::AskTarget | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => unreachable!("`act` answers every question"),
+        Next::AskTarget | Next::AskStart | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => {
+            unreachable!("`act` answers every question")
+        }
     }
 }
 
@@ -125,7 +136,8 @@ fn table() -> String {
 
 type Also = (&'static str, fn(&mut BatchState, &mut Asked));
 
-const ALSO: [Also; 8] = [
+const ALSO: [Also; 9] = [
+    ("its start commit is no longer on the target branch", |_, answers| answers.start_on_target = Some(false)),
     ("runners, quotas or the forge failed its jobs", |_, answers| answers.jobs = Some(Jobs::Infrastructure)),
     ("the target's own pipeline is red", |_, answers| answers.target = Some(Target::Red)),
     ("the target was red at our start, and has passed since", |_, answers| answers.target = Some(Target::Recovered)),

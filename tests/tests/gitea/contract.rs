@@ -34,6 +34,7 @@ on_every_forge! {
     a_failed_pipeline_merges_nothing_and_blames_the_content,
     a_foreign_head_is_not_merged,
     a_conflict_is_reported,
+    a_force_push_removes_a_commit_from_the_target,
     the_targets_own_pipelines_give_its_health,
     a_wrong_token_or_name_is_an_error_and_never_an_absence,
 }
@@ -177,6 +178,20 @@ async fn a_conflict_is_reported(kind: ForgeKind) {
     assert_eq!(tested.facts_when(&proposal, "the conflict", |facts| conflicts.contains(&facts.mergeability)).await.state, MrState::Opened);
 }
 
+async fn a_force_push_removes_a_commit_from_the_target(kind: ForgeKind) {
+    let tested = Tested::new(kind).await;
+    let is_there = async |commit: &str| tested.forge.is_on_target(&tested.project, commit).await.expect("an answer");
+    let kept = tested.head().await;
+    let dropped = tested.push("main", &[("secret.txt", Some("x"))]).await;
+    let proposal = tested.propose(1).await;
+    assert_eq!([is_there(&kept).await, is_there(&dropped).await, is_there(&proposal.head).await], [true, true, false]);
+    tested.force_push(&kept).await;
+    assert_eq!([is_there(&kept).await, is_there(&dropped).await], [true, false]);
+    tested.push("main", &[("later.txt", Some("x"))]).await;
+    assert_eq!([is_there(&kept).await, is_there(&dropped).await, is_there(&"1".repeat(40)).await], [true, false, false]);
+    assert_eq!(tested.contains(&proposal, "reader\n", None).await, Containment::No);
+}
+
 async fn the_targets_own_pipelines_give_its_health(kind: ForgeKind) {
     let tested = Tested::new(kind).await;
     let start = tested.head().await;
@@ -202,6 +217,7 @@ async fn a_wrong_token_or_name_is_an_error_and_never_an_absence(kind: ForgeKind)
         forge.target_head(&ProjectRef { target_branch: "unknown".into(), ..project.clone() }).await.err(),
         forge.existing_paths(&unknown, &tested.head().await, &[PathQuery { path: "a".into(), hash: false }]).await.err(),
         forge.observe(&unknown, "muster/default/1", None).await.err(),
+        forge.is_on_target(&ProjectRef { target_branch: "unknown".into(), ..project.clone() }, &tested.head().await).await.err(),
     ];
     assert!(errors.iter().all(|error| matches!(error, Some(ForgeError::NotFound { .. }))), "{errors:?}");
 }

@@ -1,9 +1,12 @@
 //! What people can do to a batch on Gitea, besides a close or a merge.
 
-use local::gitea::{Status, User};
-use serde_json::{Value, json};
+use std::time::{Duration, Instant};
 
-use crate::site::{Site, route, until};
+use local::gitea::{Status, TARGET_BRANCH, User};
+use serde_json::{Value, json};
+use shared::transactions::rearm::{Rearm, RepeatedEffect};
+
+use crate::site::{LIMIT, Site, route, until};
 
 #[tokio::test]
 async fn a_persons_auto_merge_is_cancelled() {
@@ -35,6 +38,33 @@ async fn a_requested_review_is_one_wait_without_a_time_limit() {
     .await;
     site.call(User::Person, "POST", &format!("{}/reviews", route(&batch)), json!({ "event": "APPROVED" })).await;
     site.end(&batch).await;
+    site.assert_landed(&["ann"]).await;
+}
+
+#[tokio::test]
+async fn a_batch_is_made_again_after_a_force_push_and_after_a_change_of_its_target() {
+    let site = Site::new().await;
+    let kept = site.repository.head(TARGET_BRANCH).await.expect("a head");
+    site.repository.push(TARGET_BRANCH, "By mistake", &[("secret.txt", Some("x"))]).await.expect("a push");
+    site.grant("ann").await;
+    let first = site.opened().await;
+    site.repository.force_push(&kept).await.expect("a push");
+    site.check().await;
+    // The merge was ordered before the force-push.
+    let _ = site.world.run(&Rearm { batch: first.id, effect: RepeatedEffect::Arm }).await;
+    until("the end of the order to merge", async || {
+        site.relay.drive_batch(first.id, Duration::ZERO, Instant::now() + LIMIT).await.expect("an answer");
+        site.world.count("outbox WHERE kind = 'arm_merge' AND delivered_at IS NULL").await == 0
+    })
+    .await;
+    site.end(&first).await;
+    let second = site.opened().await;
+    site.call(User::Person, "POST", "/branches", json!({ "new_branch_name": "release" })).await;
+    site.call(User::Person, "PATCH", &route(&second), json!({ "base": "release" })).await;
+    site.end(&second).await;
+    site.finish().await;
+    assert_eq!(site.codes().await, ["target_rewritten", "target_changed"]);
+    assert_eq!(site.repository.file(TARGET_BRANCH, "secret.txt").await.expect("a tree"), None);
     site.assert_landed(&["ann"]).await;
 }
 

@@ -12,12 +12,7 @@ const BRIEF: &str = "stat=false&verification=false";
 
 impl Git for Repository<'_> {
     async fn reachable(&self, id: &str) -> Answer<Option<Commit>> {
-        let head = self.target().await?.commit.id;
-        let route = format!("commits?sha={id}&not={head}&limit=1&files=false&{BRIEF}");
-        match self.find::<Vec<wire::Commit>>("list commits", &route).await? {
-            Some(not_on_target) if not_on_target.is_empty() => self.commit(id).await.map(Some),
-            _ => Ok(None),
-        }
+        if self.is_on_target(id).await? { self.commit(id).await.map(Some) } else { Ok(None) }
     }
 
     async fn commits_since(&self, start: &str, page: Option<&str>) -> Answer<(Vec<Commit>, Option<String>)> {
@@ -50,6 +45,15 @@ impl Repository<'_> {
             (Containment::No, Some(named)) if self.reachable(named).await?.is_some() => git::judged(self, carried, named).await,
             (found, _) => Ok(found),
         }
+    }
+
+    pub async fn is_on_target(&self, id: &str) -> Answer<bool> {
+        let head = self.target().await?.commit.id;
+        if head == id {
+            return Ok(true);
+        }
+        let route = format!("commits?sha={id}&not={head}&limit=1&files=false&{BRIEF}");
+        Ok(self.find::<Vec<wire::Commit>>("list commits", &route).await?.is_some_and(|not_on_target| not_on_target.is_empty()))
     }
 
     pub async fn commit(&self, id: &str) -> Answer<Commit> {

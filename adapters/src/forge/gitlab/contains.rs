@@ -46,7 +46,7 @@ impl Git for Repository<'_> {
 }
 
 /// The commit, if it is an ancestor of the target's head. In this case the merge base of the two is the commit itself.
-async fn reachable(client: &Client, project: &ProjectRef, id: &str) -> Result<Option<Commit>, ForgeError> {
+pub(super) async fn reachable(client: &Client, project: &ProjectRef, id: &str) -> Result<Option<Commit>, ForgeError> {
     let query = [("refs[]", id), ("refs[]", project.target_branch.as_str())];
     let reply = client.get("find a merge base", &with_query(&of_project(project, "repository/merge_base"), &query)).await?;
     match reply.status {

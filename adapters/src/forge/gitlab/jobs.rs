@@ -17,6 +17,12 @@ const SCRIPT: &str = "script_failure";
 /// Pipelines read for one verdict, at most: a child pipeline may have children.
 const MOST_PIPELINES: usize = 10;
 
+/// Statuses of a pipeline that continues without a person.
+const UNDERWAY: [&str; 5] = ["created", "waiting_for_resource", "preparing", "pending", "running"];
+
+/// The filter for failed jobs.
+const FAILED: (&str, &str) = ("scope[]", "failed");
+
 /// Reasons listed in a message, at most.
 const MOST_REASONS: usize = 10;
 
@@ -63,41 +69,59 @@ impl Job {
     }
 }
 
-/// Reads the failed jobs, including those of child pipelines. If a pipeline failed without a failed job, the statuses
-/// that other systems reported for its commit decide.
-pub(super) async fn failure(client: &Client, project: &ProjectRef, pipeline: u64) -> Result<JobFailure, ForgeError> {
-    let mut reasons = BTreeSet::new();
-    let mut runs: Option<u64> = None;
+/// The failures of a pipeline and of its child pipelines.
+#[derive(Default)]
+struct Failures {
+    /// The pipelines that have failed jobs of their own, with these jobs.
+    pipelines: Vec<(ProjectRef, u64, Vec<Job>)>,
+    /// Trigger jobs that failed without a failed child pipeline.
+    triggers: Vec<Job>,
+    /// A child pipeline runs again. GitLab updates the status of its parent a moment later.
+    has_running_child: bool,
+}
+
+/// The children of a pipeline are read only if it has no failed job of its own.
+async fn failures(client: &Client, project: &ProjectRef, pipeline: u64) -> Result<Failures, ForgeError> {
+    let mut found = Failures::default();
     let mut queue = vec![(project.clone(), pipeline)];
-    let mut looked_into = 0;
-    while let Some((project, pipeline)) = queue.pop() {
-        looked_into += 1;
-        if looked_into > MOST_PIPELINES {
-            break;
+    for _ in 0..MOST_PIPELINES {
+        let Some((project, pipeline)) = queue.pop() else { break };
+        let jobs = list(client, &project, pipeline, "jobs", &[FAILED]).await?;
+        if jobs.iter().any(Job::counts) {
+            found.pipelines.push((project, pipeline, jobs));
+            continue;
         }
-        let jobs = list(client, &project, pipeline, "jobs", false).await?;
-        if jobs.iter().any(Job::is_script) {
-            let all = list(client, &project, pipeline, "jobs", true).await?;
-            runs = runs.into_iter().chain(least_runs(&jobs, &all)).min();
-        }
-        let others = jobs.iter().filter(|job| job.counts() && !job.is_script());
-        reasons.extend(others.map(|job| job.failure_reason.clone().unwrap_or_else(|| "unknown_failure".to_owned())));
-        if !jobs.iter().any(Job::counts) {
-            for trigger in list(client, &project, pipeline, "bridges", false).await?.into_iter().filter(Job::counts) {
-                match trigger.downstream_pipeline.filter(|started| started.status == "failed") {
-                    Some(started) => {
-                        queue.push((ProjectRef { id: started.project_id.or(project.id), ..project.clone() }, started.id));
-                    }
-                    None => drop(reasons.insert(trigger.failure_reason.unwrap_or_else(|| "unknown_failure".to_owned()))),
+        for trigger in list(client, &project, pipeline, "bridges", &[]).await? {
+            match &trigger.downstream_pipeline {
+                Some(child) if trigger.status != "success" && UNDERWAY.contains(&child.status.as_str()) => found.has_running_child = true,
+                _ if !trigger.counts() => {}
+                Some(child) if child.status == "failed" => {
+                    queue.push((ProjectRef { id: child.project_id.or(project.id), ..project.clone() }, child.id));
                 }
+                _ => found.triggers.push(trigger),
             }
         }
     }
+    Ok(found)
+}
+
+/// Reads the failed jobs, including those of child pipelines. If a pipeline failed without a failed job, the statuses
+/// that other systems reported for its commit decide.
+pub(super) async fn failure(client: &Client, project: &ProjectRef, pipeline: u64) -> Result<JobFailure, ForgeError> {
+    let found = failures(client, project, pipeline).await?;
+    let mut runs: Option<u64> = None;
+    for (project, pipeline, jobs) in found.pipelines.iter().filter(|(_, _, jobs)| jobs.iter().any(Job::is_script)) {
+        let all = list(client, project, *pipeline, "jobs", &[FAILED, ("include_retried", "true")]).await?;
+        runs = runs.into_iter().chain(least_runs(jobs, &all)).min();
+    }
+    let failed = found.pipelines.iter().flat_map(|(_, _, jobs)| jobs).chain(&found.triggers).filter(|job| job.counts());
+    let reasons: BTreeSet<&str> = failed.map(|job| job.failure_reason.as_deref().unwrap_or("unknown_failure")).collect();
     match runs {
         Some(runs) => Ok(JobFailure::Script { runs }),
         None if !reasons.is_empty() => {
             Ok(JobFailure::Infrastructure { reasons: reasons.into_iter().take(MOST_REASONS).collect::<Vec<_>>().join(", ") })
         }
+        None if found.has_running_child => Ok(JobFailure::Running),
         None => without_jobs(client, project, pipeline).await,
     }
 }
@@ -137,12 +161,9 @@ async fn without_jobs(client: &Client, project: &ProjectRef, pipeline: u64) -> R
     })
 }
 
-/// The failed jobs. `kind` is `jobs` or `bridges`; `retried` includes runs that a later run of the same job replaced.
-async fn list(client: &Client, project: &ProjectRef, pipeline: u64, kind: &str, retried: bool) -> Result<Vec<Job>, ForgeError> {
-    let mut query = vec![("scope[]", "failed"), ("per_page", "100")];
-    if retried {
-        query.push(("include_retried", "true"));
-    }
+/// `kind` is `jobs` or `bridges`. Runs that a later run of the same job replaced are listed only with the filter `include_retried`.
+async fn list(client: &Client, project: &ProjectRef, pipeline: u64, kind: &str, filters: &[(&str, &str)]) -> Result<Vec<Job>, ForgeError> {
+    let query = [filters, &[("per_page", "100")]].concat();
     let reply = client.get("list jobs", &with_query(&of_project(project, &format!("pipelines/{pipeline}/{kind}")), &query)).await?;
     match reply.status {
         200 => reply.parse(),
@@ -151,8 +172,21 @@ async fn list(client: &Client, project: &ProjectRef, pipeline: u64, kind: &str, 
     }
 }
 
-/// GitLab runs each failed job again once at most, however often it is asked: a job that runs again is no longer failed.
+/// Retries the pipelines that contain the failed jobs, because the retry of a parent does not run its trigger jobs again.
 pub(super) async fn run_again(client: &Client, project: &ProjectRef, pipeline: u64) -> Result<(), ForgeError> {
+    let found = failures(client, project, pipeline).await?;
+    // A cancelled pipeline has no failed job.
+    if found.pipelines.is_empty() {
+        return retry(client, project, pipeline).await;
+    }
+    for (project, pipeline, _) in &found.pipelines {
+        retry(client, project, *pipeline).await?;
+    }
+    Ok(())
+}
+
+/// GitLab runs each failed job again once at most, however often it is asked: a job that runs again is no longer failed.
+async fn retry(client: &Client, project: &ProjectRef, pipeline: u64) -> Result<(), ForgeError> {
     let reply = client.post("run a pipeline again", &of_project(project, &format!("pipelines/{pipeline}/retry")), &json!({})).await?;
     match reply.status {
         // 409: it is already being run again.

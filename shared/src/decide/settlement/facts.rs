@@ -91,6 +91,8 @@ pub enum Stuck {
     NeedsRebase,
     /// A person must approve it, answer, or mark it as ready.
     Person,
+    /// A person has changed its target branch.
+    OtherTarget,
 }
 
 /// Git's answer to the question whether the batch's commit is on the target branch.
@@ -130,6 +132,8 @@ pub enum Target {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Asked {
     pub on_target: Option<OnTarget>,
+    /// Whether the target branch still contains the batch's start commit.
+    pub start_on_target: Option<bool>,
     pub jobs: Option<Jobs>,
     pub target: Option<Target>,
     /// Requests that were convicted one after the other before this one, without a success between them.

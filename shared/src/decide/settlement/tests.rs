@@ -8,9 +8,9 @@ const STATES: [(BatchStatus, bool); 6] = [
     (BatchStatus::Succeeded, false),
     (BatchStatus::Failed, true),
 ];
-const ANSWERS: [OnTarget; 4] = [OnTarget::Yes, OnTarget::No, OnTarget::OtherContent, OnTarget::Unknown];
+pub(super) const ANSWERS: [OnTarget; 4] = [OnTarget::Yes, OnTarget::No, OnTarget::OtherContent, OnTarget::Unknown];
 
-fn batch(status: BatchStatus, failing: bool) -> BatchState {
+pub(super) fn batch(status: BatchStatus, failing: bool) -> BatchState {
     BatchState {
         status,
         failing,
@@ -25,7 +25,7 @@ fn batch(status: BatchStatus, failing: bool) -> BatchState {
     }
 }
 
-fn merge_request_states() -> Vec<MergeRequestState> {
+pub(super) fn merge_request_states() -> Vec<MergeRequestState> {
     let mut all = vec![
         MergeRequestState::None,
         MergeRequestState::Locked,
@@ -37,7 +37,7 @@ fn merge_request_states() -> Vec<MergeRequestState> {
     ];
     for foreign_head in [false, true] {
         for pipeline in [Pipeline::Open, Pipeline::Failed, Pipeline::FailedOnTrain, Pipeline::Canceled, Pipeline::Skipped] {
-            for stuck in [None, Some(Stuck::Conflict), Some(Stuck::NeedsRebase), Some(Stuck::Person)] {
+            for stuck in [None, Some(Stuck::Conflict), Some(Stuck::NeedsRebase), Some(Stuck::Person), Some(Stuck::OtherTarget)] {
                 all.push(MergeRequestState::Opened { foreign_head, pipeline, stuck });
             }
         }
@@ -46,8 +46,13 @@ fn merge_request_states() -> Vec<MergeRequestState> {
 }
 
 /// Answers that convict a request: its script failed twice, the target is green, and no request was convicted directly before it.
-const CONVICTED: Asked =
-    Asked { on_target: None, jobs: Some(Jobs::Script { runs: 2 }), target: Some(Target::Green), convicted_in_a_row: Some(0) };
+const CONVICTED: Asked = Asked {
+    on_target: None,
+    start_on_target: Some(true),
+    jobs: Some(Jobs::Script { runs: 2 }),
+    target: Some(Target::Green),
+    convicted_in_a_row: Some(0),
+};
 
 /// Answers the questions until the decision is an action.
 fn act(batch: &BatchState, merge_request: &MergeRequestState, on_target: OnTarget) -> Next {
@@ -56,9 +61,10 @@ fn act(batch: &BatchState, merge_request: &MergeRequestState, on_target: OnTarge
 
 fn act_on(batch: &BatchState, merge_request: &MergeRequestState, answers: Asked) -> Next {
     let mut asked = Asked::default();
-    for _ in 0..5 {
+    for _ in 0..6 {
         match decide(batch, merge_request, asked) {
             Next::AskTarget => asked.on_target = answers.on_target,
+            Next::AskStart => asked.start_on_target = answers.start_on_target,
             Next::AskJobs => asked.jobs = answers.jobs,
             Next::AskTargetPipeline => asked.target = answers.target,
             Next::AskConvictions => asked.convicted_in_a_row = answers.convicted_in_a_row,
@@ -86,7 +92,10 @@ fn no_batch_is_settled_while_git_is_unavailable() {
     for (status, failing) in STATES {
         for merge_request in merge_request_states() {
             let next = act(&BatchState { overdue: Some(Overdue::Total), ..batch(status, failing) }, &merge_request, OnTarget::Unknown);
-            assert!(matches!(next, Next::Wait | Next::Ended), "{status:?} {failing} {merge_request:?}: {next:?}");
+            assert!(
+                matches!(next, Next::Wait | Next::WaitForPeople | Next::WaitWithAlarm | Next::Ended),
+                "{status:?} {failing} {merge_request:?}: {next:?}"
+            );
         }
     }
 }
@@ -174,7 +183,7 @@ fn an_unblocked_batch_gets_a_new_pipeline_run() {
 fn time_limits_stop_while_a_batch_waits_for_a_person() {
     let overdue = BatchState { overdue: Some(Overdue::Total), ..batch(BatchStatus::Running, false) };
     let held = MergeRequestState::Opened { foreign_head: false, pipeline: Pipeline::Open, stuck: Some(Stuck::Person) };
-    assert_eq!(act(&overdue, &held, OnTarget::No), Next::Wait);
+    assert_eq!(act(&overdue, &held, OnTarget::No), Next::WaitForPeople);
 }
 
 #[test]

@@ -96,6 +96,14 @@ impl Tested {
         .expect("the push works")
     }
 
+    /// A person moves the target branch to `commit`.
+    pub async fn force_push(&self, commit: &str) {
+        match &self.server {
+            Server::GitLab { .. } => drop(self.git(&["update-ref", "refs/heads/main", commit]).await),
+            Server::Gitea(repository) => repository.force_push(commit).await.expect("the push works"),
+        }
+    }
+
     pub async fn close_by_hand(&self, proposal: &Proposal) {
         match &self.server {
             Server::GitLab { stand_in, .. } => stand_in.close_as(proposal.iid, User::Person.name()).await.expect("it closes"),
