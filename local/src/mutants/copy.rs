@@ -20,6 +20,7 @@ const CRATE_ROOTS: [&str; 7] = [
     "pipeline/src/lib.rs",
     "adapters/src/lib.rs",
     "functions/admit/src/handler.rs",
+    "functions/ops/src/handler.rs",
     "functions/settle/src/handler.rs",
 ];
 
