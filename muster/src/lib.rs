@@ -7,6 +7,7 @@ mod client;
 mod commands;
 mod environment;
 mod home;
+mod input;
 mod interrupt;
 mod logs;
 mod moment;
@@ -15,18 +16,17 @@ mod page;
 pub mod problems;
 mod screen;
 pub mod serve;
+mod typed;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
-
-use clap::Parser;
 
 use commands::{Cli, Command};
 use screen::Screen;
 
 /// Runs one command line, and returns the exit code.
 pub async fn run(words: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let cli = match Cli::try_parse_from(words) {
+    let cli = match typed::parse::<Cli>(words) {
         Ok(cli) => cli,
         Err(error) => {
             let _ = error.print();

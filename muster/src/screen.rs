@@ -42,6 +42,11 @@ impl Screen {
         }
     }
 
+    /// A sentence about the work of a command. It goes to standard error, so it is no part of the result.
+    pub fn progress(&self, text: &str) {
+        let _ = writeln!(std::io::stderr(), "{}", plain(text));
+    }
+
     /// A sentence that begins with a state, in its colour.
     pub fn state(&self, text: &str) {
         if !self.json {
@@ -53,7 +58,7 @@ impl Screen {
 
     /// Rows below their headings. Other programs get tabs between the cells, and no headings.
     pub fn table(&self, headings: &[&str], rows: &[Vec<String>]) {
-        let rows: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| plain(cell)).collect()).collect();
+        let rows: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| one_line(cell)).collect()).collect();
         if !self.is_terminal {
             rows.iter().for_each(|row| put(&format!("{}\n", row.join("\t"))));
             return;
@@ -76,7 +81,7 @@ impl Screen {
         let wide = facts.iter().filter(|(_, value)| value.is_some()).map(|(name, _)| width(name)).max().unwrap_or(0);
         for (name, value) in facts {
             let Some(value) = value else { continue };
-            let value = plain(value);
+            let value = one_line(value);
             if self.is_terminal {
                 put(&format!("{}{}\n", padded(name, &self.dim(name), wide), self.coloured(&value)));
             } else {
@@ -96,9 +101,9 @@ impl Screen {
     /// A state in the colour that says whether a person has to act.
     fn coloured(&self, text: &str) -> String {
         let colour = match text.split_whitespace().next().unwrap_or_default() {
-            "MERGED" | "ACTIVE" | "SUCCEEDED" | "done" | "ok" => "32",
+            "MERGED" | "ACTIVE" | "SUCCEEDED" | "done" | "ok" | "merged" => "32",
             "WAITING" | "IN_BATCH" | "RUNNING" | "APPLYING" | "CHANGING" | "REVOKING" | "paused" => "33",
-            "FAILED" | "REJECTED" | "BLOCKED" | "refused" | "wrong" => "31",
+            "FAILED" | "REJECTED" | "BLOCKED" | "refused" | "wrong" | "failed" => "31",
             _ => return text.to_owned(),
         };
         if self.has_colour { format!("\x1b[{colour}m{text}\x1b[0m") } else { text.to_owned() }
@@ -136,13 +141,19 @@ pub fn plain(text: &str) -> String {
     text.chars().map(|c| if c.is_control() && c != '\n' { '\u{fffd}' } else { c }).collect()
 }
 
+/// A line break in a value must not look like another row.
+fn one_line(text: &str) -> String {
+    plain(&text.replace("\r\n", " ").replace('\n', " "))
+}
+
 #[cfg(test)]
 mod tests {
-    use super::plain;
+    use super::{one_line, plain};
 
     #[test]
     fn control_characters_in_user_text_are_replaced() {
         assert_eq!(plain("a\x1b[2Jb\u{9b}c\td"), "a\u{fffd}[2Jb\u{fffd}c\u{fffd}d");
         assert_eq!(plain("müller\nok"), "müller\nok");
+        assert_eq!(one_line("a\r\nb\nc\td"), "a b c\u{fffd}d");
     }
 }

@@ -23,6 +23,9 @@ const CONNECT_LIMIT: Duration = Duration::from_secs(5);
 const PATIENCE: Duration = Duration::from_secs(30);
 const FIRST_PAUSE: Duration = Duration::from_millis(300);
 
+/// Each item of a call to this path has its own idempotency key.
+pub const BATCH_PATH: &str = "/requests/batch";
+
 pub struct Client {
     http: reqwest::Client,
     profile: Profile,
@@ -45,7 +48,7 @@ impl Call<'_> {
 
     /// Whether a second identical call changes nothing more.
     fn is_repeatable(&self) -> bool {
-        self.key.is_some() || self.method != Method::POST
+        self.key.is_some() || self.method != Method::POST || self.path == BATCH_PATH
     }
 }
 

@@ -1,6 +1,5 @@
 //! Commands that request something. Each has one idempotency key, so repeated sending has one effect.
 
-use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -9,11 +8,13 @@ use reqwest::Method;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
+use super::look::given;
 use super::watch::{self, Watch};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
-use crate::moment::until;
+use crate::moment::{duration, until};
 use crate::screen::Screen;
+use crate::{input, typed};
 
 #[derive(Debug, Args)]
 pub struct Grant {
@@ -30,6 +31,9 @@ pub struct Grant {
     /// End of the access: 8h, 30d, 2027-01-31, a time with its zone, or never
     #[arg(long, value_name = "WHEN")]
     until: Option<String>,
+    /// Give the access only for this time, such as 8h or 30d; then the earlier role returns, or the access ends if it is new
+    #[arg(long = "for", value_name = "DURATION", value_parser = length, conflicts_with = "until")]
+    length: Option<String>,
     #[command(flatten)]
     asking: Asking,
 }
@@ -73,7 +77,7 @@ pub async fn grant(client: &Client, grant: Grant, screen: &Screen) -> Result<(),
     let mut body = Map::new();
     let mut attributes = Map::new();
     for pair in &grant.attributes {
-        let Some((name, value)) = pair.split_once('=').filter(|(name, _)| !name.is_empty()) else {
+        let Some((name, value)) = typed::pair(pair) else {
             return Err(Failure::new(Kind::Usage, format!("--attribute {pair} is not of the form NAME=VALUE")));
         };
         attributes.insert(name.to_owned(), json!(value));
@@ -84,7 +88,10 @@ pub async fn grant(client: &Client, grant: Grant, screen: &Screen) -> Result<(),
     if !attributes.is_empty() {
         body.insert("attributes".to_owned(), Value::Object(attributes));
     }
-    if let Some(when) = grant.until {
+    if grant.length.is_some() {
+        body.insert("temporary".to_owned(), json!(true));
+    }
+    if let Some(when) = grant.until.or(grant.length) {
         body.insert("expires_at".to_owned(), json!(until(&when).map_err(|why| Failure::new(Kind::Usage, format!("--until {why}")))?));
     }
     ask(client, "grant", grant.subject, grant.target, body, grant.asking, screen).await
@@ -98,17 +105,14 @@ fn not_blank(text: &str) -> Result<String, String> {
     if text.trim().is_empty() { Err("the value is empty".to_owned()) } else { Ok(text.to_owned()) }
 }
 
+fn length(text: &str) -> Result<String, String> {
+    duration(text).map(|_| text.to_owned())
+}
+
 /// Reads a change from a file, or from the standard input.
 fn change(path: &Path) -> Result<Value, Failure> {
     let wrong = |why: String| Failure::new(Kind::Usage, format!("--change {}: {why}", path.display()));
-    let mut text = Vec::new();
-    if path == Path::new("-") {
-        std::io::stdin().read_to_end(&mut text).map_err(|why| wrong(why.to_string()))?;
-    } else {
-        text = std::fs::read(path).map_err(|why| wrong(why.to_string()))?;
-    }
-    // Some editors write a byte order mark.
-    serde_json::from_slice(text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&text)).map_err(|why| wrong(format!("this is not JSON: {why}")))
+    serde_json::from_str(&input::unicode(path).map_err(wrong)?).map_err(|why| wrong(format!("this is not JSON: {why}")))
 }
 
 async fn ask(
@@ -148,14 +152,18 @@ async fn ask(
         None if is_new => format!("\n{target} is {new}. If it is a typing error, withdraw the request: muster withdraw {id}"),
         None => String::new(),
     };
+    let attributes = given(&body["attributes"]).map(|_| format!(" ({})", admit::csv::words(&body["attributes"])));
+    let end = given(&body["expires_at"]).map(|end| if end == "never" { " without an end".to_owned() } else { format!(" until {end}") });
+    let notice = given(&admitted["notice"]).map(|notice| format!("\n{notice}"));
+    let asked = format!("{action} {subject} {target}{}", [attributes, end, notice].into_iter().flatten().collect::<String>());
     if asking.wait {
-        screen.say(&format!("Request {id}: {action} {subject} {target}{meant}"));
+        screen.say(&format!("Request {id}: {asked}{meant}"));
         return watch::watch(client, &Watch::of(id, None::<Duration>), screen).await;
     }
     screen.answer(&admitted, |screen| {
         let again = if admitted["duplicate"] == true { " (it was requested before with the same key)" } else { "" };
         let status = admitted["status"].as_str().unwrap_or("admitted");
-        screen.say(&format!("Request {id} is {status}{again}\nFollow it: muster watch {id}{meant}"));
+        screen.say(&format!("Request {id} is {status}{again}\nAsked: {asked}\nFollow it: muster watch {id}{meant}"));
     });
     Ok(())
 }

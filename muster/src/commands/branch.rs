@@ -3,12 +3,25 @@
 use clap::Args;
 use serde_json::{Value, json};
 
-use super::look::{cells, text};
+use super::look::text;
 use super::operate::{event, with};
 use super::orders::Signed;
+use super::paged::{Parts, items};
+use super::report::{self, sentences};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
+
+const ADOPTED: Parts = Parts {
+    next: "/next",
+    numbers: &["/after/adopted", "/held", "/left", "/targets", "/vanished"],
+    lists: &["/accesses", "/unreadable", "/unmatched", "/refused"],
+};
+const COMPARED: Parts = Parts {
+    next: "/drift/next",
+    numbers: &["/drift/accesses", "/drift/differing/count", "/drift/without_access/count"],
+    lists: &["/drift/differing/accesses", "/drift/without_access/accesses", "/drift/unreadable", "/drift/unmatched"],
+};
 
 #[derive(Debug, Args)]
 pub struct Place {
@@ -37,32 +50,47 @@ impl Place {
     }
 }
 
-/// One call adopts as many accesses as its time allows, so it is repeated while it makes progress.
+/// An older server sends no `next`. It adopts as many accesses as its time allows, so the order is repeated while it makes progress.
 pub async fn adopt(client: &Client, adopt: Adopt, screen: &Screen) -> Result<(), Failure> {
     let mut adopted = 0;
     let answer = loop {
-        let mut answer = client.order(with(adopt.place.event("adopt"), &adopt.signed)).await?;
-        let more = answer["after"]["adopted"].as_u64().unwrap_or_default();
+        let event = with(adopt.place.event("adopt"), &adopt.signed);
+        let progress =
+            |sum: &Value| format!("So far {} new accesses, {} already recorded", count(&sum["after"]["adopted"]), count(&sum["held"]));
+        let mut answer = ADOPTED.order(client, event, screen, progress).await?;
+        let more = count(&answer["after"]["adopted"]);
         adopted += more;
-        if more == 0 || answer["left"].as_u64().unwrap_or_default() == 0 {
+        if answer.get("next").is_some() || more == 0 || count(&answer["left"]) == 0 {
             answer["after"]["adopted"] = json!(adopted);
             break answer;
         }
-        screen.state(&format!("{adopted} adopted, {} left", text(&answer["left"])));
+        screen.progress(&format!("{adopted} adopted, {} left", text(&answer["left"])));
     };
     screen.answer(&answer, |screen| {
-        let did = if answer["outcome"] == "dry_run" { "Nothing was changed. The command would adopt" } else { "Adopted:" };
+        let did = if adopt.signed.dry_run { "Nothing was changed. The command would adopt" } else { "Adopted:" };
         screen.say(&format!("{did} {adopted}; already recorded: {}", text(&answer["held"])));
-        accesses(&answer["accesses"], screen);
-        for why in ["refused", "unreadable"].iter().flat_map(|name| answer[*name].as_array().into_iter().flatten()) {
-            screen.say(&format!("not adopted: {}", text(why)));
+        report::accesses(&answer["accesses"], screen);
+        for (name, what) in [("targets", "New targets without accesses"), ("vanished", "Recorded accesses that are missing on the branch")]
+        {
+            if count(&answer[name]) > 0 {
+                screen.say(&format!("{what}: {}", answer[name]));
+            }
         }
+        sentences("not adopted", &answer["refused"], screen);
+        sentences("not read", &answer["unreadable"], screen);
+        sentences("no match", &answer["unmatched"], screen);
     });
-    Ok(())
+    let why = match count(&answer["left"]) {
+        0 if !items(&answer["refused"]).is_empty() => "some accesses were not adopted".to_owned(),
+        0 => return all_read(&answer),
+        left => format!("{left} accesses are not adopted yet; run the command again"),
+    };
+    Err(Failure::new(Kind::No, why).shown())
 }
 
 pub async fn drift(client: &Client, place: Place, screen: &Screen) -> Result<(), Failure> {
-    let answer = client.order(place.event("drift")).await?;
+    let progress = |sum: &Value| format!("So far {} accesses compared", count(&sum["drift"]["accesses"]));
+    let answer = COMPARED.order(client, place.event("drift"), screen, progress).await?;
     let drift = &answer["drift"];
     let [differing, without] = [&drift["differing"], &drift["without_access"]];
     screen.answer(&answer, |screen| {
@@ -71,26 +99,31 @@ pub async fn drift(client: &Client, place: Place, screen: &Screen) -> Result<(),
             text(&drift["accesses"]),
             text(&differing["count"])
         ));
-        let rows = differing["accesses"].as_array().into_iter().flatten().map(|one| cells(one, &["subject_id", "target_key", "reason"]));
-        screen.table(&["PERSON", "TARGET", "REASON"], &rows.collect::<Vec<_>>());
+        report::differing(&differing["accesses"], screen);
         screen.say(&format!("{} accesses on the branch are not recorded in Muster; `muster adopt` records them", text(&without["count"])));
-        accesses(&without["accesses"], screen);
-        for why in drift["unreadable"].as_array().into_iter().flatten() {
-            screen.say(&format!("not read: {}", text(why)));
-        }
-        if drift["is_whole"] == false {
-            screen.say("There was not enough time to check all accesses; check single targets with --target.");
-        }
+        report::accesses(&without["accesses"], screen);
+        sentences("not read", &drift["unreadable"], screen);
+        sentences("no match", &drift["unmatched"], screen);
     });
-    if differing["count"] == 0 && without["count"] == 0 {
-        return Ok(());
-    }
-    Err(Failure::new(Kind::No, "the accesses and the target branch differ").shown())
+    let why = if drift["is_whole"] == false {
+        "there was not enough time to check all accesses; check single targets with --target"
+    } else if count(&differing["count"]) + count(&without["count"]) > 0 {
+        "the accesses and the target branch differ"
+    } else {
+        return all_read(drift);
+    };
+    Err(Failure::new(Kind::No, why).shown())
 }
 
-fn accesses(list: &Value, screen: &Screen) {
-    let rows: Vec<Vec<String>> = list.as_array().into_iter().flatten().map(|one| cells(one, &["subject_id", "target_key"])).collect();
-    if !rows.is_empty() {
-        screen.table(&["PERSON", "TARGET"], &rows);
-    }
+fn all_read(answer: &Value) -> Result<(), Failure> {
+    let why = match ["unreadable", "unmatched"].map(|name| items(&answer[name]).is_empty()) {
+        [true, true] => return Ok(()),
+        [false, _] => "some files or entries cannot be read, and they may contain accesses",
+        [true, false] => "a place matches nothing on the target branch; correct the partition's places",
+    };
+    Err(Failure::new(Kind::No, why).shown())
+}
+
+fn count(number: &Value) -> u64 {
+    number.as_u64().unwrap_or_default()
 }

@@ -4,9 +4,12 @@ mod accesses;
 mod ask;
 mod branch;
 mod forget;
+mod import;
 mod look;
+mod offboard;
 mod operate;
 mod orders;
+mod paged;
 mod report;
 mod watch;
 
@@ -71,6 +74,8 @@ pub enum ClientCommand {
     Grant(ask::Grant),
     /// Ask for the removal of an access
     Revoke(ask::Revoke),
+    /// Ask for the grants and revokes of a spreadsheet
+    Import(import::Import),
     /// List the accesses at present, or at an earlier time
     Accesses(accesses::Accesses),
     /// List requests, newest first
@@ -113,6 +118,8 @@ pub enum ClientCommand {
     Adopt(branch::Adopt),
     /// Operators: compare the accesses with the target branch
     Drift(branch::Place),
+    /// Operators: end all accesses of a person, and confirm it on the target branches
+    Offboard(offboard::Offboard),
     /// Operators: replace the name of a person who has left by a pseudonym, in all tables
     Forget(forget::Forget),
     /// Operators: check the database, the queues and the forge
@@ -152,6 +159,7 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
     match command {
         ClientCommand::Grant(grant) => ask::grant(&client, grant, screen).await,
         ClientCommand::Revoke(revoke) => ask::revoke(&client, revoke, screen).await,
+        ClientCommand::Import(import) => import::import(&client, import, screen).await,
         ClientCommand::Accesses(accesses) => accesses::accesses(&client, accesses, screen).await,
         ClientCommand::List(list) => look::list(&client, list, screen).await,
         ClientCommand::Show(show) => look::show(&client, &show, screen).await,
@@ -173,6 +181,7 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Recover(recover) => operate::recover(&client, recover, screen).await,
         ClientCommand::Adopt(adopt) => branch::adopt(&client, adopt, screen).await,
         ClientCommand::Drift(place) => branch::drift(&client, place, screen).await,
+        ClientCommand::Offboard(offboard) => offboard::offboard(&client, offboard, screen).await,
         ClientCommand::Forget(forget) => forget::forget(&client, forget, screen).await,
         ClientCommand::Doctor => operate::doctor(&client, screen).await,
         ClientCommand::Audit(audit) => operate::audit(&client, audit, screen).await,

@@ -1,17 +1,20 @@
 //! Commands of operators. Commands that end a batch ask for confirmation first.
 
 use std::io::{BufRead, IsTerminal, Write};
+use std::path::Path;
 
 use clap::ValueEnum;
 use serde_json::{Map, Value, json};
 
 use super::look::{given, text};
 use super::orders::{Accept, Audit, Ending, OnBatch, Partition, Pause, Plan, Recover, Resume, Round, Signed, Target, Why};
+use super::paged::items;
 use super::report;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::moment::until;
 use crate::screen::Screen;
+use crate::{input, typed};
 
 type Done = Result<(), Failure>;
 
@@ -144,10 +147,15 @@ pub async fn audit(client: &Client, audit: Audit, screen: &Screen) -> Done {
     ];
     let answer = client.order(event("audit", &members)).await?;
     screen.answer(&answer, |screen| report::audit(&answer, screen));
-    if answer["breaches"].as_array().is_none_or(Vec::is_empty) {
+    let accesses = &answer["accesses"];
+    let why = if !items(&answer["breaches"]).is_empty() {
+        "invariants are broken; docs/RUNBOOK.md says what to do"
+    } else if !items(&accesses["differing"]).is_empty() || accesses["without_access"].as_object().is_some_and(|found| !found.is_empty()) {
+        "the accesses and the target branch differ; `muster drift` compares all of them"
+    } else {
         return Ok(());
-    }
-    Err(Failure::new(Kind::No, "invariants are broken; docs/RUNBOOK.md says what to do").shown())
+    };
+    Err(Failure::new(Kind::No, why).shown())
 }
 
 pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -> Done {
@@ -165,18 +173,35 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
         ("project", json!(set.project)),
         ("target_branch", json!(set.branch)),
         ("path_template", json!(set.path_template)),
+        ("places", json!(set.places.as_deref().map(places).transpose()?)),
         ("allowed_prefixes", prefixes),
         ("closed", json!(set.closed)),
     ];
     let mut event = event("set_partition", &members);
     for pair in &set.settings {
-        let Some((name, value)) = pair.split_once('=') else {
+        let Some((name, value)) = typed::pair(pair) else {
             return Err(Failure::new(Kind::Usage, format!("--set {pair} is not of the form NAME=VALUE")));
         };
         // Numbers and truth values keep their type; everything else is text.
         event.insert(name.to_owned(), serde_json::from_str(value).unwrap_or_else(|_| json!(value)));
     }
     order(client, event, &set.signed, screen).await
+}
+
+/// Reads a list of places, which may stand below the key `places`.
+fn places(path: &Path) -> Result<Value, Failure> {
+    let wrong = |why: String| Failure::new(Kind::Usage, format!("--places {}: {why}", path.display()));
+    let text = input::unicode(path).map_err(wrong)?;
+    // YAML's own type for values refuses a key that appears twice.
+    let yaml = || serde_yaml_ng::from_str::<serde_yaml_ng::Value>(&text).map_err(|why| format!("this is neither YAML nor JSON: {why}"));
+    let converted =
+        |yaml| serde_json::to_value(yaml).map_err(|_| "a key is not a text; put a capture such as \"{target_key}\" in quotes".to_owned());
+    let file: Value = serde_json::from_str(&text).or_else(|_| yaml().and_then(converted)).map_err(wrong)?;
+    let list = file.get("places").unwrap_or(&file);
+    if items(list).is_empty() {
+        return Err(wrong("the file has no list of places; `muster init` writes one, and --set places=null removes all".to_owned()));
+    }
+    Ok(list.clone())
 }
 
 pub async fn target(client: &Client, target: Target, screen: &Screen) -> Done {

@@ -1,5 +1,7 @@
 //! The arguments of the operators' commands.
 
+use std::path::PathBuf;
+
 use clap::{Args, Subcommand, ValueEnum};
 
 /// Reason for the audit, which also stores the caller's name
@@ -129,7 +131,7 @@ pub enum Partition {
     /// Show all partitions and their settings
     List,
     /// Create or change a partition; omitted settings do not change
-    Set(SetPartition),
+    Set(Box<SetPartition>),
 }
 
 #[derive(Debug, Args)]
@@ -145,6 +147,9 @@ pub struct SetPartition {
     /// Path of each access's file, such as access/{target_key}/{subject_id}.json
     #[arg(long, value_name = "PATH")]
     pub path_template: Option<String>,
+    /// A YAML or JSON file with the places of the accesses, as `muster init` writes it; - for the standard input
+    #[arg(long, value_name = "FILE")]
+    pub places: Option<PathBuf>,
     /// Path prefix in which requests may change files of their own; repeat the option for several prefixes
     #[arg(long = "allow", value_name = "PREFIX")]
     pub allowed_prefixes: Vec<String>,

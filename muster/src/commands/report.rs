@@ -3,6 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::look::{cells, given, lines, text};
+use super::paged::items;
 use crate::screen::Screen;
 
 /// Prints the changes of an order: the members that differ between before and after.
@@ -122,12 +123,41 @@ pub fn audit(answer: &Value, screen: &Screen) {
         let ids: Vec<String> = breach["ids"].as_array().into_iter().flatten().map(text).collect();
         screen.say(&format!("{} {}: {}", text(&breach["invariant"]), text(&breach["sentence"]), ids.join(", ")));
     }
-    for unasked in forge["unasked"].as_array().into_iter().flatten() {
-        screen.say(&format!("not checked: {}", text(unasked)));
+    let found = &answer["accesses"];
+    if let Some(count) = given(&found["looked_at"]) {
+        let differ = items(&found["differing"]).len();
+        screen.say(&format!("{count} of {} accesses compared; {differ} of them differ from the target branch", text(&found["active"])));
     }
+    differing(&found["differing"], screen);
+    for (partition, without) in found["without_access"].as_object().into_iter().flatten() {
+        let count = text(&without["count"]);
+        screen.say(&format!("{count} accesses on the branch are not recorded in Muster; `muster adopt {partition}` records them"));
+        accesses(&without["accesses"], screen);
+    }
+    sentences("not checked", &forge["unasked"], screen);
+    sentences("not checked", &found["unasked"], screen);
     if let Some(next) = given(&answer["next"]) {
         screen.say(&format!("More requests remain to be checked: muster audit --after {next}"));
     }
+}
+
+pub fn accesses(list: &Value, screen: &Screen) {
+    let rows: Vec<Vec<String>> = items(list).iter().map(|one| cells(one, &["subject_id", "target_key"])).collect();
+    if !rows.is_empty() {
+        screen.table(&["PERSON", "TARGET"], &rows);
+    }
+}
+
+pub fn differing(list: &Value, screen: &Screen) {
+    let rows: Vec<Vec<String>> = items(list).iter().map(|one| cells(one, &["subject_id", "target_key", "reason"])).collect();
+    if !rows.is_empty() {
+        screen.table(&["PERSON", "TARGET", "REASON"], &rows);
+    }
+}
+
+/// Prints each sentence of a list after the same words.
+pub fn sentences(start: &str, list: &Value, screen: &Screen) {
+    items(list).iter().for_each(|sentence| screen.say(&format!("{start}: {}", text(sentence))));
 }
 
 pub fn partitions(found: &Value, screen: &Screen) {
@@ -135,7 +165,10 @@ pub fn partitions(found: &Value, screen: &Screen) {
         let paused = given(&one["paused"]["reason"]).filter(|_| one["paused"]["holds"] == true).map(|why| format!("paused: {why}"));
         let closed = given(&one["closed_at"]).map(|_| "closed".to_owned());
         let mut row = cells(one, &["partition", "project", "target_branch"]);
-        row.push(given(&one["entry_template"]["path"]).unwrap_or_else(|| text(&one["path_template"])));
+        let mut paths: Vec<String> = items(&one["places"]).iter().map(|place| text(&place["path"])).collect();
+        paths.dedup();
+        let places = (!paths.is_empty()).then(|| paths.join(", "));
+        row.push(places.or_else(|| given(&one["entry_template"]["path"])).unwrap_or_else(|| text(&one["path_template"])));
         row.push(text(&one["max_requests"]));
         row.push(paused.or(closed).unwrap_or_default());
         row

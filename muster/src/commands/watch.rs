@@ -44,10 +44,7 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
             return end(&request, &status, screen);
         }
         let reason = given(&request["waits"]["reason"]);
-        let now = match &reason {
-            Some(reason) if status == "WAITING" => format!("{status}: {reason}"),
-            _ => format!("{status}{}", step(client, &request).await),
-        };
+        let now = state(client, &request).await;
         if now != shown {
             let estimate = match request["waits"]["about_s"].as_u64() {
                 Some(seconds) => format!(" (merged in about {})", ago(seconds)),
@@ -68,8 +65,42 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
     }
 }
 
+/// Waits until all these requests have ended, and returns them in the same order.
+pub async fn all(client: &Client, ids: &[String], timeout: Option<Duration>, screen: &Screen) -> Result<Vec<Value>, Failure> {
+    let until = timeout.map(|limit| Instant::now() + limit);
+    let (mut ended, mut shown, mut pause) = (Vec::new(), String::new(), LOOK_EVERY);
+    while let Some(id) = ids.get(ended.len()) {
+        let request = client.call(Call::get(format!("/requests/{}", encoded(id)))).await?;
+        if is_ended(&text(&request["status"])) {
+            ended.push(request);
+            continue;
+        }
+        let now = format!("{} of {} requests have ended. The next one is {}", ended.len(), ids.len(), state(client, &request).await);
+        if now != shown {
+            screen.progress(&now);
+            (shown, pause) = (now, LOOK_EVERY);
+        }
+        if until.is_some_and(|until| Instant::now() + pause > until) {
+            let message = format!("request {id} has not ended, and Muster continues with it. Run the command again to see the result");
+            return Err(Failure::new(Kind::TimeOver, message).with(request));
+        }
+        sleep(pause).await;
+        pause = (pause + LOOK_EVERY / 4).min(LOOK_EVERY_MAX);
+    }
+    Ok(ended)
+}
+
+/// The status of a request that has not ended, and what it waits for.
+async fn state(client: &Client, request: &Value) -> String {
+    let status = text(&request["status"]);
+    match given(&request["waits"]["reason"]) {
+        Some(reason) if status == "WAITING" => format!("{status}: {reason}"),
+        _ => format!("{status}{}", step(client, request).await),
+    }
+}
+
 /// FAILED counts as ended, because the request waits for a person and watching longer shows nothing new.
-fn is_ended(status: &str) -> bool {
+pub fn is_ended(status: &str) -> bool {
     !matches!(status, "WAITING" | "IN_BATCH")
 }
 

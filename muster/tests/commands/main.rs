@@ -2,9 +2,11 @@
 
 mod api;
 mod asking;
+mod branches;
 mod cloud;
 mod events;
 mod forges;
+mod importing;
 mod landing;
 mod page;
 mod running;

@@ -1,0 +1,123 @@
+//! `muster import`: requests the grants and revokes of a spreadsheet.
+
+mod dates;
+mod headings;
+mod rehearse;
+mod rows;
+mod send;
+mod sheet;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use clap::Args;
+use serde_json::json;
+
+use super::look::{given, text};
+use super::watch;
+use crate::client::Client;
+use crate::client::failure::{Failure, Kind};
+use crate::input::{self, Text};
+use crate::screen::Screen;
+use headings::{Chosen, Column};
+use rows::{Action, Outcome, Row};
+use sheet::Sheet;
+
+#[derive(Debug, Args)]
+pub struct Import {
+    /// A CSV or TSV file with the columns person, target, action, role, until and approval; - for the standard input
+    file: PathBuf,
+    /// The action of rows that have none
+    #[arg(long, ignore_case = true)]
+    action: Option<Action>,
+    /// Meaning of a heading that Muster does not know, such as Gruppe=target or Level=ignore; repeat the option for several headings
+    #[arg(long = "column", value_name = "HEADING=MEANING", value_parser = headings::chosen)]
+    columns: Vec<Chosen>,
+    /// How to read a date such as 03/04/2027 [default: its row fails]
+    #[arg(long, value_name = "ORDER")]
+    dates: Option<dates::Order>,
+    /// Request nothing, only check the rows and compare them with the accesses
+    #[arg(long)]
+    dry_run: bool,
+    /// Wait until the requests have ended
+    #[arg(long, conflicts_with = "dry_run")]
+    wait: bool,
+}
+
+pub async fn import(client: &Client, import: Import, screen: &Screen) -> Result<(), Failure> {
+    let wrong = |why: String| Failure::new(Kind::Usage, format!("{}: {why}", import.file.display()));
+    let Text { text, is_guessed } = input::read(&import.file).map_err(wrong)?;
+    let sheet = sheet::read(&text, &import.columns).map_err(wrong)?;
+    if import.action.is_none() && !sheet.columns.contains(&Column::Action) {
+        return Err(wrong("there is no column action; add one, or add --action grant or --action revoke".to_owned()));
+    }
+    let notes = notes(&sheet, is_guessed);
+    notes.iter().for_each(|note| screen.progress(note));
+    let mut rows = rows::of(&sheet, import.action, import.dates);
+    let mut done = if import.dry_run { rehearse::all(client, &mut rows, screen).await } else { send::all(client, &mut rows, screen).await };
+    if import.wait && done.is_ok() {
+        done = wait(client, &mut rows, screen).await;
+    }
+    let mut counts: BTreeMap<Outcome, usize> = BTreeMap::new();
+    rows.iter().for_each(|row| *counts.entry(row.result).or_default() += 1);
+    let answer = json!({ "dry_run": import.dry_run, "counts": counts, "notes": notes, "rows": rows, "error": done.as_ref().err().map(Failure::message) });
+    screen.answer(&answer, |screen| {
+        screen.table(
+            &["ROW", "RESULT", "ACTION", "PERSON", "TARGET", "ATTRIBUTES", "UNTIL", "REQUEST", ""],
+            &rows.iter().map(cells).collect::<Vec<_>>(),
+        );
+        let counts: String = counts.iter().map(|(result, count)| format!(", {}: {count}", words(*result))).collect();
+        screen.progress(&format!("{}Rows: {}{counts}", if import.dry_run { "Nothing was changed. " } else { "" }, rows.len()));
+    });
+    done.map_err(|failure| failure.then("The import is not finished. Run it again: it requests nothing twice.").shown())?;
+    match counts.get(&Outcome::Failed) {
+        Some(failed) => {
+            Err(Failure::new(Kind::No, format!("{failed} of {} rows failed; correct them and import the file again", rows.len())).shown())
+        }
+        None => Ok(()),
+    }
+}
+
+/// Says what was guessed or left out.
+fn notes(sheet: &Sheet, is_guessed: bool) -> Vec<String> {
+    let mut notes = Vec::new();
+    if is_guessed {
+        notes.push("The file is not Unicode, so it is read as Windows-1252. Check the names with accents.".to_owned());
+    }
+    notes.extend(sheet.title.iter().map(|line| format!("Row {} is ignored, because it is above the headings.", line.number)));
+    for (at, heading) in sheet.headings.cells.iter().enumerate().filter(|(at, _)| sheet.columns[*at] == Column::Ignored) {
+        if sheet.lines.iter().any(|line| line.cells.get(at).is_some_and(|cell| !cell.is_empty())) {
+            notes.push(format!("Column {} ({heading:?}) is ignored. --column can give it a meaning.", at + 1));
+        }
+    }
+    notes
+}
+
+async fn wait(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(), Failure> {
+    let ids: Vec<String> = rows.iter().filter_map(|row| row.operation_id.clone()).collect();
+    let ended = watch::all(client, &ids, None, screen).await?;
+    for (row, request) in rows.iter_mut().filter(|row| row.operation_id.is_some()).zip(ended) {
+        let why = given(&request["message"]).or_else(|| given(&request["code"]));
+        if request["status"] == "MERGED" {
+            row.result = Outcome::Merged;
+            row.message = why.filter(|_| !request["code"].is_null()).or(row.message.take());
+        } else {
+            row.ends(
+                Outcome::Failed,
+                format!("the request is {}{}", text(&request["status"]), why.map(|why| format!(": {why}")).unwrap_or_default()),
+            );
+        }
+    }
+    Ok(())
+}
+
+fn words(result: Outcome) -> String {
+    text(&json!(result)).replace('_', " ")
+}
+
+fn cells(row: &Row) -> Vec<String> {
+    let mut cells = vec![row.row.to_string(), words(row.result), text(&json!(row.action)), row.subject_id.clone(), row.target_key.clone()];
+    cells.push(admit::csv::words(&json!(row.attributes)));
+    cells.extend([&row.expires_at, &row.operation_id, &row.message].map(|cell| cell.clone().unwrap_or_default()));
+    cells
+}

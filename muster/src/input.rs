@@ -1,0 +1,79 @@
+//! Reads a file that a person gives to a command, in the encodings in which editors and spreadsheets save it.
+
+use std::io::Read;
+use std::path::Path;
+
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+
+const BYTES_MAX: u64 = 64 * 1024 * 1024;
+/// First bytes of the workbooks of Excel and LibreOffice.
+const WORKBOOKS: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
+
+pub struct Text {
+    pub text: String,
+    /// The file is not Unicode, so it was read as Windows-1252.
+    pub is_guessed: bool,
+}
+
+/// Reads a file, or the standard input for `-`.
+pub fn read(path: &Path) -> Result<Text, String> {
+    let source: Box<dyn Read> = if path == Path::new("-") {
+        Box::new(std::io::stdin())
+    } else {
+        Box::new(std::fs::File::open(path).map_err(|why| why.to_string())?)
+    };
+    let mut bytes = Vec::new();
+    if source.take(BYTES_MAX + 1).read_to_end(&mut bytes).map_err(|why| why.to_string())? as u64 > BYTES_MAX {
+        return Err(format!("the file is larger than {} MiB; split it", BYTES_MAX >> 20));
+    }
+    decoded(&bytes)
+}
+
+/// Reads a file of a format that is always Unicode, such as JSON or YAML.
+pub fn unicode(path: &Path) -> Result<String, String> {
+    let Text { text, is_guessed } = read(path)?;
+    if is_guessed { Err("the file is not Unicode; save it as UTF-8".to_owned()) } else { Ok(text) }
+}
+
+pub fn decoded(bytes: &[u8]) -> Result<Text, String> {
+    if WORKBOOKS.iter().any(|start| bytes.starts_with(start)) {
+        return Err("this is a workbook or an archive, not text; save a sheet as CSV".to_owned());
+    }
+    let (encoding, mark) = Encoding::for_bom(bytes).unwrap_or_else(|| (guessed(bytes), 0));
+    match encoding.decode_without_bom_handling_and_without_replacement(&bytes[mark..]).filter(|text| !text.contains('\0')) {
+        Some(text) => Ok(Text { text: text.into_owned(), is_guessed: encoding == WINDOWS_1252 }),
+        None => Err(format!("the file is not valid {} text; save it as UTF-8", encoding.name())),
+    }
+}
+
+/// The encoding of a file without a byte order mark.
+fn guessed(bytes: &[u8]) -> &'static Encoding {
+    match bytes {
+        [_, 0, ..] => UTF_16LE,
+        [0, ..] => UTF_16BE,
+        // One letter in UTF-8 is enough: as Windows-1252 it would become two wrong letters of a name.
+        _ if bytes.is_ascii() || bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii()) => UTF_8,
+        _ => WINDOWS_1252,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::decoded;
+
+    #[test]
+    fn every_usual_encoding_gives_the_same_text() {
+        let text = "name\r\nmüller\r\n";
+        let utf_16 = |text: &str, bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
+        let mut files = vec![b"name\r\nm\xfcller\r\n".to_vec()];
+        for text in [text.to_owned(), format!("\u{feff}{text}")] {
+            files.extend([utf_16(&text, u16::to_le_bytes), utf_16(&text, u16::to_be_bytes), text.into_bytes()]);
+        }
+        for (at, file) in files.iter().enumerate() {
+            assert_eq!(decoded(file).map(|read| (read.text, read.is_guessed)), Ok((text.to_owned(), at == 0)), "{file:?}");
+        }
+        for (file, cause) in [(&b"m\xc3\xbcller m\xfcller"[..], "not valid UTF-8"), (b"PK\x03\x04", "as CSV"), (b"\xff\xfen", "UTF-16LE")] {
+            assert!(decoded(file).is_err_and(|why| why.contains(cause)), "{file:?}");
+        }
+    }
+}

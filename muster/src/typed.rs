@@ -1,0 +1,85 @@
+//! Cleans the values of the command line. A script with Windows line ends, or a pasted cell, adds characters that nobody sees.
+
+use std::ffi::OsString;
+
+use clap::error::ErrorKind;
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Command, CommandFactory, FromArgMatches};
+
+/// Arguments that may have several lines: a reason, and settings such as a template or a JSON value.
+const WITH_LINES: [&str; 2] = ["reason", "settings"];
+
+/// Parses a command line without the white space around its values. A control character inside a value is an error.
+pub fn parse<T: CommandFactory + FromArgMatches>(words: impl IntoIterator<Item = OsString>) -> Result<T, clap::Error> {
+    let mut command = T::command();
+    let matches = command.try_get_matches_from_mut(words.into_iter().map(trimmed_word))?;
+    match problem(&command, &matches) {
+        Some(problem) => Err(clap::Error::raw(ErrorKind::InvalidValue, format!("{problem}\n"))),
+        None => T::from_arg_matches(&matches),
+    }
+}
+
+/// The text without white space and invisible spaces around it.
+pub fn trimmed(text: &str) -> &str {
+    text.trim_matches(|one: char| one.is_whitespace() || matches!(one, '\u{feff}' | '\u{200b}'))
+}
+
+/// Splits `NAME=VALUE`.
+pub fn pair(text: &str) -> Option<(&str, &str)> {
+    text.split_once('=').map(|(name, value)| (trimmed(name), trimmed(value))).filter(|(name, _)| !name.is_empty())
+}
+
+/// Names the first control character of the text. The text itself is not repeated, because it may be a secret.
+pub fn control_in(text: &str) -> Option<String> {
+    let found = text.chars().find(|one| one.is_control())?;
+    Some(match found {
+        '\n' | '\r' => "a line break".to_owned(),
+        '\t' => "a tab".to_owned(),
+        other => format!("the control character U+{:04X}", u32::from(other)),
+    })
+}
+
+fn trimmed_word(word: OsString) -> OsString {
+    let Some(text) = word.to_str().map(trimmed) else { return word };
+    match pair(text).filter(|_| text.starts_with("--")) {
+        Some((option, value)) => format!("{option}={value}").into(),
+        None => text.into(),
+    }
+}
+
+fn problem(command: &Command, matches: &ArgMatches) -> Option<String> {
+    let here = command.get_arguments().find_map(|argument| {
+        let id = argument.get_id().as_str();
+        let mut values = matches.try_get_raw(id).ok()?.filter(|_| matches.value_source(id) == Some(ValueSource::CommandLine))?;
+        let allowed: &[char] = if WITH_LINES.contains(&id) { &['\n', '\r', '\t'] } else { &[] };
+        let found = values.find_map(|value| control_in(&value.to_string_lossy().replace(allowed, "")))?;
+        Some(format!("the value for '{argument}' contains {found}; remove it"))
+    });
+    here.or_else(|| matches.subcommand().and_then(|(name, matches)| problem(command.find_subcommand(name)?, matches)))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::commands::Cli;
+
+    fn parsed(words: &[&str]) -> Result<String, String> {
+        let words = std::iter::once(&"muster").chain(words).map(Into::into);
+        super::parse::<Cli>(words).map(|cli| format!("{cli:?}")).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn every_word_is_trimmed_and_may_not_contain_a_control_character() {
+        let clean = ["grant", "ann", "db", "--role", "reader", "--priority", "3", "--approval=T 1", "--url", "http://muster", "--wait"];
+        assert!(parsed(&clean).is_ok());
+        for at in 0..clean.len() {
+            let with = |word: &str| parsed(&[&clean[..at], &[word], &clean[at + 1..]].concat());
+            for padded in [format!("{}\r", clean[at]), format!("\u{feff} {}\u{a0}\n", clean[at].replace('=', "= "))] {
+                assert_eq!(with(&padded), parsed(&clean), "{padded:?}");
+            }
+            assert!(with(&format!("{}\x1bx", clean[at])).is_err(), "{}", clean[at]);
+        }
+        let refused = parsed(&["grant", "ann", "db", "--role", "read\rer"]);
+        assert_eq!(refused, Err("error: the value for '--role <ROLE>' contains a line break; remove it\n".to_owned()));
+        assert!(parsed(&["partition", "set", "p", "-m", "two\nlines", "--set", "entry_template={\n}"]).is_ok());
+    }
+}

@@ -1,0 +1,85 @@
+//! Commands that read the target branch: `adopt`, `drift`, `audit` and `offboard`.
+
+use muster_tests::journey::Journey;
+use serde_json::json;
+
+use crate::running::{Done, Server};
+
+const PLACES: &str = "\u{feff}places:\r\n- path: teams/{target_key}.yaml\r\n  at: ['{role:leads|members}']\r\n";
+
+async fn push(journey: &Journey, path: &str, text: Option<&str>) {
+    journey.forge.push_as("kim", "main", &[(path, text)], "Change by hand").await.expect("the push is accepted");
+}
+
+async fn set_places(server: &Server, text: &str) -> Done {
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&file, text).expect("it can be written");
+    let path = file.path().to_str().expect("a path of plain letters");
+    server.run(&["partition", "set", "default", "--places", path, "--allow", "teams/", "-m", "our layout"]).await
+}
+
+#[track_caller]
+fn expect(done: Done, code: i32, words: &str) {
+    assert!(done.code == Some(code) && format!("{}{}", done.out, done.err).contains(words), "{code}, {words}: {done:?}");
+}
+
+#[tokio::test]
+async fn audit_and_drift_fail_until_the_accesses_and_the_branch_agree() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    push(&journey, "access/db/ann.json", Some("{}\n")).await;
+    for command in ["audit", "drift"] {
+        expect(server.run(&[command]).await, 1, "ann\tdb");
+    }
+    expect(server.run(&["adopt", "-m", "given by hand"]).await, 0, "Adopted: 1");
+    for command in ["audit", "drift"] {
+        expect(server.run(&[command]).await, 0, "0 of them differ");
+    }
+    push(&journey, "access/db/ann.json", None).await;
+    for command in ["drift", "audit"] {
+        expect(server.run(&[command]).await, 1, "ann\tdb\t");
+    }
+    for (text, cause) in [("", "no list of places"), ("[", "neither YAML nor JSON"), ("- at: [{target_key}: 1, {[a]: b}]", "in quotes")] {
+        expect(set_places(&server, text).await, 2, cause);
+    }
+}
+
+#[tokio::test]
+async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    expect(set_places(&server, PLACES).await, 0, "done");
+    expect(server.run(&["partition", "list"]).await, 0, "\tteams/{target_key}.yaml\t");
+    expect(server.run(&["drift"]).await, 1, "no match: ");
+    push(&journey, "teams/core.yaml", Some("# ann has the spare key\nleads: []\nmembers: [ann, ben]\n")).await;
+    push(&journey, "teams/broken.yaml", Some("members: [ann\n")).await;
+    expect(server.run(&["adopt", "-m", "given by hand"]).await, 1, "not read: teams/broken.yaml");
+    expect(server.run(&["drift"]).await, 1, "not read: teams/broken.yaml");
+    expect(server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await, 1, "not read: teams/broken.yaml");
+
+    // Muster has no record of this entry.
+    push(&journey, "teams/broken.yaml", Some("members: [ann, cy]\n")).await;
+    expect(server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await, 0, "would revoke: 2");
+    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 0, "other mention in default: teams/core.yaml:1");
+    assert_eq!(journey.file_on_main("teams/broken.yaml").as_deref(), Some("members: [cy]"));
+    assert_eq!(journey.file_on_main("teams/core.yaml").as_deref(), Some("# ann has the spare key\nleads: []\nmembers: [ben]"));
+    let again = server.run(&["--json", "offboard", "ann", "-m", "left"]).await;
+    assert_eq!((again.code, &again.json()["outcome"], &again.json()["entries"]), (Some(0), &json!("already"), &json!([])), "{again:?}");
+}
+
+#[tokio::test]
+async fn a_grant_for_some_time_says_what_happens_at_its_end() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    expect(server.run(&["grant", "ann", "db", "--for", "never"]).await, 2, "not a duration");
+    expect(server.run(&["grant", "ann", "db", "--for", "8h", "--until", "8h"]).await, 2, "cannot be used with");
+    let mut notices = Vec::new();
+    for (subject, option) in [("ann", "--for"), ("ben", "--until")] {
+        expect(server.run(&["grant", subject, "db", "--role", "reader", "--wait"]).await, 0, "MERGED");
+        let asked = server.run(&["grant", subject, "db", "--role", "admin", option, "8h"]).await;
+        let notice = asked.out.lines().skip_while(|line| !line.contains("(role: admin) until 20")).nth(1).map(str::to_owned);
+        notices.push(notice.filter(|line| !line.starts_with("Follow it")).unwrap_or_else(|| panic!("no notice: {asked:?}")));
+    }
+    let words = |notice: &String| notice.replace("ann", "").replace("ben", "").replace(|one: char| one.is_ascii_digit(), "");
+    assert_ne!(words(&notices[0]), words(&notices[1]));
+}

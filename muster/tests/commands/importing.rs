@@ -1,0 +1,70 @@
+//! `muster import`.
+
+use muster_tests::journey::Journey;
+use serde_json::Value;
+
+use crate::running::{Done, Server};
+
+const SHEET: &str = "\u{feff}Changes in May;;;;\r\n\r\nE-Mail;Team;Action;Role;Valid until\r\n\
+    ann@example.com;db;grant;reader;31.01.2097\r\n\
+    ben@example.com;db;grant;;\r\n\
+    Ben@example.com;db;revoke;;\r\n\
+    cy@example.com;db;revoke;;\r\n\
+    cy@example.com;db;Add; admin ;\r\n\
+    dan@example.com;db;grant;;03/04/2097\r\n\
+    eve@example.com;db;revoke;;\r\n";
+
+async fn import(server: &Server, text: &str, options: &[&str]) -> Done {
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&file, text).expect("it can be written");
+    server.run(&[&["import", file.path().to_str().expect("a path of plain letters"), "--json"], options].concat()).await
+}
+
+fn results(done: &Done) -> String {
+    let rows = done.json()["rows"].as_array().cloned().unwrap_or_else(|| panic!("{done:?}"));
+    rows.iter().map(|row| format!("{} {}", row["row"], row["result"].as_str().expect("a result"))).collect::<Vec<_>>().join(", ")
+}
+
+#[tokio::test]
+async fn a_repeated_import_requests_only_what_is_missing() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    let requests = async || server.run(&["--json", "list"]).await.json().as_array().map(Vec::len);
+    let check = async |options: &[&str], ann: &str, cy: &str| {
+        let done = import(&server, SHEET, options).await;
+        let expected = format!("4 {ann}, 5 skipped, 6 unchanged, 7 skipped, 8 {cy}, 9 failed, 10 failed");
+        assert_eq!((done.code, results(&done)), (Some(1), expected), "{done:?}");
+    };
+    check(&["--dry-run"], "would_request", "would_request").await;
+    assert_eq!(requests().await, Some(0));
+
+    // An interrupted import has sent only its first row.
+    assert_eq!(server.run(&["pause", "-m", "keep the requests waiting"]).await.code, Some(0));
+    let first = import(&server, &SHEET.split_inclusive('\n').take(4).collect::<String>(), &[]).await;
+    assert_eq!((first.code, results(&first).as_str()), (Some(0), "4 requested"));
+    check(&["--dry-run"], "under_way", "would_request").await;
+    check(&[], "under_way", "requested").await;
+    assert_eq!(server.run(&["resume", "-m", "go on"]).await.code, Some(0));
+    let waited = import(&server, SHEET, &["--wait"]).await;
+    assert_eq!(waited.json()["counts"]["failed"], 2, "{waited:?}");
+    let file = |name: &str| journey.file_on_main(&format!("access/db/{name}%40example.com.json"));
+    let content = |name: &str| serde_json::from_str::<Value>(&file(name).expect("its file")).expect("JSON");
+    assert_eq!(
+        (&content("cy")["attributes"]["role"], &content("ann")["expires_at"]),
+        (&"admin".into(), &"2097-02-01T00:00:00.000000Z".into())
+    );
+    check(&["--dry-run"], "unchanged", "unchanged").await;
+    check(&[], "unchanged", "unchanged").await;
+    assert_eq!(requests().await, Some(2));
+
+    // The merged request of a row does not hide that its access has ended since.
+    let export = server.run(&["accesses", "--csv", "--subject", "cy@example.com"]).await.out;
+    assert_eq!(import(&server, &export, &[]).await.code, Some(2), "the file has no action");
+    for (action, result) in [("grant", "2 unchanged"), ("revoke", "2 merged"), ("revoke", "2 unchanged")] {
+        assert_eq!(results(&import(&server, &export, &["--action", action, "--wait"]).await), result);
+    }
+    assert_eq!(file("cy"), None);
+    check(&["--wait"], "unchanged", "merged").await;
+    assert!(file("cy").is_some());
+    assert_eq!(server.end().await, Some(0));
+}
