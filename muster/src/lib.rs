@@ -40,6 +40,7 @@ pub async fn run(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Token(options) => return exit_code(commands::token(&options)),
         Command::Completions { shell } => return exit_code(commands::completions(shell)),
         Command::Man { folder } => return exit_code(commands::manual(&folder)),
+        Command::Init(options) => commands::init(&options, &screen),
         Command::Client(command) => Box::pin(commands::call(&cli.connection, command, &screen)).await,
     };
     match done {

@@ -5,6 +5,7 @@ mod ask;
 mod branch;
 mod forget;
 mod import;
+mod init;
 mod look;
 mod offboard;
 mod operate;
@@ -25,6 +26,7 @@ use crate::page::PageOptions;
 use crate::screen::{Screen, put};
 use crate::serve::ServeOptions;
 use crate::serve::sign_in::tokens::{Token, new_secret};
+pub use init::init;
 
 const EXIT_CODES: &str = "\
 Exit codes:
@@ -53,6 +55,8 @@ pub struct Cli {
 pub enum Command {
     /// Run Muster: the API, rounds, sweeps and settlements in one process
     Serve(ServeOptions),
+    /// Find the accesses in a checkout of your repository, and propose places for them
+    Init(init::Init),
     /// Update a database to the schema of this version
     Migrate(MigrateOptions),
     /// Make an API token, and its entry for the configuration of `muster serve`

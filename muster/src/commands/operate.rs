@@ -111,15 +111,15 @@ pub(super) async fn agreed(what: &str, question: impl AsyncFnOnce() -> Result<St
     if !std::io::stdin().is_terminal() {
         return Err(Failure::new(Kind::Usage, format!("{what}, and there is no terminal to confirm it: add --yes")));
     }
-    let question = question().await?;
+    if is_confirmed(&question().await?) { Ok(()) } else { Err(Failure::new(Kind::No, "nothing was done")) }
+}
+
+pub(super) fn is_confirmed(question: &str) -> bool {
     let mut terminal = std::io::stderr();
-    let _ = write!(terminal, "{}? [y/N] ", crate::screen::plain(&question)).and_then(|()| terminal.flush());
+    let _ = write!(terminal, "{}? [y/N] ", crate::screen::plain(question)).and_then(|()| terminal.flush());
     let mut typed = String::new();
     let read = std::io::stdin().lock().read_line(&mut typed);
-    if read.is_ok() && matches!(typed.trim().to_lowercase().as_str(), "y" | "yes") {
-        return Ok(());
-    }
-    Err(Failure::new(Kind::No, "nothing was done"))
+    read.is_ok() && matches!(typed.trim().to_lowercase().as_str(), "y" | "yes")
 }
 
 pub async fn recover(client: &Client, recover: Recover, screen: &Screen) -> Done {

@@ -9,5 +9,6 @@ mod forges;
 mod importing;
 mod landing;
 mod page;
+mod proposing;
 mod running;
 mod signing_in;

@@ -1,0 +1,153 @@
+//! `muster init`: proposes places for the accesses of a checkout. It calls no server.
+
+mod checkout;
+mod families;
+mod lists;
+mod matches;
+mod naming;
+mod propose;
+mod words;
+
+use std::collections::BTreeSet;
+use std::fs::OpenOptions;
+use std::io::{IsTerminal, Write};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use serde_json::{Value, json};
+
+use super::look::text;
+use super::operate::is_confirmed;
+use crate::client::failure::{Failure, Kind};
+use crate::screen::Screen;
+use checkout::Checkout;
+use matches::Matches;
+
+/// The members of a place, in the order in which people read them.
+const MEMBERS: [&str; 10] = ["path", "format", "at", "entry", "value", "target", "role", "requires", "except", "leavers"];
+/// Sentences of one kind that are printed for a place. `--json` has all.
+const SHOWN_MAX: usize = 10;
+
+#[derive(Debug, Args)]
+pub struct Init {
+    /// The root of a checkout of your repository
+    #[arg(default_value = ".")]
+    folder: PathBuf,
+    /// The file for the places
+    #[arg(long, short, value_name = "FILE", default_value = "muster-places.yaml")]
+    output: PathBuf,
+    /// Accept all proposed places without a question
+    #[arg(long, short)]
+    yes: bool,
+    /// Replace the file if it exists
+    #[arg(long)]
+    force: bool,
+}
+
+pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
+    let wrong = |path: &Path, why: String| Failure::new(Kind::Usage, format!("{}: {why}", path.display()));
+    let asks = !init.yes && screen.is_terminal() && std::io::stdin().is_terminal();
+    if (asks || init.yes) && !init.force && init.output.exists() {
+        return Err(wrong(&init.output, "the file exists; name another one with --output, or replace it with --force".to_owned()));
+    }
+    let checkout = Checkout::open(&init.folder).map_err(|why| wrong(&init.folder, why.to_string()))?;
+    let (found, left_out) = survey(&checkout);
+    let (mut accepted, mut has_required) = (Vec::new(), true);
+    for (at, one) in found.iter().enumerate() {
+        let requires = one.place.get("requires").is_some();
+        if requires && !has_required {
+            screen.say(&format!("Place {} is left out, because it requires a place that you declined.\n", at + 1));
+            continue;
+        }
+        screen.say(&format!("Place {} of {}\n{}", at + 1, found.len(), described(one)));
+        let is_accepted = !asks || is_confirmed("Use this place");
+        has_required = requires || is_accepted;
+        accepted.extend(is_accepted.then(|| one.place.clone()));
+    }
+    left_out.iter().for_each(|sentence| screen.say(&format!("left out: {sentence}")));
+    let writes = (asks || init.yes) && !accepted.is_empty();
+    let mut next = Vec::new();
+    if writes {
+        let file = OpenOptions::new().write(true).create_new(!init.force).create(true).truncate(true).open(&init.output);
+        let content = format!("places:\n{}", accepted.iter().map(yaml).collect::<String>());
+        file.and_then(|mut file| file.write_all(content.as_bytes())).map_err(|why| wrong(&init.output, why.to_string()))?;
+        next = commands(&accepted, &init.output);
+    }
+    let output = writes.then(|| init.output.display().to_string());
+    let answer = json!({ "proposals": found, "left_out": left_out, "places": accepted, "output": output, "next": next });
+    screen.answer(&answer, |screen| {
+        screen.say(&match &output {
+            Some(output) => format!("Wrote {output}. Next, with the name and the branch of your project:\n  {}", next.join("\n  ")),
+            None if found.is_empty() => format!("No list of accesses was found in {} files. Nothing was written.", checkout.paths.len()),
+            None if asks => "No place was accepted. Nothing was written.".to_owned(),
+            None => "Nothing was written. Confirm the places on a terminal, or accept all with --yes.".to_owned(),
+        });
+    });
+    Ok(())
+}
+
+/// The places that match entries, and sentences about everything else that looks like accesses.
+fn survey(checkout: &Checkout) -> (Vec<Matches>, Vec<String>) {
+    let proposed = propose::places(checkout);
+    let (mut found, mut left_out) = (Vec::new(), checkout.unlisted.clone());
+    for (why, paths) in &proposed.left_out {
+        let more = if paths.len() > 1 { format!(" and {} more", paths.len() - 1) } else { String::new() };
+        left_out.extend(paths.first().map(|first| format!("{first}{more}: {why}")));
+    }
+    let mut has_required = true;
+    for place in proposed.places {
+        let (name, requires) = (format!("{} at {}", text(&place["path"]), place["at"]), place.get("requires").is_some());
+        let before = found.len();
+        match matches::of(checkout, place) {
+            _ if requires && !has_required => left_out.push(format!("{name}: it requires a place that is left out")),
+            Ok(matches) if matches.entries > 0 => found.push(matches),
+            Ok(matches) => left_out.extend(matches.removed().iter().chain(matches.unreadable.first()).map(|why| format!("{name}: {why}"))),
+            Err(why) => left_out.push(format!("{name}: {why}")),
+        }
+        has_required = if requires { has_required } else { found.len() > before };
+    }
+    (found, left_out)
+}
+
+fn described(found: &Matches) -> String {
+    let Matches { place, files, targets, entries, examples, unreadable } = found;
+    let mut lines = vec![format!("files: {files}, targets: {targets}, entries: {entries}")];
+    for one in examples {
+        let attributes = Some(admit::csv::words(&one["attributes"])).filter(|words| !words.is_empty()).map(|words| format!(" ({words})"));
+        let [subject, target, path] = ["subject_id", "target_key", "path"].map(|name| text(&one[name]));
+        lines.push(format!("example: {subject} has {target}{} in {path}", attributes.unwrap_or_default()));
+    }
+    lines.extend(found.removed().iter().map(|sentence| format!("note: {sentence}")));
+    lines.extend(unreadable.iter().take(SHOWN_MAX).map(|sentence| format!("not read: {sentence}")));
+    lines.extend((unreadable.len() > SHOWN_MAX).then(|| format!("not read: {} more; --json lists all", unreadable.len() - SHOWN_MAX)));
+    format!("{}\n  {}\n", yaml(place), lines.join("\n  "))
+}
+
+/// An item of a YAML list. Its values are written as JSON, which is also YAML.
+fn yaml(place: &Value) -> String {
+    let members: Vec<String> = MEMBERS.iter().filter_map(|name| Some(format!("{name}: {}", place.get(name)?))).collect();
+    format!("  - {}\n", members.join("\n    "))
+}
+
+fn commands(places: &[Value], output: &Path) -> Vec<String> {
+    let prefix = |place: &Value| {
+        let path = text(&place["path"]);
+        path.find(['{', '*']).map_or(path.clone(), |at| path[..path[..at].rfind('/').map_or(0, |slash| slash + 1)].to_owned())
+    };
+    let all: BTreeSet<String> = places.iter().map(prefix).collect();
+    let covers = |outer: &String, inner: &String| outer != inner && inner.starts_with(outer) && (outer.is_empty() || outer.ends_with('/'));
+    let needed = all.iter().filter(|inner| !all.iter().any(|outer| covers(outer, inner)));
+    let allowed: String = needed.map(|prefix| format!(" --allow {}", quoted(prefix))).collect();
+    let file = quoted(&output.display().to_string());
+    vec![
+        format!("muster partition set default --project OWNER/NAME --branch main --places {file}{allowed} --reason 'Set the places'"),
+        "muster adopt --dry-run --reason 'Record the existing accesses'".to_owned(),
+        "muster adopt --reason 'Record the existing accesses'".to_owned(),
+    ]
+}
+
+/// One word for a shell.
+fn quoted(word: &str) -> String {
+    let is_plain = !word.is_empty() && word.chars().all(|one| one.is_alphanumeric() || "/._-".contains(one));
+    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', "'\\''")) }
+}

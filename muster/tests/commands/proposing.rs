@@ -1,0 +1,98 @@
+//! `muster init`.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use places::Places;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::running::{Done, muster, run};
+
+fn checkout<'f>(files: impl IntoIterator<Item = (&'f str, &'f str)>) -> TempDir {
+    let folder = tempfile::tempdir().expect("a folder");
+    for (path, text) in files {
+        let path = folder.path().join(path);
+        std::fs::create_dir_all(path.parent().expect("a folder")).and_then(|()| std::fs::write(path, text)).expect("it can be written");
+    }
+    folder
+}
+
+async fn init(folder: &Path, options: &[&str]) -> Done {
+    let mut command = muster(&[&["init"], options].concat());
+    command.current_dir(folder);
+    run(command).await
+}
+
+fn written(folder: &Path) -> Option<Value> {
+    let text = std::fs::read_to_string(folder.join("muster-places.yaml")).ok()?;
+    Some(serde_yaml_ng::from_str::<Value>(&text).expect("YAML")["places"].take())
+}
+
+#[tokio::test]
+async fn the_proposed_places_find_the_accesses_of_every_layout() {
+    let cases = std::fs::read_to_string(local::places::checkout().join("places/tests/cases.json")).expect("the cases");
+    let cases: Value = serde_json::from_str(&cases).expect("JSON");
+    let cases = cases.get("cases").unwrap_or(&cases).as_array().expect("a list");
+    assert!(cases.len() >= 21);
+    let text = |value: &Value| value.as_str().expect("a text").to_owned();
+    // A target may have another prefix than in the case.
+    let access = |subject: String, target: String| (subject, target.rsplit('/').next().map(str::to_owned));
+    for case in cases {
+        let files = case["files"].as_object().expect("a map").iter().map(|(path, text)| (path.as_str(), text.as_str().expect("a text")));
+        let folder = checkout(files.clone());
+        let done = init(folder.path(), &["--yes"]).await;
+        let places = Places::parse(&written(folder.path()).unwrap_or_default()).unwrap_or_else(|why| panic!("{why:?}: {done:?}"));
+        let entries = files.flat_map(|(path, text)| places.read(path, text).entries);
+        let found: BTreeSet<_> = entries.map(|entry| access(entry.access.subject, entry.access.target)).collect();
+        let listed = case["accesses"].as_array().expect("a list").iter().map(|one| access(text(&one["subject"]), text(&one["target"])));
+        assert_eq!(found, listed.collect(), "{}: {done:?}", case["name"]);
+    }
+}
+
+#[tokio::test]
+async fn removed_accounts_and_unreadable_files_are_named_and_no_file_is_replaced() {
+    let folder = checkout([
+        ("teams/core.yaml", "members: [ann, ben]\nalumni: [old1]\nbanned_users: [old2]\n"),
+        ("teams/data.yaml", "members: [cy]\n"),
+        ("teams/absent.yaml", "members: [old3]\n"),
+        ("teams/broken.yaml", "members: [ann\n"),
+        ("teams/archive/web.yaml", "members: [old4]\n"),
+        ("repos/core.yaml", "members: [dan]\n"),
+    ]);
+    let shown = init(folder.path(), &[]).await;
+    for words in ["files: 2, targets: 2, entries: 3", "not read: teams/broken.yaml", "\"alumni\" looks", "\"banned_users\" looks", "\"absent\" looks", "\"archive\" look"] {
+        assert!(shown.code == Some(0) && shown.out.contains(words), "{words}: {shown:?}");
+    }
+    assert_eq!(written(folder.path()), None, "nobody has confirmed the places");
+    let answer = init(folder.path(), &["--yes", "--json"]).await.json();
+    let places = json!([
+        { "path": "teams/{target_key}.yaml", "at": ["members"], "except": ["absent"], "leavers": { "at": ["alumni"] } },
+        { "path": "repos/{file}.yaml", "at": ["members"], "target": "repos/{file}" },
+    ]);
+    assert_eq!((&answer["places"], written(folder.path())), (&places, Some(places.clone())));
+    assert!(answer["next"][0].as_str().is_some_and(|next| next.contains("--places muster-places.yaml --allow repos/ --allow teams/ ")), "{answer}");
+    std::fs::write(folder.path().join("muster-places.yaml"), "places: mine").expect("it can be written");
+    assert_eq!((init(folder.path(), &["--yes"]).await.code, written(folder.path())), (Some(2), Some(json!("mine"))));
+    assert_eq!((init(folder.path(), &["--yes", "--force"]).await.code, written(folder.path())), (Some(0), Some(places)));
+}
+
+#[tokio::test]
+async fn a_checkout_without_accesses_gets_no_place() {
+    let folder = checkout([
+        ("Cargo.toml", "[workspace]\nmembers = [\"shared\", \"edits\"]\n"),
+        ("package.json", "{\"maintainers\": [{\"email\": \"ann@example.com\"}]}"),
+        ("compose.yaml", "services:\n  db:\n    user: root\n    ports: ['80:80']\n    depends_on: [cache]\n"),
+        ("alerts.yaml", "recipients: [ann@example.com]\n"),
+        ("requirements.txt", "requests\nflask\n"),
+        ("LICENSE", "Written by ann@example.com\n"),
+        ("logo", "\0\x01ann@example.com"),
+        (".git/teams/core.yaml", "members: [ann]\n"),
+    ]);
+    let outside = checkout([("core.yaml", "members: [ann]\n")]);
+    std::os::unix::fs::symlink(outside.path(), folder.path().join("teams")).expect("a link");
+    std::os::unix::fs::symlink(outside.path().join("core.yaml"), folder.path().join("core.yaml")).expect("a link");
+    let done = init(folder.path(), &["--yes", "--json"]).await;
+    assert_eq!((done.code, &done.json()["proposals"], written(folder.path())), (Some(0), &json!([]), None), "{done:?}");
+    assert_eq!(init(folder.path(), &["missing"]).await.code, Some(2));
+}
