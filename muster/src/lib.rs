@@ -7,6 +7,7 @@ mod client;
 mod commands;
 mod environment;
 mod home;
+mod input;
 mod interrupt;
 mod logs;
 mod moment;
@@ -15,18 +16,17 @@ mod page;
 pub mod problems;
 mod screen;
 pub mod serve;
+mod typed;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
-
-use clap::Parser;
 
 use commands::{Cli, Command};
 use screen::Screen;
 
 /// Runs one command line, and returns the exit code.
 pub async fn run(words: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let cli = match Cli::try_parse_from(words) {
+    let cli = match typed::parse::<Cli>(words) {
         Ok(cli) => cli,
         Err(error) => {
             let _ = error.print();
@@ -40,6 +40,7 @@ pub async fn run(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Token(options) => return exit_code(commands::token(&options)),
         Command::Completions { shell } => return exit_code(commands::completions(shell)),
         Command::Man { folder } => return exit_code(commands::manual(&folder)),
+        Command::Init(options) => commands::init(&options, &screen),
         Command::Client(command) => Box::pin(commands::call(&cli.connection, command, &screen)).await,
     };
     match done {

@@ -2,10 +2,13 @@
 
 mod api;
 mod asking;
+mod branches;
 mod cloud;
 mod events;
 mod forges;
+mod importing;
 mod landing;
 mod page;
+mod proposing;
 mod running;
 mod signing_in;
