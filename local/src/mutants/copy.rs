@@ -13,7 +13,7 @@ use crate::places;
 /// Folders that the build does not need.
 const LEFT_OUT: [&str; 4] = [".git", ".muster", ".aws-sam", "target"];
 /// Crate roots that get the function `mutated`, which the mutants call. Mutants of Rust are only in these crates.
-const CRATE_ROOTS: [&str; 7] = [
+const CRATE_ROOTS: [&str; 8] = [
     "shared/src/lib.rs",
     "edits/src/lib.rs",
     "places/src/lib.rs",
