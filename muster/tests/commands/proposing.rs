@@ -61,7 +61,14 @@ async fn removed_accounts_and_unreadable_files_are_named_and_no_file_is_replaced
         ("repos/core.yaml", "members: [dan]\n"),
     ]);
     let shown = init(folder.path(), &[]).await;
-    for words in ["files: 2, targets: 2, entries: 3", "not read: teams/broken.yaml", "\"alumni\" looks", "\"banned_users\" looks", "\"absent\" looks", "\"archive\" look"] {
+    for words in [
+        "files: 2, targets: 2, entries: 3",
+        "not read: teams/broken.yaml",
+        "\"alumni\" looks",
+        "\"banned_users\" looks",
+        "\"absent\" looks",
+        "\"archive\" look",
+    ] {
         assert!(shown.code == Some(0) && shown.out.contains(words), "{words}: {shown:?}");
     }
     assert_eq!(written(folder.path()), None, "nobody has confirmed the places");
@@ -71,10 +78,35 @@ async fn removed_accounts_and_unreadable_files_are_named_and_no_file_is_replaced
         { "path": "repos/{file}.yaml", "at": ["members"], "target": "repos/{file}" },
     ]);
     assert_eq!((&answer["places"], written(folder.path())), (&places, Some(places.clone())));
-    assert!(answer["next"][0].as_str().is_some_and(|next| next.contains("--places muster-places.yaml --allow repos/ --allow teams/ ")), "{answer}");
+    assert!(
+        answer["next"][0].as_str().is_some_and(|next| next.contains("--places muster-places.yaml --allow repos/ --allow teams/ ")),
+        "{answer}"
+    );
     std::fs::write(folder.path().join("muster-places.yaml"), "places: mine").expect("it can be written");
     assert_eq!((init(folder.path(), &["--yes"]).await.code, written(folder.path())), (Some(2), Some(json!("mine"))));
     assert_eq!((init(folder.path(), &["--yes", "--force"]).await.code, written(folder.path())), (Some(0), Some(places)));
+}
+
+#[tokio::test]
+async fn a_word_of_the_layout_is_told_from_the_name_of_a_target() {
+    let folder = checkout([
+        ("teams/core.toml", "[people]\nleads = ['a']\nmembers = ['a', 'b', 'c', 'd', { github = 'e', roles = ['scribe'] }]\n"),
+        ("OWNERS_ALIASES", "aliases:\n  net-leads: [a, b]\n  disk-leads: [a, b]\n"),
+        ("repos/web.toml", "[access.individuals]\na = 'write'\nb = 'read'\nc = 'read'\n"),
+        ("orgs/one/net/teams.yaml", "teams: {bots: {members: [a]}}\n"),
+        ("orgs/two/disk/teams.yaml", "teams: {bots: {members: [a]}}\n"),
+        ("infra/teams.tf", "locals {\n  teams = { ops = { members = [\"a\"] } }\n}\n"),
+    ]);
+    let places = json!([
+        { "path": "teams/{target_key}.toml", "at": ["people", "members"], "entry": ["{subject_id}", { "github": "{subject_id}" }] },
+        { "path": "teams/{target_key}.toml", "at": ["people", "leads"], "role": "leads", "requires": "{target_key}" },
+        { "path": "OWNERS_ALIASES", "format": "yaml", "at": ["aliases", "{target_key}"] },
+        { "path": "repos/{target_key}.toml", "at": ["access", "individuals", "{subject_id}"], "value": "{role}" },
+        { "path": "orgs/{folder}/*/teams.yaml", "at": ["teams", "{name}", "members"], "target": "{folder}/{name}" },
+        { "path": "infra/teams.tf", "at": ["locals", "teams", "{target_key}", "members"] },
+    ]);
+    assert_eq!(init(folder.path(), &["--json"]).await.json()["places"], places);
+    assert_eq!(Places::parse(&places).err(), None);
 }
 
 #[tokio::test]

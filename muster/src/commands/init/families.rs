@@ -75,8 +75,11 @@ fn general_paths(paths: &BTreeSet<&str>) -> BTreeSet<String> {
     }
     let is_general = |path: &&&str| {
         let (folders, stem, _) = split(path);
-        let is_among_teams = folders.last().is_some_and(|folder| words::is_groups(folder)) && !words::is_targets(stem);
-        in_folder[&folders] == 1 && !is_among_teams && (words::is_general(stem) || with_name[stem] > 1 || folders.is_empty())
+        let folder = folders.last().copied().unwrap_or_default();
+        // In teams/data.yaml and in repos/core.yaml, the name is that of a target.
+        let is_word = words::is_targets(stem) || words::is_general(stem) && !words::is_groups(folder);
+        let is_repeated = with_name[stem] > 1 && !words::is_targets(folder);
+        in_folder[&folders] == 1 && (is_word || is_repeated || folders.is_empty())
     };
     paths.iter().filter(is_general).map(|path| (*path).to_owned()).collect()
 }

@@ -49,11 +49,15 @@ pub fn is_candidate(path: &str) -> bool {
 }
 
 pub fn of(path: &str, text: &str) -> Vec<List> {
+    if text.starts_with("#!") {
+        return Vec::new();
+    }
     let (folders, stem, _) = split(path);
     let folder = folders.last().copied().unwrap_or_default();
     let is_map = |all: Vec<Value>| all.iter().any(Value::is_object);
     let named = Format::of(path);
-    let format = named.unwrap_or_else(|| if documents(path, text, Some(Format::Yaml)).is_ok_and(is_map) { Format::Yaml } else { Format::Lines });
+    let format =
+        named.unwrap_or_else(|| if documents(path, text, Some(Format::Yaml)).is_ok_and(is_map) { Format::Yaml } else { Format::Lines });
     let root = List { path: path.to_owned(), format: named.is_none().then_some(format), ..List::default() };
     let mut found = Vec::new();
     for document in documents(path, text, Some(format)).unwrap_or_default() {
@@ -62,8 +66,12 @@ pub fn of(path: &str, text: &str) -> Vec<List> {
         let own = own.map(|map| targets(&List { kind: Kind::OwnFile, ..root.clone() }, map)).unwrap_or_default();
         match &document {
             _ if !own.is_empty() => found.extend(own),
-            Value::Array(items) if format == Format::Lines => found.extend(statements(&root, items).or_else(|| persons(&root, items, is_named))),
+            Value::Array(items) if format == Format::Lines => {
+                found.extend(statements(&root, items).or_else(|| persons(&root, items, is_named)))
+            }
             Value::Array(items) if is_named && !items.iter().any(Value::is_object) => found.extend(persons(&root, items, true)),
+            // The keys at the top of HCL are words of the language.
+            _ if format == Format::Hcl => walk(&root, "", &document, &mut found),
             _ => walk(&root, stem, &document, &mut found),
         }
     }
@@ -117,14 +125,16 @@ fn walk_map(here: &List, word: &str, map: &Map<String, Value>, found: &mut Vec<L
             return;
         }
     }
-    let has_people = |value: &Value| value.as_object().is_some_and(|map| map.iter().any(|(key, list)| words::is_people(key) && list.is_array()));
+    // `members` is a word. `web-admins` is the name of a team.
+    let is_role = |key: &str| words::is_people(key) && !key.contains('-');
+    let has_people = |value: &Value| value.as_object().is_some_and(|map| map.iter().any(|(key, list)| is_role(key) && list.is_array()));
     let has_addresses = |value: &Value| value.as_array().is_some_and(|items| most(&texts(items), is_address));
     let are_alike = map.values().filter(|value| has_people(value)).count() > 1
         || map.len() > 1 && map.values().all(has_addresses) && !map.keys().any(|key| words::is_people(key));
     let is_root = here.at.is_empty() && here.key.is_none();
     for (key, value) in map.iter().filter(|(key, value)| !(words::is_contacts(key) && value.is_object())) {
-        // A file named teams.yaml may have the key `teams` or `members`, which is not the name of a team.
-        let is_word = is_root && (words::is_targets(key) && !has_people(value) || words::is_people(key) && value.is_array() && !key.contains('-'));
+        // A file named teams.yaml may have the key `teams` or `members`. Below the key `teams`, every key is the name of a team.
+        let is_word = (is_root || !words::is_groups(word)) && (words::is_targets(key) || is_role(key)) && !has_people(value);
         if (words::is_targets(word) || are_alike) && !is_word {
             let below = here.named(json!(NAME), key);
             match value.as_array().filter(|items| words::is_groups(word) && !items.iter().any(Value::is_object)) {
@@ -148,7 +158,13 @@ fn walk_list(here: &List, word: &str, items: &[Value], found: &mut Vec<List>) {
             (None, None) => {}
         }
     }
-    if found.len() == before && !words::is_targets(word) {
+    // In the list of a team, the roles of a person are no targets.
+    let is_of_team = is_named && (word == "members" || !here.names.is_empty() || items.iter().any(Value::is_string));
+    if is_of_team {
+        let below = found.split_off(before);
+        found.extend(below.into_iter().filter(|list| list.at.last() != Some(&json!("roles"))));
+    }
+    if is_of_team || found.len() == before && !words::is_targets(word) {
         found.extend(persons(here, items, is_named));
     }
 }

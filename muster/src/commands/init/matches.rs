@@ -66,6 +66,10 @@ impl Matches {
         let except = self.place["except"].as_array().into_iter().flatten();
         let except = except.map(|target| format!("the target {target} looks like removed accounts, so `except` leaves it out"));
         let leavers = self.place["leavers"]["at"].as_array().and_then(|at| at.last()).map(text);
-        except.chain(leavers.map(|key| format!("the list {key:?} looks like removed accounts, so `leavers` lets a revoke move the name there"))).collect()
+        except
+            .chain(
+                leavers.map(|key| format!("the list {key:?} looks like removed accounts, so `leavers` lets a revoke move the name there")),
+            )
+            .collect()
     }
 }

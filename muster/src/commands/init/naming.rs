@@ -27,9 +27,15 @@ struct Part {
 }
 
 impl Part {
-    fn of(family: &Family, capture: String, value: impl Fn(&List) -> String) -> Self {
+    fn of(family: &Family, capture: &str, value: impl Fn(&List) -> String) -> Self {
         let values: Vec<String> = family.lists.iter().map(value).collect();
-        Self { capture, is_fixed: values.iter().all(|value| *value == values[0]), values, is_deep: false, is_in_target: false }
+        Self {
+            capture: capture.to_owned(),
+            is_fixed: values.iter().all(|value| *value == values[0]),
+            values,
+            is_deep: false,
+            is_in_target: false,
+        }
     }
 
     fn pattern(&self) -> String {
@@ -49,11 +55,12 @@ pub fn of(family: &Family, taken: &BTreeSet<String>) -> Naming {
     let (folders, stem, extension) = split(&first.path);
     let mut parts = folder_parts(family);
     let file = parts.len();
-    parts.push(Part::of(family, "file".to_owned(), |list| split(&list.path).1.to_owned()));
+    parts.push(Part::of(family, "file", |list| split(&list.path).1.to_owned()));
     for at in 0..first.names.len() {
-        let name = Part::of(family, numbered("name", at), |list| list.names[at].clone());
+        let name = Part::of(family, "name", |list| list.names[at].clone());
         // A module is often named like its file.
-        let is_file = !family.has_general_name && name.values.iter().zip(&parts[file].values).all(|(a, b)| a.replace('_', "-") == b.replace('_', "-"));
+        let is_file = !family.has_general_name
+            && name.values.iter().zip(&parts[file].values).all(|(a, b)| a.replace('_', "-") == b.replace('_', "-"));
         parts.push(Part { is_fixed: false, is_in_target: !is_file || first.kind == Kind::Targets, ..name });
     }
     if first.kind != Kind::OwnFile {
@@ -66,6 +73,13 @@ pub fn of(family: &Family, taken: &BTreeSet<String>) -> Naming {
         prefix.insert(0, labels.next().unwrap_or("other").to_owned());
     }
     let mut chosen: Vec<&mut Part> = parts.iter_mut().filter(|part| part.is_in_target).collect();
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for part in &mut chosen {
+        let count = counts.entry(part.capture.clone()).and_modify(|count| *count += 1).or_insert(1);
+        if *count > 1 {
+            part.capture += &count.to_string();
+        }
+    }
     if let ([only], []) = (&mut chosen[..], &prefix[..]) {
         "target_key".clone_into(&mut only.capture);
     }
@@ -80,13 +94,13 @@ pub fn of(family: &Family, taken: &BTreeSet<String>) -> Naming {
 
 fn folder_parts(family: &Family) -> Vec<Part> {
     let depths: BTreeSet<usize> = family.lists.iter().map(|list| split(&list.path).0.len()).collect();
-    let folder = |at: usize| Part::of(family, numbered("folder", at), |list| split(&list.path).0[at].to_owned());
+    let folder = |at: usize| Part::of(family, "folder", |list| split(&list.path).0[at].to_owned());
     let least = depths.first().copied().unwrap_or_default();
     if depths.len() == 1 {
         return (0..least).map(folder).collect();
     }
     let mut parts: Vec<Part> = (0..least.saturating_sub(1)).map(folder).take_while(|part| part.is_fixed).collect();
-    let rest = Part::of(family, "folders".to_owned(), |list| split(&list.path).0[parts.len()..].join("/"));
+    let rest = Part::of(family, "folders", |list| split(&list.path).0[parts.len()..].join("/"));
     parts.push(Part { is_deep: true, ..rest });
     parts
 }
@@ -113,8 +127,4 @@ fn choose(family: &Family, parts: &mut [Part], file: usize) {
 fn targets(family: &Family, parts: &[Part], prefix: &[String]) -> Vec<String> {
     let chosen = |list: usize| parts.iter().filter(|part| part.is_in_target).map(move |part| &part.values[list]);
     (0..family.lists.len()).map(|list| edits::folded(&prefix.iter().chain(chosen(list)).cloned().collect::<Vec<_>>().join("/"))).collect()
-}
-
-fn numbered(name: &str, at: usize) -> String {
-    if at == 0 { name.to_owned() } else { format!("{name}{}", at + 1) }
 }

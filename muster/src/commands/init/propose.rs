@@ -68,7 +68,8 @@ impl Proposed {
     }
 
     fn add(&mut self, family: &Family, naming: &Naming) {
-        let (removed, current): (Vec<&List>, Vec<&List>) = family.lists.iter().partition(|list| list.key.as_deref().is_some_and(words::is_removed));
+        let (removed, current): (Vec<&List>, Vec<&List>) =
+            family.lists.iter().partition(|list| list.key.as_deref().is_some_and(words::is_removed));
         let keys: BTreeSet<&str> = current.iter().filter_map(|list| list.key.as_deref()).collect();
         let mut names = naming.names.iter();
         let at: Vec<Value> = family.at.iter().map(|step| filled(step, &mut names)).collect();

@@ -5,16 +5,19 @@ const PEOPLE: &str = "member members owner owners admin admins administrators ma
     leaders chairs managers developers committers uploaders publishers approvers reviewers collaborators guests outsiders individuals \
     readers writers viewers editors operators employees staff principals logins usernames";
 /// Lists of names that give no access.
-const CONTACTS: &str = "author authors contributors contact contacts notify notifications recipients to cc bcc email emails assignees workspace";
+const CONTACTS: &str =
+    "author authors contributors contact contacts notify notifications recipients to cc bcc email emails assignees workspace";
 const REMOVED: &str = "alumni alumnus former removed absent emeritus emeriti retired inactive disabled deleted departed leavers offboarded \
     archive archived suspended revoked banned blocked denied excluded past ex";
 /// Maps and lists of things that have members.
 const GROUPS: &str = "teams groups aliases roles memberships";
-const OTHER_TARGETS: &str = "repos repositories projects orgs organizations services applications apps databases environments access module";
+const OTHER_TARGETS: &str =
+    "repos repositories projects orgs organizations services applications apps databases environments access module";
 /// Files whose name is not the name of a target.
 const GENERAL: &str = "org organization config settings main data values terraform locals variables index auth acl permissions team group";
 /// Files of package managers. Their members and maintainers have no access.
-const MANIFESTS: [&str; 7] = ["Cargo.toml", "pyproject.toml", "package.json", "package-lock.json", "composer.json", "Chart.yaml", "pubspec.yaml"];
+const MANIFESTS: [&str; 7] =
+    ["Cargo.toml", "pyproject.toml", "package.json", "package-lock.json", "composer.json", "Chart.yaml", "pubspec.yaml"];
 
 /// Keys of an object that name a person, the most certain first.
 pub const PERSON_KEYS: [&str; 11] =
