@@ -21,6 +21,7 @@ mod typed;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
+use client::failure::Kind;
 use commands::{Cli, Command};
 use screen::Screen;
 
@@ -36,8 +37,8 @@ pub async fn run(words: impl IntoIterator<Item = OsString>) -> ExitCode {
     let screen = Screen::new(cli.json);
     let done = match cli.command {
         Command::Serve(options) => return exit_code(serve::run(options).await),
-        Command::Migrate(options) => return exit_code(commands::migrate(options).await),
-        Command::Token(options) => return exit_code(commands::token(&options)),
+        Command::Migrate(options) => return exit_code(commands::migrate(options, &screen).await),
+        Command::Token(options) => return exit_code(commands::token(&options, &screen)),
         Command::Completions { shell } => return exit_code(commands::completions(shell)),
         Command::Man { folder } => return exit_code(commands::manual(&folder)),
         Command::Init(options) => commands::init(&options, &screen),
@@ -55,6 +56,6 @@ pub async fn run(words: impl IntoIterator<Item = OsString>) -> ExitCode {
 fn exit_code(done: anyhow::Result<ExitCode>) -> ExitCode {
     done.unwrap_or_else(|error| {
         eprintln!("muster: {error:#}");
-        ExitCode::FAILURE
+        if error.is::<serve::WrongSettings>() { ExitCode::from(Kind::Usage as u8) } else { ExitCode::FAILURE }
     })
 }

@@ -88,12 +88,20 @@ pub async fn show(client: &Client, show: &Show, screen: &Screen) -> Result<(), F
         screen.answer(&batch, |screen| show_batch(&batch, screen));
     } else {
         let request = client.call(Call::get(format!("/requests/{}", encoded(&show.id)))).await?;
-        screen.answer(&request, |screen| show_request(&request, screen));
+        let attributes = if screen.is_json() { None } else { attributes(client, &request).await };
+        screen.answer(&request, |screen| show_request(&request, attributes, screen));
     }
     Ok(())
 }
 
-fn show_request(one: &Value, screen: &Screen) {
+/// The role and the other attributes of a grant. The API has them only while the grant is in force.
+async fn attributes(client: &Client, request: &Value) -> Option<String> {
+    let filters = [("subject", given(&request["subject_id"])), ("target", given(&request["target_key"]))];
+    let access = pages(client, "/accesses", "accesses", &filters, 1).await.ok()?.pop()?;
+    Some(admit::csv::words(&access["attributes"])).filter(|words| !words.is_empty() && access["operation_id"] == request["operation_id"])
+}
+
+fn show_request(one: &Value, attributes: Option<String>, screen: &Screen) {
     let fact = |name: &str| given(&one[name]);
     screen.facts(&[
         ("request", fact("operation_id")),
@@ -104,6 +112,7 @@ fn show_request(one: &Value, screen: &Screen) {
         ("action", fact("action")),
         ("subject", fact("subject_id")),
         ("target", fact("target_key")),
+        ("attributes", attributes),
         ("changes", lines(&one["changes"])),
         ("access", given(&one["binding"]["status"])),
         ("expires", fact("expires_at")),

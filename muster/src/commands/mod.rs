@@ -19,6 +19,8 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 use clap::{Args, CommandFactory, Parser, Subcommand};
+use serde_json::json;
+use shared::ids::Principal;
 
 use crate::client::failure::Failure;
 use crate::client::{Client, Connection};
@@ -151,7 +153,8 @@ pub struct MigrateOptions {
 #[derive(Debug, Args)]
 pub struct TokenOptions {
     /// Name of the caller who uses the token
-    name: String,
+    #[arg(value_parser = |name: &str| Principal::parse(name))]
+    name: Principal,
     /// The caller is an operator
     #[arg(long)]
     operator: bool,
@@ -207,26 +210,27 @@ pub fn manual(folder: &Path) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-pub async fn migrate(options: MigrateOptions) -> Result<ExitCode> {
+pub async fn migrate(options: MigrateOptions, screen: &Screen) -> Result<ExitCode> {
     // `rds` names authorities that are always trusted, as in the functions.
     let authorities = match options.authorities.filter(|path| path.as_os_str() != "rds") {
         Some(path) => std::fs::read(&path).with_context(|| format!("cannot read the certificate authorities in {}", path.display()))?,
         None => Vec::new(),
     };
-    match migrations::apply_trusting(&options.database, &authorities).await?.as_slice() {
-        [] => put("the schema is up to date\n"),
-        names => put(&format!("applied {}\n", names.join(", "))),
-    }
+    let applied = migrations::apply_trusting(&options.database, &authorities).await?;
+    screen.answer(&json!({ "applied": applied }), |screen| match applied.as_slice() {
+        [] => screen.say("the schema is up to date"),
+        names => screen.say(&format!("applied {}", names.join(", "))),
+    });
     Ok(ExitCode::SUCCESS)
 }
 
-pub fn token(options: &TokenOptions) -> Result<ExitCode> {
+pub fn token(options: &TokenOptions, screen: &Screen) -> Result<ExitCode> {
     let secret = new_secret();
-    eprintln!("This is the token. Muster does not show it again. The caller sets MUSTER_TOKEN to it:");
-    put(&format!("{secret}\n"));
-    eprintln!(
-        "\nAdd this entry to the file that `muster serve --config` reads:\n{}",
-        Token::of(&options.name, &secret, options.operator).to_toml()
-    );
+    let entry = Token::of(options.name.as_str(), &secret, options.operator).to_toml();
+    screen.answer(&json!({ "name": options.name, "token": secret, "operator": options.operator, "configuration": entry }), |screen| {
+        eprintln!("This is the token. Muster does not show it again. The caller sets MUSTER_TOKEN to it:");
+        screen.say(&secret);
+        eprintln!("\nAdd this entry to the file that `muster serve --config` reads:\n{entry}");
+    });
     Ok(ExitCode::SUCCESS)
 }

@@ -61,7 +61,8 @@ pub async fn why(client: &Client, why: Why, screen: &Screen) -> Done {
 
 pub async fn pause(client: &Client, pause: Pause, screen: &Screen) -> Done {
     let until = pause.until.as_deref().map(until).transpose().map_err(|why| Failure::new(Kind::Usage, format!("--until {why}")))?;
-    order(client, event("pause", &[("partition", json!(pause.partition)), ("until", json!(until))]), &pause.signed, screen).await
+    let members = [("partition", json!(pause.partition)), ("until", json!(until)), ("except", json!(pause.except))];
+    order(client, event("pause", &members), &pause.signed, screen).await
 }
 
 pub async fn resume(client: &Client, resume: Resume, screen: &Screen) -> Done {

@@ -81,6 +81,9 @@ pub struct Pause {
     /// End of the pause: 8h, 2027-01-31 or a time with its zone [default: `muster resume` ends it]
     #[arg(long, value_name = "WHEN")]
     pub until: Option<String>,
+    /// Rounds still take these requests during the pause
+    #[arg(long, value_parser = ["revokes"])]
+    pub except: Option<String>,
 }
 
 #[derive(Debug, Args)]

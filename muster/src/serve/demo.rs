@@ -13,11 +13,14 @@ use servers::sample::{self, PROJECT, SampleForge, TARGET_BRANCH};
 
 use super::Server;
 use super::sign_in::LOCAL_CALLER;
+use crate::environment::variable;
 use crate::home;
 use crate::screen::tell;
 
 const PIPELINE_TAKES: Duration = Duration::from_secs(2);
 const ROUND_EVERY_S: &str = "5";
+/// A demo takes only these variables. The others may name the database, the forge or the receivers of a real server.
+const FROM_ENVIRONMENT: [&str; 4] = ["ROUND_EVERY_S", "SWEEP_EVERY_S", "NOTIFY_FORM", "NOTIFY_EVENTS"];
 
 pub struct Demo {
     database_url: String,
@@ -48,6 +51,7 @@ impl Demo {
     /// Settings of the server, besides those that the user gave.
     pub fn settings(&self, given: BTreeMap<&'static str, String>) -> BTreeMap<&'static str, String> {
         let mut settings = BTreeMap::from([("LISTEN", "127.0.0.1:0".to_owned()), ("ROUND_EVERY_S", ROUND_EVERY_S.to_owned())]);
+        settings.extend(FROM_ENVIRONMENT.into_iter().filter_map(|name| Some((name, variable(name)?))));
         settings.extend(given);
         // The demo always uses its own forge.
         settings.remove("GITLAB_URL");

@@ -17,6 +17,7 @@ use lambda_http::aws_lambda_events::apigw::{
     ApiGatewayRequestAuthorizer, ApiGatewayRequestAuthorizerJwtDescription, ApiGatewayV2httpRequestContext,
 };
 use lambda_http::request::RequestContext;
+use shared::request::{BATCH_BYTES_MAX, BODY_BYTES_MAX};
 use webhook::WebhookState;
 
 use super::settings::OPERATOR_CLAIM;
@@ -90,7 +91,7 @@ async fn order(State(doors): State<Arc<Doors>>, request: Request) -> Answer {
     let (parts, body) = request.into_parts();
     let ordered = async {
         let caller = doors.sign_in.caller(&parts.headers).await?;
-        let bytes = read(body).await?;
+        let bytes = read(parts.uri.path(), body).await?;
         let works = Arc::clone(&doors.works);
         let ordered = tokio::spawn(async move { operate::order(&works, &caller, &bytes).await }).await;
         ordered.unwrap_or_else(|_| Err(panicked()))
@@ -133,7 +134,7 @@ fn panicked() -> Problem {
 }
 
 async fn as_lambda(parts: Parts, body: Body, caller: Option<&Caller>) -> Result<lambda_http::Request, Problem> {
-    let bytes = read(body).await?;
+    let bytes = read(parts.uri.path(), body).await?;
     let path = parts.uri.path().to_owned();
     let mut request = lambda_http::http::Request::new(lambda_http::Body::from(bytes));
     *request.method_mut() = parts.method;
@@ -158,13 +159,18 @@ fn authorizer(caller: &Caller) -> ApiGatewayRequestAuthorizer {
     authorizer
 }
 
-async fn read(body: Body) -> Result<Vec<u8>, Problem> {
+async fn read(path: &str, body: Body) -> Result<Vec<u8>, Problem> {
+    let bytes_max = match path {
+        "/requests" => BODY_BYTES_MAX,
+        "/requests/batch" => BATCH_BYTES_MAX,
+        _ => BODY_BYTES_READ,
+    };
     let bytes = to_bytes(body, BODY_BYTES_READ).await;
     bytes.map(Vec::from).map_err(|_| {
         TOO_LARGE
-            .because(format!("nothing was done, because the body is incomplete or has more than {BODY_BYTES_READ} bytes"))
+            .because(format!("nothing was done, because the body is incomplete or has more than {bytes_max} bytes"))
             .with("bytes", BODY_BYTES_READ + 1)
-            .with("bytes_max", 4 * 1024 * 1024)
+            .with("bytes_max", bytes_max)
     })
 }
 

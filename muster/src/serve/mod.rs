@@ -79,6 +79,20 @@ fn forge_kind(text: &str) -> Result<ForgeKind, &'static str> {
     ForgeKind::parse(text).ok_or("give gitlab, or gitea for Gitea and Forgejo")
 }
 
+/// The settings are wrong, so starting again does not help.
+#[derive(Debug)]
+pub struct WrongSettings(String);
+
+impl std::fmt::Display for WrongSettings {
+    fn fmt(&self, to: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        to.write_str(&self.0)
+    }
+}
+
+fn wrong(why: impl std::fmt::Display) -> anyhow::Error {
+    anyhow::Error::msg(WrongSettings(format!("{why:#}")))
+}
+
 /// Serves until SIGTERM or Ctrl-C.
 ///
 /// # Errors
@@ -109,9 +123,9 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
     }
     let sources = match &demo {
         Some(demo) => Sources::only(demo.settings(given)),
-        None => Sources::new(given, options.config.as_deref())?,
+        None => Sources::new(given, options.config.as_deref()).map_err(wrong)?,
     };
-    let server = Server::start(sources.settings()?).await?;
+    let server = Server::start(sources.settings().map_err(wrong)?).await?;
     tell(&server.announcement());
     if let Some(demo) = &demo {
         demo.open(&server).await?;
@@ -202,13 +216,13 @@ impl Server {
 pub async fn listen(address: &str, is_open: bool) -> Result<TcpListener> {
     let places: Vec<_> = tokio::net::lookup_host(address)
         .await
-        .with_context(|| format!("--listen {address} is not of the form ADDRESS:PORT, such as 127.0.0.1:8080"))?
+        .map_err(|why| wrong(format!("--listen {address} is not of the form ADDRESS:PORT, such as 127.0.0.1:8080: {why}")))?
         .collect();
     if is_open && !places.iter().all(|place| place.ip().is_loopback()) {
-        bail!(
+        return Err(wrong(format!(
             "other machines can reach {address}, but sign-in is not configured: set JWT_ISSUER and JWT_AUDIENCE, or add a token to the \
              configuration (`muster token NAME` makes one), or listen on 127.0.0.1"
-        );
+        )));
     }
     TcpListener::bind(places.as_slice()).await.with_context(|| {
         format!("cannot listen on {address}: another program may use it; give another address with --listen, or port 0 for a free port")

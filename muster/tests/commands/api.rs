@@ -6,7 +6,7 @@ use muster_tests::journey::Journey;
 use reqwest::{Client, Method};
 use serde_json::{Value, json};
 
-use crate::running::{Server, muster, run};
+use crate::running::Server;
 
 const UNKNOWN: &str = "01890000-0000-7000-8000-000000000000";
 
@@ -130,20 +130,6 @@ async fn every_route_responds_as_the_api_description_says() {
         described.flat_map(|(route, methods)| methods.as_object().into_iter().flatten().map(|(name, _)| (route.clone(), name.clone())));
     let missed: Vec<_> = described.filter(|one| one.1 != "parameters" && !contract.called.contains(one)).collect();
     assert!(missed.is_empty(), "described, and not called here: {missed:?}");
-}
-
-#[tokio::test]
-async fn every_command_is_in_the_command_line_manual() {
-    let help = run(muster(&["--help"])).await.out;
-    let listed = help.split("Commands:\n").nth(1).and_then(|rest| rest.split("\n\n").next()).expect("a list of commands");
-    // The second line of a long description is indented deeper.
-    let names = listed.lines().filter_map(|line| line.strip_prefix("  ")).filter(|line| !line.starts_with(' '));
-    let names: Vec<&str> = names.filter_map(|line| line.split_whitespace().next()).filter(|name| *name != "help").collect();
-    assert!(names.len() > 20, "{help}");
-    let manual = std::fs::read_to_string(local::places::checkout().join("docs/CLI.md")).expect("the manual");
-    let is_described = |name: &&&str| [format!("`{name}`"), format!("`{name} ")].iter().any(|words| manual.contains(words.as_str()));
-    let missing: Vec<&&str> = names.iter().filter(|name| !is_described(name)).collect();
-    assert!(missing.is_empty(), "docs/CLI.md does not say what these do: {missing:?}");
 }
 
 #[test]

@@ -26,6 +26,7 @@ async fn a_grant_from_the_terminal_lands_and_a_refusal_names_a_command() {
     assert_eq!((again.code, &again.json()["duplicate"]), (Some(0), &json!(true)), "one key is one request: {again:?}");
     let id = again.json()["operation_id"].as_str().expect("an id").to_owned();
 
+    assert!(server.run(&["show", &id]).await.out.contains("attributes\trole: reader\n"));
     let held = server.run(&["grant", "ann@example.com", "billing-db"]).await;
     assert!(held.code == Some(1) && held.err.contains(&format!("muster show {id}")), "{held:?}");
     let typo = server.run(&["grant", "ben@example.com", "biling-db"]).await;

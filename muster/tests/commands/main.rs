@@ -8,6 +8,7 @@ mod events;
 mod forges;
 mod importing;
 mod landing;
+mod manual;
 mod page;
 mod proposing;
 mod running;

@@ -7,15 +7,18 @@ use crate::running::{Done, Server, muster, run};
 
 /// Creates a token as an operator would, and returns it with its line for the configuration.
 async fn token(words: &[&str]) -> (String, String) {
-    let made = run(muster(&[&["token"], words].concat())).await;
-    let line = made.err.split_once("[[token]]").expect("the line is printed").1;
-    (made.out.trim().to_owned(), format!("[[token]]{line}"))
+    let made = run(muster(&[&["token", "--json"], words].concat())).await.json();
+    ["token", "configuration"].map(|name| made[name].as_str().expect("a text").to_owned()).into()
 }
 
 #[tokio::test]
 async fn callers_need_a_token_and_operator_actions_an_operator_token() {
     let journey = Journey::new().await;
     let ((ci, ci_line), (ana, ana_line)) = tokio::join!(token(&["ci"]), token(&["ana", "--operator"]));
+    let plain = run(muster(&["token", "ci"])).await;
+    assert!(plain.out.starts_with("muster_") && plain.out.lines().count() == 1 && plain.err.contains("[[token]]"), "{plain:?}");
+    let spaced = run(muster(&["token", "HR portal"])).await;
+    assert!(spaced.code == Some(2) && spaced.err.contains("without spaces"), "{spaced:?}");
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("muster.toml");
     std::fs::write(&file, format!("{ci_line}\n{ana_line}")).expect("it can be written");
@@ -28,7 +31,7 @@ async fn callers_need_a_token_and_operator_actions_an_operator_token() {
     assert_eq!(as_bearer(Some(&ci), &["status"]).await.code, Some(0));
     let refused = as_bearer(Some(&ci), &["pause", "--reason", "x"]).await;
     assert_eq!((refused.code, &refused.json()["type"]), (Some(3), &json!("/problems/not-an-operator")), "{refused:?}");
-    assert_eq!(as_bearer(Some(&ana), &["pause", "--reason", "x"]).await.code, Some(0));
+    assert_eq!(as_bearer(Some(&ana), &["pause", "--reason", "x", "--except", "revokes"]).await.code, Some(0));
     for wrong in [None, Some("muster_wrong")] {
         let refused = as_bearer(wrong, &["status"]).await;
         assert!(refused.code == Some(3) && refused.err.contains("MUSTER_TOKEN"), "{refused:?}");
@@ -41,8 +44,9 @@ async fn a_server_without_sign_in_refuses_a_public_address() {
     let mut command = muster(&["serve", "--listen", "192.0.2.1:0", "--gitlab", &journey.forge.url(), "--database", journey.world.url()]);
     command.env("GITLAB_TOKEN", "x");
     let refused = run(command).await;
-    assert!(refused.code == Some(1) && refused.err.contains("JWT_ISSUER"), "{refused:?}");
+    assert!(refused.code == Some(2) && refused.err.contains("JWT_ISSUER"), "{refused:?}");
     let mut command = muster(&["serve"]);
     command.env("MUSTER_CONFIG", "/nowhere/muster.toml");
-    assert!(run(command).await.err.contains("/nowhere/muster.toml"));
+    let missing = run(command).await;
+    assert!(missing.code == Some(2) && missing.err.contains("/nowhere/muster.toml"), "{missing:?}");
 }
