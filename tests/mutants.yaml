@@ -2187,6 +2187,34 @@
   replacement: "true"
   killers: [shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value]
 
+- id: R-places-hidden
+  what: "a revoke is refused if something that cannot be read may hide an entry"
+  file: places/src/revoke.rs
+  text: "self.obstacle(access, true).or_else(|| self.dependent_obstacle(access))"
+  replacement: "self.obstacle(access, true).filter(|_| false)"
+  killers: [refusals::what_cannot_be_read_is_named_and_stops_only_a_revoke_that_it_may_hide]
+
+- id: R-places-read-back
+  what: "a change whose result the reader does not find is refused"
+  file: places/src/write.rs
+  text: "!outcome.edits.is_empty()"
+  replacement: "false"
+  killers: [refusals::a_change_that_the_reader_would_not_find_is_refused]
+
+- id: R-places-depends
+  what: "a wish waits for an earlier wish that it depends on"
+  file: places/src/write.rs
+  text: "person.allows(&plan)"
+  replacement: "true"
+  killers: [language::the_last_access_moves_a_person_to_the_leavers_and_the_first_makes_a_record]
+
+- id: R-places-own-entry
+  what: "an edit of a caller changes only the caller's entry"
+  file: places/src/guard.rs
+  text: "!self.is_own_entry(edit, steps, marks)"
+  replacement: "false"
+  killers: [refusals::an_edit_of_a_caller_may_change_only_the_own_entry]
+
 - id: R-edits-read-back
   what: "a file that would say something else is not committed"
   file: edits/src/syntax.rs

@@ -83,7 +83,7 @@ pub struct Wish {
     pub access: Access,
     /// `Some`: the person has the access with these attributes afterwards. `None`: the person has no entry afterwards.
     ///
-    /// A person who is listed keeps the attributes that the wish does not name. `"role": null` asks for an entry without a role.
+    /// A person who is listed keeps the attributes that the wish does not name. `null` asks for an entry without that attribute.
     pub attributes: Option<Attributes>,
 }
 
@@ -157,7 +157,7 @@ impl Places {
     }
 
     /// Merges the entries of one access. The most specific role wins: a place with a role over one without, then a place that requires its
-    /// own target, then the earlier place.
+    /// own target, then the earlier place, then the earlier role of `{role:a|b}`.
     pub fn attributes(&self, entries: &[&Entry]) -> Attributes {
         self.merged(entries.iter().map(|entry| (entry.place, &entry.attributes)))
     }
@@ -165,7 +165,9 @@ impl Places {
     fn merged<'a>(&self, entries: impl Iterator<Item = (usize, &'a Attributes)>) -> Attributes {
         let mut entries: Vec<_> = entries.collect();
         entries.sort_by_key(|(place, attributes)| {
-            (!attributes.contains_key(text::ROLE), !self.all.get(*place).is_some_and(Place::requires_own_target), *place)
+            let (of, role) = (self.all.get(*place), attributes.get(text::ROLE));
+            let choice = of.and_then(|of| of.roles().iter().position(|known| role.is_some_and(|role| role == known)));
+            (role.is_none(), !of.is_some_and(Place::requires_own_target), *place, choice)
         });
         entries.iter().rev().flat_map(|(_, attributes)| (*attributes).clone()).collect()
     }

@@ -177,10 +177,14 @@ impl Place {
 
     /// Whether the captures of this place can have these values.
     pub fn allows(&self, marks: &Marks) -> bool {
-        let value = |capture: &Capture| marks.get(&capture.name).and_then(scalar);
-        let is_one_name = |capture: &&Capture| capture.is_id && !capture.is_deep && !capture.name.starts_with('{');
-        self.captures().all(|capture| value(capture).is_none_or(|value| capture.allows(&value)))
-            && self.path.captures().filter(is_one_name).all(|capture| value(capture).is_none_or(|value| !value.contains('/')))
+        let allows = |capture: &Capture| marks.get(&capture.name).and_then(scalar).is_none_or(|value| capture.allows(&value));
+        self.captures().all(allows) && !self.has_misplaced_slash(marks)
+    }
+
+    /// Whether a part of the target has a `/`, but is one name in the path. Only a whole id is written with `%2F`.
+    pub fn has_misplaced_slash(&self, marks: &Marks) -> bool {
+        let mut parts = self.path.captures().filter(|capture| capture.is_id && !capture.is_deep && !capture.name.starts_with('{'));
+        parts.any(|part| marks.get(&part.name).and_then(scalar).is_some_and(|value| value.contains('/')))
     }
 
     pub fn is_excepted(&self, target: &str) -> bool {

@@ -12,6 +12,8 @@ use crate::text::{Marks, Mode, SUBJECT, scalar};
 use crate::walk::Walk;
 use crate::{Access, Attributes, Places, lines};
 
+type Documents = Result<Vec<Value>, String>;
+
 /// A location that the first steps of a place's `at` lead to.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Node {
@@ -84,7 +86,7 @@ pub(crate) fn location(document: Option<usize>, at: &[Step], position: Option<us
 
 pub(crate) fn scan(places: &Places, path: &str, text: Result<&str, &str>) -> Scan {
     let mut scan = Scan::default();
-    let mut parsed: Vec<(Option<Format>, Result<Vec<Value>, String>)> = Vec::new();
+    let mut parsed: Vec<(Option<Format>, Documents)> = Vec::new();
     let (name, mut whole): (Rc<str>, Option<Option<Rc<str>>>) = (path.into(), None);
     for place in &places.all {
         for (nth, marks) in place.path.matches(path, &Marks::new(), Mode::Path).into_iter().enumerate() {

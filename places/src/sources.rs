@@ -76,10 +76,13 @@ impl Places {
             let mut scopes = Vec::new();
             for other in self.places().filter(|other| !other.requires_own_target()) {
                 let Some(required) = &other.requires else { continue };
-                let is_open = target.contains(UNKNOWN) && !matches!(required.0[..], [Part::Capture(_)]);
-                let readings = if is_open { vec![person(access)] } else { required.matches(&target, &person(access), Mode::Name) };
-                for marks in readings.into_iter().filter(|marks| target.contains(UNKNOWN) && !target.contains('/') || other.allows(marks)) {
-                    let marks = without_unknown(marks);
+                let readings = match &required.0[..] {
+                    [Part::Literal(fixed)] if !place.target.matches(fixed, marks, Mode::Name).is_empty() => vec![person(access)],
+                    [Part::Literal(_)] => Vec::new(),
+                    [_, _, ..] if target.contains(UNKNOWN) && *required != place.target => vec![person(access)],
+                    _ => required.matches(&target, &person(access), Mode::Name),
+                };
+                for marks in readings.into_iter().filter(|marks| !other.has_misplaced_slash(marks)).map(without_unknown) {
                     // The other places of a dependent target show whether its access ends.
                     scopes.extend(self.places().filter(|place| place.target == other.target).map(|place| (place.index, marks.clone())));
                 }

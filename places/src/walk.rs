@@ -145,7 +145,10 @@ impl<'w> Walk<'w> {
         let below: Vec<(Step, bool, &Value)> = match value {
             Value::Object(pairs) if !is_alias(value) => pairs.iter().map(|(key, inner)| (Step::Key(key.clone()), false, inner)).collect(),
             Value::Array(items) if items.iter().any(Value::is_object) => {
-                let name = |item: &Value| pairs_with(item, |key, value| matches!(key, "name" | "id") && scalar(value).is_some());
+                let name = |item: &Value| {
+                    let is_named = item.get("name").and_then(scalar).is_some();
+                    pairs_with(item, |key, value| (key == "name" || !is_named) && scalar(value).is_some())
+                };
                 let step = |((pairs, is_fragile), item)| (Step::Item(pairs), is_fragile, item);
                 selectors(items, name).into_iter().zip(items).filter(|(_, item)| item.is_object()).map(step).collect()
             }

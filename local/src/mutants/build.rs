@@ -46,7 +46,17 @@ pub fn tests(mutants: &[Mutant]) -> Result<Tests> {
     progress::say("building the tests with all mutants woven in");
     let target = places::muster()?.join("mutants").join("target");
     let built = Command::new("cargo")
-        .args(["test", "--quiet", "--workspace", "--test", "all", "--no-run", "--message-format=json-render-diagnostics"])
+        .args([
+            "test",
+            "--quiet",
+            "--workspace",
+            "--test",
+            "all",
+            "--test",
+            "places",
+            "--no-run",
+            "--message-format=json-render-diagnostics",
+        ])
         .current_dir(&checkout)
         .env("CARGO_TARGET_DIR", target)
         .stderr(Stdio::inherit())
@@ -74,7 +84,7 @@ fn killers_home(line: &str) -> Option<(PathBuf, PathBuf)> {
     let binary = artifact["executable"].as_str()?;
     let name = artifact["target"]["name"].as_str()?;
     let manifest = Path::new(artifact["manifest_path"].as_str()?);
-    (artifact["profile"]["test"] == true && name == "all").then(|| {
+    (artifact["profile"]["test"] == true && matches!(name, "all" | "places")).then(|| {
         let folder = manifest.parent().map(Path::to_owned).unwrap_or_default();
         (PathBuf::from(binary), folder)
     })

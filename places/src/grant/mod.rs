@@ -40,7 +40,8 @@ impl<'s> Survey<'s> {
             ));
         }
         let keeps_role = !attributes.contains_key(ROLE);
-        if keeps_role && wanted.is_empty() {
+        let has_unwanted = |found: &Found| found.attributes.keys().any(|name| attributes.get(name).is_some_and(Value::is_null));
+        if keeps_role && wanted.is_empty() && !entries.iter().any(|found| has_unwanted(found)) {
             return Ok(Compared { wanted, keeper: entries.first().copied(), others: Vec::new() });
         }
         if let Some(role) = self.attributes(entries).filter(|_| keeps_role).and_then(|mut now| now.remove(ROLE)) {
@@ -52,8 +53,10 @@ impl<'s> Survey<'s> {
         };
         let has = |found: &Found, name: &str, value: &Value| found.attributes.get(name).map(|has| is_same(has, value));
         let has_all = |found: &Found| wanted.iter().all(|(name, value)| has(found, name, value).unwrap_or(value == ""));
-        let differs = |found: &Found| !has_role(found) || wanted.iter().any(|(name, value)| has(found, name, value) == Some(false));
-        let keeper = entries.iter().copied().find(|found| has_role(found) && has_all(found));
+        let differs = |found: &Found| {
+            !has_role(found) || has_unwanted(found) || wanted.iter().any(|(name, value)| has(found, name, value) == Some(false))
+        };
+        let keeper = entries.iter().copied().find(|found| !differs(found) && has_all(found));
         let others = entries.iter().copied().filter(|found| differs(found)).collect();
         Ok(Compared { wanted, keeper, others })
     }
@@ -91,7 +94,9 @@ impl<'s> Survey<'s> {
             None => {
                 self.refuse_hidden(access)?;
                 let entries = self.entries(access);
-                let offers = self.places.offers(access, &wanted, &self.attributes(entries).unwrap_or_default())?;
+                let mut kept = self.attributes(entries).unwrap_or_default();
+                kept.retain(|name, _| !attributes.contains_key(name));
+                let offers = self.places.offers(access, &wanted, &kept)?;
                 match changeable(entries, &offers) {
                     Some((found, offer)) => {
                         others.retain(|other| !std::ptr::eq(*other, found));
@@ -148,7 +153,7 @@ impl<'s> Survey<'s> {
     fn add_required(&self, plan: &mut Plan, access: &Access, given: &Attributes) -> Result<((&'s Place, Marks), Attributes), String> {
         self.refuse_hidden(access)?;
         let mut kept = given.clone();
-        kept.remove(ROLE);
+        kept.retain(|name, value| name != ROLE && !value.is_null());
         let offers = |role: Option<&str>| {
             let wanted = role.iter().map(|role| (ROLE.to_owned(), Value::from(*role))).collect();
             let mut offers = self.places.offers(access, &wanted, &kept)?;

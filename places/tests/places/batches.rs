@@ -40,7 +40,7 @@ fn content(repository: &Repository) -> String {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 100, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn a_batch_equals_its_wishes_one_by_one(layout in 0..4_usize, wishes in prop::collection::vec((

@@ -58,6 +58,25 @@ fn a_role_may_be_a_file_or_a_key_above_the_target() {
 }
 
 #[test]
+fn a_person_in_two_lists_has_the_earlier_role() {
+    let places = json!([{ "path": "a.yaml", "at": ["**", "{role:owners|members}"], "target": "a" }]);
+    let mut files = Repository::new(places, &[("a.yaml", "- title: A\n  members: [ann]\n  owners: [ann]\n")]);
+    assert_eq!(listed(&files), ["ann a owners"]);
+    files.does(grant("ann", "a", role("members")));
+    assert_eq!(files.files["a.yaml"], "- title: A\n  members: [ann]\n  owners: []\n");
+}
+
+#[test]
+fn null_takes_an_attribute_away() {
+    let places = json!([{ "path": "{target_key}.txt", "entry": ["user={subject_id}", "user={subject_id};until={until}"] }]);
+    let mut files = Repository::new(places, &[("db.txt", "user = ann; until = May\n")]);
+    files.does(grant("ann", "db", json!({ "until": "June" })));
+    assert_eq!(files.files["db.txt"], "user = ann; until = June\n");
+    files.does(grant("ann", "db", json!({ "until": null })));
+    assert_eq!(files.files["db.txt"], "user = ann\n");
+}
+
+#[test]
 fn a_chair_stays_a_member() {
     let chairs = json!({ "path": "{target_key}.toml", "at": ["chairs"], "role": "chair", "requires": "{target_key}" });
     let mut files = Repository::new(json!([{ "path": "{target_key}.toml", "at": ["members"] }, chairs]), &[("db.toml", "members = []\n")]);
@@ -143,12 +162,12 @@ fn a_parent_goes_only_if_nothing_else_is_in_it() {
 #[test]
 fn a_line_keeps_its_rest_and_a_new_line_is_spaced_like_its_neighbour() {
     let places = json!([{ "path": "a.csv", "entry": ["{subject_id},{target_key},{role}", "{subject_id},{target_key},{role},*"] }]);
-    let mut files = Repository::new(places, &[("a.csv", "User,Team,Role\r\n\"Lee, Kim\",db,dev\r\nann, db, dev, since  May\r\n")]);
+    let mut files = Repository::new(places, &[("a.csv", "\u{feff}User,Team,Role\r\n\"Lee, Kim\",db,dev\r\nann, db, dev, since  May\r\n")]);
     assert_eq!(listed(&files), ["Lee, Kim db dev", "ann db dev"]);
     files.does(grant("ann", "db", role("lead")));
     files.does(grant("ben", "web", role("dev")));
     files.does(revoke("lee, kim", "db"));
-    assert_eq!(files.files["a.csv"], "User,Team,Role\r\nann, db, lead, since  May\r\nben, web, dev\r\n");
+    assert_eq!(files.files["a.csv"], "\u{feff}User,Team,Role\r\nann, db, lead, since  May\r\nben, web, dev\r\n");
     files.refuses(grant("eve;x", "db", role("dev")), "contains a separator");
     for entry in ["allow {subject_id} *", "allow {subject_id}*"] {
         let places = json!([{ "path": "{target_key}.list", "entry": entry }]);
