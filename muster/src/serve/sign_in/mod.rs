@@ -75,11 +75,14 @@ fn not_signed_in(why: &str) -> Problem {
     NO_PRINCIPAL.because(format!("nothing was done, because {why}; sign in, and send the new token"))
 }
 
-/// Whether the claim is the value, or a list that contains it. A text with spaces is also a list, as in the claim `scope`.
+/// Whether the claim is the value, or a list that contains it. Spaces separate only scopes, because the name of a group can contain spaces.
 fn holds(claims: &Map<String, Value>, rule: &OperatorRule) -> bool {
     match claims.get(&rule.claim) {
         Some(Value::Array(values)) => values.iter().any(|one| one.as_str() == Some(&rule.value)),
-        Some(Value::String(text)) => *text == rule.value || text.split(' ').any(|one| one == rule.value),
+        Some(Value::String(text)) => {
+            let is_scope = ["scope", "scp"].contains(&rule.claim.as_str());
+            *text == rule.value || is_scope && text.split(' ').any(|one| one == rule.value)
+        }
         Some(Value::Bool(flag)) => flag.to_string() == rule.value,
         _ => false,
     }
@@ -154,7 +157,9 @@ mod tests {
     fn an_operator_must_be_in_a_group_with_the_exact_name() {
         let rule = OperatorRule { claim: "groups".into(), value: "ops".into() };
         let is = |value: Value| holds(json!({ "groups": value }).as_object().unwrap(), &rule);
-        assert!(is(json!("ops")) && is(json!(["dev", "ops"])) && is(json!("openid ops")));
+        assert!(is(json!("ops")) && is(json!(["dev", "ops"])) && !is(json!("former ops")));
+        let scope = OperatorRule { claim: "scope".into(), ..rule.clone() };
+        assert!(holds(json!({ "scope": "openid ops" }).as_object().unwrap(), &scope));
         assert!(!is(json!("dev-ops")) && !is(json!(["x ops", "ops,x"])) && !is(json!(null)) && !is(json!({ "ops": true })));
     }
 }
