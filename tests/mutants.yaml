@@ -2206,7 +2206,7 @@
   file: places/src/write.rs
   text: "person.allows(&plan)"
   replacement: "true"
-  killers: [language::the_last_access_moves_a_person_to_the_leavers_and_the_first_makes_a_record]
+  killers: [language::requirements_are_transitive_and_end_on_cycles]
 
 - id: R-places-own-entry
   what: "an edit of a caller changes only the caller's entry"

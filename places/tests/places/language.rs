@@ -97,6 +97,8 @@ fn requirements_are_transitive_and_end_on_cycles() {
     ]);
     let before = [("a/org.yaml", "admins: [ben]\nmembers: []\n"), ("a/x/teams.yaml", "db: []\n"), ("all.txt", ""), ("all2.txt", "")];
     let mut files = Repository::new(places, &before);
+    let outcomes = files.clone().write(&[grant("ann", "a", role("admins")), grant("ann", "a/db", json!({}))]);
+    assert_eq!(outcomes[1].as_ref().unwrap().implied, []);
     let implied = files.does(grant("ann", "a/db", json!({}))).implied;
     assert_eq!(implied, [grant("ann", "a", role("members")), grant("ann", "all", json!({})), grant("ann", "all2", json!({}))]);
     files.does(grant("ben", "a/db", json!({})));
