@@ -8,6 +8,9 @@ use super::checkout::split;
 use super::lists::{Kind, List, NAME};
 use super::words;
 
+/// A list, and the position of its repeated steps if it was nested.
+type Flattened = (List, Option<usize>);
+
 pub struct Family {
     pub lists: Vec<List>,
     /// The steps of all lists, with `**` if they are nested.
@@ -18,7 +21,7 @@ pub struct Family {
 
 /// The families with the most entries come first.
 pub fn of(lists: Vec<List>) -> Vec<Family> {
-    let mut shapes: BTreeMap<(String, Kind, bool), Vec<(List, Option<usize>)>> = BTreeMap::new();
+    let mut shapes: BTreeMap<(String, Kind, bool), Vec<Flattened>> = BTreeMap::new();
     for mut list in lists {
         let nested = flatten(&mut list);
         shapes.entry((json!([list.at, list.format]).to_string(), list.kind, list.key.is_some())).or_default().push((list, nested));
@@ -26,7 +29,7 @@ pub fn of(lists: Vec<List>) -> Vec<Family> {
     let mut families = Vec::new();
     for lists in shapes.into_values() {
         let general = general_paths(&lists.iter().map(|(list, _)| list.path.as_str()).collect());
-        let mut groups: BTreeMap<(bool, String), Vec<(List, Option<usize>)>> = BTreeMap::new();
+        let mut groups: BTreeMap<(bool, String), Vec<Flattened>> = BTreeMap::new();
         for (list, nested) in lists {
             let (folders, stem, extension) = split(&list.path);
             let is_general = list.kind != Kind::OwnFile && general.contains(&list.path);
