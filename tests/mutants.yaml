@@ -823,6 +823,41 @@
   replacement: "true"
   killers: [places::returning::all_access_ends_if_the_earlier_state_cannot_return]
 
+- id: R-entries-own-entry
+  what: "the entry of a late merge is no earlier state"
+  file: shared/src/decide/render/entries/learnt.rs
+  text: "!stored.undo.is_empty() && outcome.edits.is_empty()"
+  replacement: "false"
+  killers: [places::returning::a_temporary_grant_that_finds_its_own_entry_still_ends]
+
+- id: R-entries-outlasting
+  what: "a temporary grant adds no access without an end"
+  file: shared/src/decide/render/entries/checks.rs
+  text: "outlasting(change, outcome)"
+  replacement: "None::<Misfit>"
+  killers: [places::revoking::a_grant_does_not_add_a_required_access_that_must_not_stay]
+
+- id: S-entries-newer-revoke
+  what: "an older grant does not bring back a revoked access"
+  statement: accesses.read_newer_revoke
+  text: "o.action = 2"
+  replacement: "o.action = 0"
+  killers: [places::revoking::a_grant_does_not_add_a_required_access_that_must_not_stay, places::revoking::a_grant_that_is_merged_after_its_revoke_is_revoked_again]
+
+- id: S-entries-revoked-together
+  what: "an access whose revoke is in the batch needs no entry"
+  statement: changes.read_grants_in_force
+  text: "binding.status = 3,"
+  replacement: "binding.status = 0,"
+  killers: [places::revoking::a_shared_entry_goes_if_all_its_accesses_are_revoked_in_one_batch]
+
+- id: S-entries-unmerged
+  what: "a grant that never merged is not undone"
+  statement: admit.read_bindings
+  text: "g.status <> 3"
+  replacement: "g.status = 0"
+  killers: [places::revoking::the_sweep_does_not_undo_a_grant_that_never_merged]
+
 - id: R-render-twins
   what: "a path that differs from another by letter case only is refused"
   file: pipeline/src/contents.rs
@@ -1773,8 +1808,8 @@
 - id: S-wish-ends-access
   what: "an access that was taken back too late ends"
   statement: members.move_applied_bindings
-  text: "IF(j.ends_now = 1, CURRENT_TIMESTAMP(6), b.expires_at)"
-  replacement: "b.expires_at"
+  text: "j.ends_now = 1"
+  replacement: "FALSE"
   killers: [revokes::a_grant_withdrawn_too_late_is_revoked_automatically]
 
 - id: S-retry-patience
@@ -2352,7 +2387,7 @@
 - id: R-edits-idle
   what: "a revoke that found nothing to take away has a message that says so"
   file: shared/src/transactions/succeed.rs
-  text: "if member.is_idle { Some(ALREADY_APPLIED) } else { self.code }"
+  text: "if member.idle.is_some() { Some(ALREADY_APPLIED) } else { self.code }"
   replacement: "self.code"
   killers: [shared_files::undoing::a_revoke_in_a_larger_batch_reports_a_missing_entry]
 

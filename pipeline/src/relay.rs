@@ -13,6 +13,7 @@ mod open;
 mod own_merge;
 mod publish;
 mod record;
+mod requirements;
 
 use std::time::{Duration, Instant};
 

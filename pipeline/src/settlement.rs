@@ -220,6 +220,7 @@ pub(crate) async fn pause(store: &Store, batch: &Batch) -> Result<(), StoreError
 /// merged it after Muster had given it up.
 pub async fn reconcile(store: &Store, batch: &Batch, merge_sha: String) -> Result<(), StoreError> {
     tracing::error!(event = "alarm", alarm = "late_merge", batch = %batch.id, merge_sha);
+    implied::revoke_again(store, batch).await?;
     let transaction = ReconcileLateMerge { batch: batch.id, by: signature("late_merge"), merge_sha };
     match store.run(&transaction).await? {
         ReconcileLateMergeOutcome::Reconciled { .. } | ReconcileLateMergeOutcome::Known => Ok(()),

@@ -42,13 +42,15 @@ pub(super) async fn revoke_expired_accesses<F: Forge, E: Outbound>(
 ) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
     while let Some(access) = rows.next(expiry::expired_accesses(&relay.store, rows.page())).await? {
-        let is_admitted = restore_earlier(relay, &access, report).await? || revoke_expired(relay, access, report).await?;
-        rows.note(if is_admitted { Handled::Counted } else { Handled::Left });
+        // An access whose earlier state is restored stays in the list until that grant is merged.
+        let is_revoked = !restore_earlier(relay, &access, report).await? && revoke_expired(relay, access, report).await?;
+        rows.note(if is_revoked { Handled::Counted } else { Handled::Left });
     }
     Ok(rows.counted())
 }
 
-/// Returns whether the earlier state is on its way. If Muster refuses to restore it, the whole access must end.
+/// Returns whether the revoke must wait: the earlier state is on its way, or the database did not say whether there is one. If Muster
+/// refuses to restore it, the whole access must end.
 async fn restore_earlier<F: Forge, E: Outbound>(
     relay: &Relay<F, E>,
     access: &ExpiredAccess,

@@ -85,7 +85,7 @@ async fn every_route_responds_as_the_api_description_says() {
     contract.call(&server, post.clone(), "/ops", "/ops", Some(pause), 200).await;
     let admitted = contract.call(&server, post.clone(), "/requests", "/requests", Some(grant.clone()), 201).await;
     contract.call(&server, post.clone(), "/requests", "/requests", Some(grant), 200).await;
-    let revoke = json!({ "subject_id": "ann@example.com", "target_key": "billing-db", "action": "revoke" });
+    let revoke = json!({ "subject_id": "nobody@example.com", "target_key": "billing-db", "action": "revoke" });
     contract.call(&server, post.clone(), "/requests", "/requests", Some(revoke), 409).await;
     contract.call(&server, post.clone(), "/requests", "/requests", Some(json!({})), 400).await;
     let two = json!({ "requests": [

@@ -55,7 +55,7 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
     push(&journey, "teams/broken.yaml", Some("members: [ann\n")).await;
     expect(server.run(&["adopt", "-m", "given by hand"]).await, 1, "not read: teams/broken.yaml");
     expect(server.run(&["drift"]).await, 1, "not read: teams/broken.yaml");
-    expect(server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await, 1, "not read: teams/broken.yaml");
+    expect(server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await, 1, "not read: partition default: teams/broken.yaml");
 
     // Muster has no record of this entry.
     push(&journey, "teams/broken.yaml", Some("members: [ann, cy]\n")).await;

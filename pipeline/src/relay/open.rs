@@ -3,6 +3,8 @@
 //! Each step is a pure function of stored data, or idempotent on the forge: a retry from the start finds the results
 //! of the attempt before it.
 
+use std::borrow::Cow;
+
 use shared::decide::message::title;
 use shared::decide::render::{Expelled, Members, Rendered, RenderedFile, render_with_places};
 use shared::decide::words::words;
@@ -18,7 +20,7 @@ use shared::transactions::record_render::{RecordRender, RecordRenderOutcome};
 use shared::transactions::succeed::{ALREADY_APPLIED, Missing, Succeed};
 
 use super::description::description;
-use super::{EffectError, Effected, Performed, Relay, begin_fail, message, project_of, signature};
+use super::{EffectError, Effected, Performed, Relay, begin_fail, message, project_of, requirements, signature};
 use crate::contents::{base, first_rendering};
 use crate::forge::trailer::TRAILER;
 use crate::forge::{CommitAnswer, CommitPlan, FileAction, Forge, MergeRequestPlan, ProjectRef};
@@ -119,7 +121,17 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
             Some(start_sha) => (start_sha.clone(), base(&self.forge, project, start_sha, &places, &members).await?),
             None => {
                 let head = self.forge.target_head(project).await?;
-                let (base, first) = first_rendering(&self.forge, project, &head, &places, &members, &batch.allowed_prefixes).await?;
+                let (mut left, mut refused) = (Cow::Borrowed(&members), Vec::new());
+                let (base, first) = loop {
+                    let (base, mut first) = first_rendering(&self.forge, project, &head, &places, &left, &batch.allowed_prefixes).await?;
+                    let more = requirements::refused(&self.store, &first.learnt).await?;
+                    if more.is_empty() {
+                        first.expelled.append(&mut refused);
+                        break (base, first);
+                    }
+                    left.to_mut().retain(|(operation, _)| more.iter().all(|gone| gone.operation != *operation));
+                    refused.extend(more);
+                };
                 let Rendered { expelled, idle, learnt, .. } = first;
                 let transaction =
                     RecordRender { batch: batch.id, by: signature("render"), start_sha: head.clone(), expelled, idle, learnt };

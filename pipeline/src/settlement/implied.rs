@@ -1,18 +1,19 @@
-//! Records the other accesses that a merged batch added or removed by `requires`, so that the database agrees with the branch.
+//! Makes the database agree with the branch where a merged batch has changed more than its requests show.
 //!
-//! It runs before the batch succeeds, and each step is idempotent. So the next settlement finishes it after a crash.
+//! It runs before the transaction that records the merge, and each step is idempotent. So the next settlement finishes it after a crash.
 
 use shared::StoreError;
 use shared::decide::render::Expelled;
-use shared::ids::{OperationId, Principal, RequestKey, SubjectId};
+use shared::ids::{OperationId, Principal, RequestKey, SubjectId, TargetKey};
 use shared::read::batch::{self, Batch};
 use shared::read::{accesses, spellings};
-use shared::request::Request;
+use shared::request::{Change, Entries, PurposeKind, Request, undo};
 use shared::state::AccessStatus;
 use shared::store::Store;
 use shared::transactions::admit::{Member, admit_all};
 use shared::transactions::adopt::{ACCESSES_MAX, Adopt, Present};
 
+/// Records the accesses that `requires` added or removed.
 pub(super) async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Result<(), StoreError> {
     if !batch.layout.places().has_requirements() {
         return Ok(());
@@ -50,8 +51,32 @@ pub(super) async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -
             tracing::warn!(event = "implied_not_recorded", batch = %batch.id, %error);
         }
     }
-    if let Some(error) = admit_all(store, &removed, true).await.into_iter().find_map(Result::err) {
+    admit(store, batch, &removed).await;
+    Ok(())
+}
+
+/// A batch that is merged late may contain a grant whose access was revoked meanwhile. Its entry is back, so Muster revokes it again.
+pub(super) async fn revoke_again(store: &Store, batch: &Batch) -> Result<(), StoreError> {
+    let mut revokes = Vec::new();
+    for (grant, change) in batch::kept_contents(store, batch.id).await? {
+        let Some(purpose) = change.purpose.as_ref().filter(|purpose| matches!(purpose.kind, PurposeKind::Grant | PurposeKind::Restore))
+        else {
+            continue;
+        };
+        let (subject, target) = (SubjectId::parse(purpose.access.subject.as_str())?, TargetKey::parse(purpose.access.target.as_str())?);
+        if accesses::is_revoked_since(store, &subject, &target, &grant).await? {
+            let change = Change { entries: Some(Entries::Removed), ..undo(&change).unwrap_or_default() };
+            let request = Request { change: Some(change), ..Request::expiry_revoke(subject, target) };
+            let key = RequestKey::parse(format!("late:{}:{grant}", batch.token.hex()))?;
+            revokes.push(Member { principal: Principal::muster(), key, operation: OperationId::new(), request, is_operator: true });
+        }
+    }
+    admit(store, batch, &revokes).await;
+    Ok(())
+}
+
+async fn admit(store: &Store, batch: &Batch, revokes: &[Member]) {
+    if let Some(error) = admit_all(store, revokes, true).await.into_iter().find_map(Result::err) {
         tracing::warn!(event = "implied_not_recorded", batch = %batch.id, %error);
     }
-    Ok(())
 }

@@ -10,7 +10,7 @@ use edits::Edit;
 use crate::ids::OperationId;
 use crate::paths;
 use crate::request::{Change, FileChange, FileEdit, blob_id, tells_its_opposite};
-pub use entries::{ENTRY_FILE_MISSING, Listed, explicit_part, render_with_places, texts_of};
+pub use entries::{Listed, REQUIREMENT_REFUSED, explicit_part, render_with_places, texts_of};
 use misfit::misfit;
 pub use misfit::{OBSTRUCTED, mismatched, unexplained};
 

@@ -61,6 +61,10 @@ const LIST_UNENDED_OF_SUBJECT: &str = "/* accesses.list_unended_of_subject */ \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
     WHERE b.subject_id = ? AND b.status NOT IN (4, 6) ORDER BY b.target_key";
 
+const READ_NEWER_REVOKE: &str = "/* accesses.read_newer_revoke */ \
+    SELECT 1 FROM binding b FORCE INDEX (PRIMARY) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
+    WHERE b.subject_id = ? AND b.target_key = ? AND b.status = 6 AND o.action = 2 AND o.operation_id > ?";
+
 const READ_STILL_ACTIVE: &str = "/* accesses.read_still_active */ \
     SELECT 1 FROM binding FORCE INDEX (PRIMARY) WHERE subject_id = ? AND target_key = ? AND status = 2 AND granted_by_operation_id = ? \
       AND NOT EXISTS (SELECT 1 FROM operation o WHERE o.operation_id = binding.operation_id AND o.changes = 1 AND o.status IN (1, 2))";
@@ -131,6 +135,11 @@ pub async fn unended(store: &Store, subject: &SubjectId) -> Result<Vec<Unended>,
         all.extend(store.rows::<Unended>(LIST_UNENDED_OF_SUBJECT, (&spelled,)).await?);
     }
     Ok(all)
+}
+
+/// Whether a revoke that was admitted after this request has ended the access.
+pub async fn is_revoked_since(store: &Store, subject: &SubjectId, target: &TargetKey, request: &OperationId) -> Result<bool, StoreError> {
+    Ok(store.first::<(i64,)>(READ_NEWER_REVOKE, (subject, target, request)).await?.is_some())
 }
 
 /// Whether the access is still in force as it was read. A revoke or a change shows in the access before its file is changed.

@@ -33,7 +33,8 @@ const READ_CONTENTS: &str = "/* changes.read_contents */ \
 
 /// The merged grants of these persons' accesses in force.
 const READ_GRANTS_IN_FORCE: &str = "/* changes.read_grants_in_force */ \
-    SELECT binding.subject_id, binding.target_key, granted.partition_key, content.content \
+    SELECT binding.subject_id, binding.target_key, IF(binding.status = 3, binding.operation_id, NULL) AS revoked_by, \
+        granted.partition_key, content.content \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS j \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = j.subject_id \
     STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
@@ -67,7 +68,7 @@ pub async fn changes(store: &Store, operations: &[&OperationId]) -> Result<Membe
             read.insert(row.operation_id.clone(), change);
             sharing.extend(may_share.then_some(row));
         }
-        keep_shared_entries(store, &sharing, &mut read).await?;
+        keep_shared_entries(store, &sharing, operations, &mut read).await?;
         all.extend(chunk.iter().filter_map(|operation| read.remove_entry(*operation)));
     }
     Ok(all)
@@ -100,17 +101,26 @@ fn with_purpose(row: &Row) -> Result<(Change, bool), StoreError> {
     Ok((change, may_share))
 }
 
-/// Notes the edits of each revoke that would remove an entry which another access of the same person needs.
-async fn keep_shared_entries(store: &Store, revokes: &[Row], changes: &mut BTreeMap<OperationId, Change>) -> Result<(), StoreError> {
+/// Notes the edits of each revoke that would remove an entry which another access of the same person needs. An access needs
+/// nothing if its revoke is among `together`.
+async fn keep_shared_entries(
+    store: &Store,
+    revokes: &[Row],
+    together: &[&OperationId],
+    changes: &mut BTreeMap<OperationId, Change>,
+) -> Result<(), StoreError> {
     if revokes.is_empty() {
         return Ok(());
     }
     let subjects: BTreeSet<&String> = revokes.iter().map(|row| &row.subject_id).collect();
-    let grants = store.rows::<(String, String, PartitionKey, String)>(READ_GRANTS_IN_FORCE, (json!(subjects).to_string(),)).await?;
+    let grants = store
+        .rows::<(String, String, Option<OperationId>, PartitionKey, String)>(READ_GRANTS_IN_FORCE, (json!(subjects).to_string(),))
+        .await?;
     for row in revokes {
         let mut needed: Vec<FileEdit> = Vec::new();
-        for (subject, target, partition, content) in &grants {
-            if *subject == row.subject_id && *target != row.target_key && *partition == row.partition_key {
+        for (subject, target, revoked_by, partition, content) in &grants {
+            let is_revoked_too = || revoked_by.as_ref().is_some_and(|revoke| together.contains(&revoke));
+            if *subject == row.subject_id && *target != row.target_key && *partition == row.partition_key && !is_revoked_too() {
                 let other = parsed(&format_args!("of an access to {target}"), content)?;
                 needed.extend(if other.entries.is_some() { other.undo } else { other.edits.into_iter().filter(adds).collect() });
             }

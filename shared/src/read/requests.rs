@@ -90,10 +90,10 @@ impl RequestView {
     fn withdrawal_now(&self) -> Option<&'static str> {
         match (self.withdraw_requested, self.action, self.status) {
             (true, Action::Grant, OperationStatus::InBatch) if self.changes_access => {
-                Some("withdrawn if its batch fails; if its batch is merged, the access is changed")
+                Some("withdrawn if its batch fails; if its batch is merged, Muster restores the earlier state")
             }
             (true, Action::Grant, OperationStatus::Merged) if self.changes_access => {
-                Some("its batch was merged before the withdrawal, so the access is changed; request another change, or revoke the access")
+                Some("its batch was merged before the withdrawal, so Muster restores the earlier state of the access")
             }
             (true, Action::Grant, OperationStatus::InBatch) => {
                 Some("withdrawn if its batch fails; if its batch is merged, Muster revokes the access")

@@ -72,7 +72,7 @@ const READ_MEMBERS: &str = "/* members.read */ \
            o.withdraw_requested_at IS NOT NULL AS withdraw_requested, o.version, b.expiry_rejections, r.content_attempts, \
            r.suspect_of IS NOT NULL AS is_suspect, (SELECT SUBSTRING(m.evidence, 6) FROM merge_batch_member m \
                WHERE m.batch_id = r.batch_id AND m.operation_id = r.operation_id AND m.outcome IS NULL AND m.evidence LIKE 'idle%') AS idle, \
-           o.changes, o.action = 1 AND b.operation_id <> o.operation_id AS is_overtaken, \
+           o.changes, o.action = 1 AND (o.changes = 1 OR o.withdraw_requested_at IS NOT NULL) AND b.operation_id <> o.operation_id AS is_overtaken, \
            DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at \
     FROM merge_batch_request r \
     JOIN operation o ON o.operation_id = r.operation_id \

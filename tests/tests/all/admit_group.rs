@@ -114,7 +114,8 @@ async fn a_group_gives_the_same_results_as_single_admissions() {
         }
         let together = begun(capacity, change).await;
         let before = together.snapshot().await;
-        let at_once: Vec<AdmitOutcome> = together.run(&group(members)).await.into_iter().map(undated).collect();
+        let answers = shared::transactions::admit::admit_all(&together.store(), &members, false).await;
+        let at_once: Vec<AdmitOutcome> = answers.into_iter().map(|answer| undated(answer.expect("an outcome"))).collect();
         let here = format!("{wishes:?} with {capacity:?} seats, {change}");
         assert_eq!(at_once, one_by_one, "{here}");
         assert_eq!(shape(&together).await, shape(&alone).await, "{here}");

@@ -55,8 +55,7 @@ async fn a_revoke_of_an_inactive_access_is_refused() {
     let world = World::new().await.with_target("db", "default", None).await;
     refused(&world, admit(revoke("alice", "db")), AdmitOutcome::BindingHeld { status: None, operation: None }).await;
     let held = |status, operation: &OperationId| AdmitOutcome::BindingHeld { status: Some(status), operation: Some(operation.clone()) };
-    let granted = world.admitted(grant("alice", "db")).await;
-    refused(&world, admit(revoke("alice", "db")), held(AccessStatus::Applying, &granted)).await;
+    world.admitted(grant("alice", "db")).await;
     let batch = world.claimed("round-1").await;
     assert_eq!(world.run(&succeed(batch, "settler-1")).await, SettleOutcome::Settled);
     let revoked = world.admitted(revoke("alice", "db")).await;

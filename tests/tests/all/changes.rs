@@ -37,10 +37,10 @@ fn revoke() -> Request {
     muster_tests::revoke("ann", "db")
 }
 
-/// The team's file with fifty other members, and with this line for ann.
+/// The team's file with fifty other members, and with this line for ann, whose name sorts first.
 fn team(ann: &str) -> String {
     let others: String = (0..50).map(|number| format!("  - {{user: p{number:02}, role: reader}}  # since {}\n", 1970 + number)).collect();
-    format!("# Ask dora before you change it.\nmembers:\n{others}{ann}owner: dora\n")
+    format!("# Ask dora before you change it.\nmembers:\n{ann}{others}owner: dora\n")
 }
 
 /// The access of ann as a reader has landed.

@@ -20,9 +20,11 @@ async fn a_request_is_created_once_and_has_a_location() {
     let first = api.post(ALICE, "k", &body).await;
     let (id, created_at) = (first.text("operation_id"), first.text("created_at"));
     assert_eq!((first.status, first.header("location")), (201, Some(format!("/requests/{id}").as_str())));
+    let notice = first.text("notice");
+    assert!(notice.starts_with("at expires_at all access of this subject to this target ends"), "{notice}");
     assert_eq!(
         first.body,
-        json!({ "operation_id": id, "status": "WAITING", "duplicate": false, "target_is_new": true, "created_at": created_at })
+        json!({ "operation_id": id, "status": "WAITING", "duplicate": false, "target_is_new": true, "created_at": created_at, "notice": notice })
     );
     let again = api.post(ALICE, "\"k\"", &body).await;
     assert_eq!((again.status, again.header("location")), (200, first.header("location")));

@@ -23,7 +23,7 @@ async fn every_sample_of_the_api_gets_the_expected_status() {
         ("http-post-request-jwt.json", 201),
         ("http-post-request-iam.json", 201),
         ("http-post-request-base64.json", 201),
-        ("http-post-request-revoke.json", 409),
+        ("http-post-request-revoke.json", 201),
         ("http-post-request-invalid.json", 400),
         ("http-post-batch.json", 200),
         ("http-list-requests.json", 200),

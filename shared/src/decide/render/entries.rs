@@ -12,7 +12,7 @@ use places::{Files, Outcome, Places, Wish};
 use super::{BaseFiles, Expelled, Idle, Kind, Members, Rendered, RenderedFile, at, render};
 use crate::ids::OperationId;
 use crate::request::{Base, Change, FileEdit, PurposeKind};
-pub use checks::ENTRY_FILE_MISSING;
+pub use checks::REQUIREMENT_REFUSED;
 pub use listed::{Listed, texts_of};
 
 /// The members that want entries, each with its wish and what the places did for it.
@@ -21,7 +21,9 @@ type Outcomes<'m> = BTreeMap<&'m OperationId, (&'m Wish, Outcome)>;
 /// Renders the members on the base. A member that cannot be rendered is expelled alone.
 pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, allowed_prefixes: &[String]) -> Rendered {
     let wishes: BTreeMap<&OperationId, Wish> = members.iter().filter_map(|(operation, change)| Some((operation, change.wish()?))).collect();
-    if wishes.is_empty() && members.iter().all(|(_, change)| !change.is_temporary) {
+    if wishes.is_empty()
+        && members.iter().all(|(_, change)| change.purpose.as_ref().is_none_or(|purpose| purpose.kind != PurposeKind::Restore))
+    {
         return render(members, base, allowed_prefixes);
     }
     let texts = texts_of(places, base);
@@ -65,7 +67,7 @@ pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, 
         rendered.idle =
             left.iter().filter(|(operation, _)| idle.contains(operation)).filter_map(|one| idle_of(one, &outcomes, &start)).collect();
         let end = Listed::read(places, &files);
-        rendered.learnt = learnt::learnt(places, members, rendered.learnt, &outcomes, &idle, &start, &end);
+        rendered.learnt = learnt::learnt(places, members, rendered.learnt, &outcomes, &start, &end);
         return Rendered { expelled, ..rendered };
     }
 }

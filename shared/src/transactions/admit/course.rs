@@ -1,5 +1,6 @@
 //! Runs admissions to their outcome, alone or in groups for the same target.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -7,6 +8,7 @@ use super::{Admit, AdmitOutcome, MEMBERS_MAX, Member, Terms};
 use crate::error::StoreError;
 use crate::hot_row::{Drawn, Groups, Limits, Rows, Unanswered, Work};
 use crate::ids::TargetKey;
+use crate::state::Action;
 use crate::store::Store;
 use crate::tx::Guarded;
 
@@ -60,18 +62,25 @@ pub async fn admit_all(store: &Store, members: &[Member], terms: impl Into<Terms
 /// Most bytes that one transaction writes for its members, because they are in memory several times. A single member may write more.
 const UNIT_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// The members' positions, one list for each transaction.
+/// The members' positions, one list for each transaction. A revoke ends only a grant that is stored, so it does not share a transaction
+/// with an earlier grant of its access.
 fn parts_of(members: &[Member]) -> Vec<Vec<usize>> {
     let (mut parts, mut bytes): (Vec<Vec<usize>>, usize) = (Vec::new(), 0);
-    for (at, member) in members.iter().enumerate() {
-        bytes += member.request.bytes;
-        match parts.last_mut().filter(|part| part.len() < MEMBERS_MAX && bytes <= UNIT_BYTES_MAX) {
+    let has_revokes = members.iter().any(|member| member.request.action == Action::Revoke);
+    let mut granted = BTreeSet::new();
+    for (at, member @ Member { request, .. }) in members.iter().enumerate() {
+        bytes += request.bytes;
+        let access = has_revokes.then(|| (request.subject.folded(), request.target.folded()));
+        let follows_grant = request.action == Action::Revoke && access.as_ref().is_some_and(|access| granted.contains(access));
+        match parts.last_mut().filter(|part| part.len() < MEMBERS_MAX && bytes <= UNIT_BYTES_MAX && !follows_grant) {
             Some(part) => part.push(at),
             None => {
                 parts.push(vec![at]);
                 bytes = member.request.bytes;
+                granted.clear();
             }
         }
+        granted.extend(access.filter(|_| request.action == Action::Grant));
     }
     parts
 }

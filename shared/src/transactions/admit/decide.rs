@@ -8,7 +8,7 @@ use crate::decide::belongs::others_paths;
 use crate::decide::wanted::{path_problems, removing, wanted};
 use crate::ids::{OperationId, PartitionKey, Principal, TargetKey};
 use crate::moment::Moment;
-use crate::request::{Change, Earlier, PathRow, Request, can_expire, is_same, replace};
+use crate::request::{Change, Earlier, PathRow, Request, can_expire, is_same, replace, undo};
 use crate::state::{AccessStatus, Action, OperationStatus};
 
 /// A request that is admitted, with the data for its rows.
@@ -142,12 +142,12 @@ fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: bool) -> Resul
     let refused = |problems| AdmitOutcome::PathRefused { problems };
     let changed = from.as_ref().filter(|access| request.action == Action::Grant && access.is_changeable());
     let earlier = from.as_ref().filter(|_| changed.is_none()).map(|access| &access.granted);
-    let unfinished = from.as_ref().filter(|access| request.action == Action::Revoke && access.has_unfinished_grant());
-    let mut change = match unfinished {
+    let unmerged =
+        |access: &Access| if access.has_unfinished_grant() { Some(access.operation.clone()) } else { access.unmerged_grant.clone() };
+    let unfinished = from.as_ref().filter(|_| request.action == Action::Revoke).and_then(unmerged);
+    let mut change = match &unfinished {
         // That grant has written nothing, unless it is merged later.
-        Some(access) if request.change.is_none() => {
-            removing(Change { behind: Some(access.operation.clone()), ..Change::default() }, &partition.layout)
-        }
+        Some(grant) if request.change.is_none() => removing(Change { behind: Some(grant.clone()), ..Change::default() }, &partition.layout),
         _ => wanted(request, &partition.layout, earlier).map_err(refused)?,
     };
     change.is_temporary |= request.is_temporary;
@@ -178,10 +178,13 @@ fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: bool) -> Resul
     if !problems.is_empty() {
         return Err(AdmitOutcome::PathRefused { problems });
     }
+    // If that grant is merged, the revoke undoes it. So the claim must keep other changes of these places out of its batch.
+    let undone = unfinished.and(earlier).filter(|_| request.change.is_none()).and_then(|granted| undo(granted).ok());
+    let touching = undone.map(|undone| removing(undone, &partition.layout));
     Ok(Admitted {
         member,
         partition: target.partition.clone(),
-        paths: change.path_rows(|path| partition.layout.has_entries_in(path)),
+        paths: touching.as_ref().unwrap_or(&change).path_rows(|path| partition.layout.has_entries_in(path)),
         change,
         from,
         asks_round: false,
@@ -249,6 +252,7 @@ fn take(admitted: &Admitted<'_>, ground: &mut Ground) -> u64 {
         expires_at: None,
         underway: None,
         is_gone: false,
+        unmerged_grant: None,
         failed_grant: None,
     };
     ground.accesses.insert((subject.clone(), target.clone()), access);

@@ -87,6 +87,8 @@ pub(super) struct Access {
     pub underway: Option<Underway>,
     /// The audit found that the grant's change is missing on the target branch.
     pub is_gone: bool,
+    /// Read for a revoke: the grant of an ACTIVE access, if an earlier revoke ended it before it was merged.
+    pub unmerged_grant: Option<OperationId>,
     /// The last request, if it is a grant that failed: a new grant or a revoke ends it.
     pub failed_grant: Option<FailedGrant>,
 }

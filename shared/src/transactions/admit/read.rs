@@ -52,6 +52,7 @@ struct AccessRow {
     change_version: Option<u64>,
     waiting_row: Option<u64>,
     is_prolonging: Option<bool>,
+    unmerged_grant: Option<OperationId>,
 }
 
 #[derive(FromRow)]
@@ -186,6 +187,7 @@ fn access_of(row: AccessRow) -> Result<((SubjectId, TargetKey), Access), StoreEr
         expires_at: row.expires_at,
         underway: row.change_version.map(|version| Underway { version, waiting_row, is_prolonging }),
         is_gone: row.is_gone,
+        unmerged_grant: row.unmerged_grant,
         failed_grant: row.failed_grant.as_deref().map(FailedGrant::stored).transpose()?,
     };
     Ok(((row.subject_id, row.target_key), access))

@@ -27,7 +27,7 @@ use shared::transactions::unblock::Unblock;
 use shared::tx::{Point, Probe};
 use shared::{Guarded, Store, StoreError};
 
-use super::map::{Look, Map, Next, Ran, Step, Transitions, courses_of_a_change};
+use super::map::{Look, Map, Next, Ran, Step, Transitions, courses_of_two_requests};
 
 /// Duration of a grant, and a moment after its end, in seconds.
 const LASTS_S: i64 = 3600;
@@ -90,7 +90,7 @@ pub async fn all_transitions() -> Transitions {
     let [a, b, c, d] = walkers;
     let (a, b, c, d) = tokio::join!(a, b, c, d);
     tokio::join!(a.walk(), b.walk(), c.walk(), d.walk());
-    a.act_out(&courses_of_a_change()).await;
+    a.act_out(&courses_of_two_requests()).await;
     world.assert_invariants().await;
     let map = map.take();
     println!("{} situations, {} transactions, {} scenes, {} transitions", map.ways.len(), map.performed, scenes.get(), map.made.len());
@@ -111,11 +111,11 @@ impl<'w> Walker<'w> {
         Self { world, map, scenes, store, afterwards, watch, expires_at }
     }
 
-    /// Runs each of these courses on a new active access, and notes its transitions.
+    /// Runs each of these courses on a new access, and notes its transitions.
     async fn act_out(&self, courses: &[Vec<Step>]) {
         for course in courses {
             let (mut scene, mut here) = self.scene().await;
-            for step in [Step::Grant, Step::Claim, Step::Succeed, Step::Change].iter().chain(course) {
+            for step in course {
                 self.map.borrow_mut().under_way += 1;
                 scene.perform(*step).await;
                 let ran = self.watch.take();

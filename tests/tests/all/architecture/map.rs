@@ -67,8 +67,21 @@ const STEPS: [Step; 24] = [
     Step::Recover(OperationStatus::Merged),
 ];
 
-/// All courses of a change of an active access. They are listed here, because a situation does not distinguish two requests of one access.
-pub fn courses_of_a_change() -> Vec<Vec<Step>> {
+/// The courses with two requests of one access that have not ended. They are listed here, because a situation does not distinguish them.
+pub fn courses_of_two_requests() -> Vec<Vec<Step>> {
+    use Step::{BeginFail, Change, Claim, Fail, Grant, ReconcileLateMerge, Revoke, Succeed, Withdraw};
+    let mut all: Vec<Vec<Step>> =
+        courses_of_a_change().iter().map(|course| [&[Grant, Claim, Succeed, Change], &course[..]].concat()).collect();
+    all.push(vec![Grant, Claim, BeginFail(FailCause::Content), Fail, Revoke, ReconcileLateMerge]);
+    all.extend([vec![Grant, Revoke], vec![Grant, Claim, Revoke, Succeed], vec![Grant, Claim, Revoke, Withdraw, Succeed]]);
+    for cause in [FailCause::Content, FailCause::Infrastructure, FailCause::Rejected] {
+        all.push(vec![Grant, Claim, Revoke, BeginFail(cause), Fail, ReconcileLateMerge]);
+    }
+    all
+}
+
+/// All courses of a change of an active access.
+fn courses_of_a_change() -> Vec<Vec<Step>> {
     use Step::{
         BeginFail, Claim, Expire, Fail, FailAsOrdered, ReconcileLateMerge, Recover, Render, RenderExpelling, Revoke, Succeed, Withdraw,
     };
@@ -193,7 +206,9 @@ fn is_moot(place: &str, step: Step) -> bool {
     let leads_on =
         [Step::RevokeExpired, Step::Claim, Step::BeginFail(FailCause::Rejected), Step::FailAsOrdered(FailCause::Rejected), Step::Fail]
             .contains(&step);
-    // A grant of an active access changes it: see `courses_of_a_change`.
-    let changes = place.starts_with("binding 2 ") && step == Step::Grant;
+    // A grant of an active access changes it, and a revoke ends an unfinished grant: see `courses_of_two_requests`.
+    let has_unfinished_grant = place.starts_with("binding 1 ") || place.starts_with("binding 5 0 operation 1 ");
+    let overtakes = has_unfinished_grant && [Step::Revoke, Step::RevokeByChange].contains(&step);
+    let changes = place.starts_with("binding 2 ") && step == Step::Grant || overtakes;
     rejections == "1" && !leads_on || rejections != "0" && step == Step::Revoke || changes
 }

@@ -71,13 +71,13 @@ async fn a_second_revoke_after_a_batched_change_removes_the_access() {
 }
 
 #[tokio::test]
-async fn a_change_is_applied_after_its_revoke_was_withdrawn() {
+async fn a_change_stays_stopped_after_its_revoke_was_withdrawn() {
     let (world, change) = changing().await;
     let batch = world.claimed("change").await;
     let revoke = world.admitted(revoke()).await;
     let _ = world.run(&withdraw(&revoke)).await;
     let _ = world.run(&succeed(batch, "settler")).await;
-    assert_eq!(stands(&world, &change).await, "2 2099 changed at rest 1");
+    assert_eq!(stands(&world, &change).await, "2 expired changed at rest 1");
     assert_eq!(binding(&world, &change).await.0, "ACTIVE");
 }
 

@@ -22,7 +22,7 @@ pub(super) async fn changing() -> (World, OperationId) {
 
 /// State of the access, year of its end, whether this change made it, whether a request is under way, and the used seats.
 pub(super) async fn stands(world: &World, change: &OperationId) -> String {
-    let sql = "SELECT CONCAT_WS(' ', b.status, COALESCE(YEAR(b.expires_at), '-'), IF(b.granted_by_operation_id = ?, 'changed', 'as it was'), \
+    let sql = "SELECT CONCAT_WS(' ', b.status, IF(b.expires_at <= b.updated_at, 'expired', COALESCE(YEAR(b.expires_at), '-')), IF(b.granted_by_operation_id = ?, 'changed', 'as it was'), \
                    IF(b.operation_id = b.granted_by_operation_id, 'at rest', 'under way'), t.used) FROM binding b JOIN target t USING (target_key)";
     world.assert_invariants().await;
     world.scalar(sql, (change,)).await
@@ -39,7 +39,6 @@ pub(super) async fn late_merge(world: &World, batch: BatchId) {
 }
 
 const AS_IT_WAS: &str = "2 2098 as it was at rest 1";
-const CHANGED: &str = "2 2099 changed at rest 1";
 
 #[tokio::test]
 async fn a_withdrawn_or_expired_change_does_not_alter_the_access() {
@@ -65,14 +64,14 @@ async fn a_change_in_a_failed_batch_does_not_alter_the_access() {
 }
 
 #[tokio::test]
-async fn a_change_that_is_withdrawn_too_late_is_applied() {
+async fn a_change_that_is_withdrawn_too_late_expires_at_once() {
     let (world, change) = changing().await;
     let batch = world.claimed("change").await;
     let _ = world.run(&withdraw(&change)).await;
     let _ = world.run(&succeed(batch, "settler")).await;
-    assert_eq!(stands(&world, &change).await, CHANGED);
+    assert_eq!(stands(&world, &change).await, "2 expired changed at rest 1");
     let view = shared::read::requests::request(&world.store(), &change).await.expect("an answer").expect("a request");
-    assert!(view.withdrawal.expect("words").contains("the access is changed"));
+    assert!(view.withdrawal.expect("words").contains("restores the earlier state"));
 }
 
 #[tokio::test]

@@ -24,6 +24,8 @@ pub struct Request {
     is_urgent: bool,
     /// A grant that changes an existing access.
     changes: bool,
+    /// For a revoke: the grant that it ended before that grant was merged.
+    behind: Option<usize>,
 }
 
 #[derive(Debug, Clone)]
@@ -33,6 +35,8 @@ pub struct Batch {
     members: Vec<usize>,
     suspect_of: Option<usize>,
     is_late: bool,
+    /// Revokes of grants that were not merged when the batch began.
+    idle: Vec<usize>,
 }
 
 #[derive(Debug, Clone)]
@@ -136,7 +140,7 @@ impl Reference {
 
     /// Writes the changes of the batch to the target branch, even if the branch has changed since the batch started.
     fn land(&mut self, batch: usize) {
-        for &n in &self.batches[batch].members {
+        for &n in self.batches[batch].members.iter().filter(|n| !self.batches[batch].idle.contains(n)) {
             let Request { subject, revokes, .. } = self.requests[n];
             self.file.members[subject] = !revokes;
             if has_pager(subject) {
@@ -201,6 +205,7 @@ impl Reference {
         } else if !matches!(access.status, AccessStatus::Active | AccessStatus::Changing) {
             return;
         }
+        let behind = access.granted.filter(|grant| self.requests[*grant].status != OperationStatus::Merged);
         let change = (access.status != AccessStatus::Active).then_some(access.request);
         (access.status, access.request) = (AccessStatus::Revoking, request);
         if let Some(change) = change.map(|n| &mut self.requests[n]) {
@@ -211,6 +216,7 @@ impl Reference {
             }
         }
         self.admit(subject, true, None);
+        self.requests[request].behind = behind;
     }
 
     /// Whether a rejected request can wait again: only if its access has not changed since.
@@ -243,6 +249,7 @@ impl Reference {
             suspect: None,
             is_urgent: false,
             changes: false,
+            behind: None,
         });
     }
 
@@ -276,7 +283,9 @@ impl Reference {
             return;
         }
         members.iter().for_each(|&n| self.requests[n].status = OperationStatus::InBatch);
-        self.batches.push(Batch { status: BatchStatus::Running, cause: None, members, suspect_of, is_late: false });
+        let is_idle = |n: &usize| self.requests[*n].behind.is_some_and(|grant| self.requests[grant].status != OperationStatus::Merged);
+        let idle = members.iter().copied().filter(is_idle).collect();
+        self.batches.push(Batch { status: BatchStatus::Running, cause: None, members, suspect_of, is_late: false, idle });
     }
 
     /// Requests of one kind, at most as many as the smallest of their limits. A request that touches the place of an earlier one is left

@@ -168,16 +168,12 @@ async fn why_explains_failed_and_ended_requests() {
 #[tokio::test]
 async fn a_plan_shows_the_requests_and_changes_of_the_next_round() {
     let journey = Journey::new().await;
-    let revoked_with = |subject: &str, path: &str, content: &str| {
-        let files = json!([{ "path": path, "content": content }]);
-        muster_tests::request(&json!({ "subject_id": subject, "target_key": "db", "action": "revoke", "change": { "files": files } }))
-    };
     journey.world.admitted(grant("alice", "db")).await;
     journey.world.admitted(grant("carol", "db")).await;
     let batch = journey.claimed().await;
     journey.settle_until(batch, adapters::settlement::Progress::Succeeded).await;
     journey.world.admitted(revoke("alice", "db")).await;
-    journey.world.admitted(revoked_with("carol", "access/db/carol.json", "gone")).await;
+    journey.world.admitted(muster_tests::with_role("carol", "db", "admin")).await;
     let bob = journey.world.admitted(grant("bob", "db")).await;
     let misfit = json!([{ "path": "access/db/carol.json.d", "content": "x", "base": "0".repeat(64) }]);
     let dave = json!({ "subject_id": "dave", "target_key": "db", "action": "grant", "change": { "files": misfit } });

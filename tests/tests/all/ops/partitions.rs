@@ -74,7 +74,7 @@ async fn one_response_lists_all_errors_of_a_partition() {
         "project \\\"access",
         "target_branch",
         "lacks {target_key}",
-        "end with /",
+        "a prefix for a folder ends with /",
         ".git",
         "max_requests 0",
         "total_s 0",

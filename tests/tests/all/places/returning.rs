@@ -97,3 +97,17 @@ async fn all_access_ends_if_the_earlier_state_cannot_return() {
         assert_eq!((file(&journey, CORE), journey.binding_of("ann", "core").await), (NOBODY.into(), "CLOSED".into()));
     }
 }
+
+#[tokio::test]
+async fn a_temporary_grant_that_finds_its_own_entry_still_ends() {
+    let journey = with_places(teams(), &[(CORE, NOBODY)]).await;
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    journey.world.admitted(admin(true)).await;
+    let batch = journey.claimed().await;
+    super::order(&journey, "requeue", json!({ "batch_id": batch })).await;
+    push(&journey, &[(CORE, "admin: [ann]\nreader: []\n")]).await;
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    finish(&journey).await;
+    expire(&journey, "ann").await;
+    assert_eq!(file(&journey, CORE), NOBODY);
+}

@@ -122,6 +122,65 @@ async fn an_entry_stays_while_another_access_needs_it() {
 }
 
 #[tokio::test]
+async fn a_shared_entry_goes_if_all_its_accesses_are_revoked_in_one_batch() {
+    let journey = Journey::new().await;
+    push(&journey, &[("access/org.yaml", "members: [ben]\n")]).await;
+    let joins = json!({ "change": { "edits": [{ "path": "access/org.yaml", "at": ["members"], "add": "kim" }] } });
+    ended(&journey, grant_with("kim", "a", joins)).await;
+    let both = json!([{ "path": "access/org.yaml", "at": ["members"], "add": "kim" }, { "path": "access/org.yaml", "at": ["b"], "set": 1, "was": null }]);
+    journey.world.admitted(grant_with("kim", "b", json!({ "change": { "edits": both } }))).await;
+    journey.claimed().await;
+    order(&journey, "offboard", json!({ "subject_id": "kim" })).await;
+    finish(&journey).await;
+    assert_eq!(file(&journey, "access/org.yaml"), "members: [ben]\n");
+}
+
+#[tokio::test]
+async fn a_grant_that_is_merged_after_its_revoke_is_revoked_again() {
+    let journey = with_places(teams(), &[(CORE, TEAM)]).await;
+    journey.forge.set_pipeline(PipelinePlan::fail(Duration::ZERO));
+    ended(&journey, with_role("ann", "core", "reader")).await;
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    assert!(ended(&journey, revoke("ann", "core")).await.starts_with("MERGED already_applied"));
+    let head = journey.forge.merge_requests().remove(0).sha;
+    journey.forge.git(&["update-ref", "refs/heads/main", &head]).expect("a person merges the old commit");
+    let first = shared::ids::BatchId(journey.world.scalar("SELECT MIN(id) FROM merge_batch", ()).await);
+    let batch = shared::read::batch::find(&journey.relay.store, first).await.expect("the database answers").expect("a batch");
+    adapters::settlement::reconcile(&journey.relay.store, &batch, head).await.expect("the database answers");
+    finish(&journey).await;
+    assert_eq!((file(&journey, CORE), journey.binding_of("ann", "core").await), (TEAM.into(), "CLOSED".into()));
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
+async fn the_sweep_does_not_undo_a_grant_that_never_merged() {
+    let journey = Journey::new().await;
+    let deletes = json!({ "change": { "files": [{ "path": "access/denied.txt", "delete": true }] } });
+    journey.world.admitted(grant_with("ann", "db", deletes)).await;
+    let _ = journey.world.run(&withdraw(&journey.world.admitted(revoke("ann", "db")).await)).await;
+    assert_eq!(journey.sweep().await["problems"], json!([]));
+    finish(&journey).await;
+    assert_eq!((journey.binding_of("ann", "db").await.as_str(), journey.forge.merge_requests().len()), ("CLOSED", 0));
+}
+
+#[tokio::test]
+async fn a_grant_does_not_add_a_required_access_that_must_not_stay() {
+    let journey = with_places(organization(), &[("org.yaml", "members: [ben, kim]\n"), (CORE, "members: [ben]\n")]).await;
+    adopt(&journey).await;
+    journey.forge.set_pipeline(PipelinePlan::fail(Duration::ZERO));
+    let older = journey.world.admitted(grant("kim", "core")).await;
+    finish(&journey).await;
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    ended(&journey, revoke("kim", "org")).await;
+    order(&journey, "recover", json!({ "operation_id": older, "to": "waiting" })).await;
+    let temporary = ended(&journey, grant_with("lee", "core", json!({ "expires_at": "2099-01-01T00:00:00Z", "temporary": true }))).await;
+    order(&journey, "set_target", json!({ "target_key": "org", "closed": true })).await;
+    let ends = [end_of(&journey, &older).await, temporary, ended(&journey, grant("max", "core")).await];
+    assert!(ends.iter().all(|end| end.starts_with("REJECTED requirement_refused")), "{ends:?}");
+    assert_eq!(file(&journey, "org.yaml"), "members: [ben]\n");
+}
+
+#[tokio::test]
 async fn required_and_dependent_accesses_are_recorded() {
     let journey = with_places(organization(), &[("org.yaml", "members: [ben]\n"), (CORE, "members: [ben]\n")]).await;
     adopt(&journey).await;

@@ -147,20 +147,19 @@ async fn a_revoke_reports_a_missing_entry_or_file() {
     }
     landed(&journey).await;
     let without_ann = format!("{WRITTEN}cat\n");
-    // An entry that a colleague removed, alone in its round; then a file that a colleague moved.
-    for (subject, files) in
-        [("ann", vec![(TEAM, Some(without_ann.as_str()))]), ("cat", vec![(TEAM, None), ("access/moved.txt", Some(&without_ann))])]
-    {
-        journey.forge.push_as("dora", "main", &files, "By hand").await.expect("a push");
-        let revoke = journey.world.admitted(revoke(subject)).await;
-        let _ = journey.round().await;
-        assert_eq!((journey.status_of(&revoke).await.as_str(), journey.binding_of(subject, "core").await.as_str()), ("MERGED", "CLOSED"));
-        let messages = messages_of(&journey, &revoke).await;
-        assert!(messages.iter().all(|one| one.to_string().contains(NOTHING_THERE)), "{subject}: {messages:#?}");
-        for one in &messages[..3] {
-            assert_eq!(one["changes"], json!([format!("{TEAM}: − {subject}")]), "{one}");
-        }
+    journey.forge.push_as("dora", "main", &[(TEAM, Some(&without_ann))], "By hand").await.expect("a push");
+    let removed = journey.world.admitted(revoke("ann")).await;
+    let _ = journey.round().await;
+    assert_eq!((journey.status_of(&removed).await.as_str(), journey.binding_of("ann", "core").await.as_str()), ("MERGED", "CLOSED"));
+    let messages = messages_of(&journey, &removed).await;
+    assert!(messages.iter().all(|one| one.to_string().contains(NOTHING_THERE)), "{messages:#?}");
+    for one in &messages[..3] {
+        assert_eq!(one["changes"], json!([format!("{TEAM}: − ann")]), "{one}");
     }
+    journey.forge.push_as("dora", "main", &[(TEAM, None), ("access/moved.txt", Some(&without_ann))], "By hand").await.expect("a push");
+    let moved = journey.world.admitted(revoke("cat")).await;
+    let _ = journey.round().await;
+    assert_eq!((journey.status_of(&moved).await.as_str(), journey.binding_of("cat", "core").await.as_str()), ("REJECTED", "ACTIVE"));
     assert_eq!(journey.file_on_main("access/moved.txt"), Some(without_ann.trim_end().to_owned()), "the moved file is not edited");
     journey.world.assert_invariants().await;
 }

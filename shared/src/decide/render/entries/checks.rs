@@ -12,7 +12,10 @@ use crate::paths;
 use crate::request::{Base, Change, PurposeKind};
 
 /// Code of a revoke if the file that should contain the entry does not exist. The entry may be in a file that Muster does not read.
-pub const ENTRY_FILE_MISSING: &str = "entry_file_missing";
+const ENTRY_FILE_MISSING: &str = "entry_file_missing";
+
+/// Code of a grant if Muster does not add the access that it requires.
+pub const REQUIREMENT_REFUSED: &str = "requirement_refused";
 
 type Misfit = (&'static str, String);
 
@@ -29,7 +32,8 @@ pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &
             PurposeKind::Restore => {
                 let is_deleted =
                     change.files.iter().any(|file| matches!(file.base, Some(Base::Written(_))) && at(base, &file.path).is_none());
-                let is_removed = change.entries.is_some() && start.of(&purpose.access).is_empty();
+                let is_listed = change.entries.is_some() || change.edits.iter().any(|file| places.is_source(&file.path, None));
+                let is_removed = is_listed && start.of(&purpose.access).is_empty();
                 let reason = "the access is not on the target branch any more, so its earlier state is not restored";
                 (is_deleted || is_removed).then(|| ("base_mismatch", reason.to_owned()))
             }
@@ -72,7 +76,8 @@ pub(super) fn after(
         let (wish, outcome) = outcomes.get(operation)?;
         let is_unchanged = idle.contains(operation) && outcome.edits.is_empty() && start.of(&wish.access).is_empty();
         let lost = if is_unchanged { lost_file(places, change, wish, outcome, start, base) } else { None };
-        lost.or_else(|| outcome.edits.keys().find_map(|path| wrong_path(path, change, wish, base, allowed_prefixes)))
+        lost.or_else(|| outlasting(change, outcome))
+            .or_else(|| outcome.edits.keys().find_map(|path| wrong_path(path, change, wish, base, allowed_prefixes)))
     };
     members.iter().filter_map(|member| Some(expel(&member.0, misfit(member)?))).collect()
 }
@@ -94,6 +99,13 @@ fn lost_file(places: &Places, change: &Change, wish: &Wish, outcome: &Outcome, s
          partition. If the target does not exist any more, close it with set_target. Then revoke again"
     );
     Some((ENTRY_FILE_MISSING, reason))
+}
+
+/// An access that `requires` adds has no end, so the earlier state would not return.
+fn outlasting(change: &Change, outcome: &Outcome) -> Option<Misfit> {
+    let required = &outcome.implied.iter().find(|wish| change.is_temporary && wish.attributes.is_some())?.access.target;
+    let reason = format!("the person must also have {required}, which would stay after this temporary grant; grant {required} first");
+    Some((REQUIREMENT_REFUSED, reason))
 }
 
 /// A revoke may write outside the allowed prefixes, because an access must stay revocable.

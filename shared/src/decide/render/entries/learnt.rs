@@ -1,6 +1,6 @@
 //! Completes the members' changes with what the round found on the branch. Later requests for the same access need it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use places::{Outcome, Places, Wish};
 
@@ -9,14 +9,12 @@ use crate::decide::render::Members;
 use crate::ids::{OperationId, TargetKey};
 use crate::request::{Change, Earlier, Implied, PurposeKind};
 
-/// The changes that differ from the stored ones. `of_edits`: the changes with the inverses of their own edits. `idle`: the members whose
-/// own files and edits changed nothing.
+/// The changes that differ from the stored ones. `of_edits`: the changes with the inverses of their own edits.
 pub(super) fn learnt(
     places: &Places,
     members: &Members,
     of_edits: Members,
     outcomes: &Outcomes<'_>,
-    idle: &BTreeSet<OperationId>,
     start: &Listed,
     end: &Listed,
 ) -> Members {
@@ -27,19 +25,16 @@ pub(super) fn learnt(
             change.undo = undo;
         }
         let is_restore = stored.purpose.as_ref().is_some_and(|purpose| purpose.kind == PurposeKind::Restore);
-        match outcomes.get(operation) {
-            Some((wish, outcome)) => {
-                change.implied = implied(places, outcome, end);
-                if wish.attributes.is_some() {
-                    change.undo = end.removals(&wish.access);
-                    change.earlier = if is_restore { change.earlier } else { earlier(places, change.earlier, wish, start) };
+        if let Some((wish, outcome)) = outcomes.get(operation) {
+            change.implied = implied(places, outcome, end);
+            if wish.attributes.is_some() {
+                // An earlier batch of this request may have been merged late. Its entry is not the state before the request.
+                let finds_own_entry = !stored.undo.is_empty() && outcome.edits.is_empty();
+                if !is_restore && !finds_own_entry {
+                    change.earlier = earlier(places, change.earlier, wish, start);
                 }
+                change.undo = end.removals(&wish.access);
             }
-            // A person has given this access by hand.
-            None if change.is_temporary && change.earlier.is_none() && idle.contains(operation) => {
-                change.earlier = Some(Box::new(Earlier::of(stored, None)));
-            }
-            None => {}
         }
         (change != *stored).then(|| (operation.clone(), change))
     };

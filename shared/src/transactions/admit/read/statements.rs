@@ -51,7 +51,10 @@ pub(super) const READ_BINDINGS: &str = concat!(
             STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = o.operation_id \
             WHERE o.operation_id = b.operation_id AND o.action = 1), NULL) AS failed_grant, \
         DATE_FORMAT(b.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at, l.version AS change_version, w.id AS waiting_row, \
-        b.expires_at > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY AND (l.expires_at IS NULL OR l.expires_at > CURRENT_TIMESTAMP(6)) AS is_prolonging \
+        IF(j.wants_content = 1 AND b.status = 2, (SELECT g.operation_id FROM operation g FORCE INDEX (PRIMARY) \
+            WHERE g.operation_id = b.granted_by_operation_id AND g.status <> 3), NULL) AS unmerged_grant, \
+        IF(l.requested_by = 'muster:expiry', l.created_at, b.expires_at) > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY \
+            AND (l.expires_at IS NULL OR l.expires_at > CURRENT_TIMESTAMP(6)) AS is_prolonging \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.s', \
         target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t', folded VARCHAR(384) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.f', \
         folded_subject VARCHAR(384) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.g', wants_content TINYINT PATH '$.c')) AS j ",
@@ -63,7 +66,7 @@ pub(super) const READ_BINDINGS: &str = concat!(
     LEFT JOIN operation l FORCE INDEX (PRIMARY) ON l.operation_id = b.operation_id AND l.action = 1 AND l.status IN (1, 2) \
     LEFT JOIN merge_batch_request w FORCE INDEX (uk_operation_id) ON w.operation_id = l.operation_id AND w.batch_id IS NULL \
     LEFT JOIN operation_content c FORCE INDEX (PRIMARY) \
-        ON c.operation_id = IF(b.status = 5, b.operation_id, IF(j.wants_content = 1 OR b.status = 2, b.granted_by_operation_id, NULL))"
+        ON c.operation_id = IF(b.status IN (1, 5), b.operation_id, IF(j.wants_content = 1 OR b.status = 2, b.granted_by_operation_id, NULL))"
 );
 
 pub(super) const READ_KNOWN_KEYS: &str = "/* admit.read_known_keys */ \

@@ -1,0 +1,29 @@
+//! Finds the grants that would add, by `requires`, an access which the database does not allow.
+
+use shared::StoreError;
+use shared::decide::render::{Expelled, Members, REQUIREMENT_REFUSED};
+use shared::ids::SubjectId;
+use shared::read::{accesses, spellings, targets};
+use shared::store::Store;
+
+/// `learnt`: the rendered changes. An older grant never brings back an access that a newer revoke has ended.
+pub(super) async fn refused(store: &Store, learnt: &Members) -> Result<Vec<Expelled>, StoreError> {
+    let mut expelled = Vec::new();
+    for (operation, change) in learnt {
+        let Some(purpose) = &change.purpose else { continue };
+        for required in change.implied.iter().filter(|implied| implied.granted.is_some()) {
+            let (subject, target) = (SubjectId::parse(purpose.access.subject.as_str())?, spellings::target(store, &required.target).await?);
+            let why = if accesses::is_revoked_since(store, &subject, &target, operation).await? {
+                "a newer request has revoked that access"
+            } else if targets::target(store, &target).await?.is_some_and(|target| target.closed_at.is_some()) {
+                "that target is closed"
+            } else {
+                continue;
+            };
+            let reason = format!("the person must also have {target}, but {why}");
+            expelled.push(Expelled { operation: operation.clone(), code: REQUIREMENT_REFUSED, reason });
+            break;
+        }
+    }
+    Ok(expelled)
+}
