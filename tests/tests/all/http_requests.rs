@@ -28,7 +28,10 @@ async fn a_request_is_created_once_and_has_a_location() {
     );
     let again = api.post(ALICE, "\"k\"", &body).await;
     assert_eq!((again.status, again.header("location")), (200, first.header("location")));
-    assert_eq!(again.body, json!({ "operation_id": id, "status": "WAITING", "duplicate": true, "created_at": created_at }));
+    assert_eq!(
+        again.body,
+        json!({ "operation_id": id, "status": "WAITING", "duplicate": true, "created_at": created_at, "notice": notice })
+    );
     let shown = api.get(ALICE, &format!("/requests/{id}")).await;
     assert_eq!(shown.status, 200);
     assert_eq!(

@@ -149,7 +149,7 @@ async fn a_grant_that_is_merged_after_its_revoke_is_revoked_again() {
     adapters::settlement::reconcile(&journey.relay.store, &batch, head).await.expect("the database answers");
     finish(&journey).await;
     assert_eq!((file(&journey, CORE), journey.binding_of("ann", "core").await), (TEAM.into(), "CLOSED".into()));
-    assert_agree(&journey).await;
+    journey.world.assert_invariants().await;
 }
 
 #[tokio::test]
