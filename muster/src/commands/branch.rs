@@ -14,7 +14,7 @@ use crate::screen::Screen;
 
 const ADOPTED: Parts = Parts {
     next: "/next",
-    numbers: &["/after/adopted", "/held", "/left", "/targets", "/vanished"],
+    numbers: &["/after/adopted", "/held", "/targets", "/vanished"],
     lists: &["/accesses", "/unreadable", "/unmatched", "/refused"],
 };
 const COMPARED: Parts = Parts {
