@@ -107,7 +107,9 @@ async fn read_branch<F: Forge, E: Outbound>(
             report.entries.extend(found.paths().into_iter().map(|path| json!({ "partition": key, "target_key": target, "path": path })));
         }
         let mentions = branch.found.mentions.iter().take(MENTIONS_MAX.saturating_sub(report.mentions.len()));
-        report.mentions.extend(mentions.map(|mention| json!({ "partition": key, "path": mention.path, "line": mention.line })));
+        report
+            .mentions
+            .extend(mentions.map(|mention| json!({ "partition": key, "path": mention.path, "line": mention.line, "text": mention.text })));
         report.unreadable.extend(branch.found.unreadable.iter().map(|sentence| format!("partition {key}: {sentence}")));
         let adopted = adoption::adopt(relay, scope, &branch, command, stop_at, &mut adoption).await?;
         report.refused.extend(adopted.err().map(|why| format!("partition {key}: {why}")));

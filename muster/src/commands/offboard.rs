@@ -64,7 +64,7 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
         show(&left, screen);
         match (&done, ended.is_empty()) {
             (Ok(()), true) => screen.say(&format!("{subject} has no access and no entry. If you expected some, check the spelling.")),
-            (Ok(()), false) => screen.say(&format!("{subject} has no entry on the target branches any more.")),
+            (Ok(()), false) => screen.say(&format!("{subject} has no entry in the places of the target branches any more.")),
             (Err(_), _) => {}
         }
     });
@@ -85,7 +85,8 @@ fn show(answer: &Value, screen: &Screen) {
         screen.say(&format!("on the branch of {}: {} ({})", text(&entry["partition"]), text(&entry["path"]), text(&entry["target_key"])));
     }
     for mention in items(&answer["mentions"]) {
-        screen.say(&format!("other mention in {}: {}:{}", text(&mention["partition"]), text(&mention["path"]), text(&mention["line"])));
+        let [partition, path, line, words] = ["partition", "path", "line", "text"].map(|name| text(&mention[name]));
+        screen.say(&format!("other mention in {partition}: {path}:{line}: {words}"));
     }
     report::sentences("not read", &answer["unreadable"], screen);
     report::sentences("not ended", &answer["refused"], screen);

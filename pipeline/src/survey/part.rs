@@ -11,6 +11,8 @@ use shared::request::Change;
 use super::Only;
 use crate::forge::FolderEntry;
 
+const MENTION_CHARS_MAX: usize = 120;
+
 /// By person and target.
 pub type Accesses = BTreeMap<(SubjectId, TargetKey), Found>;
 
@@ -29,6 +31,8 @@ pub struct Mention {
     pub path: String,
     /// Counted from 1.
     pub line: usize,
+    /// The start of the line.
+    pub text: String,
 }
 
 #[derive(Debug, Default)]
@@ -102,7 +106,7 @@ fn mentions(person: &SubjectId, path: &str, text: &str, entries: &[Entry]) -> Ve
     let after = edits::apply(path, Some(text), &removals).text.unwrap_or_default();
     let staying: BTreeSet<&str> = after.lines().collect();
     let lines = text.lines().zip(1..).filter(|(line, _)| staying.contains(line) && name.text(line).is_some());
-    lines.map(|(_, line)| Mention { path: path.to_owned(), line }).collect()
+    lines.map(|(text, line)| Mention { path: path.to_owned(), line, text: text.trim().chars().take(MENTION_CHARS_MAX).collect() }).collect()
 }
 
 impl Part {

@@ -43,7 +43,7 @@ async fn offboard_removes_recorded_and_unrecorded_entries_in_one_commit() {
     assert_eq!(journey.world.count("binding WHERE status <> 6").await, 0);
 
     let left = order(&journey, "offboard", json!({ "subject_id": "kim", "dry_run": true })).await;
-    let mention = json!([{ "partition": "default", "path": "org.yaml", "line": 2 }]);
+    let mention = json!([{ "partition": "default", "path": "org.yaml", "line": 2, "text": "owner: kim" }]);
     assert_eq!((&left["outcome"], &left["entries"], &left["mentions"]), (&json!("already"), &json!([]), &mention));
     super::adopt(&journey).await;
     assert_agree(&journey).await;
