@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use places::Places;
+use places::{Access, Attributes, Places, Wish};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -127,4 +127,58 @@ async fn a_checkout_without_accesses_gets_no_place() {
     let done = init(folder.path(), &["--yes", "--json"]).await;
     assert_eq!((done.code, &done.json()["proposals"], written(folder.path())), (Some(0), &json!([]), None), "{done:?}");
     assert_eq!(init(folder.path(), &["missing"]).await.code, Some(2));
+}
+
+#[tokio::test]
+async fn lists_below_the_same_keys_get_the_same_roles() {
+    let folder = checkout([
+        ("net/teams.yaml", "teams: {net: {maintainers: [a], members: [b, c, d]}}\n"),
+        ("disk/groups.yaml", "teams: {disk: {admins: [a], members: [b, c]}}\n"),
+        ("org.yaml", "teams: {root: {maintainers: [a, b]}}\n"),
+        ("ci/config.yaml", "teams: {ci: {reviewers: [a]}}\n"),
+        ("web/main.yaml", "teams: {web: [a]}\n"),
+    ]);
+    let answer = init(folder.path(), &["--json"]).await.json();
+    let keys: Vec<_> = answer["places"].as_array().expect("a list").iter().map(|place| &place["at"][2]).collect();
+    let all = "{role:admins|maintainers|members}";
+    assert_eq!(json!(keys), json!([all, all, all, null, "reviewers"]), "{answer}");
+}
+
+#[tokio::test]
+async fn the_suggested_requirement_adds_a_new_person_to_the_organisation() {
+    let orgs = [("orgs/one/org.yaml", "members: [Ann, ben, cy]\n"), ("orgs/two/org.yaml", "members: [dan]\n")];
+    let net = ("orgs/one/net/teams.yaml", "teams: {net: {members: [ann]}}\n");
+    for (other, target) in [
+        (("orgs/one/web/teams.yaml", "teams: {web: {members: [ben]}}\n"), Some("net")),
+        (("orgs/two/web/teams.yaml", "teams: {web: {members: [dan]}}\n"), Some("one/net")),
+        (("orgs/two/web/teams.yaml", "teams: {net: {members: [dan]}}\n"), Some("one/net")),
+        // This person is only in the other organisation.
+        (("orgs/two/web/teams.yaml", "teams: {web: {members: [ben]}}\n"), None),
+    ] {
+        let files = [orgs[0], orgs[1], net, other];
+        let mut answer = init(checkout(files).path(), &["--json"]).await.json();
+        let note = answer["proposals"][1]["notes"][0].as_str().unwrap_or_default().to_owned();
+        assert_eq!((&answer["proposals"][0]["notes"], note.is_empty()), (&json!([]), target.is_none()), "{answer}");
+        let Some(target) = target else { continue };
+        for (name, value) in note.split('`').skip(1).step_by(2).filter_map(|member| member.split_once(": ")) {
+            answer["places"][1][name] = serde_json::from_str(value).expect("JSON");
+        }
+        let places = Places::parse(&answer["places"]).unwrap_or_else(|why| panic!("{why:?}: {note}"));
+        let files = files.iter().map(|(path, text)| ((*path).to_owned(), Ok((*text).to_owned()))).collect();
+        let wish = Wish { access: Access { subject: "eve".into(), target: target.into() }, attributes: Some(Attributes::new()) };
+        let written = places.write(&files, &[wish]);
+        assert_eq!(Vec::from_iter(written.files.keys()), [net.0, orgs[0].0], "{note}: {written:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_free_role_and_blocks_get_a_note() {
+    let user = |name: &str| format!("  user {{\n    username = \"{name}\"\n    permission = \"admin\"\n  }}\n");
+    let map = "module \"api\" {\n  collaborators = { a = \"push\", b = \"pull\", c = \"push\" }\n}\n";
+    let text = format!("{map}resource \"github_repository_collaborators\" \"web\" {{\n{}{}}}\n", user("a"), user("b"));
+    let shown = init(checkout([("repos.tf", text.as_str())]).path(), &[]).await.out;
+    let (map, blocks) = shown.split_once("Place 2 of 2").expect("two places");
+    assert!(map.contains("write `{role:pull|push}` in `value`") && !map.contains("will refuse"), "{shown}");
+    assert!(blocks.contains("write `{role:admin}` in `entry`"), "{shown}");
+    assert!(blocks.contains("note: Muster will refuse to add") && blocks.contains("blocks can be changed and removed"), "{shown}");
 }

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use edits::folded;
-use places::Places;
+use places::{Entry, Places};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::checkout::Checkout;
-use super::words;
+use super::{notes, words};
 use crate::commands::look::text;
 
 const EXAMPLES: usize = 3;
@@ -22,6 +22,10 @@ pub struct Matches {
     pub entries: usize,
     pub examples: Vec<Value>,
     pub unreadable: Vec<String>,
+    /// What the user should know about the place, or could add to it.
+    pub notes: Vec<String>,
+    #[serde(skip)]
+    pub listed: Vec<Entry>,
 }
 
 /// Targets that look like lists of removed accounts become the place's `except`.
@@ -57,6 +61,9 @@ fn read(checkout: &Checkout, place: &Value) -> Result<(Matches, BTreeSet<String>
         let (subject, target) = (&entry.access.subject, &entry.access.target);
         found.examples.push(json!({ "subject_id": subject, "target_key": target, "attributes": entry.attributes, "path": entry.path }));
     }
+    found.notes.extend(notes::free_role(place, &entries));
+    found.notes.extend(notes::refused_grant(checkout, &places, &entries));
+    found.listed = entries;
     Ok((found, targets))
 }
 

@@ -5,6 +5,7 @@ mod families;
 mod lists;
 mod matches;
 mod naming;
+mod notes;
 mod propose;
 mod words;
 
@@ -106,18 +107,22 @@ fn survey(checkout: &Checkout) -> (Vec<Matches>, Vec<String>) {
         }
         has_required = if requires { has_required } else { found.len() > before };
     }
+    for at in 0..found.len() {
+        let note = notes::requirement(&found, at);
+        found[at].notes.extend(note);
+    }
     (found, left_out)
 }
 
 fn described(found: &Matches) -> String {
-    let Matches { place, files, targets, entries, examples, unreadable } = found;
+    let Matches { place, files, targets, entries, examples, unreadable, notes, .. } = found;
     let mut lines = vec![format!("files: {files}, targets: {targets}, entries: {entries}")];
     for one in examples {
         let attributes = Some(admit::csv::words(&one["attributes"])).filter(|words| !words.is_empty()).map(|words| format!(" ({words})"));
         let [subject, target, path] = ["subject_id", "target_key", "path"].map(|name| text(&one[name]));
         lines.push(format!("example: {subject} has {target}{} in {path}", attributes.unwrap_or_default()));
     }
-    lines.extend(found.removed().iter().map(|sentence| format!("note: {sentence}")));
+    lines.extend(found.removed().iter().chain(notes).map(|sentence| format!("note: {sentence}")));
     lines.extend(unreadable.iter().take(SHOWN_MAX).map(|sentence| format!("not read: {sentence}")));
     lines.extend((unreadable.len() > SHOWN_MAX).then(|| format!("not read: {} more; --json lists all", unreadable.len() - SHOWN_MAX)));
     format!("{}\n  {}\n", yaml(place), lines.join("\n  "))

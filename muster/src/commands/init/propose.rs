@@ -42,12 +42,33 @@ pub fn places(checkout: &Checkout) -> Proposed {
         }
     }
     let mut taken = BTreeSet::new();
+    let mut named = Vec::new();
     for family in families::of(found) {
         let naming = naming::of(&family, &taken);
-        proposed.add(&family, &naming);
-        taken.extend(naming.targets);
+        taken.extend(naming.targets.iter().cloned());
+        named.push((family, naming));
+    }
+    let with_roles: Vec<&Family> =
+        named.iter().filter(|(family, naming)| keys(family).len() > 1 && !are_among_members(family, naming)).map(|one| &one.0).collect();
+    for (family, naming) in &named {
+        proposed.add(family, naming, &roles(family, &with_roles));
     }
     proposed
+}
+
+/// The names of a family's lists, without those of removed accounts.
+fn keys(family: &Family) -> BTreeSet<&str> {
+    family.lists.iter().filter_map(|list| list.key.as_deref()).filter(|key| !words::is_removed(key)).collect()
+}
+
+/// The names of a family's lists, and the roles that other families have below the same keys. Its files may get those lists later.
+fn roles<'f>(family: &'f Family, with_roles: &[&'f Family]) -> BTreeSet<&'f str> {
+    let (own, at) = (keys(family), &family.lists[0].at);
+    // Lists at the root of different files have no key in common.
+    let alike = with_roles.iter().filter(|other| !at.is_empty() && other.lists[0].at == *at);
+    let all: BTreeSet<&str> = alike.flat_map(|other| keys(other)).collect();
+    let has_role_in_entry = family.lists.iter().flat_map(|list| &list.forms).any(|form| text(form).contains("{role}"));
+    if !own.is_empty() && own.is_subset(&all) && !has_role_in_entry { all } else { own }
 }
 
 /// Why a list gets no place.
@@ -67,10 +88,10 @@ impl Proposed {
         self.left_out.entry(why).or_default().insert(path.to_owned());
     }
 
-    fn add(&mut self, family: &Family, naming: &Naming) {
+    fn add(&mut self, family: &Family, naming: &Naming, roles: &BTreeSet<&str>) {
         let (removed, current): (Vec<&List>, Vec<&List>) =
             family.lists.iter().partition(|list| list.key.as_deref().is_some_and(words::is_removed));
-        let keys: BTreeSet<&str> = current.iter().filter_map(|list| list.key.as_deref()).collect();
+        let keys = keys(family);
         let mut names = naming.names.iter();
         let at: Vec<Value> = family.at.iter().map(|step| filled(step, &mut names)).collect();
         let at_key = |key: Option<&str>| at.iter().cloned().chain(key.map(Value::from)).collect::<Value>();
@@ -79,7 +100,7 @@ impl Proposed {
         let start = self.places.len();
         if current.iter().all(|list| list.items.is_empty()) {
             // The family has only lists of removed accounts.
-        } else if keys.len() <= 1 {
+        } else if roles.len() <= 1 {
             self.places.push(place(keys.first().copied(), &current));
         } else if are_among_members(family, naming) {
             self.places.push(place(Some("members"), &with_key("members")));
@@ -89,7 +110,7 @@ impl Proposed {
                 self.places.push(place);
             }
         } else {
-            self.places.push(place(Some(&format!("{{role:{}}}", Vec::from_iter(keys).join("|"))), &current));
+            self.places.push(place(Some(&format!("{{role:{}}}", Vec::from_iter(roles.iter().copied()).join("|"))), &current));
         }
         // Only a team's own list of former members is certain to be where a revoke moves a name.
         let is_for_leavers = |key: &&str| ["alumni", "former", "emeritus", "former_members"].contains(key) && !at.contains(&json!("**"));
