@@ -7,7 +7,7 @@ use crate::locate::{Spot, keys_in_use, locate, name, push_item, push_pair, refus
 use crate::number::rounded;
 use crate::tree::{Id, Kind, Slot, Tree};
 use crate::values::{fits, plant, same, value_of};
-use crate::{Action, Cause, Edit, Order, Step, describe};
+use crate::{Action, Cause, Edit, Order, Step, describe, folded, hcl};
 
 /// Applies one edit. Returns the edits that undo it, in the order in which to apply them; none if nothing had to change.
 pub(crate) fn change(tree: &mut Tree, index: &mut Index, document: usize, edit: &Edit) -> Result<Vec<Edit>, Cause> {
@@ -70,6 +70,10 @@ fn way_back(tree: &Tree, edit: &Edit, around: Option<(Id, usize)>) -> Vec<Step> 
 pub(crate) fn spellings(tree: &Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Value, by: Option<&str>) -> Vec<Value> {
     let name = by.map_or(Some(value), |key| value.get(key)).and_then(Value::as_str);
     let mut found = match (spot, name) {
+        (Spot::There(slot), Some(name)) if edit.any_case && tree.blocks.contains(&tree.at(slot)) => {
+            let block = value_of(tree, tree.at(slot));
+            by.and_then(|key| block[key].as_str()).filter(|has| folded(has) == folded(name)).map(str::to_owned).into_iter().collect()
+        }
         (Spot::There(slot), Some(name)) if edit.any_case => index.spellings(tree, tree.at(slot), by, name),
         _ => Vec::new(),
     };
@@ -119,12 +123,19 @@ fn add(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
                     let item = plant(tree, value, &order);
                     push_item(tree, index, id, item, by, edit.order.unwrap_or(Order::Kept));
                 }
+                Kind::Map(_) if value.is_object() && tree.blocks.contains(&id) => {
+                    return if fits(tree, id, value) { Ok(Vec::new()) } else { Err(hcl::new_block()) };
+                }
                 found => return Err(Cause::WrongType { expected: "a list", found: name(found) }),
             }
         }
         Spot::NoKey(map) if edit.create => {
             let list = first(tree);
             if let Some(Step::Key(key)) = edit.at.last() {
+                // A list in brackets must not replace a block that an earlier edit has removed.
+                if tree.pairs(map).iter().any(|pair| tree.blocks.contains(&pair.value) && tree.text(pair.key) == Some(key)) {
+                    return Err(hcl::new_block());
+                }
                 push_pair(tree, index, map, key, list, Order::Append);
             }
         }
@@ -136,12 +147,20 @@ fn add(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
 fn remove(tree: &mut Tree, index: &mut Index, spot: Spot, value: &Value, by: Option<&str>) -> Result<Back, Cause> {
     let Spot::There(slot) = spot else { return Ok(Vec::new()) };
     let list = tree.at(slot);
-    if !matches!(tree.nodes[list].kind, Kind::List(_) | Kind::Null) {
+    let is_block = value.is_object() && tree.blocks.contains(&list);
+    if !is_block && !matches!(tree.nodes[list].kind, Kind::List(_) | Kind::Null) {
         return Err(Cause::WrongType { expected: "a list", found: name(&tree.nodes[list].kind) });
     }
     let (mut back, identity) = (Vec::new(), identity(value, by));
     let name = identity.as_object().filter(|pairs| pairs.len() == 1).and_then(|pairs| pairs.values().next()).unwrap_or(&identity);
     let name = name.as_str().map_or_else(|| name.to_string(), str::to_owned);
+    if let (true, Slot::Value { map, index: at }) = (is_block, slot) {
+        if fits(tree, list, &identity) {
+            back.push((Action::Add { value: value_of(tree, list), by: by.map(str::to_owned) }, None));
+            tree.remove(map, at, name);
+        }
+        return Ok(back);
+    }
     for at in index.items(tree, list, &identity) {
         let item = tree.items(list)[at];
         refuse_shared_within(tree, item)?;

@@ -75,6 +75,11 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
                 }
                 [..] => return Err(Cause::Ambiguous { what: describe::place(&edit.at[..=done]) }),
             },
+            (Kind::Map(_), Step::Item(pairs)) if !last && tree.blocks.contains(&id) => match crate::values::holds_pairs(tree, id, pairs) {
+                true => slot,
+                false if takes_away => return Ok((Spot::Nowhere, around)),
+                false => return Err(if edit.create { crate::hcl::new_block() } else { missing() }),
+            },
             (Kind::Text(_), _) if enters => {
                 around.read_only |= !embedded::enter(tree, id)?;
                 Slot::Embedded { text: id }

@@ -23,6 +23,8 @@ pub(crate) struct Tree {
     pub text: String,
     /// The line with the column names of a table. It stays the first line.
     pub heading: Option<Id>,
+    /// The HCL blocks without labels. One such block alone is a map, and also a list of one item.
+    pub blocks: HashSet<Id>,
     /// The names by which edits removed entries.
     pub removed_as: HashMap<Id, String>,
     /// The number of undone changes.

@@ -39,6 +39,10 @@ impl Pairing<'_> {
                 let (a, b): (Vec<_>, Vec<_>) = (self.wanted.live_items(a).collect(), self.read.live_items(b).collect());
                 a.len() == b.len() && a.into_iter().zip(b).all(|(a, b)| self.equal(a, b))
             }
+            // The last block of a list is read as a map.
+            (Kind::List(_), Kind::Map(_)) if self.read.blocks.contains(&b) => {
+                matches!(self.wanted.live_items(a).collect::<Vec<_>>()[..], [block] if self.equal(block, b))
+            }
             (Kind::Map(_), Kind::Map(_)) => {
                 let mut a: Vec<_> = self.wanted.live_pairs(a).filter(|pair| !lost_all_tables(self.wanted, pair.value)).collect();
                 let mut b: Vec<_> = self.read.live_pairs(b).collect();

@@ -16,6 +16,17 @@ pub(crate) struct Offer<'p> {
     pub marks: Marks,
 }
 
+impl Offer<'_> {
+    pub fn role(&self) -> Option<Value> {
+        self.place.attributes(&self.marks).remove(ROLE)
+    }
+}
+
+/// Whether a new person who names no role may get this one, although there are others.
+pub(crate) fn is_member(role: &str) -> bool {
+    matches!(role, "member" | "members")
+}
+
 pub(crate) fn missing(name: &str, marks: &Marks) -> String {
     if marks.contains_key(name) {
         format!("attributes.{name} is not a text, a number or a boolean")
@@ -32,7 +43,22 @@ impl Places {
             return Ok(());
         }
         let wanted = self.entry_attributes(access, attributes)?;
-        self.offers(access, &wanted, &Attributes::new()).map(drop)
+        let kept = Attributes::new();
+        self.offers(access, &wanted, &kept).map(drop).or_else(|why| {
+            // Only the files show which places have the target, and so whether a role is its only one.
+            let is_only = |role: &str| self.scopes_of(access).iter().any(|(place, _)| self.all[*place].roles() == [role]);
+            let fits = |role: &str| (is_member(role) || is_only(role)) && self.offers_as(access, role, &wanted, &kept).is_ok();
+            if !attributes.contains_key(ROLE) && self.roles(access).into_iter().any(fits) { Ok(()) } else { Err(why) }
+        })
+    }
+
+    /// The offers for a role that Muster has chosen. A place that takes every role does not get it.
+    pub(crate) fn offers_as(&self, access: &Access, role: &str, wanted: &Attributes, kept: &Attributes) -> Result<Vec<Offer<'_>>, String> {
+        let mut wanted = wanted.clone();
+        wanted.insert(ROLE.to_owned(), role.into());
+        let mut offers = self.offers(access, &wanted, kept)?;
+        offers.retain(|offer| offer.place.roles().contains(&role) && !offer.place.requires_own_target());
+        if offers.is_empty() { Err(missing(ROLE, &Marks::new())) } else { Ok(offers) }
     }
 
     /// The attributes of a grant that belong to its entry. `Err`: one of them has no place.
@@ -112,7 +138,7 @@ impl Place {
     }
 
     /// Whether an entry of this form can have this role, or none.
-    fn takes_role(&self, form: &Form, role: Option<&Value>) -> bool {
+    pub(crate) fn takes_role(&self, form: &Form, role: Option<&Value>) -> bool {
         let captures: Vec<&Capture> = self.location().chain(form.captures()).filter(|one| one.name == ROLE && !one.is_id).collect();
         match (role, &self.role) {
             (Some(role), Some(fixed)) => is_same(role, &fixed.as_str().into()),

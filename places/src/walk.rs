@@ -80,6 +80,10 @@ impl<'w> Walk<'w> {
             (None, _, _) if is_alias(value) => drop(self.note(true, "")),
             (None, Value::Null, _) => drop(self.note(true, "")),
             (None, Value::Array(items), Shape::Item(_)) => self.items(items),
+            (None, _, Shape::Item(forms)) if self.may_be_block(value) && forms.iter().any(|form| !form.pairs().is_empty()) => {
+                let items = self.list_of_one(value);
+                self.items(items);
+            }
             (None, Value::Object(pairs), Shape::Pair(..)) => self.pairs(pairs),
             (None, _, Shape::Item(_)) => self.mismatch(value, "is not a list"),
             (Some(_), _, _) if value.is_null() || is_alias(value) => drop(self.note(false, "")),
@@ -96,6 +100,10 @@ impl<'w> Walk<'w> {
             }
             (None | Some(Way::Key(_)), _, _) => self.mismatch(value, "is not a map"),
             (Some(Way::Item(form)), Value::Array(items), _) => self.select(form, items),
+            (Some(Way::Item(form)), _, _) if self.may_be_block(value) && !self.is_searching() => {
+                let items = self.list_of_one(value);
+                self.select(form, items);
+            }
             (Some(Way::Item(_)), _, _) => self.mismatch(value, "is not a list"),
             (Some(Way::Yaml), Value::String(text), _) => match edits::documents_as_written("", text, Some(Format::Yaml)).as_deref() {
                 Ok([inner]) => self.enter(Step::Key(YAML.to_owned()), size(inner), vec![self.node.marks.clone()], inner),
@@ -104,6 +112,18 @@ impl<'w> Walk<'w> {
             },
             (Some(Way::Yaml), _, _) => self.mismatch(value, "is not a text with a YAML document"),
         }
+    }
+
+    /// HCL gives several blocks of one type as a list, but a single block as a map.
+    fn may_be_block(&self, value: &Value) -> bool {
+        let is_below_key = matches!(self.node.at.last(), Some(Step::Key(_)));
+        self.format == Some(Format::Hcl) && value.is_object() && is_below_key && !self.node.at.contains(&Step::Key(YAML.to_owned()))
+    }
+
+    fn list_of_one<'v>(&mut self, block: &'v Value) -> &'v [Value] {
+        self.node.sizes.pop();
+        self.node.sizes.push(1);
+        std::slice::from_ref(block)
     }
 
     /// Does one step of the place, once for each way to read it.

@@ -47,10 +47,15 @@ fn quote(text: &str, _: Shape) -> String {
     quoted.replace("\\b", "\\u0008").replace("\\f", "\\u000C").replace("${", "$${").replace("%{", "%%{")
 }
 
+/// The refusal of a new block.
+pub(crate) fn new_block() -> Cause {
+    Cause::NotWritable { reason: "blocks can be changed and removed, but not added".into() }
+}
+
 /// Removes blocks of one type. Refuses new blocks, because a JSON value does not show which of its pairs are nested blocks.
 fn blocks(change: &mut Change<'_>, id: Id) -> Result<(), Cause> {
     if !change.added(id).is_empty() {
-        return Err(Cause::NotWritable { reason: "blocks can be changed and removed, but not added".into() });
+        return Err(new_block());
     }
     for entry in change.old_entries(id).iter().filter(|entry| entry.gone) {
         crate::assignments::cut_table(change, entry.top, entry.end);

@@ -49,6 +49,7 @@ impl Reader<'_> {
         let header = self.text[start..end].find('{').map_or(end, |brace| start + brace + 1);
         let place = Place { mark: start, after: header, start, end, shape: Shape::Lines };
         let value = self.body(&block.body, place)?;
+        self.tree.blocks.extend(block.labels.is_empty().then_some(value));
         let labels = block.labels.iter().map(|label| label.as_str());
         let names: Vec<&str> = std::iter::once(block.ident.as_str()).chain(labels).collect();
         let Some((last, outer)) = names.split_last().filter(|(_, outer)| outer.len() <= MAX_LABELS) else {

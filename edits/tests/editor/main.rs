@@ -1,5 +1,6 @@
 //! Tests the editor through its public functions.
 
+mod blocks;
 mod cases;
 mod chains;
 mod limits;

@@ -22,7 +22,7 @@ impl<'s> Survey<'s> {
         offers: &[Offer<'s>],
         given: &Attributes,
     ) -> Result<(&'s Place, Marks), String> {
-        let (offer, node) = self.choose(access, offers)?;
+        let (offer, node) = self.choose(access, offers)?.ok_or_else(|| self.no_list(access, offers[0].role().as_ref()))?;
         let (place, form) = (offer.place, &offer.place.forms()[offer.form]);
         if place.shape == Shape::File {
             return Err(format!("{}: a grant must bring the content of this file", node.path));
@@ -33,6 +33,15 @@ impl<'s> Survey<'s> {
         marks.extend(node.marks.clone());
         let rest = place.at[node.ends.len()..].iter().map(|way| way.fill(&marks).map_err(|name| missing(&name, &marks)));
         let at = node.at.iter().cloned().map(Ok).chain(rest).collect::<Result<Vec<_>, _>>()?;
+        let is_in_resource = place.format_of(&node.path) == Some(Format::Hcl) && at.first() == Some(&Step::Key("resource".to_owned()));
+        let is_object = matches!(place.shape, Shape::Item(_)) && !form.pairs().is_empty();
+        if is_in_resource && is_object && !node.is_list && place.template.is_none() {
+            return Err(format!(
+                "{}: {} is missing and may be a block; blocks can be changed and removed, but not added",
+                node.path,
+                edits::place(&at)
+            ));
+        }
         let value = item(place, form, &marks, &node.path, &node.neighbour)?;
         let create = place.template.as_ref().map_or(!node.is_list, |template| template.create);
         // A new list is the same for all who plan it, but the person's own parent or file could get two spellings.
@@ -54,16 +63,18 @@ impl<'s> Survey<'s> {
         Ok((place, marks))
     }
 
-    /// The offer whose list exists, or else the one with the fewest steps to create.
-    fn choose<'o>(&self, access: &Access, offers: &'o [Offer<'s>]) -> Result<(&'o Offer<'s>, Node), String> {
+    /// The offer whose list exists, or else the one with the fewest steps to create. `None`: no place of these offers has the target.
+    pub(super) fn choose<'o>(&self, access: &Access, offers: &'o [Offer<'s>]) -> Result<Option<(&'o Offer<'s>, Node)>, String> {
         let fits = |offer: &Offer<'_>, node: &Node| node.place == offer.place.index && agree(&node.marks, &offer.marks);
         let mut found: Vec<(&Offer<'_>, &Node)> =
             offers.iter().flat_map(|offer| self.nodes(access).filter(|node| fits(offer, node)).map(move |node| (offer, node))).collect();
-        // A target that has a list for one role may get the list for another role beside it.
+        // A target that has a list for one role may get the list for another role beside it, but only in the same place.
         let siblings: Vec<&Node> =
             if found.is_empty() { self.nodes(access).filter(|node| self.is_of(node, access)).collect() } else { Vec::new() };
-        for node in siblings.iter().filter_map(|sibling| self.nodes_in(&sibling.path)).flatten() {
-            found.extend(offers.iter().filter(|offer| fits(offer, node)).map(|offer| (offer, node)));
+        for sibling in siblings.iter().filter(|sibling| offers.iter().any(|offer| offer.place.index == sibling.place)) {
+            for node in self.nodes_in(&sibling.path).into_iter().flatten().filter(|node| node.place == sibling.place) {
+                found.extend(offers.iter().filter(|offer| fits(offer, node)).map(|offer| (offer, node)));
+            }
         }
         let now = self.entries(access).first().map(|found| &found.node.path);
         let rank = |(offer, node): &(&Offer<'_>, &Node)| {
@@ -84,27 +95,33 @@ impl<'s> Survey<'s> {
             let twin = found.iter().find(|other| rank(other) == rank(first) && !std::ptr::eq(other.1, *node));
             let next_is_person = offer.place.at.get(node.ends.len()).is_some_and(|way| way.has(SUBJECT));
             return match twin.filter(|_| !node.is_list && !next_is_person) {
-                Some(_) if offer.place.template.is_some() => Ok((offer, Node { document: None, ..(*node).clone() })),
+                Some(_) if offer.place.template.is_some() => Ok(Some((offer, Node { document: None, ..(*node).clone() }))),
                 Some((_, twin)) => Err(format!(
                     "the target {:?} has no list yet, and {} is not its only possible location: {} is another; add an empty list by hand",
                     access.target,
                     shown(node),
                     twin.document.map_or_else(|| shown(twin), |number| format!("document {number} of {}", twin.path))
                 )),
-                None => Ok((offer, (*node).clone())),
+                None => Ok(Some((offer, (*node).clone()))),
             };
         }
         let folder = |path: &str| path.rsplit_once('/').map(|(folder, _)| folder.to_owned());
-        let new_file = offers.iter().filter(|offer| offer.place.wild_steps() == 0).find_map(|offer| {
+        Ok(offers.iter().filter(|offer| offer.place.wild_steps() == 0).find_map(|offer| {
             let (place, path) = (offer.place, new_path(offer.place, &offer.marks)?);
             let has_role_in_path = place.role.is_some() || place.path.captures().any(|capture| !capture.is_id);
-            let is_beside =
-                has_role_in_path && siblings.iter().any(|sibling| sibling.place == place.index || folder(&sibling.path) == folder(&path));
+            // The file of another place counts only if both places have the same folders, and show the target by the path alone.
+            let is_by_path = |place: &Place| place.needed_steps() == 0 && place.path.captures().any(|capture| capture.is_id);
+            let is_like = |other: &Place| is_by_path(place) && is_by_path(other) && folder(&other.pattern) == folder(&place.pattern);
+            let is_near = |sibling: &Node| is_like(&self.places.all[sibling.place]) && folder(&sibling.path) == folder(&path);
+            let is_beside = has_role_in_path && siblings.iter().any(|sibling| sibling.place == place.index || is_near(sibling));
             let may_create = place.template.is_some() || (place.path.has(SUBJECT) || is_beside) && self.nodes_in(&path).is_none();
             let document = place.template.as_ref().and_then(|template| template.document);
             may_create.then(|| (offer, Node { place: place.index, path: path.into(), document, ..Node::default() }))
-        });
-        new_file.ok_or_else(|| {
+        }))
+    }
+
+    fn no_list(&self, access: &Access, role: Option<&Value>) -> String {
+        self.wrong_role(access, role).unwrap_or_else(|| {
             let broken = self.broken_file(access).map(|problem| format!("; {}", problem.sentence)).unwrap_or_default();
             format!(
                 "no file has a list for this grant of the target {:?}; Muster looked at {}{broken}",

@@ -2,6 +2,7 @@
 
 mod add;
 mod change;
+mod role;
 
 use std::collections::BTreeSet;
 
@@ -96,7 +97,10 @@ impl<'s> Survey<'s> {
                 let entries = self.entries(access);
                 let mut kept = self.attributes(entries).unwrap_or_default();
                 kept.retain(|name, _| !attributes.contains_key(name));
-                let offers = self.places.offers(access, &wanted, &kept)?;
+                let offers = self.places.offers(access, &wanted, &kept);
+                let offers = offers.map_err(|why| self.wrong_role(access, wanted.get(ROLE)).unwrap_or(why));
+                let needs_role = entries.is_empty() && !attributes.contains_key(ROLE);
+                let offers = if needs_role { self.offers_without_role(access, offers, &wanted, &kept) } else { offers }?;
                 match changeable(entries, &offers) {
                     Some((found, offer)) => {
                         others.retain(|other| !std::ptr::eq(*other, found));
@@ -149,24 +153,17 @@ impl<'s> Survey<'s> {
         Ok(())
     }
 
-    /// Adds an entry that no request has asked for. It gets no role, or the only role, or the role of a member. Muster guesses no other.
+    /// Adds an entry that no request has asked for.
     fn add_required(&self, plan: &mut Plan, access: &Access, given: &Attributes) -> Result<((&'s Place, Marks), Attributes), String> {
         self.refuse_hidden(access)?;
         let mut kept = given.clone();
         kept.retain(|name, value| name != ROLE && !value.is_null());
-        let offers = |role: Option<&str>| {
-            let wanted = role.iter().map(|role| (ROLE.to_owned(), Value::from(*role))).collect();
-            let mut offers = self.places.offers(access, &wanted, &kept)?;
+        let wanted = Attributes::new();
+        let plain = self.places.offers(access, &wanted, &kept).and_then(|mut offers| {
             offers.retain(|offer| !offer.place.requires_own_target());
             if offers.is_empty() { Err(format!("no place has the plain members of {:?}", access.target)) } else { Ok(offers) }
-        };
-        let offers = offers(None).or_else(|why| {
-            let mut possible: Vec<_> =
-                self.places.roles(access).into_iter().filter_map(|role| Some((role, offers(Some(role)).ok()?))).collect();
-            let is_only = possible.len() == 1;
-            possible.retain(|(role, _)| is_only || matches!(*role, "member" | "members"));
-            possible.into_iter().next().map(|(_, offers)| offers).ok_or(why)
-        })?;
+        });
+        let offers = self.offers_without_role(access, plain, &wanted, &kept)?;
         let (place, marks) = self.add(plan, access, &offers, given)?;
         let written = place.attributes(&marks);
         Ok(((place, marks), written))

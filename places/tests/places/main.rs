@@ -2,8 +2,10 @@
 #![allow(clippy::unwrap_used)]
 
 mod batches;
+mod blocks;
 mod cases;
 mod language;
 mod refusals;
 mod repository;
+mod roles;
 mod templates;
