@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use futures_util::future::try_join_all;
 use serde::Deserialize;
 
@@ -26,6 +28,12 @@ struct Entry {
     path: String,
     mode: String,
     sha: String,
+}
+
+#[derive(Deserialize)]
+struct Blob {
+    /// Base64. The server leaves it out for a blob above its own limit.
+    content: Option<String>,
 }
 
 /// A folder at one commit.
@@ -141,8 +149,14 @@ impl Repository<'_> {
         Ok((entry.path.clone(), ExistingFile { kind: entry.kind, blob_id: entry.blob_id.clone(), sha256 }))
     }
 
+    /// Reads the blob by its id. To find a file by its path, Gitea reads the whole folder each time.
     pub async fn read_file(&self, commit: &str, path: &str, blob_id: &str) -> Answer<FileContent> {
-        file_content(self.bytes("raw", commit, path).await?, blob_id)
+        let body = self.gitea.client.bytes_of(READ_FILE, &self.route(&format!("git/blobs/{blob_id}")), 2 * EDITED_BYTES_MAX).await?;
+        let content = body.and_then(|body| STANDARD.decode(serde_json::from_slice::<Blob>(&body).ok()?.content?).ok());
+        match content.filter(|content| !content.is_empty() && content.len() <= EDITED_BYTES_MAX) {
+            Some(content) => file_content(Some(content), blob_id),
+            None => file_content(self.bytes("raw", commit, path).await?, blob_id),
+        }
     }
 
     /// `None`: the file is larger than any file of ours.
