@@ -128,6 +128,9 @@ async fn a_shared_entry_goes_if_all_its_accesses_are_revoked_in_one_batch() {
     let joins = json!({ "change": { "edits": [{ "path": "access/org.yaml", "at": ["members"], "add": "kim" }] } });
     ended(&journey, grant_with("kim", "a", joins)).await;
     let both = json!([{ "path": "access/org.yaml", "at": ["members"], "add": "kim" }, { "path": "access/org.yaml", "at": ["b"], "set": 1, "was": null }]);
+    let own = json!([{ "path": "access/org.yaml", "at": ["c"], "set": 1, "was": null }]);
+    ended(&journey, grant_with("kim", "b", json!({ "change": { "edits": own } }))).await;
+    // The claim does not know that the revoke behind this change removes the shared entry.
     journey.world.admitted(grant_with("kim", "b", json!({ "change": { "edits": both } }))).await;
     journey.claimed().await;
     order(&journey, "offboard", json!({ "subject_id": "kim" })).await;
