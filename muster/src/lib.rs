@@ -42,6 +42,8 @@ pub async fn run(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Completions { shell } => return exit_code(commands::completions(shell)),
         Command::Man { folder } => return exit_code(commands::manual(&folder)),
         Command::Init(options) => commands::init(&options, &screen),
+        Command::Set(options) => Box::pin(commands::set(&cli.connection, options, &screen)).await,
+        Command::Submit(options) => Box::pin(commands::submit(&cli.connection, options, &screen)).await,
         Command::Client(command) => Box::pin(commands::call(&cli.connection, command, &screen)).await,
     };
     match done {

@@ -16,6 +16,16 @@ function change(one) {
   return element("a", { href: `#/request/${one.operation_id}` }, `${one.action} ${one.subject_id} on ${one.target_key}`);
 }
 
+/** @param {any} request */
+function successorLink(request) {
+  return request.superseded_by && element("a", { href: `#/request/${request.superseded_by}` }, "a newer request");
+}
+
+/** @param {any} request */
+function requestState(request) {
+  return label(REQUEST_STATES, request.superseded_by ? "superseded" : request.status);
+}
+
 /** @param {[string | null | undefined | false, string | null, string, (Part | Part[])?][]} moments time, text, colour, more */
 function timeline(moments) {
   const known = moments.filter(([at]) => at);
@@ -49,13 +59,14 @@ async function requestView(id) {
   const request = await read(`requests/${encodeURIComponent(id)}`);
   const batch = request.batch_id ? await read(`batches/${request.batch_id}`) : null;
   const [text, colour] = REQUEST_STATES[request.status] ?? [request.status, "none"];
-  return element("section", {}, element("h1", {}, `${request.action} ${request.subject_id} on ${request.target_key} `, label(REQUEST_STATES, request.status)),
+  return element("section", {}, element("h1", {}, `${request.action} ${request.subject_id} on ${request.target_key} `, requestState(request)),
     request.message && element("p", { class: "notice" }, request.message),
     request.next && element("p", {}, `What you can do: ${request.next}.`),
     element("div", { class: "card" }, factList([
       ["Requested by", request.requested_by], ["Approval", request.approval_ref], ["Partition", element("a", { href: `#/partition/${request.partition}` }, request.partition)],
-      [forgeWords(request.merge_request).title, mergeRequestLink(request.merge_request)], ["Ends", time(request.expires_at)], ["Access now", request.binding?.status.toLowerCase()], ["Id", request.operation_id],
-      ["Changes", request.changes?.join("; ")],
+      [forgeWords(request.merge_request).title, mergeRequestLink(request.merge_request)], ["Ends", time(request.expires_at)], ["Access now", request.action !== "change" && request.binding?.status.toLowerCase()], ["Id", request.operation_id],
+      ["Changes", request.changes?.join("; ")], ["Sequence", request.sequence], ["Superseded by", successorLink(request)],
+      ["Merge commit", request.status === "MERGED" && batch?.merge_sha],
     ])),
     element("h2", {}, "What happened"),
     timeline([
@@ -72,7 +83,7 @@ async function requestView(id) {
 async function findView(query) {
   const filter = { subject: query.get("subject"), target: query.get("target"), status: query.get("status"), cursor: query.get("cursor") };
   const { requests, next_cursor } = await read("requests", filter);
-  const rows = requests.map((/** @type {any} */ one) => [change(one), label(REQUEST_STATES, one.status), time(one.created_at), duration(between(one.created_at, one.settled_at)), mergeRequestLink(one.merge_request), one.message ?? one.code]);
+  const rows = requests.map((/** @type {any} */ one) => [change(one), requestState(one), time(one.created_at), duration(between(one.created_at, one.settled_at)), mergeRequestLink(one.merge_request) ?? successorLink(one), one.message ?? one.code]);
   const told = [filter.subject && `person ${filter.subject}`, filter.target && `target ${filter.target}`, filter.status && (REQUEST_STATES[filter.status]?.[0] ?? filter.status)].filter(Boolean);
   const next = new URLSearchParams(query);
   next.set("cursor", next_cursor ?? "");

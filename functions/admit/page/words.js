@@ -10,6 +10,7 @@ const REQUEST_STATES = {
   FAILED: ["failed", "bad"],
   WITHDRAWN: ["withdrawn", "none"],
   CLOSED: ["closed", "none"],
+  superseded: ["superseded", "none"],
 };
 
 /** @type {Record<string, [string, string]>} */

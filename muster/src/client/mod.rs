@@ -120,7 +120,7 @@ impl Client {
             request = request.header(AUTHORIZATION, format!("Bearer {}", token.expose()));
         }
         if let Some(body) = call.body {
-            request = request.json(body);
+            request = request.json(&edits::AsWritten(body));
         }
         let mut request = request.build().map_err(|why| (Failure::new(Kind::Usage, format!("{url} cannot be called: {why}")), None))?;
         if let Some(signer) = self.profile.signer.as_ref().filter(|_| self.profile.token.is_none()) {

@@ -8,7 +8,7 @@ use reqwest::Method;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
-use super::look::given;
+use super::look::{given, text};
 use super::watch::{self, Watch};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
@@ -53,6 +53,13 @@ struct Asking {
     /// The change to make, instead of that of the partition's template: a JSON file as in docs/EDITS.md, or - for the standard input
     #[arg(long, value_name = "FILE")]
     change: Option<PathBuf>,
+    #[command(flatten)]
+    sending: Sending,
+}
+
+// Options of every command that sends one request. Clap would show a documentation comment as the help of these commands.
+#[derive(Debug, Args)]
+pub struct Sending {
     /// Reference of the approval, such as a ticket
     #[arg(long, value_name = "REFERENCE")]
     approval: Option<String>,
@@ -64,7 +71,7 @@ struct Asking {
     key: Option<String>,
     /// Wait until the request has ended, as `watch` does
     #[arg(long)]
-    wait: bool,
+    pub wait: bool,
 }
 
 #[derive(Debug, Args)]
@@ -124,22 +131,11 @@ async fn ask(
     asking: Asking,
     screen: &Screen,
 ) -> Result<(), Failure> {
-    let key = asking.key.unwrap_or_else(|| format!("muster-{}", Uuid::now_v7()));
-    body.insert("subject_id".to_owned(), json!(subject));
-    body.insert("target_key".to_owned(), json!(target));
-    body.insert("action".to_owned(), json!(action));
-    if let Some(approval) = asking.approval {
-        body.insert("approval_ref".to_owned(), json!(approval));
-    }
-    if let Some(priority) = asking.priority {
-        body.insert("priority".to_owned(), json!(priority));
-    }
     if let Some(path) = &asking.change {
         body.insert("change".to_owned(), change(path)?);
     }
-    let body = Value::Object(body);
-    let call = Call { method: Method::POST, path: "/requests".into(), query: Vec::new(), key: Some(&key), body: Some(&body) };
-    let admitted = match client.call(call).await {
+    let body = asking.sending.body(action, &subject, &target, body);
+    let admitted = match asking.sending.post(client, &body).await {
         Ok(admitted) => admitted,
         Err(failure) => return Err(hinted(client, failure, &target).await),
     };
@@ -156,16 +152,42 @@ async fn ask(
     let end = given(&body["expires_at"]).map(|end| if end == "never" { " without an end".to_owned() } else { format!(" until {end}") });
     let notice = given(&admitted["notice"]).map(|notice| format!("\n{notice}"));
     let asked = format!("{action} {subject} {target}{}", [attributes, end, notice].into_iter().flatten().collect::<String>());
-    if asking.wait {
-        screen.say(&format!("Request {id}: {asked}{meant}"));
-        return watch::watch(client, &Watch::of(id, None::<Duration>), screen).await;
+    asking.sending.show(&admitted, &asked, &meant, screen);
+    if asking.sending.wait { watch::watch(client, &Watch::of(id, None::<Duration>), screen).await } else { Ok(()) }
+}
+
+impl Sending {
+    /// The body of a request: these members, and those that every request has.
+    pub fn body(&self, action: &str, subject: &str, target: &str, mut members: Map<String, Value>) -> Value {
+        members.insert("subject_id".to_owned(), json!(subject));
+        members.insert("target_key".to_owned(), json!(target));
+        members.insert("action".to_owned(), json!(action));
+        if let Some(approval) = &self.approval {
+            members.insert("approval_ref".to_owned(), json!(approval));
+        }
+        if let Some(priority) = self.priority {
+            members.insert("priority".to_owned(), json!(priority));
+        }
+        Value::Object(members)
     }
-    screen.answer(&admitted, |screen| {
-        let again = if admitted["duplicate"] == true { " (it was requested before with the same key)" } else { "" };
-        let status = admitted["status"].as_str().unwrap_or("admitted");
-        screen.say(&format!("Request {id} is {status}{again}\nAsked: {asked}\nFollow it: muster watch {id}{meant}"));
-    });
-    Ok(())
+
+    pub async fn post(&self, client: &Client, body: &Value) -> Result<Value, Failure> {
+        let key = self.key.clone().unwrap_or_else(|| format!("muster-{}", Uuid::now_v7()));
+        client.call(Call { method: Method::POST, path: "/requests".into(), query: Vec::new(), key: Some(&key), body: Some(body) }).await
+    }
+
+    /// Prints the answer to an admitted request. `asked` describes the request, and `hint` follows at the end.
+    pub fn show(&self, admitted: &Value, asked: &str, hint: &str, screen: &Screen) {
+        let id = text(&admitted["operation_id"]);
+        if self.wait {
+            return screen.say(&format!("Request {id}: {asked}{hint}"));
+        }
+        screen.answer(admitted, |screen| {
+            let again = if admitted["duplicate"] == true { " (it was requested before with the same key)" } else { "" };
+            let status = admitted["status"].as_str().unwrap_or("admitted");
+            screen.say(&format!("Request {id} is {status}{again}\nAsked: {asked}\nFollow it: muster watch {id}{hint}"));
+        });
+    }
 }
 
 /// Adds the next command to a failure, if the client finds a better one than the server's answer contains.

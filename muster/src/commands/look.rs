@@ -19,7 +19,7 @@ const LATE_S: u64 = 300;
 
 #[derive(Debug, Args)]
 pub struct List {
-    /// Only requests for this person
+    /// Only requests for this subject, such as a person
     #[arg(long)]
     subject: Option<String>,
     /// Only requests for this target
@@ -57,8 +57,14 @@ pub async fn list(client: &Client, list: List, screen: &Screen) -> Result<(), Fa
     let filters = [("subject", list.subject), ("target", list.target), ("status", status)];
     let found = pages(client, "/requests", "requests", &filters, list.limit).await?;
     screen.answer(&Value::Array(found.clone()), |screen| {
-        let rows: Vec<Vec<String>> =
-            found.iter().map(|one| cells(one, &["operation_id", "status", "action", "subject_id", "target_key", "created_at"])).collect();
+        let row = |one: &Value| {
+            let mut row = cells(one, &["operation_id", "status", "action", "subject_id", "target_key", "created_at"]);
+            if screen.is_terminal() && !one["superseded_by"].is_null() {
+                row[1].push_str(" (superseded)");
+            }
+            row
+        };
+        let rows: Vec<Vec<String>> = found.iter().map(row).collect();
         screen.table(&["REQUEST", "STATUS", "ACTION", "SUBJECT", "TARGET", "ASKED"], &rows);
         if found.is_empty() && screen.is_terminal() {
             screen.say("No requests found. Unless you are an operator, you see only your own requests.");
@@ -89,7 +95,8 @@ pub async fn show(client: &Client, show: &Show, screen: &Screen) -> Result<(), F
     } else {
         let request = client.call(Call::get(format!("/requests/{}", encoded(&show.id)))).await?;
         let attributes = if screen.is_json() { None } else { attributes(client, &request).await };
-        screen.answer(&request, |screen| show_request(&request, attributes, screen));
+        let commit = if screen.is_json() { None } else { merge_commit(client, &request).await };
+        screen.answer(&request, |screen| show_request(&request, attributes, commit, screen));
     }
     Ok(())
 }
@@ -101,26 +108,35 @@ async fn attributes(client: &Client, request: &Value) -> Option<String> {
     Some(admit::csv::words(&access["attributes"])).filter(|words| !words.is_empty() && access["operation_id"] == request["operation_id"])
 }
 
-fn show_request(one: &Value, attributes: Option<String>, screen: &Screen) {
+/// The commit that brought a merged request to the target branch. `None` also if its batch needed no commit, or cannot be read now.
+pub async fn merge_commit(client: &Client, request: &Value) -> Option<String> {
+    let batch = given(&request["batch_id"]).filter(|_| request["status"] == "MERGED")?;
+    given(&client.call(Call::get(format!("/batches/{batch}"))).await.ok()?["merge_sha"])
+}
+
+fn show_request(one: &Value, attributes: Option<String>, commit: Option<String>, screen: &Screen) {
     let fact = |name: &str| given(&one[name]);
     screen.facts(&[
         ("request", fact("operation_id")),
         ("status", fact("status")),
         ("why", fact("message").or_else(|| fact("code"))),
+        ("superseded by", fact("superseded_by")),
         ("waits", waits(one)),
         ("next", fact("next")),
         ("action", fact("action")),
         ("subject", fact("subject_id")),
         ("target", fact("target_key")),
+        ("sequence", fact("sequence")),
         ("attributes", attributes),
         ("changes", lines(&one["changes"])),
-        ("access", given(&one["binding"]["status"])),
+        ("access", given(&one["binding"]["status"]).filter(|_| one["action"] != "change")),
         ("expires", fact("expires_at")),
         ("asked by", fact("requested_by")),
         ("approval", fact("approval_ref")),
         ("partition", fact("partition")),
         ("batch", fact("batch_id")),
         (forge_words(one).merge_request, given(&one["merge_request"]["url"])),
+        ("merge commit", commit),
         ("asked", fact("created_at")),
         ("ended", fact("settled_at")),
     ]);

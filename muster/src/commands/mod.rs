@@ -3,6 +3,7 @@
 mod accesses;
 mod ask;
 mod branch;
+mod change;
 mod forget;
 mod import;
 mod init;
@@ -28,6 +29,7 @@ use crate::page::PageOptions;
 use crate::screen::{Screen, put};
 use crate::serve::ServeOptions;
 use crate::serve::sign_in::tokens::{Token, new_secret};
+pub use change::{set, submit};
 pub use init::init;
 
 const EXIT_CODES: &str = "\
@@ -38,9 +40,10 @@ Exit codes:
   3  not signed in, or not allowed
   4  not found
   5  Muster cannot be reached, or cannot answer now
-  6  --timeout has passed";
+  6  --timeout has passed
+  7  a newer request counts instead of this one";
 
-/// Request accesses, operate Muster, and run its server
+/// Request accesses and changes, operate Muster, and run its server
 #[derive(Debug, Parser)]
 #[command(name = "muster", version, after_help = EXIT_CODES, max_term_width = 100)]
 pub struct Cli {
@@ -70,6 +73,10 @@ pub enum Command {
         /// Folder for the pages
         folder: PathBuf,
     },
+    /// Ask for new values of keys in a file, such as the tag of an image
+    Set(change::Set),
+    /// Ask for the changes of the files in your Git working tree
+    Submit(change::Submit),
     #[command(flatten)]
     Client(ClientCommand),
 }

@@ -1,12 +1,14 @@
 //! `muster watch`: follows a request until it has ended, with an estimate from earlier batches of the partition.
+//!
+//! If a newer request has superseded it, the command follows that request.
 
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::look::{encoded, forge_words, given, pages, text};
+use super::look::{encoded, forge_words, given, merge_commit, pages, text};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::moment::{ago, between, duration, seconds_since};
@@ -35,11 +37,29 @@ impl Watch {
 
 pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<(), Failure> {
     let until = watch.timeout.map(|limit| Instant::now() + limit);
-    let path = format!("/requests/{}", encoded(&watch.operation_id));
+    let (mut id, mut superseded) = (watch.operation_id.clone(), Vec::new());
     let (mut shown, mut pause) = (String::new(), LOOK_EVERY);
     loop {
-        let request = client.call(Call::get(path.clone())).await?;
+        let mut request = match client.call(Call::get(format!("/requests/{}", encoded(&id)))).await {
+            Err(failure) if failure.kind() == Kind::NotFound && !superseded.is_empty() => {
+                let message = format!("the newer request {id} is from another caller, so you cannot see whether it is merged");
+                return Err(Failure::new(Kind::Overtaken, message));
+            }
+            answer => answer?,
+        };
+        if let Some(successor) = given(&request["superseded_by"]) {
+            screen.progress(&format!("Request {id} is superseded by the newer request {successor}. Following that request."));
+            superseded.push(std::mem::replace(&mut id, successor));
+            shown.clear();
+            continue;
+        }
+        if !superseded.is_empty() {
+            request["followed_from"] = json!(superseded);
+        }
         let status = text(&request["status"]);
+        if status == "MERGED" && request["action"] == "change" {
+            request["merge_sha"] = json!(merge_commit(client, &request).await);
+        }
         if is_ended(&status) {
             return end(&request, &status, screen);
         }
@@ -56,8 +76,7 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
             (shown, pause) = (now, LOOK_EVERY);
         }
         if until.is_some_and(|until| Instant::now() + pause > until) {
-            let message =
-                format!("the request is still {status}, and Muster continues with it. Watch it again: muster watch {}", watch.operation_id);
+            let message = format!("the request is still {status}, and Muster continues with it. Watch it again: muster watch {id}");
             return Err(Failure::new(Kind::TimeOver, message).with(request));
         }
         sleep(pause).await;
@@ -110,7 +129,8 @@ fn end(request: &Value, status: &str, screen: &Screen) -> Result<(), Failure> {
         let took = between(&request["created_at"], &request["settled_at"]).map(|s| format!(" after {}", ago(s))).unwrap_or_default();
         // For example, a revoke that found nothing to remove.
         let note = given(&request["message"]).filter(|_| !request["code"].is_null()).map(|note| format!(": {note}")).unwrap_or_default();
-        screen.answer(request, |screen| screen.state(&format!("{status}{took}{url}{note}")));
+        let commit = given(&request["merge_sha"]).map(|commit| format!("\nMerge commit: {commit}")).unwrap_or_default();
+        screen.answer(request, |screen| screen.state(&format!("{status}{took}{url}{note}{commit}")));
         return Ok(());
     }
     let why = given(&request["message"]).or_else(|| given(&request["code"])).map(|why| format!(": {why}")).unwrap_or_default();
@@ -123,6 +143,7 @@ fn end(request: &Value, status: &str, screen: &Screen) -> Result<(), Failure> {
             text(&request["target_key"]),
             text(&request["operation_id"])
         ),
+        "FAILED" if request["action"] == "change" => "\nCorrect the problem and send the change again.".to_owned(),
         "FAILED" => format!(
             "\nMuster tries the revoke again. To keep the access, withdraw the revoke: muster withdraw {}",
             text(&request["operation_id"])

@@ -3,6 +3,7 @@
 mod api;
 mod asking;
 mod branches;
+mod changing;
 mod cloud;
 mod events;
 mod forges;

@@ -31,7 +31,7 @@ async fn every_command_keeps_the_promises_of_the_manual() {
         let mut words: Vec<&str> = name.split(' ').collect();
         let help = run(muster(&[&words[..], &["--help"]].concat())).await.out;
         open.extend(listed(&help).iter().map(|(below, _)| (format!("{name} {below}"), is_for_operators)));
-        if LOCAL.contains(&name.as_str()) || !listed(&help).is_empty() || name == "import" {
+        if LOCAL.contains(&name.as_str()) || !listed(&help).is_empty() || matches!(name.as_str(), "import" | "submit") {
             continue;
         }
         let usage = help.lines().find(|line| line.starts_with("Usage:")).expect("a line of usage");
@@ -39,6 +39,7 @@ async fn every_command_keeps_the_promises_of_the_manual() {
         assert_eq!(usage.contains("--reason"), is_signed, "{usage}");
         words.extend(usage.split(' ').filter(|word| word.starts_with(['-', '<'])).map(|word| match word {
             "<TO>" => "waiting",
+            "<KEY=VALUE>..." => "tag=1",
             value if value.starts_with('<') => "1",
             option => option,
         }));

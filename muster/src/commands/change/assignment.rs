@@ -1,0 +1,159 @@
+//! Reads `KEY=TEXT` and `KEY:=JSON`, where KEY is a place such as `images[name=shop].newTag`.
+
+use std::collections::BTreeMap;
+
+use edits::Step;
+use serde_json::value::RawValue;
+use serde_json::{Map, Value};
+
+const FORM: &str = "write KEY=TEXT, or KEY:=JSON";
+const POSITION: &str = "a list item is selected by its content, such as [name=shop], and not by its position, which changes with the list";
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Assignment {
+    pub at: Vec<Step>,
+    pub value: Value,
+}
+
+impl Assignment {
+    pub fn parse(text: &str) -> Result<Self, String> {
+        // A leading dot is allowed, as in yq and jq.
+        let mut rest = text.strip_prefix('.').unwrap_or(text);
+        let mut at = Vec::new();
+        loop {
+            if !rest.starts_with('[') {
+                at.push(Step::Key(word(&mut rest, &[".", "[", "=", ":="])?));
+            }
+            while take(&mut rest, "[") {
+                at.push(Step::Item(selector(&mut rest)?));
+            }
+            if !take(&mut rest, ".") {
+                break;
+            }
+        }
+        let value = if take(&mut rest, ":=") {
+            let raw = serde_json::from_str::<Value>(rest).and_then(|_| as_written(rest));
+            raw.map_err(|why| format!("the value after := is not JSON ({why}); for a text, write KEY=TEXT"))?
+        } else if take(&mut rest, "=") {
+            text_value(rest)?
+        } else {
+            return Err(FORM.to_owned());
+        };
+        match at.last() {
+            Some(Step::Key(_)) => Ok(Self { at, value }),
+            _ => Err("KEY ends with a list item; add the key that changes, as in images[name=shop].newTag".to_owned()),
+        }
+    }
+}
+
+/// An empty text is refused, because it usually comes from a variable that is not set.
+pub fn text_value(text: &str) -> Result<Value, String> {
+    match text.trim() {
+        "" => Err("the value is empty; check the variable that gives it, or write KEY:='\"\"' for an empty text".to_owned()),
+        text => Ok(Value::from(text)),
+    }
+}
+
+fn take(rest: &mut &str, start: &str) -> bool {
+    rest.strip_prefix(start).map(|after| *rest = after).is_some()
+}
+
+/// Reads a JSON string, or the characters up to one of `ends`. A backslash makes the next character an ordinary one.
+fn word(rest: &mut &str, ends: &[&str]) -> Result<String, String> {
+    *rest = rest.trim_start();
+    if rest.starts_with('"') {
+        let mut strings = serde_json::Deserializer::from_str(rest).into_iter::<String>();
+        let word = strings.next().and_then(Result::ok).ok_or("a name in double quotes is not closed, or has a wrong backslash")?;
+        *rest = rest[strings.byte_offset()..].trim_start();
+        return Ok(word);
+    }
+    let mut word = String::new();
+    while !ends.iter().any(|end| rest.starts_with(end)) {
+        take(rest, "\\");
+        let Some(next) = rest.chars().next() else { break };
+        word.push(next);
+        *rest = &rest[next.len_utf8()..];
+    }
+    match word.trim_end() {
+        "" => Err("a part of KEY is empty".to_owned()),
+        word => Ok(word.to_owned()),
+    }
+}
+
+/// Reads `name=shop,kind=web]`.
+fn selector(rest: &mut &str) -> Result<Map<String, Value>, String> {
+    let mut pairs = Map::new();
+    loop {
+        let name = word(rest, &["=", ",", "]"])?;
+        if !take(rest, "=") {
+            return Err(if name.parse::<i64>().is_ok() { POSITION } else { "write a list item as [NAME=VALUE]" }.to_owned());
+        }
+        pairs.insert(name, word(rest, &[",", "]"])?.into());
+        if take(rest, "]") {
+            return Ok(pairs);
+        }
+        if !take(rest, ",") {
+            return Err("a [ is not closed by ]".to_owned());
+        }
+    }
+}
+
+/// Reads valid JSON. Its numbers keep their digits, so `1.10` does not become `1.1`.
+fn as_written(json: &str) -> serde_json::Result<Value> {
+    let json = json.trim();
+    if json.starts_with('[') {
+        serde_json::from_str::<Vec<&RawValue>>(json)?.into_iter().map(|item| as_written(item.get())).collect()
+    } else if json.starts_with('{') {
+        let members: BTreeMap<String, &RawValue> = serde_json::from_str(json)?;
+        members.into_iter().map(|(name, value)| Ok((name, as_written(value.get())?))).collect()
+    } else {
+        edits::number(json).map_or_else(|| serde_json::from_str(json), Ok)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn places_and_values_are_read_as_typed() {
+        for (typed, at, value) in [
+            ("image.tag=1.10", json!(["image", "tag"]), r#""1.10""#),
+            (".url=http://a/?b=c:=d", json!(["url"]), r#""http://a/?b=c:=d""#),
+            (r#"labels."app.kubernetes.io/version"=true"#, json!(["labels", "app.kubernetes.io/version"]), r#""true""#),
+            (r"labels.app\.io/ü\=x=007", json!(["labels", "app.io/ü=x"]), r#""007""#),
+            ("images[name=reg.io:5000/shop].newTag=v1", json!(["images", { "name": "reg.io:5000/shop" }, "newTag"]), r#""v1""#),
+            (r#"[a=1, "b.c"="x,]"].on:=true"#, json!([{ "a": "1", "b.c": "x,]" }, "on"]), "true"),
+            (r#"a:b:={"c": [1.10, ""]}"#, json!(["a:b"]), r#"{"c":[1.10,""]}"#),
+        ] {
+            let read = Assignment::parse(typed).expect(typed);
+            assert_eq!((json!(read.at), serde_json::to_string(&edits::AsWritten(&read.value)).expect("JSON")), (at, value.to_owned()));
+            // Muster's messages name places in a form that can be typed again.
+            assert_eq!(
+                Assignment::parse(&format!("{}=x", edits::place(&read.at).replace("ü=", r"ü\="))).map(|again| again.at),
+                Ok(read.at)
+            );
+        }
+    }
+
+    #[test]
+    fn a_wrong_assignment_is_explained() {
+        for (typed, cause) in [
+            ("tag", "KEY=TEXT"),
+            ("tag=", "is empty"),
+            ("=v1", "part of KEY is empty"),
+            ("a..b=1", "part of KEY is empty"),
+            ("images[0].tag=v1", "position"),
+            ("images[-1].tag=v1", "position"),
+            ("images[shop].tag=v1", "[NAME=VALUE]"),
+            ("images[name=shop.tag=v1", "not closed"),
+            ("images[name=shop]=v1", "add the key"),
+            ("\"a.b=1", "not closed"),
+            ("tag:=v1", "not JSON"),
+        ] {
+            assert!(Assignment::parse(typed).is_err_and(|why| why.contains(cause)), "{typed}: {:?}", Assignment::parse(typed));
+        }
+    }
+}

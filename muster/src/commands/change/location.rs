@@ -1,0 +1,37 @@
+//! Turns a path on the command line into a path of the repository.
+
+use std::path::{Component, Path, PathBuf};
+
+pub struct Location {
+    /// The root of the Git checkout, or the current folder outside a checkout.
+    pub root: PathBuf,
+    pub is_checkout: bool,
+    current: PathBuf,
+}
+
+impl Location {
+    /// It does not run Git, because the image of a deploy job may have none.
+    pub fn current() -> Result<Self, String> {
+        let current = std::env::current_dir().map_err(|why| format!("the current folder cannot be read: {why}"))?;
+        let root = current.ancestors().find(|folder| folder.join(".git").exists()).map(Path::to_owned);
+        Ok(Self { is_checkout: root.is_some(), root: root.unwrap_or_else(|| current.clone()), current })
+    }
+
+    /// The path from the root, with `/` between its names. It is empty for the root.
+    pub fn repository_path(&self, typed: &Path) -> Result<String, String> {
+        let mut whole = PathBuf::new();
+        for part in self.current.join(typed).components() {
+            match part {
+                Component::ParentDir => drop(whole.pop()),
+                part => whole.push(part),
+            }
+        }
+        // An absolute path may reach the root through a symbolic link.
+        let is_root = |folder: &&Path| *folder == self.root || folder.canonicalize().is_ok_and(|real| real == self.root);
+        let below = whole.ancestors().filter(is_root).last().and_then(|root| whole.strip_prefix(root).ok());
+        let below =
+            below.ok_or_else(|| format!("{} is outside {}; give a path in the repository", typed.display(), self.root.display()))?;
+        let names: Option<Vec<&str>> = below.iter().map(|name| name.to_str()).collect();
+        names.map(|names| names.join("/")).ok_or_else(|| format!("the path {} is not Unicode", typed.display()))
+    }
+}

@@ -1,0 +1,135 @@
+//! `muster set` and `muster submit`: requests for changes that are not accesses.
+
+mod assignment;
+mod location;
+mod set;
+mod submit;
+mod working_tree;
+
+use std::time::Duration;
+
+use clap::Args;
+use serde_json::{Map, Value, json};
+use sha2::{Digest, Sha256};
+use shared::ids::NAME_MAX;
+
+use super::ask::Sending;
+use super::look::text;
+use super::watch::{self, Watch};
+use crate::client::failure::{Failure, Kind};
+use crate::client::{Client, Connection};
+use crate::moment::duration;
+use crate::screen::{Screen, put};
+pub use set::{Set, set};
+pub use submit::{Submit, submit};
+
+/// The largest number that every JSON reader keeps exactly.
+const SEQUENCE_MAX: u64 = (1 << 53) - 1;
+/// Hex digits that keep two shortened subjects apart.
+const HASH_DIGITS: usize = 12;
+
+#[derive(Debug, Args)]
+struct Options {
+    /// Name of what changes, such as shop-api; each subject has its own --sequence [default: made from the arguments]
+    #[arg(long)]
+    subject: Option<String>,
+    /// Where it changes, such as production; the target selects the partition
+    #[arg(long, env = "MUSTER_TARGET", default_value = "default")]
+    target: String,
+    /// A number that grows with each build; a request with a lower number than an earlier one exits 7
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(..=SEQUENCE_MAX))]
+    sequence: Option<u64>,
+    /// Print the change as a diff, and send nothing
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    sending: Sending,
+    /// Stop waiting after this time: 90s, 30m or 8h
+    #[arg(long, value_parser = duration, value_name = "DURATION", requires = "wait")]
+    timeout: Option<Duration>,
+}
+
+impl Options {
+    /// The body of the request. `named` is the subject if the user gave none.
+    fn body(&self, named: &str, change: Value) -> Value {
+        let subject = self.subject.clone().unwrap_or_else(|| shortened(named));
+        let mut members = Map::from_iter([("change".to_owned(), change)]);
+        members.extend(self.sequence.map(|sequence| ("sequence".to_owned(), json!(sequence))));
+        self.sending.body("change", &subject, &self.target, members)
+    }
+
+    /// Sends the request. `asked` describes the change for a person.
+    async fn send(&self, connection: &Connection, body: &Value, asked: &str, screen: &Screen) -> Result<(), Failure> {
+        let client = Client::connect(connection).await?;
+        let admitted = self.sending.post(&client, body).await.map_err(|failure| self.explained(failure, body))?;
+        self.sending.show(&admitted, asked, "", screen);
+        if self.sending.wait {
+            watch::watch(&client, &Watch::of(text(&admitted["operation_id"]), self.timeout), screen).await
+        } else {
+            Ok(())
+        }
+    }
+
+    fn explained(&self, failure: Failure, body: &Value) -> Failure {
+        let (problem, target) = (failure.to_json(), &self.target);
+        match failure.name() {
+            "stale-sequence" => {
+                let (subject, own, highest) = (text(&body["subject_id"]), &body["sequence"], &problem["sequence"]);
+                let newer = problem["operation_id"].as_str().map(|id| format!("\nShow the newer request: muster show {id}"));
+                let message = format!(
+                    "this job is late, so nothing was changed: it has the sequence {own}, and {subject} on {target} already has {highest}{}",
+                    newer.unwrap_or_default()
+                );
+                Failure::new(Kind::Overtaken, message).with(problem)
+            }
+            "unknown-target" | "partition-not-configured" => failure.then(&format!(
+                "Choose another target with --target, or let an operator create it: muster target set {target} --partition NAME --reason TEXT"
+            )),
+            _ => failure,
+        }
+    }
+}
+
+fn wrong(message: String) -> Failure {
+    Failure::new(Kind::Usage, message)
+}
+
+/// A name that fits a subject. A longer name keeps its start, and ends with a hash of the whole.
+fn shortened(name: &str) -> String {
+    if name.chars().count() <= NAME_MAX {
+        return name.to_owned();
+    }
+    let start: String = name.chars().take(NAME_MAX - HASH_DIGITS - 1).collect();
+    format!("{start}~{}", &hex::encode(Sha256::digest(name))[..HASH_DIGITS])
+}
+
+/// A unified diff of one file. `None`: the file does not exist on that side.
+fn diff(path: &str, before: Option<&str>, after: Option<&str>) -> String {
+    let name = |side: &str, text: Option<&str>| text.map_or_else(|| "/dev/null".to_owned(), |_| format!("{side}/{path}"));
+    let lines = similar::TextDiff::from_lines(before.unwrap_or_default(), after.unwrap_or_default());
+    format!("--- {}\n+++ {}\n{}", name("a", before), name("b", after), lines.unified_diff())
+}
+
+/// Prints the result of `--dry-run`: the diff if it is known, else the request. `--json` prints both.
+fn show_dry_run(body: &Value, diff: Option<&str>, screen: &Screen) {
+    let pretty = |value: &Value| serde_json::to_string_pretty(&edits::AsWritten(value)).unwrap_or_default() + "\n";
+    put(&match diff {
+        _ if screen.is_json() => pretty(&json!({ "request": body, "diff": diff })),
+        Some(diff) => diff.to_owned(),
+        None => pretty(body),
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use shared::ids::SubjectId;
+
+    use super::shortened;
+
+    #[test]
+    fn long_names_give_valid_subjects_that_differ() {
+        let [one, other] = ["a", "b"].map(|end| shortened(&format!("{}{end}", "ü/".repeat(100))));
+        assert!(one != other && SubjectId::parse(one).is_ok());
+        assert_eq!(shortened("apps/shop.yaml:image.tag"), "apps/shop.yaml:image.tag");
+    }
+}

@@ -1,0 +1,207 @@
+//! `muster set`, `muster submit`, and the commands of docs/DEPLOY_JOBS.md.
+
+use std::path::Path;
+
+use muster_tests::journey::Journey;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::running::{Done, Server, muster, run};
+
+const SHOP: &str = "apps/production/shop.yaml";
+
+fn git(folder: &Path, words: &[&str]) -> String {
+    let mut git = std::process::Command::new("git");
+    git.current_dir(folder).env_clear().env("PATH", local::environment::variable("PATH").unwrap_or_default());
+    let done = git.args(["-c", "user.name=Ann", "-c", "user.email=ann@example.com"]).args(words).output().expect("Git runs");
+    assert!(done.status.success(), "{done:?}");
+    String::from_utf8(done.stdout).expect("text")
+}
+
+fn write(folder: &Path, path: &str, content: impl AsRef<[u8]>) {
+    std::fs::create_dir_all(folder.join(path).parent().expect("a folder")).expect("a new folder");
+    std::fs::write(folder.join(path), content).expect("a new file");
+}
+
+/// A repository with one commit of these files.
+fn checkout(files: &[(&str, &str)]) -> TempDir {
+    let folder = tempfile::tempdir().expect("a folder");
+    files.iter().for_each(|(path, content)| write(folder.path(), path, content));
+    for words in [&["init"][..], &["add", "."], &["commit", "--message", "First"]] {
+        git(folder.path(), words);
+    }
+    folder
+}
+
+async fn run_in(folder: &Path, words: &[&str]) -> Done {
+    let mut command = muster(words);
+    command.current_dir(folder);
+    run(command).await
+}
+
+/// A server whose target branch has these files, and allows changes of `apps/`.
+async fn serving(files: &[(&str, &str)]) -> (Journey, Server) {
+    let journey = Journey::new().await;
+    journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "apps/"]'"#, ()).await;
+    let files: Vec<_> = files.iter().map(|(path, content)| (*path, Some(*content))).collect();
+    journey.forge.push_as("ann", "main", &files, "Add the applications").await.expect("a commit");
+    let server = Server::start(&journey, &[]).await;
+    (journey, server)
+}
+
+#[track_caller]
+fn assert_fails(done: &Done, code: i32, cause: &str) {
+    assert!(done.code == Some(code) && done.err.contains(cause), "{cause}: {done:?}");
+}
+
+#[tokio::test]
+async fn the_commands_of_the_guide_work() {
+    let guide = std::fs::read_to_string(local::places::checkout().join("docs/DEPLOY_JOBS.md")).expect("the guide");
+    let blocks: Vec<&str> = guide.split("```yaml\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
+    assert!(blocks.iter().all(|block| serde_yaml_ng::from_str::<Value>(block).is_ok()));
+    let (journey, server) = serving(&[(SHOP, blocks[0])]).await;
+    journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/"]'"#, ()).await;
+    let folder = checkout(&[(SHOP, blocks[0])]);
+    let programs = Path::new(env!("CARGO_BIN_EXE_muster")).parent().expect("a folder");
+    let shell = async |line: &str, build: &str| {
+        let mut shell = tokio::process::Command::new("/bin/sh");
+        shell.args(["-ec", line]).current_dir(&folder).env_clear().env("PATH", programs).env("MUSTER_URL", &server.url);
+        shell.env("CI_COMMIT_SHORT_SHA", "12345e67").env("CI_PIPELINE_IID", build).env("GITHUB_SHA", "abc").env("GITHUB_RUN_NUMBER", build);
+        run(shell).await
+    };
+    let lines: Vec<&str> =
+        guide.lines().map(|line| line.trim_start_matches([' ', '-'])).filter(|line| line.starts_with("muster ")).collect();
+    let tags = ["v41", "v41", "v42", "\"12345e67\"", "abc", "v41"];
+    assert_eq!(lines.len(), tags.len(), "{lines:?}");
+    let file = || journey.file_on_main(SHOP).expect("the file");
+    for (line, tag) in lines.iter().zip(tags) {
+        let done = shell(line, "8").await;
+        assert_eq!(done.code, Some(0), "{line}: {done:?}");
+        assert_eq!(file().replace("\"abc\"", "abc").replace("\"v41\"", "v41"), blocks[0].trim_end().replace("v41", tag), "{line}");
+    }
+    let before = file();
+    assert_fails(&shell(lines[3], "7").await, 7, "this job is late, so nothing was changed: it has the sequence 7");
+    assert_fails(&shell(lines[4], "7").await, 0, "already has 8");
+    assert_eq!(file(), before);
+}
+
+#[tokio::test]
+async fn texts_stay_texts_and_a_condition_is_checked() {
+    let before = "a: x\nb: x\nc: x\nd: x\ne: 1\nlabels:\n  app.io/version: x\nimages:\n  - name: shop\n    newTag: x\n";
+    let (journey, server) = serving(&[(SHOP, before)]).await;
+    let outside = tempfile::tempdir().expect("a folder");
+    let set = async |words: &[&str]| run_in(outside.path(), &[&["--url", &server.url, "set", SHOP, "--wait"], words].concat()).await;
+    let values = ["a=1.10", "b=007", "c=true", "d=1e3", "e:=1.10", r#"labels."app.io/version"=v2"#, "images[name=shop].newTag=v2"];
+    let done = set(&[&values[..], &["--was", "a=x", "--was", "e:=1"]].concat()).await;
+    let head = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    assert!(done.code == Some(0) && done.out.ends_with(&format!("Merge commit: {head}\n")), "{done:?}");
+    let after =
+        "a: \"1.10\"\nb: \"007\"\nc: \"true\"\nd: \"1e3\"\ne: 1.10\nlabels:\n  app.io/version: v2\nimages:\n  - name: shop\n    newTag: v2";
+    assert_eq!(journey.file_on_main(SHOP).as_deref(), Some(after));
+    assert_fails(&set(&["a=2", "--was", "x"]).await, 1, "the value is 1.10, not x");
+}
+
+#[tokio::test]
+async fn a_superseded_request_is_followed_to_the_merge_commit() {
+    let (journey, server) = serving(&[(SHOP, "shop: v1\ncart: v1\n")]).await;
+    let outside = tempfile::tempdir().expect("a folder");
+    assert_eq!(server.run(&["pause", "--reason", "both requests must wait"]).await.code, Some(0));
+    let mut ids = Vec::new();
+    // The other key of the file has its own build numbers.
+    for (value, sequence) in [("shop=v2", "20"), ("shop=v3", "21"), ("cart=v2", "1")] {
+        let sent = run_in(outside.path(), &["--url", &server.url, "--json", "set", SHOP, value, "--sequence", sequence]).await;
+        ids.push(sent.json()["operation_id"].as_str().filter(|_| sent.code == Some(0)).unwrap_or_else(|| panic!("{sent:?}")).to_owned());
+    }
+    let shown = server.run(&["show", &ids[0]]).await.out;
+    assert!(shown.contains(&format!("superseded by\t{}\n", ids[1])) && shown.contains("sequence\t20\n"), "{shown}");
+    assert_eq!(server.run(&["resume", "--reason", "now"]).await.code, Some(0));
+    let watched = server.run(&["--json", "watch", &ids[0]]).await;
+    assert_fails(&watched, 0, &format!("is superseded by the newer request {}", ids[1]));
+    let (end, head) = (watched.json(), journey.forge.git(&["rev-parse", "main"]).expect("a head"));
+    assert_eq!(json!([end["operation_id"], end["followed_from"], end["merge_sha"]]), json!([ids[1], [ids[0]], head]));
+    assert_eq!(journey.file_on_main(SHOP).as_deref(), Some("shop: v3\ncart: v2"));
+}
+
+#[tokio::test]
+async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
+    let folder = checkout(&[(SHOP, "tag: v1\t# note\n"), ("apps/two.yaml", "tag: v1\n---\ntag: v1\n")]);
+    let below = folder.path().join("apps/production");
+    let set = async |words: &[&str]| run_in(&below, &[&["set", "--dry-run"], words].concat()).await;
+    let diff = format!("--- a/{SHOP}\n+++ b/{SHOP}\n@@ -1 +1 @@\n-tag: v1\t# note\n+tag: v2\t# note\n");
+    for file in ["shop.yaml", "../production/./shop.yaml", below.join("shop.yaml").to_str().expect("Unicode")] {
+        assert_eq!(set(&[file, "tag=v2", "--was", "v1"]).await.out, diff, "{file}");
+    }
+    assert!(set(&["../two.yaml", "tag=v2", "--document", "1"]).await.out.ends_with(" ---\n-tag: v1\n+tag: v2\n"));
+    let absent = set(&["new.yaml", "b=1", "a:=1", "--create"]).await;
+    assert_fails(&absent, 0, "is not in the working tree");
+    assert_eq!([&absent.json()["subject_id"], &absent.json()["target_key"]], ["apps/production/new.yaml:a,b", "default"]);
+    for (words, code, cause) in [
+        (&["shop.yaml", "tag=v1"][..], 0, "already has these values"),
+        (&["shop.yaml", "tag=v2", "--was", "v0"], 1, "the value is v1, not v0"),
+        (&["shop.yaml", "image.tag=v2"], 1, "does not exist"),
+        (&["shop.yaml", "a=1", "b=2", "--was", "0"], 2, "write --was KEY=VALUE"),
+        (&["shop.yaml", "a=1", "--was", "b=0"], 2, "does not set b"),
+        (&["shop.yaml", "a=1", "--was", "0", "--was", "a=2"], 2, "two conditions"),
+        (&["shop.yaml", "a=1", "a=2"], 2, "set twice"),
+        (&["shop.yaml", "images[0].tag=v2"], 2, "position"),
+        (&["../../../shop.yaml", "tag=v2"], 2, "is outside"),
+    ] {
+        assert_fails(&set(words).await, code, cause);
+    }
+}
+
+#[tokio::test]
+async fn submit_lands_the_working_tree_of_a_checkout_with_autocrlf() {
+    let files = [("apps/changed.txt", "a\nb\n"), ("apps/deleted.txt", "d\n"), ("apps/moved.txt", "m\n"), ("apps/same.txt", "s\n")];
+    let (journey, server) = serving(&files).await;
+    let folder = tempfile::tempdir().expect("a folder");
+    let root = folder.path();
+    git(root, &["clone", "--config", "core.autocrlf=true", journey.forge.repository().to_str().expect("Unicode"), "."]);
+    write(root, "apps/changed.txt", "a\r\nc\r\n");
+    write(root, "apps/new/ü 1.txt", "n\r\n");
+    write(root, "notes.txt", "not for the repository");
+    std::fs::remove_file(root.join("apps/deleted.txt")).expect("the file exists");
+    git(root, &["mv", "apps/moved.txt", "apps/renamed.txt"]);
+    let status = git(root, &["status", "--short"]);
+    let submit = async |words: &[&str]| run_in(&root.join("apps"), &[&["--url", &server.url, "submit"], words].concat()).await;
+    let diff = "--- a/apps/changed.txt\n+++ b/apps/changed.txt\n@@ -1,2 +1,2 @@\n a\n-b\n+c\n--- a/apps/moved.txt\n+++ /dev/null\n@@ -1 +0,0 @@\n-m\n";
+    assert_eq!(submit(&["moved.txt", "changed.txt", "--dry-run"]).await.out, diff);
+    let done = submit(&[".", "--sequence", "5", "--wait", "--json"]).await;
+    assert_eq!(json!([done.code, done.json()["status"], done.json()["subject_id"]]), json!([0, "MERGED", "apps"]), "{done:?}");
+    let landed = journey.forge.git(&["-c", "core.quotePath=false", "grep", "", "main", "--", "apps"]).expect("the files");
+    let expected = ["changed.txt:a", "changed.txt:c", "new/ü 1.txt:n", "renamed.txt:m", "same.txt:s"];
+    assert_eq!(landed, expected.map(|line| format!("main:apps/{line}")).join("\n"));
+    assert_eq!(git(root, &["status", "--short"]), status, "the index has not changed");
+    // The checkout is now behind the branch, so this change would undo the first one.
+    write(root, "apps/changed.txt", "x\r\nb\r\n");
+    assert_fails(&submit(&["changed.txt", "--wait"]).await, 1, "REJECTED");
+    assert_eq!(journey.file_on_main("apps/changed.txt").as_deref(), Some("a\nc"));
+}
+
+#[tokio::test]
+async fn submit_names_what_it_cannot_send() {
+    let folder = checkout(&[("same.txt", "s\n"), ("script.sh", "true\n")]);
+    let root = folder.path();
+    let submit = async |words: &[&str]| run_in(root, &[&["submit", "--dry-run"], words].concat()).await;
+    assert_fails(&submit(&[]).await, 1, "nothing to submit");
+    assert_fails(&submit(&["--sequence", "1"]).await, 2, "give --subject");
+    write(root, "binary", b"a\0b");
+    write(root, "large", "x".repeat(300_000));
+    write(root, "pointer", "version https://git-lfs.github.com/spec/v1\n");
+    std::os::unix::fs::symlink("same.txt", root.join("link")).expect("a link");
+    std::fs::set_permissions(root.join("script.sh"), std::os::unix::fs::PermissionsExt::from_mode(0o755)).expect("a mode");
+    let all = submit(&[]).await;
+    for cause in ["binary is binary", "large has 300000 bytes", "pointer is stored in Git LFS", "link is a symbolic link", "script.sh gets"]
+    {
+        assert_fails(&all, 2, cause);
+    }
+    (0..51).for_each(|number| write(root, &format!("many/{number}"), "x"));
+    (0..2).for_each(|number| write(root, &format!("halves/{number}"), "x".repeat(150_000)));
+    for (path, cause) in [("many", "51 files"), ("halves", "submit fewer files"), ("typo", "neither in the working tree nor in HEAD")] {
+        assert_fails(&submit(&[path]).await, 2, cause);
+    }
+    let empty = tempfile::tempdir().expect("a folder");
+    assert_fails(&run_in(empty.path(), &["submit", "--dry-run"]).await, 2, "not in a Git checkout");
+    git(empty.path(), &["init"]);
+    assert_fails(&run_in(empty.path(), &["submit", "--dry-run"]).await, 2, "has no commit");
+}
