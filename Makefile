@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test accept test-mariadb test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
+.PHONY: help run demo watch test accept test-mariadb test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -103,6 +103,11 @@ bench-landing: ## Measure the time from a POST to MERGED in an idle partition, w
 bench-kernel: ## Compare admissions and claims with the least work of the database; writes docs/benchmarks/kernel.md
 	@cargo build --quiet --profile bench-run --package muster-bench
 	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin kernel -- $(ARGS)
+
+# ARGS=--quick is a trial of a minute, which writes only into .muster. ARGS=--report writes the page and the plot again from day.json.
+bench-day: ## Replay a busy day of deploy jobs on a real Gitea, with and without Muster; writes docs/benchmarks (a quarter of an hour)
+	@cargo build --quiet --bin muster
+	@DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test gitea -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
 
 # FILES='250 2500' chooses other sizes.
 bench-adopt: ## Time adopt, drift and a grant on a real Gitea with 2,500 and 25,000 files, and measure the server's memory

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::body::to_bytes;
+use axum::body::{Bytes, to_bytes};
 use axum::extract::Request;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -39,14 +39,19 @@ async fn forward(client: &reqwest::Client, upstream: &str, rule: &impl Fn(&str, 
     let call = if head.method == "POST" { rule(head.uri.path(), &serde_json::from_slice(&body).expect("JSON")) } else { Call::Answered };
     let request = client.request(head.method, format!("{upstream}{}", head.uri)).headers(head.headers).body(body);
     match call {
-        Call::Answered => {
-            let answer = request.send().await.expect("Gitea answers");
-            let (status, mut headers) = (answer.status(), answer.headers().clone());
-            headers.remove(header::TRANSFER_ENCODING);
-            return (status, headers, answer.bytes().await.expect("a body")).into_response();
-        }
+        Call::Answered => return pass_on(request).await.map(Into::into),
         Call::Lost => {}
         Call::Continues => drop(tokio::spawn(request.send())),
     }
     StatusCode::GATEWAY_TIMEOUT.into_response()
+}
+
+/// Sends a call to Gitea, and returns its whole answer.
+pub async fn pass_on(request: reqwest::RequestBuilder) -> Response<Bytes> {
+    let answer = request.send().await.expect("Gitea answers");
+    let (status, mut headers) = (answer.status(), answer.headers().clone());
+    headers.remove(header::TRANSFER_ENCODING);
+    let mut whole = Response::new(answer.bytes().await.expect("a body"));
+    (*whole.status_mut(), *whole.headers_mut()) = (status, headers);
+    whole
 }

@@ -44,7 +44,7 @@ async fn timed(url: &str, words: &[&str]) -> f64 {
 }
 
 /// The largest resident memory that the process has had, in megabytes. Only Linux shows it.
-fn peak_mb(process: u32) -> u64 {
+pub fn peak_mb(process: u32) -> u64 {
     let status = std::fs::read_to_string(format!("/proc/{process}/status")).expect("Linux shows the process");
     let kilobytes = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.trim().strip_suffix(" kB")?.parse::<u64>().ok());
     kilobytes.expect("a peak") * 1_024 / 1_000_000

@@ -1,6 +1,7 @@
 //! Muster on a real Gitea and a real MySQL: `make test-gitea`.
 
 mod contract;
+mod day;
 mod gateway;
 mod held_push;
 mod journeys;

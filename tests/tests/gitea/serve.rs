@@ -21,11 +21,16 @@ pub fn muster(words: &[&str]) -> Command {
 
 /// Starts a server that gets the repository's webhooks, and returns it with its address.
 pub async fn serve(site: &Site, schedule_s: &str) -> (Child, String) {
+    serve_through(site, schedule_s, site.repository.gitea().url()).await
+}
+
+/// As [`serve`], with the address of a proxy in front of Gitea.
+pub async fn serve_through(site: &Site, schedule_s: &str, forge_url: &str) -> (Child, String) {
     let gitea = site.repository.gitea();
     let settings = [
         ("DATABASE_URL", site.world.url()),
         ("FORGE", "gitea"),
-        ("FORGE_URL", gitea.url()),
+        ("FORGE_URL", forge_url),
         ("FORGE_TOKEN", gitea.token(User::Muster)),
         ("WEBHOOK_TOKEN", SECRET),
         ("ROUND_EVERY_S", schedule_s),

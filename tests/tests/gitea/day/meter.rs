@@ -1,0 +1,81 @@
+//! A reverse proxy between Muster and Gitea that counts the calls, and times the writes that every batcher needs.
+
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::{Duration, Instant};
+
+use axum::body::to_bytes;
+use axum::extract::Request;
+use axum::response::Response;
+use serde_json::Value;
+
+use crate::gateway::pass_on;
+
+/// Muster only waits if it has made no call for this time.
+const QUIET: Duration = Duration::from_millis(300);
+
+#[derive(Default)]
+pub struct Calls {
+    pub count: usize,
+    /// The head commit of each pull request that was opened.
+    pub heads: Vec<String>,
+    pub merges: usize,
+    /// Gitea's time for all branches, commits and pull requests.
+    pub opening: Duration,
+    /// Gitea's time for all merges.
+    pub merging: Duration,
+    running: usize,
+    last_ended: Option<Instant>,
+}
+
+impl Calls {
+    pub fn is_quiet(&self) -> bool {
+        self.running == 0 && self.last_ended.is_none_or(|ended| ended.elapsed() > QUIET)
+    }
+}
+
+#[derive(Clone)]
+pub struct Meter {
+    pub url: String,
+    calls: Arc<Mutex<Calls>>,
+}
+
+impl Meter {
+    pub async fn before(gitea: &str) -> Self {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+        let meter = Self { url: format!("http://{}", listener.local_addr().expect("an address")), calls: Arc::default() };
+        let (own, gitea) = (meter.clone(), gitea.to_owned());
+        let client = reqwest::Client::builder().no_proxy().build().expect("a client");
+        // The task completes the call and its record, also if Muster hangs up.
+        let app = axum::Router::new().fallback(move |request| async move {
+            tokio::spawn(async move { own.forward(&client, &gitea, request).await }).await.expect("the call is passed on")
+        });
+        tokio::spawn(axum::serve(listener, app).into_future());
+        meter
+    }
+
+    pub fn calls(&self) -> MutexGuard<'_, Calls> {
+        self.calls.lock().expect("no task panics while it holds this")
+    }
+
+    async fn forward(&self, client: &reqwest::Client, gitea: &str, request: Request) -> Response {
+        let (head, body) = request.into_parts();
+        let written = head.uri.path().rsplit('/').next().filter(|_| head.method == "POST").map(str::to_owned);
+        let body = to_bytes(body, usize::MAX).await.expect("a body");
+        self.calls().running += 1;
+        let started = Instant::now();
+        let answer = pass_on(client.request(head.method, format!("{gitea}{}", head.uri)).headers(head.headers).body(body)).await;
+        let mut calls = self.calls();
+        (calls.count, calls.running, calls.last_ended) = (calls.count + 1, calls.running - 1, Some(Instant::now()));
+        match written.as_deref().filter(|_| answer.status().is_success()) {
+            Some("branches" | "contents") => calls.opening += started.elapsed(),
+            Some("pulls") => {
+                calls.opening += started.elapsed();
+                let pull: Value = serde_json::from_slice(answer.body()).expect("a pull request");
+                calls.heads.push(pull["head"]["sha"].as_str().expect("its head").to_owned());
+            }
+            Some("merge") => (calls.merges, calls.merging) = (calls.merges + 1, calls.merging + started.elapsed()),
+            _ => {}
+        }
+        answer.map(Into::into)
+    }
+}
