@@ -121,7 +121,7 @@ impl Page {
 /// Users do not sign in to this page, so wrong credentials are answered as a refusal.
 fn failed(failure: &Failure) -> Response<Body> {
     let status = match failure.kind() {
-        Kind::No | Kind::Overtaken => StatusCode::CONFLICT,
+        Kind::No | Kind::Late => StatusCode::CONFLICT,
         Kind::Usage => StatusCode::BAD_REQUEST,
         Kind::SignIn => StatusCode::FORBIDDEN,
         Kind::NotFound => StatusCode::NOT_FOUND,

@@ -64,7 +64,7 @@ async function requestView(id) {
     request.next && element("p", {}, `What you can do: ${request.next}.`),
     element("div", { class: "card" }, factList([
       ["Requested by", request.requested_by], ["Approval", request.approval_ref], ["Partition", element("a", { href: `#/partition/${request.partition}` }, request.partition)],
-      [forgeWords(request.merge_request).title, mergeRequestLink(request.merge_request)], ["Ends", time(request.expires_at)], ["Access now", request.action !== "change" && request.binding?.status.toLowerCase()], ["Id", request.operation_id],
+      [forgeWords(request.merge_request).title, mergeRequestLink(request.merge_request)], ["Ends", time(request.expires_at)], ["Access now", request.binding?.status.toLowerCase()], ["Id", request.operation_id],
       ["Changes", request.changes?.join("; ")], ["Sequence", request.sequence], ["Superseded by", successorLink(request)],
       ["Merge commit", request.status === "MERGED" && batch?.merge_sha],
     ])),

@@ -16,8 +16,8 @@ pub enum Kind {
     Unavailable = 5,
     /// `--timeout` has passed.
     TimeOver = 6,
-    /// A newer request for the same subject and target counts instead of this one.
-    Overtaken = 7,
+    /// An earlier request for the same subject and target had a higher `--sequence`.
+    Late = 7,
 }
 
 #[derive(Debug, Clone, PartialEq)]

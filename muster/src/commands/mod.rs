@@ -41,7 +41,7 @@ Exit codes:
   4  not found
   5  Muster cannot be reached, or cannot answer now
   6  --timeout has passed
-  7  a newer request counts instead of this one";
+  7  the job is late: an earlier request had a higher --sequence";
 
 /// Request accesses and changes, operate Muster, and run its server
 #[derive(Debug, Parser)]

@@ -40,13 +40,7 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
     let (mut id, mut superseded) = (watch.operation_id.clone(), Vec::new());
     let (mut shown, mut pause) = (String::new(), LOOK_EVERY);
     loop {
-        let mut request = match client.call(Call::get(format!("/requests/{}", encoded(&id)))).await {
-            Err(failure) if failure.kind() == Kind::NotFound && !superseded.is_empty() => {
-                let message = format!("the newer request {id} is from another caller, so you cannot see whether it is merged");
-                return Err(Failure::new(Kind::Overtaken, message));
-            }
-            answer => answer?,
-        };
+        let mut request = client.call(Call::get(format!("/requests/{}", encoded(&id)))).await?;
         if let Some(successor) = given(&request["superseded_by"]) {
             screen.progress(&format!("Request {id} is superseded by the newer request {successor}. Following that request."));
             superseded.push(std::mem::replace(&mut id, successor));

@@ -80,7 +80,7 @@ impl Options {
                     "this job is late, so nothing was changed: it has the sequence {own}, and {subject} on {target} already has {highest}{}",
                     newer.unwrap_or_default()
                 );
-                Failure::new(Kind::Overtaken, message).with(problem)
+                Failure::new(Kind::Late, message).with(problem)
             }
             "unknown-target" | "partition-not-configured" => failure.then(&format!(
                 "Choose another target with --target, or let an operator create it: muster target set {target} --partition NAME --reason TEXT"
