@@ -98,6 +98,7 @@ paths:
                 oneOf:
                   - $ref: "#/components/schemas/BindingHeld"
                   - $ref: "#/components/schemas/SeatsExhausted"
+                  - $ref: "#/components/schemas/StaleSequence"
                   - $ref: "#/components/schemas/TargetClosed"
                   - $ref: "#/components/schemas/PartitionClosed"
         "413":
@@ -208,6 +209,7 @@ paths:
                       attributes: { $ref: "#/components/schemas/NewRequest/properties/attributes" }
                       approval_ref: { $ref: "#/components/schemas/NewRequest/properties/approval_ref" }
                       temporary: { $ref: "#/components/schemas/NewRequest/properties/temporary" }
+                      sequence: { $ref: "#/components/schemas/NewRequest/properties/sequence" }
                       change: { $ref: "#/components/schemas/NewRequest/properties/change" }
                       priority: { $ref: "#/components/schemas/NewRequest/properties/priority" }
             examples:
@@ -778,10 +780,11 @@ components:
     TextOrNull:
       type: [string, "null"]
     Action:
-      enum: [grant, revoke]
+      description: A `change` sets values in files and has no access. It needs the member `change`.
+      enum: [grant, revoke, change]
     RequestStatus:
       description: >-
-        WAITING for a round; IN_BATCH; MERGED; REJECTED, with the reason in `code`; FAILED; WITHDRAWN; CLOSED after FAILED. Muster
+        WAITING for a round; IN_BATCH; MERGED; REJECTED, with the reason in `code`; FAILED; WITHDRAWN; CLOSED after FAILED, or if superseded. Muster
         tries a FAILED revoke again by itself. A FAILED grant stays so until an operator recovers it or its requester withdraws
         it.
       enum: [WAITING, IN_BATCH, MERGED, REJECTED, FAILED, WITHDRAWN, CLOSED]
@@ -815,12 +818,19 @@ components:
         temporary:
           type: [boolean, "null"]
           description: Needs `expires_at`. With `true`, the earlier state of the access returns at that time. Otherwise all access ends then.
+        sequence:
+          description: >-
+            Only for the action `change`: a build number. Muster refuses the request if an earlier change of the same subject and
+            target had a higher one.
+          type: [integer, "null"]
+          minimum: 0
+          maximum: 9007199254740991
         approval_ref:
           description: Reference to the approval. Muster stores it and does not check it.
           type: [string, "null"]
           maxLength: 255
         priority:
-          description: Each step moves the request five minutes ahead. A request never overtakes one that is more than 45 minutes older.
+          description: Each step moves the request five minutes ahead. It never overtakes an older request for the same place.
           type: integer
           minimum: 0
           maximum: 9
@@ -1013,6 +1023,12 @@ components:
         withdrawal:
           description: Result of the wish to withdraw a grant, if its batch decides or has decided about it.
           type: string
+        sequence:
+          description: As the request gave it. Otherwise omitted.
+          type: integer
+        superseded_by:
+          description: With the code `superseded`, the newer request for the same places. Otherwise omitted.
+          $ref: "#/components/schemas/OperationId"
         changes_access:
           description: True for a grant that changes an existing access. Otherwise omitted.
           type: boolean
@@ -1230,6 +1246,14 @@ components:
             type: { const: /problems/seats-exhausted }
             capacity: { type: integer }
             used: { type: integer }
+    StaleSequence:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - required: [sequence, operation_id]
+          properties:
+            type: { const: /problems/stale-sequence }
+            sequence: { type: integer, description: The highest sequence of this subject and target. }
+            operation_id: { $ref: "#/components/schemas/OperationId" }
     TooManyWaiting:
       allOf:
         - $ref: "#/components/schemas/Problem"

@@ -746,6 +746,90 @@
   replacement: "None::<Misfit>"
   killers: [obstructions::an_obstructed_path_rejects_only_its_own_request]
 
+- id: S-values-pair-version
+  what: "the pair is in the version read"
+  statement: admit.advance_read_pairs
+  text: " WHERE pair.version = j.version"
+  replacement: ""
+  killers: [values::admitting::a_late_sequence_is_refused_if_the_newer_one_arrives_after_the_read]
+
+- id: S-values-replaced-version
+  what: "the replaced change is in the version read"
+  statement: admit.close_read_changes
+  text: " WHERE o.version = j.version"
+  replacement: ""
+  killers: [values::admitting::a_change_that_a_round_claims_after_the_read_is_not_replaced]
+
+- id: S-values-recover-gate
+  what: "a recovery keeps rounds out until it has ended"
+  statement: recover.lock_gate
+  text: " FOR UPDATE"
+  replacement: ""
+  killers: [values::order::no_round_claims_the_newer_request_while_the_older_one_is_recovered]
+
+- id: S-values-newer-in-batch
+  what: "a newer request in a batch stops a recovery"
+  statement: recover.read_newer_places
+  text: "newer.status IN (2, 3)"
+  replacement: "newer.status = 3"
+  killers: [values::order::a_failed_or_rejected_request_does_not_wait_again_after_a_newer_value]
+
+- id: S-values-newer-merged
+  what: "a newer merged request stops a recovery"
+  statement: recover.read_newer_places
+  text: "newer.status IN (2, 3)"
+  replacement: "newer.status = 2"
+  killers: [values::histories::no_history_puts_an_older_value_over_a_newer_one]
+
+- id: S-values-only-newer
+  what: "an older request does not stop a recovery"
+  statement: recover.read_newer_places
+  text: "AND (newer.created_at, newer.operation_id) > (own.created_at, own.operation_id)"
+  replacement: ""
+  killers: [values::order::a_request_waits_again_after_older_values_and_newer_ones_of_other_places]
+
+- id: R-values-claim-order
+  what: "a request waits for older requests, whatever their ranks are"
+  file: shared/src/decide/claim_set.rs
+  text: "by_age.sort_by_key(|at| candidates[*at].admission())"
+  replacement: "by_age.sort()"
+  killers: [values::histories::no_history_puts_an_older_value_over_a_newer_one]
+
+- id: R-values-unread-older
+  what: "a round reads on if an older request may be unread"
+  file: shared/src/read/waiting.rs
+  text: "one.admitted_us > last_rank_us"
+  replacement: "false"
+  killers: [values::order::a_priority_does_not_overtake_an_older_request_for_the_same_place_behind_many_others]
+
+- id: R-values-sequence
+  what: "a lower sequence is refused"
+  file: shared/src/transactions/admit/pairs.rs
+  text: "own < *highest"
+  replacement: "false"
+  killers: [values::admitting::a_late_sequence_is_refused_also_after_the_merge_but_a_repetition_is_not]
+
+- id: R-values-too-old
+  what: "a change does not wait again when newer changes may be purged"
+  file: shared/src/transactions/recover.rs
+  text: "known.is_old"
+  replacement: "false"
+  killers: [values::order::a_change_does_not_wait_again_when_newer_changes_may_be_purged]
+
+- id: R-values-no-access
+  what: "admission refuses a change of an access"
+  file: shared/src/decide/belongs.rs
+  text: "places.touches_access(path, *edit)"
+  replacement: "false"
+  killers: [values::landing::not_even_an_operator_can_alter_an_access_by_a_change]
+
+- id: R-values-no-access-in-round
+  what: "a round rejects a change of an access"
+  file: shared/src/decide/render/entries/checks.rs
+  text: "alters_access(places, change, base)"
+  replacement: "None"
+  killers: [values::landing::a_round_rejects_a_change_that_alters_an_access_of_a_newer_layout]
+
 - id: S-admit-unfinished-expires
   what: "the access of an ended grant expires at once"
   statement: admit.revoke_unfinished_bindings

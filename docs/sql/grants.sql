@@ -30,6 +30,7 @@ GRANT INSERT ON muster.outbox TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE ON muster.operation TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE ON muster.binding TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE ON muster.target TO 'muster_admit'@'%';
+GRANT INSERT, UPDATE ON muster.change_pair TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.merge_batch_request TO 'muster_admit'@'%';
 -- admit counts merged groups in hot_row. After a rollback, the previous version needs the other three tables.
 GRANT INSERT, UPDATE ON muster.hot_row TO 'muster_admit'@'%';
@@ -72,6 +73,7 @@ GRANT INSERT ON muster.merge_batch_request TO 'muster_claim_round'@'%', 'muster_
 GRANT UPDATE (actor, reason, before_state, after_state) ON muster.audit_record TO 'muster_ops'@'%';
 GRANT UPDATE (subject_id, actor) ON muster.binding_history TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.spelling TO 'muster_ops'@'%';
+GRANT UPDATE, DELETE ON muster.change_pair TO 'muster_ops'@'%';
 
 -- ops sets up partitions.
 GRANT INSERT ON muster.merge_partition TO 'muster_ops'@'%';

@@ -22,6 +22,7 @@ pages!(
     "partition-not-configured",
     "request-ended",
     "seats-exhausted",
+    "stale-sequence",
     "target-closed",
     "too-large",
     "too-many-waiting",

@@ -38,6 +38,17 @@ impl Places {
         })
     }
 
+    /// Whether a change of `path` may add, alter or remove any access. `edit` is `None` for a whole file.
+    pub fn touches_access(&self, path: &str, edit: Option<&Edit>) -> bool {
+        let edit = edit.filter(|edit| !edit.anchors);
+        self.places().any(|place| {
+            let edit = edit.filter(|edit| place.shape != Shape::File && edit.format.is_none_or(|own| Some(own) == place.format_of(path)));
+            let guard = Guard { place, own: &[], edit };
+            let touches = |marks: &Marks| edit.is_none_or(|edit| guard.touches(&place.at, &edit.at, marks));
+            place.path.matches(path, &Marks::new(), Mode::Path).iter().any(touches)
+        })
+    }
+
     fn is_file_of(&self, access: &Access, path: &str) -> bool {
         let has = |(place, marks): &(usize, Marks)| !self.all[*place].path.matches(path, marks, Mode::Path).is_empty();
         self.all[0].template.is_none() && self.scopes_of(access).iter().any(has)

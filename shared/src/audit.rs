@@ -75,10 +75,10 @@ pub const INVARIANTS: &[Invariant] = &[
     },
     Invariant {
         id: "I5.held",
-        sentence: "a request that has not ended is the last request of its access, except a grant in a batch that a revoke has overtaken",
+        sentence: "a grant or revoke that has not ended is the last request of its access, except a grant in a batch that a revoke has overtaken",
         sql: "/* audit.i5_held */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
               LEFT JOIN binding b ON b.subject_id = o.subject_id AND b.target_key = o.target_key \
-              WHERE o.status IN (1, 2, 5) AND (b.operation_id IS NULL OR b.operation_id <> o.operation_id) \
+              WHERE o.status IN (1, 2, 5) AND o.action <> 3 AND (b.operation_id IS NULL OR b.operation_id <> o.operation_id) \
                 AND NOT (o.action = 1 AND o.status = 2 AND o.withdraw_requested_at IS NOT NULL)",
     },
     Invariant {
@@ -86,7 +86,7 @@ pub const INVARIANTS: &[Invariant] = &[
         sentence: "the state of an access agrees with the state of its last request",
         sql: "/* audit.i5_state */ SELECT CONCAT(b.subject_id, ' ', b.target_key) FROM binding b \
               LEFT JOIN operation o ON o.operation_id = b.operation_id \
-              WHERE (o.operation_id IS NULL OR o.subject_id <> b.subject_id OR o.target_key <> b.target_key \
+              WHERE (o.operation_id IS NULL OR o.action = 3 OR o.subject_id <> b.subject_id OR o.target_key <> b.target_key \
                  OR b.status <> CASE WHEN o.changes = 1 AND o.status IN (1, 2, 3) THEN 2 WHEN o.action = 1 \
                       THEN CASE o.status WHEN 1 THEN 1 WHEN 2 THEN 1 WHEN 3 THEN 2 WHEN 4 THEN 4 WHEN 5 THEN 5 ELSE 6 END \
                       ELSE CASE o.status WHEN 1 THEN 3 WHEN 2 THEN 3 WHEN 3 THEN 6 WHEN 5 THEN 5 ELSE 2 END END) /*window b.subject_id*/",

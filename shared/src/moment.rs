@@ -34,6 +34,11 @@ impl Moment {
         Self::parse(&(text.replace(' ', "T") + "Z")).ok()
     }
 
+    /// This many microseconds later; earlier for a negative number.
+    pub fn plus_us(self, microseconds: i64) -> Self {
+        Self(self.0.saturating_add(time::Duration::microseconds(microseconds)))
+    }
+
     /// Seconds since 1970.
     pub fn unix_s(self) -> i64 {
         self.0.unix_timestamp()

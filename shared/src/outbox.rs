@@ -117,6 +117,13 @@ impl Effect {
         }
     }
 
+    /// Domain event `request.superseded`.
+    pub fn publish_superseded(request: &PublishedRequest<'_>, by: &OperationId) -> Self {
+        let mut event = Self::publish_request("request.superseded", request);
+        event.payload["superseded_by"] = json!(by);
+        event
+    }
+
     /// Adds the reason to an event.
     pub fn because(mut self, reason: Option<&str>) -> Self {
         if let Some(reason) = reason {

@@ -7,6 +7,9 @@ use crate::error::StoreError;
 /// Code of a batch whose rendered tree equals its base: there was nothing left to merge.
 pub const ALREADY_APPLIED: &str = "already_applied";
 
+/// Code of a request that was closed because a newer request sets the same places.
+pub const SUPERSEDED: &str = "superseded";
+
 macro_rules! states {
     ($(#[$doc:meta])* $name:ident { $($variant:ident = $code:literal $text:literal),+ $(,)? }) => {
         $(#[$doc])*
@@ -123,10 +126,11 @@ impl BatchStatus {
 }
 
 states!(
-    /// What a request asks for.
+    /// What a request asks for. A change sets values in files, and has no access.
     Action {
         Grant = 1 "grant",
         Revoke = 2 "revoke",
+        Change = 3 "change",
     }
 );
 

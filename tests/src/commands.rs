@@ -63,6 +63,13 @@ pub fn with_role(subject: &str, target: &str, role: &str) -> Request {
     request(&json!({ "subject_id": subject, "target_key": target, "action": "grant", "attributes": { "role": role } }))
 }
 
+/// A change of `access/apps/<subject>.yaml` for the target `production`, which sets these keys.
+pub fn set(subject: &str, values: &[(&str, &str)]) -> Request {
+    let edit = |(key, value): &(&str, &str)| json!({ "path": format!("access/apps/{subject}.yaml"), "at": [key], "set": value });
+    let edits: Vec<Value> = values.iter().map(edit).collect();
+    request(&json!({ "subject_id": subject, "target_key": "production", "action": "change", "change": { "edits": edits } }))
+}
+
 pub fn revoke(subject: &str, target: &str) -> Request {
     request(&json!({ "subject_id": subject, "target_key": target, "action": "revoke" }))
 }

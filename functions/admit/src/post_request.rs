@@ -156,15 +156,22 @@ fn admission_of(outcome: AdmitOutcome, action: Action) -> Result<(StatusCode, Ad
             ))
             .with("capacity", capacity)
             .with("used", used)),
+        AdmitOutcome::StaleSequence { sequence, operation } => Err(problems::STALE_SEQUENCE
+            .because(format!(
+                "a change of this subject and target with the higher sequence {sequence} arrived first; nothing was done, so the newer \
+                 value stays"
+            ))
+            .with("sequence", sequence)
+            .with("operation_id", operation.as_str())),
         AdmitOutcome::TooManyWaiting { waiting_max } => Err(problems::TOO_MANY_WAITING
             .because(format!(
-                "you already have {waiting_max} waiting grants in this partition, which is the limit for one caller; nothing was done, send the same \
+                "you already have {waiting_max} waiting requests in this partition, which is the limit for one caller; nothing was done, send the same \
                  request again when a round has taken some of them"
             ))
             .with("waiting_max", waiting_max)
             .retry_after(problems::RETRY_ROUND_S)),
         AdmitOutcome::TargetClosed => Err(problems::TARGET_CLOSED
-            .because("an operator has closed the target for new grants; nothing was done, its accesses can still be revoked")),
+            .because("an operator has closed the target for new grants and changes; nothing was done, its accesses can still be revoked")),
         AdmitOutcome::PartitionClosed { partition } => Err(problems::PARTITION_CLOSED
             .because(format!("an operator has closed the partition {partition} of this target; nothing was done, ask an operator"))
             .with("partition", partition.as_str())),

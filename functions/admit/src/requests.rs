@@ -33,7 +33,15 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
 }
 
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Result<Response<Body>, Problem> {
-    let operation = own(state, caller, id).await?;
+    let operation = match (own(state, caller, id).await, OperationId::parse(id)) {
+        (Ok(operation), _) => operation,
+        (Err(_), Ok(other))
+            if read::shares_pair(&state.store, &other, &caller.principal).await.map_err(|error| problems::store(&error))? =>
+        {
+            other
+        }
+        (Err(problem), _) => return Err(problem),
+    };
     let request = current(state, &operation).await?;
     answer::json(StatusCode::OK, &request)
 }
@@ -48,7 +56,7 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> R
         WithdrawOutcome::Noted { status } => (StatusCode::ACCEPTED, status),
         WithdrawOutcome::Ended { status } => {
             return Err(problems::REQUEST_ENDED
-                .because(format!("the request is {status}, which is final; to undo a merged grant, revoke it"))
+                .because(format!("the request is {status}, which is final; to undo a merged request, send a revoke or another change"))
                 .with("request", json!({ "operation_id": operation, "status": status })));
         }
         WithdrawOutcome::Unknown => return Err(problems::not_found(&format!("request {operation}"))),

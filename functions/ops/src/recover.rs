@@ -189,8 +189,14 @@ fn explain(refusal: RecoverOutcome, operation: &OperationId, wish: Wish, now: Va
             now,
         ),
         RecoverOutcome::TooLate => {
-            Answer::refused(format!("request {operation} has expired, or its content is not stored any more; send a new request"), now)
+            Answer::refused(format!("request {operation} has expired, or ended too long ago; send a new request"), now)
         }
+        RecoverOutcome::Superseded { by } => Answer::refused(
+            format!(
+                "the newer request {by} sets a place of request {operation}, and an older value must not replace it; send a new request"
+            ),
+            now,
+        ),
         RecoverOutcome::RelationshipTaken => {
             Answer::refused(format!("another request has changed the access of request {operation} since it was rejected"), now)
         }

@@ -61,6 +61,7 @@ fn row(one: &Requested, role: Option<&str>) -> String {
         Action::Grant if one.changes => "change",
         Action::Grant => "grant",
         Action::Revoke => "**revoke**",
+        Action::Change => "set",
     };
     let cells = [
         action.to_owned(),
@@ -76,7 +77,7 @@ fn row(one: &Requested, role: Option<&str>) -> String {
 
 /// The role that a grant writes, by the partition's layout or by its own change.
 fn role(layout: &Layout, one: &Requested, change: &Change) -> Option<String> {
-    if one.action == Action::Revoke {
+    if one.action != Action::Grant {
         return None;
     }
     let request = Request::found(SubjectId::parse(one.subject_id.clone()).ok()?, TargetKey::parse(one.target_key.clone()).ok()?);

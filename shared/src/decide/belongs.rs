@@ -12,6 +12,7 @@ use crate::ids::{SubjectId, TargetKey};
 use crate::layout::{Layout, folded};
 use crate::paths::{self, folders_above};
 use crate::request::{Base, Change, FileChange, Request};
+use crate::state::Action;
 
 /// Most parts of a path that are looked up as ids. No layout is deeper.
 const DEPTH_MAX: usize = 8;
@@ -55,6 +56,18 @@ impl Doing {
     }
 }
 
+/// One sentence for each path in which a request with the action `change` may add, alter or remove an access of the layout.
+pub fn access_paths(change: &Change, layout: &Layout) -> Vec<String> {
+    let places = layout.places();
+    let whole = change.files.iter().map(|file| (file.path.as_str(), None));
+    let edited = change.edits.iter().map(|file| (file.path.as_str(), Some(&file.edit)));
+    let paths: BTreeSet<&str> =
+        whole.chain(edited).filter(|(path, edit)| places.touches_access(path, *edit)).map(|(path, _)| path).collect();
+    let problem =
+        |path| format!("the change of {path:?} may alter an access in the layout of the partition; send a grant or a revoke for that");
+    paths.into_iter().map(problem).collect()
+}
+
 /// One sentence for each path of the change that belongs to another access.
 pub fn others_paths(request: &Request, change: &Change, layout: &Layout, neighbours: &Neighbours) -> Vec<String> {
     let files = change.files.iter().map(|file| (file.path.as_str(), Doing::of(file)));
@@ -64,6 +77,8 @@ pub fn others_paths(request: &Request, change: &Change, layout: &Layout, neighbo
         .filter_map(|(path, doing)| {
             let why = match &layout.listing {
                 None => by_layout(&layout.path_template, request, path, doing, neighbours),
+                // `access_paths` checks these.
+                Some(_) if request.action == Action::Change => None,
                 Some(listing) => by_places(&listing.places, request, change, path),
             };
             let why = why.or_else(|| by_creator(request, path, doing, neighbours))?;
@@ -111,7 +126,8 @@ fn by_creator(request: &Request, path: &str, doing: Doing, neighbours: &Neighbou
     let creators = neighbours.creators.get(path)?;
     let is_own = creators.iter().any(|(subject, target)| subject.folded() == request.subject.folded() && *target == request.target);
     let is_of_team = doing == Doing::Knowing && creators.iter().all(|(_, target)| *target == request.target);
-    (doing != Doing::Making && !is_own && !is_of_team).then_some("was created by another access, which still exists")
+    let may_change = request.action != Action::Change && (is_own || is_of_team);
+    (doing != Doing::Making && !may_change).then_some("was created by another access, which still exists")
 }
 
 #[cfg(test)]

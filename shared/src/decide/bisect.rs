@@ -31,7 +31,7 @@ impl Members {
         match action {
             Action::Revoke if self.grants > 0 && attempts < attempts_max => self.revokes as u64,
             Action::Revoke => peer_limit(self.revokes, attempts, attempts_max),
-            Action::Grant => peer_limit(self.grants, attempts, attempts_max),
+            Action::Grant | Action::Change => peer_limit(self.grants, attempts, attempts_max),
         }
     }
 }

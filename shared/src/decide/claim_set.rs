@@ -6,7 +6,7 @@ use crate::decide::reserved::Reserved;
 use crate::ids::OperationId;
 use crate::request::Touched;
 
-/// A waiting row as the claim reads it, oldest first.
+/// A waiting row as the claim reads it, in the order of the ranks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Candidate {
     /// `merge_batch_request.id`.
@@ -14,6 +14,8 @@ pub struct Candidate {
     pub operation: OperationId,
     pub bytes: u64,
     pub waited_s: i64,
+    /// Time of its admission, in microseconds. Neither a priority nor an inherited rank changes it.
+    pub admitted_us: i64,
     /// Set if a batch with this member failed by its content: that batch, and how many of its suspects a claim may take.
     pub suspect: Option<Suspect>,
     /// A revoke from a failed batch.
@@ -26,6 +28,13 @@ pub struct Candidate {
 pub struct Suspect {
     pub of: u64,
     pub peer_limit: u64,
+}
+
+impl Candidate {
+    /// Orders requests from the oldest to the newest.
+    pub fn admission(&self) -> (i64, &OperationId) {
+        (self.admitted_us, &self.operation)
+    }
 }
 
 /// Most files of one round. Each call asks the forge for 100 files, and all calls must fit into one invocation.
@@ -53,7 +62,7 @@ pub struct Chosen {
 /// If not all fresh requests fit, the first request of each caller goes before the second request of any caller. So a caller who sends many
 /// requests delays only these requests.
 ///
-/// A candidate waits if it touches a path of an earlier candidate, taken or not: a later request is also merged
+/// A candidate waits if it touches a path of an older candidate, taken or not, whatever their ranks are: a newer request is also merged
 /// later. Edits of one file can be in one batch unless they touch the same place.
 pub fn choose(
     candidates: &[Candidate],
@@ -82,17 +91,22 @@ fn take(candidates: &[Candidate], paths: &BTreeMap<OperationId, Vec<Touched>>, l
     let takes_turns = kind.is_none() && candidates.len() > max_requests && have_several_callers(candidates);
     let mut free: Vec<(usize, &Candidate)> = Vec::new();
     let mut reserved = Reserved::default();
+    let mut by_age: Vec<usize> = (0..candidates.len()).collect();
+    by_age.sort_by_key(|at| candidates[*at].admission());
+    let (mut oldest_first, mut is_free) = (by_age.into_iter(), vec![None; candidates.len()]);
     for (at, candidate) in candidates.iter().enumerate() {
         // If one caller sent all requests, no later request can go before the last request that fits.
         if free.len() > max_requests && !takes_turns {
             break;
         }
-        let touched = touched_by(candidate);
-        let is_free = touched.iter().all(|one| !reserved.touches(one));
-        for one in touched {
-            reserved.insert(one);
+        while is_free[at].is_none()
+            && let Some(next) = oldest_first.next()
+        {
+            let touched = touched_by(&candidates[next]);
+            is_free[next] = Some(touched.iter().all(|one| !reserved.touches(one)));
+            touched.iter().for_each(|one| reserved.insert(one));
         }
-        if is_free && is_wanted(candidate) {
+        if is_free[at] == Some(true) && is_wanted(candidate) {
             free.push((at, candidate));
         }
     }
@@ -156,7 +170,16 @@ mod tests {
             .map(|(at, (bytes, paths_of))| {
                 let operation = OperationId::new();
                 paths.insert(operation.clone(), paths_of.iter().map(|path| touched(path)).collect());
-                Candidate { row: at as u64, operation, bytes: *bytes, waited_s: 0, suspect: None, is_urgent: false, caller: String::new() }
+                Candidate {
+                    row: at as u64,
+                    operation,
+                    bytes: *bytes,
+                    waited_s: 0,
+                    admitted_us: at as i64,
+                    suspect: None,
+                    is_urgent: false,
+                    caller: String::new(),
+                }
             })
             .collect();
         (candidates, paths)
@@ -184,6 +207,14 @@ mod tests {
     #[test]
     fn a_request_does_not_overtake_a_waiting_one_with_its_path() {
         assert_eq!(chosen(&[(1, &["p"]), (1, &["p", "q"]), (1, &["q"])], 10, 100), [0]);
+    }
+
+    #[test]
+    fn a_better_rank_does_not_overtake_an_older_request_with_its_path() {
+        let (mut candidates, paths) = world(&[(1, &["p"]), (1, &["q"]), (1, &["p"]), (1, &["r"])]);
+        candidates.reverse();
+        assert_eq!(rows(&choose(&candidates, &paths, WIDE, false)), [3, 1, 0]);
+        assert_eq!(rows(&choose(&candidates, &paths, ClaimLimits { max_requests: 2, ..WIDE }, false)), [3, 1]);
     }
 
     #[test]

@@ -9,6 +9,7 @@ pub mod message;
 pub mod render;
 pub mod reserved;
 pub mod settlement;
+pub mod supersede;
 pub mod twins;
 pub mod waits;
 pub mod wanted;

@@ -114,7 +114,7 @@ pub fn render(members: &[(OperationId, Change)], base: &BaseFiles, allowed_prefi
         rendered.expelled.extend(expelled);
     };
     for (operation, change) in left {
-        if change.behind.is_some() || change.edits.iter().any(|file| !tells_its_opposite(file)) {
+        if change.behind.is_some() || !change.sets_values() && change.edits.iter().any(|file| !tells_its_opposite(file)) {
             let undo = inverse.get(operation).cloned().unwrap_or_default();
             rendered.learnt.push((operation.clone(), Change { undo, behind: None, ..change.clone() }));
         }

@@ -13,6 +13,7 @@ pub fn wanted(request: &Request, layout: &Layout, granted: Option<&Change>) -> R
     match (&request.change, request.action) {
         (Some(change), _) => Ok(over_own_files(change.clone(), granted)),
         (None, Action::Grant) => layout.grant(request).map(|change| over_own_files(change, granted)).map_err(|why| vec![why]),
+        (None, Action::Change) => Err(vec!["change is missing".into()]),
         // A revoke undoes what the grant wrote, also outside the present layout. The round removes all entries that the layout finds.
         (None, Action::Revoke) => match granted.filter(|granted| !granted.is_empty()) {
             Some(granted) => undo(granted).map(|undone| removing(undone, layout)),

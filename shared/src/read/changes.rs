@@ -95,6 +95,7 @@ fn with_purpose(row: &Row) -> Result<(Change, bool), StoreError> {
         Action::Grant => PurposeKind::Grant,
         Action::Revoke if is_undo => PurposeKind::Undo { kept: Vec::new(), needs_file: row.is_granted && !row.is_target_closed },
         Action::Revoke => PurposeKind::OwnRevoke,
+        Action::Change => PurposeKind::Values,
     };
     let may_share = is_undo && granted.is_some_and(|granted| !granted.edits.is_empty());
     change.purpose = Some(Purpose { access: Access { subject: row.subject_id.clone(), target: row.target_key.clone() }, kind });

@@ -32,7 +32,7 @@ const READ_CONVICTED: &str = "/* convictions.read_convicted */ \
     WHERE NOT EXISTS (SELECT 1 FROM merge_batch_member e FORCE INDEX (idx_operation) \
         WHERE e.operation_id = m.operation_id AND e.batch_id < m.batch_id AND e.outcome = 4)";
 
-/// FAILED grants for which the pipeline may be to blame: it passed no batch between their first failure and their last one. They are due
+/// FAILED grants and changes for which the pipeline may be to blame: it passed no batch between their first failure and their last one. They are due
 /// when the pipeline has passed a batch since. They are also due once after an hour, because there may be no other request that could show
 /// that the pipeline passes. After a day they stay FAILED, because their requesters have dealt with them. Grants that an earlier version of
 /// Muster admitted also stay FAILED.
@@ -41,7 +41,7 @@ const LIST_DOUBTFUL_GRANTS: &str = "/* convictions.list_doubtful_grants */ \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = o.operation_id \
     STRAIGHT_JOIN merge_partition p FORCE INDEX (PRIMARY) ON p.partition_key = o.partition_key \
     STRAIGHT_JOIN merge_batch l FORCE INDEX (PRIMARY) ON l.id = o.batch_id \
-    WHERE o.status = 5 AND o.action = 1 AND o.withdraw_requested_at IS NULL AND p.closed_at IS NULL AND l.code = ? \
+    WHERE o.status = 5 AND o.action <> 2 AND o.withdraw_requested_at IS NULL AND p.closed_at IS NULL AND l.code = ? \
       AND r.requested_by IS NOT NULL AND o.updated_at > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY \
       AND NOT EXISTS (SELECT 1 FROM merge_batch s FORCE INDEX (idx_partition_created) \
           WHERE s.partition_key = o.partition_key AND s.status = 2 AND COALESCE(s.code, '') <> ? AND s.created_at < l.created_at \

@@ -42,7 +42,7 @@ const READ_BATCH: &str = concat!(
 const READ_MEMBERS: &str = "/* ops_show.read_members */ \
     SELECT JSON_OBJECT('operation_id', m.operation_id, 'position', m.position, \
         'outcome', ELT(m.outcome, 'merged', 'requeued', 'rejected', 'failed', 'withdrawn', 'expelled'), 'evidence', m.evidence, \
-        'subject_id', o.subject_id, 'target_key', o.target_key, 'action', ELT(o.action, 'grant', 'revoke'), \
+        'subject_id', o.subject_id, 'target_key', o.target_key, 'action', ELT(o.action, 'grant', 'revoke', 'change'), \
         'status', ELT(o.status, 'WAITING', 'IN_BATCH', 'MERGED', 'REJECTED', 'FAILED', 'WITHDRAWN', 'CLOSED')) \
     FROM merge_batch_member m JOIN operation o ON o.operation_id = m.operation_id WHERE m.batch_id = ? ORDER BY m.position LIMIT ?";
 
@@ -77,10 +77,11 @@ const READ_EFFECTS_OF_BATCH: &str = select_effects!(
 const READ_EFFECTS_OF_OPERATION: &str = select_effects!(
     "read_effects_of_operation",
     "FORCE INDEX (PRIMARY) WHERE dedup_key LIKE ? OR dedup_key LIKE ? OR dedup_key LIKE ? OR dedup_key LIKE ? OR dedup_key LIKE ? \
-     ORDER BY created_at DESC, dedup_key LIMIT ?"
+     OR dedup_key LIKE ? ORDER BY created_at DESC, dedup_key LIMIT ?"
 );
 
-const REQUEST_EVENTS: [&str; 5] = ["request.admitted", "request.merged", "request.rejected", "request.failed", "request.withdrawn"];
+const REQUEST_EVENTS: [&str; 6] =
+    ["request.admitted", "request.merged", "request.rejected", "request.failed", "request.withdrawn", "request.superseded"];
 
 macro_rules! select_audit {
     ($name:literal, $rest:literal) => {
@@ -103,7 +104,7 @@ const READ_AUDIT_OF_OPERATION: &str =
 
 const READ_OPERATION: &str = concat!(
     "/* ops_show.read_operation */ SELECT JSON_OBJECT('operation_id', operation_id, 'partition', partition_key, \
-     'subject_id', subject_id, 'target_key', target_key, 'action', ELT(action, 'grant', 'revoke'), \
+     'subject_id', subject_id, 'target_key', target_key, 'action', ELT(action, 'grant', 'revoke', 'change'), \
      'status', ELT(status, 'WAITING', 'IN_BATCH', 'MERGED', 'REJECTED', 'FAILED', 'WITHDRAWN', 'CLOSED'), \
      'requested_by', requested_by, 'approval_ref', approval_ref, 'priority', priority, 'batch_id', CAST(batch_id AS CHAR), \
      'code', code, 'message', message, 'version', version, ",
@@ -199,8 +200,8 @@ pub async fn operation(store: &Store, operation: &OperationId) -> Result<Option<
     shown["paths"] = all_parsed(store.rows(READ_PATHS, (operation, EFFECTS_MAX)).await?)?;
     shown["waiting_row"] = first_parsed(store.first(READ_WAITING_ROW, (operation,)).await?)?;
     shown["memberships"] = all_parsed(store.rows(READ_MEMBERSHIPS, (operation, ROWS_MAX)).await?)?;
-    let [admitted, merged, rejected, failed, withdrawn] = REQUEST_EVENTS.map(|event| format!("{event}:{operation}:%"));
-    let keys = (admitted, merged, rejected, failed, withdrawn, EFFECTS_MAX);
+    let [admitted, merged, rejected, failed, withdrawn, superseded] = REQUEST_EVENTS.map(|event| format!("{event}:{operation}:%"));
+    let keys = (admitted, merged, rejected, failed, withdrawn, superseded, EFFECTS_MAX);
     shown["effects"] = effects(store.rows(READ_EFFECTS_OF_OPERATION, keys).await?)?;
     shown["audit"] = audit(store.rows(READ_AUDIT_OF_OPERATION, (operation, ROWS_MAX)).await?)?;
     Ok(Some(shown))

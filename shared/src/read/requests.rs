@@ -52,6 +52,12 @@ pub struct RequestView {
     /// Whether this grant changes an existing access in place.
     #[serde(default, deserialize_with = "truth", skip_serializing_if = "std::ops::Not::not")]
     pub changes_access: bool,
+    /// The build number that the caller gave to a change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sequence: Option<u64>,
+    /// The newer request for the same places, if this request was closed for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub superseded_by: Option<OperationId>,
     /// The merge request of `batch_id`.
     #[serde(default)]
     pub merge_request: Option<MergeRequestView>,
@@ -79,6 +85,10 @@ impl RequestView {
                 "correct the problem in message and send the grant again with a new Idempotency-Key, which closes this request; or \
                  withdraw this request with DELETE",
             ),
+            (OperationStatus::Failed, Action::Change) => Some(
+                "correct the problem in message and send a new change of the same places, which closes this request; or withdraw this \
+                 request with DELETE",
+            ),
             (OperationStatus::Failed, Action::Revoke) => Some(
                 "wait: the access still exists, and Muster tries the revoke again; to keep the access, withdraw the revoke with DELETE",
             ),
@@ -94,6 +104,12 @@ impl RequestView {
             }
             (true, Action::Grant, OperationStatus::Merged) if self.changes_access => {
                 Some("its batch was merged before the withdrawal, so Muster restores the earlier state of the access")
+            }
+            (true, Action::Change, OperationStatus::InBatch) => {
+                Some("withdrawn if its batch fails; if its batch is merged, the change stays")
+            }
+            (true, Action::Change, OperationStatus::Merged) => {
+                Some("its batch was merged before the withdrawal; to undo the change, send another one")
             }
             (true, Action::Grant, OperationStatus::InBatch) => {
                 Some("withdrawn if its batch fails; if its batch is merged, Muster revokes the access")
@@ -129,7 +145,8 @@ macro_rules! select_requests {
                 'withdraw_requested_at', DATE_FORMAT(o.withdraw_requested_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
                 'created_at', DATE_FORMAT(o.created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
                 'updated_at', DATE_FORMAT(o.updated_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-                'settled_at', DATE_FORMAT(o.settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'changes_access', o.changes), \
+                'settled_at', DATE_FORMAT(o.settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'changes_access', o.changes, \
+                'sequence', o.sequence, 'superseded_by', o.superseded_by), \
             CASE WHEN m.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(m.mr_iid AS CHAR), 'url', m.mr_url) END, \
             CASE WHEN b.operation_id IS NOT NULL THEN JSON_OBJECT('status', IF(b.status = 2 AND EXISTS (SELECT 1 FROM operation l \
                     WHERE l.operation_id = b.operation_id AND l.changes = 1 AND l.status IN (1, 2)), 7, b.status), 'operation_id', b.operation_id, \
@@ -137,7 +154,7 @@ macro_rules! select_requests {
             FROM (SELECT * FROM operation ",
             $rows,
             ") o LEFT JOIN merge_batch m ON m.id = o.batch_id \
-            LEFT JOIN binding b ON b.subject_id = o.subject_id AND b.target_key = o.target_key ORDER BY o.operation_id DESC"
+            LEFT JOIN binding b ON o.action <> 3 AND b.subject_id = o.subject_id AND b.target_key = o.target_key ORDER BY o.operation_id DESC"
         )
     };
 }
@@ -145,6 +162,11 @@ macro_rules! select_requests {
 const READ_REQUEST: &str = select_requests!("requests.read", "WHERE operation_id = ?");
 
 const READ_REQUESTER: &str = "/* requests.read_requester */ SELECT requested_by FROM operation WHERE operation_id = ?";
+
+const FIND_OWN_CHANGE_OF_PAIR: &str = "/* requests.find_own_change_of_pair */ \
+    SELECT 1 FROM operation asked FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN operation own FORCE INDEX (idx_subject_target) ON own.subject_id = asked.subject_id AND own.target_key = asked.target_key \
+    WHERE asked.operation_id = ? AND asked.action = 3 AND own.action = 3 AND own.requested_by = ? LIMIT 1";
 
 // One statement for each index by which a list can be read. The other parameters filter the rows.
 const LIST_OF_SUBJECT: &str = select_requests!(
@@ -180,6 +202,12 @@ pub async fn request(store: &Store, operation: &OperationId) -> Result<Option<Re
 /// The requester, who may read and withdraw the request, as operators may.
 pub async fn requester(store: &Store, operation: &OperationId) -> Result<Option<String>, StoreError> {
     Ok(store.first::<(String,)>(READ_REQUESTER, (operation,)).await?.map(|(requester,)| requester))
+}
+
+/// Whether this request is a change, and the caller has sent a change of the same subject and target. The caller may then read it, because
+/// it may be the successor of the caller's own change.
+pub async fn shares_pair(store: &Store, operation: &OperationId, caller: &Principal) -> Result<bool, StoreError> {
+    Ok(store.first::<(i64,)>(FIND_OWN_CHANGE_OF_PAIR, (operation, caller)).await?.is_some())
 }
 
 /// A page of requests, newest first.

@@ -24,7 +24,8 @@ const LOOKED_AT_MAX: usize = 20_000;
 
 const READ_OLDEST_WAITING: &str = "/* claim.read_oldest_waiting */ \
     SELECT id, operation_id, bytes, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6)) AS waited_s, suspect_of, peer_limit, is_urgent, \
-        requested_by, CAST(UNIX_TIMESTAMP(rank_at) * 1000000 AS SIGNED) AS rank_us \
+        requested_by, CAST(UNIX_TIMESTAMP(rank_at) * 1000000 AS SIGNED) AS rank_us, \
+        CAST(UNIX_TIMESTAMP(COALESCE(admitted_at, created_at)) * 1000000 AS SIGNED) AS admitted_us \
     FROM merge_batch_request FORCE INDEX (idx_waiting_rank) \
     WHERE partition_key = ? AND batch_id IS NULL AND created_at < CURRENT_TIMESTAMP(6) \
       AND (expires_at IS NULL OR expires_at > CURRENT_TIMESTAMP(6)) \
@@ -34,7 +35,8 @@ const READ_OLDEST_WAITING: &str = "/* claim.read_oldest_waiting */ \
 /// grants may wait.
 const READ_OLDEST_REVOKES: &str = "/* claim.read_oldest_revokes */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
-        r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us \
+        r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
+        CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us \
     FROM binding b FORCE INDEX (idx_status_expires) \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = b.operation_id \
     WHERE b.status = 3 AND r.partition_key = ? AND r.batch_id IS NULL AND r.created_at < CURRENT_TIMESTAMP(6) \
@@ -43,7 +45,8 @@ const READ_OLDEST_REVOKES: &str = "/* claim.read_oldest_revokes */ \
 /// The first requests of each caller, even if another caller sent many requests before.
 const READ_FIRST_OF_CALLERS: &str = "/* claim.read_first_of_callers */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
-        r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us \
+        r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
+        CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us \
     FROM (SELECT id, ROW_NUMBER() OVER (PARTITION BY requested_by ORDER BY turn, id) AS place \
         FROM merge_batch_request FORCE INDEX (idx_caller_turn) WHERE partition_key = ? AND batch_id IS NULL) AS f \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = f.id \
@@ -91,6 +94,7 @@ struct Waiting {
     is_urgent: bool,
     requested_by: Option<String>,
     rank_us: i64,
+    admitted_us: i64,
 }
 
 const PROBE_SLOT: &str = "/* round.probe_slot */ \
@@ -240,6 +244,7 @@ pub(crate) async fn look<R: Rows + Send>(
     loop {
         let mut read: Vec<Waiting> = rows.read(read_oldest, (partition, window as u64).into()).await?;
         let is_all = read.len() < window;
+        let last_rank_us = read.last().map_or(0, |row| row.rank_us);
         if !is_all && claimable == Claimable::All {
             add_first_of_callers(rows, partition, limits, &mut read).await?;
         }
@@ -251,11 +256,19 @@ pub(crate) async fn look<R: Rows + Send>(
         }
         add_touched(&mut touched, read)?;
         let chosen = choose(&candidates, &touched, limits, last_was_suspects);
-        if chosen.is_full || is_all || window == LOOKED_AT_MAX {
+        // No rank is later than its admission. So an older request for the same place may be unread only if this holds.
+        let may_overtake =
+            |one: &Candidate| one.admitted_us > last_rank_us && touched.get(&one.operation).is_some_and(|all| sets_value(all));
+        if chosen.is_full && !chosen.members.iter().any(may_overtake) || is_all || window == LOOKED_AT_MAX {
             return Ok(Seen { candidates, touched, chosen, limits });
         }
         window = LOOKED_AT_MAX;
     }
+}
+
+/// Whether a request edits a key or a list entry. A whole file is written only over the content that its request expects.
+fn sets_value(touched: &[Touched]) -> bool {
+    touched.iter().any(|one| one.places.as_ref().is_some_and(|places| !places.is_empty()))
 }
 
 /// If more requests wait than are read, adds the first requests of each caller, so that a caller with many requests does not hide the
@@ -281,7 +294,16 @@ impl From<Waiting> for Candidate {
     fn from(row: Waiting) -> Self {
         let suspect = row.suspect_of.zip(row.peer_limit).map(|(of, peer_limit)| Suspect { of, peer_limit });
         let (operation, caller) = (row.operation_id, row.requested_by.unwrap_or_default());
-        Self { row: row.id, operation, bytes: row.bytes, waited_s: row.waited_s, suspect, is_urgent: row.is_urgent, caller }
+        Self {
+            row: row.id,
+            operation,
+            bytes: row.bytes,
+            waited_s: row.waited_s,
+            admitted_us: row.admitted_us,
+            suspect,
+            is_urgent: row.is_urgent,
+            caller,
+        }
     }
 }
 
@@ -290,10 +312,15 @@ type PathColumns = (OperationId, Vec<u8>, Option<String>);
 
 fn add_touched(touched: &mut BTreeMap<OperationId, Vec<Touched>>, rows: Vec<PathColumns>) -> Result<(), StoreError> {
     for (operation, path, places) in rows {
-        let path = String::from_utf8(path).map_err(|_| StoreError::corrupt("a stored path is not UTF-8"))?;
-        let corrupt = |why: serde_json::Error| StoreError::corrupt(format!("places that request {operation} edits: {why}"));
-        let places = places.map(|places| serde_json::from_str(&places)).transpose().map_err(corrupt)?;
-        touched.entry(operation).or_default().push(Touched { path, places });
+        let one = touched_of(&operation, path, places)?;
+        touched.entry(operation).or_default().push(one);
     }
     Ok(())
+}
+
+/// From the columns of a row of `request_path`.
+pub(crate) fn touched_of(operation: &OperationId, path: Vec<u8>, places: Option<String>) -> Result<Touched, StoreError> {
+    let path = String::from_utf8(path).map_err(|_| StoreError::corrupt("a stored path is not UTF-8"))?;
+    let corrupt = |why: serde_json::Error| StoreError::corrupt(format!("places that request {operation} edits: {why}"));
+    Ok(Touched { path, places: places.map(|places| serde_json::from_str(&places)).transpose().map_err(corrupt)? })
 }

@@ -16,6 +16,8 @@ use crate::state::Action;
 pub const FILES_MAX: usize = 50;
 /// Most entries that one request changes.
 pub const EDITS_MAX: usize = 100;
+/// Highest `sequence`: every JSON library reads whole numbers up to this one exactly.
+const SEQUENCE_MAX: u64 = (1 << 53) - 1;
 
 /// The members of a body before they are checked. A member that a form sent empty counts as missing.
 #[derive(Debug, Default)]
@@ -31,6 +33,7 @@ pub(super) struct Body<'j> {
     pub change: Option<BodyChange<'j>>,
     pub priority: u64,
     pub temporary: bool,
+    pub sequence: Option<u64>,
 }
 
 #[derive(Debug, Default)]
@@ -40,7 +43,7 @@ pub(super) struct BodyChange<'j> {
 }
 
 const MEMBERS_TOLD: usize = 50;
-const MEMBERS: [&str; 10] = [
+const MEMBERS: [&str; 11] = [
     "idempotency_key",
     "subject_id",
     "target_key",
@@ -51,6 +54,7 @@ const MEMBERS: [&str; 10] = [
     "change",
     "priority",
     "temporary",
+    "sequence",
 ];
 
 impl<'j> Body<'j> {
@@ -68,14 +72,19 @@ impl<'j> Body<'j> {
             ..Self::default()
         };
         body.action = fields.needed("action").and_then(|name| {
-            let action =
-                Action::from_name(&name.trim().to_lowercase()).ok_or_else(|| format!("action is {name:?}; send \"grant\" or \"revoke\""));
+            let action = Action::from_name(&name.trim().to_lowercase())
+                .ok_or_else(|| format!("action is {name:?}; send \"grant\", \"revoke\" or \"change\""));
             keep(fields.problems, action)
         });
         if let Some(text) = fields.filled("priority") {
             let number = text.get().trim_matches('"').trim().parse();
             let whole = number.map_err(|_| format!("priority is {:.40}; send a whole number from 0 to {PRIORITY_MAX}", text.get()));
             body.priority = keep(fields.problems, whole).unwrap_or_default();
+        }
+        if let Some(text) = fields.filled("sequence") {
+            let number = text.get().trim_matches('"').trim().parse().ok().filter(|number| *number <= SEQUENCE_MAX);
+            let whole = number.ok_or_else(|| format!("sequence is {:.40}; send a whole number from 0 to {SEQUENCE_MAX}", text.get()));
+            body.sequence = keep(fields.problems, whole);
         }
         if let Some(text) = fields.filled("temporary") {
             let flag = text.get().trim_matches('"').trim().to_lowercase().parse();
@@ -98,6 +107,9 @@ impl<'j> Body<'j> {
         });
         // A member that could not be read has its own problem, and is not reported as missing.
         body.change = body.change.filter(|_| fields.problems.len() == known);
+        if body.action == Some(Action::Change) && fields.given("change").is_none() {
+            fields.problems.push("change is missing; with the action \"change\", it names the files or edits".into());
+        }
         Ok(body)
     }
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 /// SHA-256 of the canonical text.
-pub(super) fn hash(value: &Value) -> [u8; 32] {
+pub(crate) fn hash(value: &Value) -> [u8; 32] {
     let mut text = String::new();
     write_canonical(value, &mut text);
     Sha256::digest(text.as_bytes()).into()

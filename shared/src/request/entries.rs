@@ -35,6 +35,8 @@ pub enum PurposeKind {
     Grant,
     /// A grant by which Muster restores the earlier state of an access.
     Restore,
+    /// A request with the action `change`. It has no access, and is never undone.
+    Values,
     /// A revoke with a change that its caller sent.
     OwnRevoke,
     /// A revoke with a change that Muster derived from the grant.
@@ -65,12 +67,18 @@ impl Change {
         }
     }
 
+    /// Whether its request has the action `change`.
+    pub fn sets_values(&self) -> bool {
+        self.purpose.as_ref().is_some_and(|purpose| purpose.kind == PurposeKind::Values)
+    }
+
     /// What the places of the layout must show after this change. Every revoke has a wish, whatever its change contains.
     pub fn wish(&self) -> Option<Wish> {
         let Purpose { access, kind } = self.purpose.as_ref()?;
         let attributes = match kind {
             PurposeKind::Grant | PurposeKind::Restore => Some(self.listed_attributes()?.clone()),
             PurposeKind::OwnRevoke | PurposeKind::Undo { .. } => None,
+            PurposeKind::Values => return None,
         };
         Some(Wish { access: access.clone(), attributes })
     }

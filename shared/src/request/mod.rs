@@ -1,7 +1,7 @@
 //! A request as a caller sends it, checked and made canonical.
 
 mod body;
-mod canonical;
+pub(crate) mod canonical;
 mod change;
 mod earlier;
 mod entries;
@@ -25,7 +25,7 @@ pub use earlier::Earlier;
 pub use entries::{Entries, Implied, Purpose, PurposeKind};
 pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
 pub use replace::{is_same, replace};
-pub use stored::{EDITED, PathRow};
+pub use stored::{EDITED, LAYOUT_FILES, PathRow};
 pub use text::{other_than_json, text_of};
 pub use undo::{can_expire, tells_its_opposite, undo};
 
@@ -61,6 +61,9 @@ pub struct Request {
     /// At `expires_at` the earlier state of the access returns. Otherwise all access ends then.
     #[serde(default)]
     pub is_temporary: bool,
+    /// Only for a change: the caller's build number. A lower number than an earlier one of the same subject and target is refused.
+    #[serde(default)]
+    pub sequence: Option<u64>,
     /// The request as its caller sent it. Set if this request has other spellings of names, or has values that the existing access keeps.
     #[serde(default)]
     pub asked: Option<Box<Request>>,
@@ -118,7 +121,13 @@ impl Request {
             problems.push(format!("approval_ref is longer than {APPROVAL_REF_MAX} characters or contains a control character"));
         }
         let change = parsed.change.map(|change| check_change(&mut problems, change));
-        if expires_at.is_some() {
+        if parsed.action == Some(Action::Change) {
+            let given = [("expires_at", has_end), ("temporary", parsed.temporary), ("attributes", !parsed.attributes.is_empty())];
+            let unused = given.into_iter().filter(|(_, is_given)| *is_given);
+            problems.extend(unused.map(|(name, _)| format!("{name} is for a grant; a change has no access, so leave it out")));
+        } else if parsed.sequence.is_some() && parsed.action.is_some() {
+            problems.push("sequence is only for the action \"change\"".into());
+        } else if expires_at.is_some() {
             if parsed.action == Some(Action::Revoke) {
                 problems.push("expires_at is for a grant; a revoke takes effect when it is merged".into());
             } else if let Some(Err(why)) = change.as_ref().map(undo::can_expire) {
@@ -126,7 +135,7 @@ impl Request {
             }
         }
         let is_temporary = parsed.temporary;
-        if is_temporary && !has_end {
+        if is_temporary && !has_end && parsed.action != Some(Action::Change) {
             problems.push("temporary needs expires_at, the time at which the earlier state returns".into());
         }
         let (Some(subject), Some(target), Some(action), Some(priority), true) =
@@ -147,6 +156,7 @@ impl Request {
             bytes,
             is_endless,
             is_temporary,
+            sequence: parsed.sequence,
             asked: None,
         };
         if request.change.is_none() && action == Action::Grant {
@@ -185,6 +195,7 @@ impl Request {
             bytes: 0,
             is_endless: false,
             is_temporary: false,
+            sequence: None,
             asked: None,
         }
     }
@@ -231,7 +242,10 @@ impl Request {
             "subject_id": self.subject, "target_key": self.target, "action": self.action.name(), "expires_at": expires_at,
             "attributes": self.attributes, "approval_ref": self.approval_ref, "change": self.change, "priority": self.priority,
         });
-        // Stored hashes do not have this member.
+        // Stored hashes do not have these members.
+        if let Some(sequence) = self.sequence {
+            command["sequence"] = sequence.into();
+        }
         if self.is_temporary {
             command["temporary"] = true.into();
         }

@@ -86,7 +86,7 @@ pub struct PathRow {
 pub const EDITED: &str = "/an entry of a file, which this version of Muster cannot undo; send the request again later";
 
 /// Stands for all files of the layout, because only the round knows which of them a request changes. No request may write this path.
-const LAYOUT_FILES: &str = ".git/files of the layout";
+pub const LAYOUT_FILES: &str = ".git/files of the layout";
 
 impl Change {
     /// The rows of `request_path`, which the claim reads. A change that replaces a whole file of the layout does not share a batch with

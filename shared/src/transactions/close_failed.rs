@@ -71,11 +71,12 @@ struct FailedRequest {
 }
 
 impl FailedRequest {
-    /// State of the access afterwards.
-    fn access_status(&self) -> AccessStatus {
+    /// State of the access afterwards. `None`: the request has no access.
+    fn access_status(&self) -> Option<AccessStatus> {
         match self.action {
-            Action::Grant => AccessStatus::Closed,
-            Action::Revoke => AccessStatus::Active,
+            Action::Grant => Some(AccessStatus::Closed),
+            Action::Revoke => Some(AccessStatus::Active),
+            Action::Change => None,
         }
     }
 }
@@ -99,9 +100,14 @@ impl Guarded for CloseFailed {
         {
             return rerun(CloseFailedOutcome::Preempted); // An operator recovered it first.
         }
-        // The access belongs to the FAILED operation until that ends, so a lost guard here is corruption, not a race.
-        tx.write_exactly(1, CLOSE_FAILED_BINDING, (failed.access_status(), &failed.subject_id, &failed.target_key, &self.operation))
-            .await?;
+        let mut change = seats::Change::default();
+        if let Some(to) = failed.access_status() {
+            // The access belongs to the FAILED operation until that ends, so a lost guard here is corruption, not a race.
+            tx.write_exactly(1, CLOSE_FAILED_BINDING, (to, &failed.subject_id, &failed.target_key, &self.operation)).await?;
+            let history = (&failed.subject_id, &failed.target_key, &self.operation, AccessStatus::Failed, to, failed.batch, &self.actor);
+            tx.write_exactly(1, INSERT_BINDING_HISTORY, history).await?;
+            change.note(&failed.target_key, AccessStatus::Failed, to);
+        }
         self.record(tx, &failed).await?;
         let request = PublishedRequest {
             operation: &self.operation,
@@ -114,8 +120,6 @@ impl Guarded for CloseFailed {
             status: OperationStatus::Closed,
         };
         tx.emit(&[Effect::publish_request("request.withdrawn", &request)]).await?;
-        let mut change = seats::Change::default();
-        change.note(&failed.target_key, AccessStatus::Failed, failed.access_status());
         if seats::end(tx, Vec::new(), &change).await? { commit(CloseFailedOutcome::Closed) } else { rerun(CloseFailedOutcome::Preempted) }
     }
 
@@ -129,9 +133,6 @@ impl Guarded for CloseFailed {
 
 impl CloseFailed {
     async fn record(&self, tx: &mut Tx<'_>, failed: &FailedRequest) -> Result<(), StoreError> {
-        let (from, to) = (AccessStatus::Failed, failed.access_status());
-        let history = (&failed.subject_id, &failed.target_key, &self.operation, from, to, failed.batch, &self.actor);
-        tx.write_exactly(1, INSERT_BINDING_HISTORY, history).await?;
         let before = json!({ "status": OperationStatus::Failed.name(), "version": failed.version }).to_string();
         let after = json!({ "status": OperationStatus::Closed.name(), "version": failed.version + 1 }).to_string();
         let audit = (audit_key(&self.operation), &self.actor, &failed.partition, &self.operation, failed.batch, before, after);

@@ -69,15 +69,15 @@ pub struct MemberEnd {
 
 const READ_MEMBERS: &str = "/* members.read */ \
     SELECT r.id, r.operation_id, o.subject_id, o.target_key, o.action, o.requested_by, \
-           o.withdraw_requested_at IS NOT NULL AS withdraw_requested, o.version, b.expiry_rejections, r.content_attempts, \
+           o.withdraw_requested_at IS NOT NULL AS withdraw_requested, o.version, COALESCE(b.expiry_rejections, 0) AS expiry_rejections, r.content_attempts, \
            r.suspect_of IS NOT NULL AS is_suspect, (SELECT SUBSTRING(m.evidence, 6) FROM merge_batch_member m \
                WHERE m.batch_id = r.batch_id AND m.operation_id = r.operation_id AND m.outcome IS NULL AND m.evidence LIKE 'idle%') AS idle, \
            o.changes, o.action = 1 AND (o.changes = 1 OR o.withdraw_requested_at IS NOT NULL) AND b.operation_id <> o.operation_id AS is_overtaken, \
            DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at \
     FROM merge_batch_request r \
     JOIN operation o ON o.operation_id = r.operation_id \
-    JOIN binding b ON b.subject_id = o.subject_id AND b.target_key = o.target_key \
-    WHERE r.batch_id = ? AND o.status = 2 ORDER BY r.id";
+    LEFT JOIN binding b ON o.action <> 3 AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
+    WHERE r.batch_id = ? AND o.status = 2 AND (o.action = 3 OR b.status IS NOT NULL) ORDER BY r.id";
 
 /// A revoke is urgent after its first failed batch, and is claimed before all requests that have not been tried. A revoke that was tried
 /// again automatically is not urgent, because it may fail each time.
@@ -153,6 +153,7 @@ fn transition(member: &Member, outcome: MemberOutcome) -> (OperationStatus, Opti
         }
         Action::Grant => (to, Some((Applying, grant))),
         Action::Revoke => (to, Some((Revoking, revoke))),
+        Action::Change => (to, None),
     }
 }
 

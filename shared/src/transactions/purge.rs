@@ -111,18 +111,18 @@ const DELETE_OLD_VERDICTS: &str = "/* purge.delete_old_verdicts */ \
     STRAIGHT_JOIN hot_verdict v FORCE INDEX (PRIMARY) ON v.intent_id = j.intent_id \
     WHERE v.at < CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR";
 
-/// Contents of ended requests. A MERGED request has ended if its access has ended or belongs to other requests. A request in another final
-/// state counts after 30 days. A content stays while an effect of its batch is not performed, because the forge may be asked about its
+/// Contents of ended requests. A MERGED request has ended if its access has ended or belongs to other requests. A change, and a request in
+/// another final state, count after 30 days. A content stays while an effect of its batch is not performed, because the forge may be asked about its
 /// files. These batches are few, so they are read once. A read of the outbox for each content would read all events of its batch.
 const FIND_ENDED_CONTENTS: &str = "/* purge.find_ended_contents */ \
     SELECT c.operation_id, r.id, (SELECT COUNT(*) FROM request_path p WHERE p.operation_id = c.operation_id) \
     FROM (SELECT operation_id FROM operation_content WHERE operation_id > ? ORDER BY operation_id LIMIT ?) AS c \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = c.operation_id \
-    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = o.subject_id AND b.target_key = o.target_key \
+    LEFT JOIN binding b FORCE INDEX (PRIMARY) ON o.action <> 3 AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
     LEFT JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = c.operation_id \
     WHERE ((o.status = 3 AND (b.status IN (4, 6) \
                 OR (b.operation_id <> o.operation_id AND NOT b.granted_by_operation_id <=> o.operation_id))) \
-           OR (o.status IN (4, 6, 7) AND o.settled_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY)) \
+           OR ((o.status IN (4, 6, 7) OR o.action = 3) AND o.settled_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY)) \
       AND COALESCE(o.batch_id, 0) NOT IN (SELECT x.batch_id FROM outbox x FORCE INDEX (idx_due) \
            WHERE x.delivered_at IS NULL AND x.given_up_at IS NULL AND x.kind <> 'publish' AND x.batch_id IS NOT NULL) \
     ORDER BY c.operation_id LIMIT ?";

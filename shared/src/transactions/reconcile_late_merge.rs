@@ -50,11 +50,11 @@ const MARK_FAILED_BATCH_MERGED: &str = "/* reconcile_late_merge.mark_unmarked_fa
 /// Members that were not expelled, with their present states and those of their accesses.
 const READ_GONE_MEMBERS: &str = "/* reconcile_late_merge.read_gone_members */ \
     SELECT o.operation_id, o.subject_id, o.target_key, o.action, o.status, o.version, r.id AS waiting_row, \
-           b.status AS access_status, b.version AS access_version, b.operation_id = o.operation_id AS is_last_request, o.changes, \
+           b.status AS access_status, b.version AS access_version, b.operation_id <=> o.operation_id AS is_last_request, o.changes, \
            DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at \
     FROM merge_batch_member m \
     JOIN operation o ON o.operation_id = m.operation_id \
-    JOIN binding b ON b.subject_id = o.subject_id AND b.target_key = o.target_key \
+    LEFT JOIN binding b ON o.action <> 3 AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
     LEFT JOIN merge_batch_request r ON r.operation_id = o.operation_id AND r.batch_id IS NULL \
     WHERE m.batch_id = ? AND m.outcome <> 6 AND o.status NOT IN (2, 3) ORDER BY o.operation_id";
 
@@ -67,7 +67,7 @@ const MERGE_READ_OPERATIONS: &str = "/* reconcile_late_merge.merge_read_operatio
         operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', version BIGINT UNSIGNED PATH '$.v', \
         from_status TINYINT PATH '$.f')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
-    SET o.status = 3, o.batch_id = ?, o.code = 'late_merge', o.message = NULL, o.settled_at = CURRENT_TIMESTAMP(6), \
+    SET o.status = 3, o.batch_id = ?, o.code = 'late_merge', o.message = NULL, o.superseded_by = NULL, o.settled_at = CURRENT_TIMESTAMP(6), \
         o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
     WHERE o.status = j.from_status AND o.version = j.version";
 
@@ -98,8 +98,9 @@ struct GoneMember {
     status: OperationStatus,
     version: u64,
     waiting_row: Option<u64>,
-    access_status: AccessStatus,
-    access_version: u64,
+    /// `None`: the request has no access.
+    access_status: Option<AccessStatus>,
+    access_version: Option<u64>,
     /// No other request for the access was admitted after it.
     is_last_request: bool,
     /// A grant that changes an access.
@@ -111,8 +112,8 @@ impl GoneMember {
     /// The transition of its access: state before, state after, version. `None`: the access belongs to another request, or has this state already.
     fn access_move(&self) -> Option<(AccessStatus, AccessStatus, u64)> {
         let to = if self.action == Action::Grant { AccessStatus::Active } else { AccessStatus::Closed };
-        let from = if self.changes { AccessStatus::Changing } else { self.access_status };
-        (self.is_last_request && from != to).then_some((from, to, self.access_version))
+        let from = if self.changes { AccessStatus::Changing } else { self.access_status? };
+        (self.is_last_request && from != to).then_some((from, to, self.access_version?))
     }
 }
 

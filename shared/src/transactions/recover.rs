@@ -3,10 +3,11 @@
 //! The caller asks Git first whether the operation is on the target branch, and gives the version that it asked about.
 //!
 //! Guards: the operation is FAILED at the version read; its row is still kept by its batch; the access is FAILED
-//! by this request. [`rejected`] has the guards for a REJECTED operation.
-//! Refusals: `Unknown`, `NotFailed`, `WithdrawalWanted`, `PartitionClosed`, `TooLate`, `RelationshipTaken`, `NoSeat`, `Preempted`.
-//! Locks, in house order: waiting row, operation, binding, histories, outbox, target.
+//! by this request. [`rejected`] has the guards for a REJECTED operation. No request waits again after a newer one for its places ([`order`]).
+//! Refusals: `Unknown`, `NotFailed`, `WithdrawalWanted`, `PartitionClosed`, `TooLate`, `Superseded`, `RelationshipTaken`, `NoSeat`, `Preempted`.
+//! Locks, in house order: gate (for a request that sets values), waiting row, operation, binding, histories, outbox, target.
 
+mod order;
 mod rejected;
 
 use mysql_async::prelude::FromRow;
@@ -14,7 +15,7 @@ use mysql_async::prelude::FromRow;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::outbox::{Effect, PublishedRequest, request_event};
-use crate::state::{AccessStatus, Action, OperationStatus};
+use crate::state::{AccessStatus, Action, OperationStatus, SUPERSEDED};
 use crate::transactions::seats;
 use crate::tx::{Decision, Guarded, Tx, commit, refuse, rerun};
 
@@ -26,31 +27,34 @@ pub const RECOVERED: &str = "recovered";
 pub enum RecoverTo {
     /// Its attempts count from 0 again, and it keeps its place in the waiting set.
     Waiting,
-    /// Muster lets it wait again, and it is claimed alone.
+    /// Muster lets it wait again, and it is claimed alone. If a newer request for one of its places is merged, it is superseded instead.
     Retried,
     /// A grant is not on the target branch. After a revoke the access stays.
     Closed,
     /// It is on the target branch, by this commit.
     Merged { commit: String },
+    /// It is CLOSED, because this newer request for one of its places is merged.
+    Superseded { by: OperationId },
 }
 
 impl RecoverTo {
     pub fn status(&self) -> OperationStatus {
         match self {
             Self::Waiting | Self::Retried => OperationStatus::Waiting,
-            Self::Closed => OperationStatus::Closed,
+            Self::Closed | Self::Superseded { .. } => OperationStatus::Closed,
             Self::Merged { .. } => OperationStatus::Merged,
         }
     }
 
-    /// State of the access afterwards.
-    fn access_status(&self, action: Action) -> AccessStatus {
-        match (self, action) {
+    /// State of the access afterwards. `None`: the request has no access.
+    fn access_status(&self, action: Action) -> Option<AccessStatus> {
+        Some(match (self, action) {
+            (_, Action::Change) => return None,
             (Self::Waiting | Self::Retried, Action::Grant) => AccessStatus::Applying,
             (Self::Waiting | Self::Retried, Action::Revoke) => AccessStatus::Revoking,
-            (Self::Closed, Action::Grant) | (Self::Merged { .. }, Action::Revoke) => AccessStatus::Closed,
-            (Self::Closed, Action::Revoke) | (Self::Merged { .. }, Action::Grant) => AccessStatus::Active,
-        }
+            (Self::Closed | Self::Superseded { .. }, Action::Grant) | (Self::Merged { .. }, Action::Revoke) => AccessStatus::Closed,
+            (Self::Closed | Self::Superseded { .. }, Action::Revoke) | (Self::Merged { .. }, Action::Grant) => AccessStatus::Active,
+        })
     }
 }
 
@@ -77,8 +81,12 @@ pub enum RecoverOutcome {
     PartitionClosed {
         partition: PartitionKey,
     },
-    /// The request was REJECTED. Since then it has expired, or its content was deleted.
+    /// The request was REJECTED. Since then it has expired, or its content was deleted. Or it is a change that failed 29 days ago.
     TooLate,
+    /// This newer request for one of its places is merged or in a batch.
+    Superseded {
+        by: OperationId,
+    },
     /// It was REJECTED, and another request has changed its access since.
     RelationshipTaken,
     /// It was REJECTED, and its target is closed or has no free seat.
@@ -89,7 +97,8 @@ pub enum RecoverOutcome {
 
 const READ_OPERATION: &str = "/* recover.read_operation */ \
     SELECT o.partition_key, o.subject_id, o.target_key, o.action, o.status, o.version, o.batch_id, \
-           o.withdraw_requested_at IS NOT NULL AS is_withdrawn, p.closed_at IS NOT NULL AS is_closed, o.changes \
+           o.withdraw_requested_at IS NOT NULL AS is_withdrawn, p.closed_at IS NOT NULL AS is_closed, o.changes, \
+           o.updated_at < CURRENT_TIMESTAMP(6) - INTERVAL 29 DAY AS is_old \
     FROM operation o JOIN merge_partition p ON p.partition_key = o.partition_key WHERE o.operation_id = ?";
 
 const READ_KEPT_ROW: &str = "/* recover.read_kept_row */ \
@@ -107,7 +116,7 @@ const RETRY_KEPT_ROW: &str = "/* recover.retry_kept_row */ \
 const DELETE_KEPT_ROW: &str = "/* recover.delete_kept_row */ DELETE FROM merge_batch_request WHERE id = ? AND batch_id = ?";
 
 const MOVE_FAILED_OPERATION: &str = "/* recover.move_failed_operation */ \
-    UPDATE operation SET status = ?, code = ?, message = ?, settled_at = IF(?, CURRENT_TIMESTAMP(6), NULL), \
+    UPDATE operation SET status = ?, code = ?, message = ?, superseded_by = ?, settled_at = IF(?, CURRENT_TIMESTAMP(6), NULL), \
         updated_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE operation_id = ? AND status = 5 AND version = ?";
 
 /// An operator has looked at it, so the rejections of an expiry revoke count from 0 again.
@@ -137,6 +146,8 @@ struct Known {
     is_closed: bool,
     /// A grant that changes an access. Such a grant is never FAILED.
     changes: bool,
+    /// The places of changes that were merged after it may have been purged.
+    is_old: bool,
 }
 
 impl Guarded for Recover {
@@ -159,6 +170,15 @@ impl Guarded for Recover {
         if waits && known.is_closed {
             return refuse(RecoverOutcome::PartitionClosed { partition: known.partition });
         }
+        if waits && known.action == Action::Change && known.is_old {
+            return refuse(RecoverOutcome::TooLate);
+        }
+        if waits && let Some((by, status)) = order::newer_request(tx, &self.operation, &known).await? {
+            if self.to == RecoverTo::Retried && status == OperationStatus::Merged {
+                return Self { to: RecoverTo::Superseded { by }, ..self.clone() }.move_all(tx, &known).await;
+            }
+            return refuse(RecoverOutcome::Superseded { by });
+        }
         if is_rejected { rejected::reopen(self, tx, &known).await } else { self.move_all(tx, &known).await }
     }
 
@@ -170,6 +190,7 @@ impl Guarded for Recover {
             RecoverOutcome::WithdrawalWanted => "withdrawal_wanted",
             RecoverOutcome::PartitionClosed { .. } => "partition_closed",
             RecoverOutcome::TooLate => "too_late",
+            RecoverOutcome::Superseded { .. } => "superseded",
             RecoverOutcome::RelationshipTaken => "relationship_taken",
             RecoverOutcome::NoSeat => "no_seat",
             RecoverOutcome::Preempted => "preempted",
@@ -183,17 +204,21 @@ impl Recover {
         if !self.leave_row(tx).await? || !self.move_operation(tx, failed.version).await? {
             return rerun(RecoverOutcome::Preempted); // The sweep closed it, or another operator recovered it first.
         }
-        // The access belongs to the FAILED operation until that ends, so a lost guard here is corruption, not a race.
-        let is_granted = failed.action == Action::Grant && access == AccessStatus::Active;
-        let columns = (access, is_granted, &failed.subject_id, &failed.target_key, &self.operation);
-        tx.write_exactly(1, MOVE_FAILED_BINDING, columns).await?;
-        let from = AccessStatus::Failed;
-        self.record_history(tx, failed, from, access).await?;
-        if let Some(event) = request_event(status) {
+        let mut change = seats::Change::default();
+        if let Some(access) = access {
+            // The access belongs to the FAILED operation until that ends, so a lost guard here is corruption, not a race.
+            let is_granted = failed.action == Action::Grant && access == AccessStatus::Active;
+            let columns = (access, is_granted, &failed.subject_id, &failed.target_key, &self.operation);
+            tx.write_exactly(1, MOVE_FAILED_BINDING, columns).await?;
+            let from = AccessStatus::Failed;
+            self.record_history(tx, failed, from, access).await?;
+            change.note(&failed.target_key, from, access);
+        }
+        if let RecoverTo::Superseded { by } = &self.to {
+            tx.emit(&[Effect::publish_superseded(&self.published(failed, status), by)]).await?;
+        } else if let Some(event) = request_event(status) {
             tx.emit(&[Effect::publish_request(event, &self.published(failed, status))]).await?;
         }
-        let mut change = seats::Change::default();
-        change.note(&failed.target_key, from, access);
         if seats::end(tx, Vec::new(), &change).await? { commit(RecoverOutcome::Recovered) } else { rerun(RecoverOutcome::Preempted) }
     }
 
@@ -207,7 +232,7 @@ impl Recover {
         let sql = match self.to {
             RecoverTo::Waiting => RESET_KEPT_ROW,
             RecoverTo::Retried => RETRY_KEPT_ROW,
-            RecoverTo::Closed => DELETE_KEPT_ROW,
+            RecoverTo::Closed | RecoverTo::Superseded { .. } => DELETE_KEPT_ROW,
             RecoverTo::Merged { .. } => return Ok(true),
         };
         let Some(row) = tx.first::<(u64, u64)>(READ_KEPT_ROW, (&self.operation,)).await? else { return Ok(false) };
@@ -216,11 +241,18 @@ impl Recover {
 
     async fn move_operation(&self, tx: &mut Tx<'_>, version: u64) -> Result<bool, StoreError> {
         let status = self.to.status();
-        let (code, message) = match &self.to {
-            RecoverTo::Merged { commit } => (Some(RECOVERED), Some(format!("commit {commit} on the target branch contains the change"))),
-            RecoverTo::Waiting | RecoverTo::Retried | RecoverTo::Closed => (None, None),
+        let (code, message, successor) = match &self.to {
+            RecoverTo::Merged { commit } => {
+                (Some(RECOVERED), Some(format!("commit {commit} on the target branch contains the change")), None)
+            }
+            RecoverTo::Superseded { by } => (
+                Some(SUPERSEDED),
+                Some(format!("the newer request {by} has set one of its places, so none of its changes is made")),
+                Some(by),
+            ),
+            RecoverTo::Waiting | RecoverTo::Retried | RecoverTo::Closed => (None, None, None),
         };
-        let columns = (status, code, message, status.is_terminal(), &self.operation, version);
+        let columns = (status, code, message, successor, status.is_terminal(), &self.operation, version);
         Ok(tx.write(MOVE_FAILED_OPERATION, columns).await? == 1)
     }
 

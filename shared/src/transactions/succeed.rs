@@ -111,6 +111,7 @@ impl Succeed {
             (Some(ALREADY_APPLIED), Action::Grant) => {
                 Some("nothing to add: the target branch already had the requested content".to_owned())
             }
+            (Some(ALREADY_APPLIED), Action::Change) => Some("nothing to change: the target branch already had these values".to_owned()),
             _ => mr_url,
         };
         MemberEnd { member, outcome: MemberOutcome::Merged, peer_limit: None, code: code.map(str::to_owned), evidence }

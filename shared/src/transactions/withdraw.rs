@@ -150,10 +150,11 @@ impl Withdraw {
             WaitingEnd::Withdrawn => (OperationStatus::Withdrawn, None, AccessStatus::Closed, "withdraw"),
             WaitingEnd::Expired => (OperationStatus::Rejected, Some("expired"), AccessStatus::Rejected, "expire"),
         };
-        let (from_binding, to_binding) = match operation.action {
-            Action::Grant if operation.changes => (AccessStatus::Changing, AccessStatus::Active),
-            Action::Grant => (AccessStatus::Applying, grant_to),
-            Action::Revoke => (AccessStatus::Revoking, AccessStatus::Active),
+        let access = match operation.action {
+            Action::Grant if operation.changes => Some((AccessStatus::Changing, AccessStatus::Active)),
+            Action::Grant => Some((AccessStatus::Applying, grant_to)),
+            Action::Revoke => Some((AccessStatus::Revoking, AccessStatus::Active)),
+            Action::Change => None,
         };
         let Some((row,)) = tx.first::<(u64,)>(READ_WAITING_ROW, (&self.operation,)).await? else {
             return rerun(WithdrawOutcome::Preempted);
@@ -163,22 +164,26 @@ impl Withdraw {
         }
         let relationship = (&operation.subject_id, &operation.target_key);
         let overtaken = match operation.action {
-            Action::Grant => None,
+            Action::Grant | Action::Change => None,
             Action::Revoke => overtaken_change(tx, relationship).await?,
         };
-        let to_binding = if overtaken.is_some() { AccessStatus::Changing } else { to_binding };
         if tx.write(END_WAITING_OPERATION, (to, code, &self.operation, operation.version)).await? == 0 {
             return rerun(WithdrawOutcome::Preempted);
         }
-        let moved =
-            (to_binding.stored(), operation.changes, overtaken, relationship.0, relationship.1, &self.operation, from_binding.stored());
-        tx.write_exactly(1, MOVE_APPLIED_BINDING, moved).await?;
-        tx.write_exactly(
-            1,
-            INSERT_BINDING_HISTORY,
-            (relationship.0, relationship.1, &self.operation, from_binding, to_binding, &self.actor),
-        )
-        .await?;
+        let mut change = seats::Change::default();
+        if let Some((from_binding, to_binding)) = access {
+            let to_binding = if overtaken.is_some() { AccessStatus::Changing } else { to_binding };
+            let moved =
+                (to_binding.stored(), operation.changes, overtaken, relationship.0, relationship.1, &self.operation, from_binding.stored());
+            tx.write_exactly(1, MOVE_APPLIED_BINDING, moved).await?;
+            tx.write_exactly(
+                1,
+                INSERT_BINDING_HISTORY,
+                (relationship.0, relationship.1, &self.operation, from_binding, to_binding, &self.actor),
+            )
+            .await?;
+            change.note(&operation.target_key, from_binding, to_binding);
+        }
         self.record(tx, operation, action, to).await?;
         if let Some(event) = crate::outbox::request_event(to) {
             let request = PublishedRequest {
@@ -193,8 +198,6 @@ impl Withdraw {
             };
             tx.emit(&[Effect::publish_request(event, &request)]).await?;
         }
-        let mut change = seats::Change::default();
-        change.note(&operation.target_key, from_binding, to_binding);
         if seats::end(tx, Vec::new(), &change).await? { commit(WithdrawOutcome::Withdrawn) } else { rerun(WithdrawOutcome::Preempted) }
     }
 

@@ -46,6 +46,8 @@ commands! {
     /// For an unknown target.
     AdmitUnknown: "admit",
     AdmitGroup: "admit",
+    /// A change that replaces a waiting one.
+    AdmitSuperseding: "admit",
     Adopt: "adopt",
     Claim: "claim",
     RecordRender: "record_render",
@@ -70,6 +72,8 @@ commands! {
     RecoverMerging: "recover",
     /// For a request that was rejected with its batch.
     RecoverRejected: "recover",
+    /// For a change, which looks for newer requests under the gate.
+    RecoverValue: "recover",
     CloseFailed: "close_failed",
     LeaseDeliveries: "lease_deliveries",
     RecordDeliveries: "record_deliveries",

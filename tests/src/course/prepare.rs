@@ -14,7 +14,9 @@ use shared::transactions::withdraw::WithdrawOutcome;
 use super::cast::{Cast, State, fresh, named, operation_of};
 use super::run::{forget, forget_rows};
 use super::{Command, IDLE};
-use crate::commands::{Admit, admit, begin_fail, block, fail, grant, record_merge_request, revoke, succeed, with_role, withdraw};
+use crate::commands::{
+    Admit, admit, begin_fail, block, fail, grant, record_merge_request, revoke, set, succeed, target, with_role, withdraw,
+};
 use crate::world::World;
 
 /// State of the batch.
@@ -39,7 +41,9 @@ impl Command {
             Self::FailHalving => Batch::Failing(FailCause::Content),
             Self::Claim | Self::LateMerge => Batch::Failed(FailCause::Infrastructure),
             Self::RecoverRejected => Batch::Failed(FailCause::Rejected),
-            Self::Recover | Self::RecoverClosing | Self::RecoverMerging | Self::CloseFailed => Batch::Failed(FailCause::Content),
+            Self::Recover | Self::RecoverValue | Self::RecoverClosing | Self::RecoverMerging | Self::CloseFailed => {
+                Batch::Failed(FailCause::Content)
+            }
             Self::AdmitRevoke
             | Self::AdmitChange
             | Self::AdmitOvertaking
@@ -67,12 +71,13 @@ impl Command {
         let world = world.with_partition(IDLE).await.with_target("idle", IDLE, None).await;
         let admitted =
             async |name: &str, of: fn(&str, &str) -> Request| admitted(&world, of(&named(name, &fresh), "db"), name, &fresh).await;
-        let member = admitted("alice", grant).await;
+        let change: fn(&str, &str) -> Request = |subject, _| Request { target: target("db"), ..set(subject, &[("tag", "v1")]) };
+        let member = admitted("alice", if self == Self::RecoverValue { change } else { grant }).await;
         if !self.is_about_one() {
             admitted("bob", grant).await;
         }
         let batch = world.claimed(&named("round", &fresh)).await;
-        let waiting = admitted("carol", grant).await;
+        let waiting = admitted("carol", if self == Self::AdmitSuperseding { change } else { grant }).await;
         match self.batch() {
             Batch::Running => {}
             Batch::Blocked => assert_eq!(world.run(&block(batch)).await, SettleOutcome::Settled),

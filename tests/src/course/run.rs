@@ -37,7 +37,7 @@ use super::cast::{Cast, operation_of};
 use super::{Command, IDLE};
 use crate::commands::{
     Admit, AdmitGroup, OPERATOR, admit, begin_fail, block, claim, fail, fail_as_ordered, grant, key, partition_key, principal,
-    record_merge_request, record_render, revoke, subject, succeed, target, token, with_role, withdraw,
+    record_merge_request, record_render, revoke, set, subject, succeed, target, token, with_role, withdraw,
 };
 use crate::deadline::within;
 
@@ -58,6 +58,10 @@ impl Command {
             Self::AdmitUnknown => spawned(store, admission("dave", &cast.subject("unknown"))),
             Self::AdmitRevoke | Self::AdmitOvertaking => spawned(store, self::admission(&own, revoke(&cast.subject("alice"), "db"))),
             Self::AdmitChange => spawned(store, self::admission(&own, with_role(&cast.subject("alice"), "db", "owner"))),
+            Self::AdmitSuperseding => {
+                let change = Request { target: target("db"), ..set(&cast.subject("carol"), &[("tag", "v2")]) };
+                spawned(store, self::admission(&own, change))
+            }
             Self::AdmitGroup => {
                 let member =
                     |number: u32, subject: &str| self::admission(&format!("{own}-{number}"), grant(&cast.subject(subject), "db")).member();
@@ -82,7 +86,7 @@ impl Command {
             Self::WithdrawMember => spawned(store, withdraw(&cast.member)),
             Self::WithdrawWaiting => spawned(store, withdraw(&cast.waiting)),
             Self::LateMerge => spawned(store, ReconcileLateMerge { batch, by: by.to_owned(), merge_sha: "b".repeat(40) }),
-            Self::Recover | Self::RecoverRejected => spawned(store, recover(cast, RecoverTo::Waiting)),
+            Self::Recover | Self::RecoverValue | Self::RecoverRejected => spawned(store, recover(cast, RecoverTo::Waiting)),
             // Ordered by an operator, because a merge without a batch needs an operator's signature.
             Self::RecoverClosing | Self::RecoverMerging => {
                 let to = if self == Self::RecoverClosing { RecoverTo::Closed } else { RecoverTo::Merged { commit: "c".repeat(40) } };

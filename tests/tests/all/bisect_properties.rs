@@ -37,6 +37,7 @@ fn land_all(requests: u64, bad: &BTreeSet<u64>) -> Course {
         operation: operation.clone(),
         bytes: 1,
         waited_s: 0,
+        admitted_us: 0,
         suspect: None,
         is_urgent: false,
         caller: String::new(),

@@ -162,6 +162,8 @@ each_command!(
     an_admission_on_an_uncounted_target_is_done_once_or_not_at_all: AdmitUncounted,
     an_admission_on_an_unknown_target_is_done_once_or_not_at_all: AdmitUnknown,
     a_group_is_admitted_once_or_not_at_all: AdmitGroup,
+    a_change_is_superseded_once_or_not_at_all: AdmitSuperseding,
+    a_change_is_recovered_once_or_not_at_all: RecoverValue,
     an_access_is_adopted_once_or_not_at_all: Adopt,
     a_claim_is_done_once_or_not_at_all: Claim,
     a_render_is_recorded_once_or_not_at_all: RecordRender,

@@ -73,6 +73,8 @@ each_command!(
     an_admission_on_an_uncounted_target_and_every_other: AdmitUncounted,
     an_admission_on_an_unknown_target_and_every_other: AdmitUnknown,
     an_admission_of_a_group_and_every_other: AdmitGroup,
+    a_superseding_admission_and_every_other: AdmitSuperseding,
+    a_recovery_of_a_change_and_every_other: RecoverValue,
     an_adoption_and_every_other: Adopt,
     a_claim_and_every_other: Claim,
     a_render_and_every_other: RecordRender,

@@ -92,6 +92,8 @@ each_command!(
     a_killed_admission_on_an_uncounted_target_is_there_whole_or_not_at_all: AdmitUncounted,
     a_killed_admission_on_an_unknown_target_is_there_whole_or_not_at_all: AdmitUnknown,
     a_killed_admission_of_a_group_is_there_whole_or_not_at_all: AdmitGroup,
+    a_killed_superseding_admission_is_there_whole_or_not_at_all: AdmitSuperseding,
+    a_killed_recovery_of_a_change_is_there_whole_or_not_at_all: RecoverValue,
     a_killed_adoption_is_there_whole_or_not_at_all: Adopt,
     a_killed_claim_is_there_whole_or_not_at_all: Claim,
     a_killed_render_is_there_whole_or_not_at_all: RecordRender,

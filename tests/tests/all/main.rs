@@ -81,6 +81,7 @@ mod sweeping;
 mod target_races;
 mod template;
 mod trips;
+mod values;
 mod verdicts;
 mod versions;
 mod withdraw;

@@ -16,10 +16,10 @@ use shared::ids::OperationId;
 use shared::read::batch::active_batches;
 use shared::request::Request;
 
-const CORE: &str = "teams/core.yaml";
+pub const CORE: &str = "teams/core.yaml";
 
 /// Each team has a file with a list for each role.
-fn teams() -> Value {
+pub fn teams() -> Value {
     json!([{ "path": "teams/{target_key}.yaml", "at": ["{role:reader|admin}"] }])
 }
 
@@ -32,24 +32,24 @@ fn organization() -> Value {
 }
 
 /// A repository with these files, and the partition `default` with these places.
-async fn with_places(places: Value, files: &[(&str, &str)]) -> Journey {
+pub async fn with_places(places: Value, files: &[(&str, &str)]) -> Journey {
     let journey = Journey::new().await;
     push(&journey, files).await;
     set_places(&journey, places).await;
     journey
 }
 
-async fn set_places(journey: &Journey, places: Value) {
+pub async fn set_places(journey: &Journey, places: Value) {
     let set = order(journey, "set_partition", json!({ "partition": "default", "places": places, "allowed_prefixes": [""] })).await;
     assert_eq!(set["outcome"], "done", "{set}");
 }
 
-async fn push(journey: &Journey, files: &[(&str, &str)]) {
+pub async fn push(journey: &Journey, files: &[(&str, &str)]) {
     let files: Vec<(&str, Option<&str>)> = files.iter().map(|(path, text)| (*path, Some(*text))).collect();
     journey.forge.push_as("dora", "main", &files, "By hand").await.expect("a push");
 }
 
-async fn order(journey: &Journey, action: &str, mut fields: Value) -> Value {
+pub async fn order(journey: &Journey, action: &str, mut fields: Value) -> Value {
     (fields["action"], fields["actor"], fields["reason"]) = (json!(action), json!(OPERATOR), json!("because of a test"));
     ops::handle(&journey.relay, fields, stop_at()).await.expect("the database answers")
 }
@@ -76,7 +76,7 @@ fn grant_with(subject: &str, target: &str, mut body: Value) -> Request {
 }
 
 /// Runs rounds and settlements until no request waits or is in a batch.
-async fn finish(journey: &Journey) {
+pub async fn finish(journey: &Journey) {
     until("the end of all requests", async || {
         match active_batches(&journey.relay.store).await.expect("the database answers").pop() {
             Some(batch) => assert_ne!(journey.settle(batch).await, Progress::Blocked),
@@ -94,7 +94,7 @@ async fn ended(journey: &Journey, request: Request) -> String {
     end_of(journey, &operation).await
 }
 
-async fn end_of(journey: &Journey, operation: &OperationId) -> String {
+pub async fn end_of(journey: &Journey, operation: &OperationId) -> String {
     let said = "SELECT IF(code IS NULL, '', CONCAT(' ', code, ': ', message)) FROM operation WHERE operation_id = ?";
     journey.status_of(operation).await + &journey.world.scalar::<String>(said, (operation,)).await
 }
@@ -107,7 +107,7 @@ async fn expire(journey: &Journey, subject: &str) {
 }
 
 /// The exact bytes of a file on the target branch.
-fn file(journey: &Journey, path: &str) -> String {
+pub fn file(journey: &Journey, path: &str) -> String {
     let mut git = std::process::Command::new("git");
     let shown = git.arg("--git-dir").arg(journey.forge.repository()).args(["cat-file", "blob", &format!("main:{path}")]).output();
     String::from_utf8(shown.expect("Git runs").stdout).expect("a text")

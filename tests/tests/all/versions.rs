@@ -6,7 +6,8 @@ use muster_tests::World;
 use muster_tests::course::Command;
 
 /// Tables with a version, and their primary keys.
-const VERSIONED: [(&str, &str); 8] = [
+const VERSIONED: [(&str, &str); 9] = [
+    ("change_pair", "pair_key"),
     ("merge_partition", "partition_key"),
     ("merge_batch", "id"),
     ("merge_batch_request", "id"),

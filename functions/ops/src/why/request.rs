@@ -50,8 +50,12 @@ fn failed(request: &RequestFacts) -> Why {
         let next = "the sweep closes it when Git confirms that its change is not on the target branch";
         return Why::of(&request.status, "closing", json!("the sweep"), Some(at), format!("{reason}; its requester withdrew it"), next);
     }
-    let close = if request.action == "revoke" { "`closed` leaves the access as it was" } else { "`closed` frees its seat" };
-    let doubt = if request.action == "grant" && request.code.as_deref() == Some(PIPELINE_FAILED) {
+    let close = match request.action.as_str() {
+        "revoke" => "`closed` leaves the access as it was",
+        "grant" => "`closed` frees its seat",
+        _ => "`closed` ends it",
+    };
+    let doubt = if request.action != "revoke" && request.code.as_deref() == Some(PIPELINE_FAILED) {
         "if no batch passed the pipeline while this request was tried, the sweep tries it again: after an hour, and when another batch \
          has passed the pipeline; otherwise "
     } else {
@@ -187,7 +191,7 @@ fn passed_over(request: &RequestFacts, plan: &Plan) -> Why {
 /// The first earlier request that touches the same file or entry as the one at `place`, and the path.
 fn conflict(plan: &Plan, place: usize) -> Option<(&Candidate, &str)> {
     let own = plan.seen.touched.get(&plan.seen.candidates[place].operation)?;
-    plan.seen.candidates[..place].iter().find_map(|other| {
+    plan.seen.candidates.iter().filter(|other| other.admission() < plan.seen.candidates[place].admission()).find_map(|other| {
         let mut theirs = Reserved::default();
         plan.seen.touched.get(&other.operation)?.iter().for_each(|touched| theirs.insert(touched));
         own.iter().find(|touched| theirs.touches(touched)).map(|touched| (other, touched.path.as_str()))

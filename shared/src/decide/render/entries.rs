@@ -21,9 +21,12 @@ type Outcomes<'m> = BTreeMap<&'m OperationId, (&'m Wish, Outcome)>;
 /// Renders the members on the base. A member that cannot be rendered is expelled alone.
 pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, allowed_prefixes: &[String]) -> Rendered {
     let wishes: BTreeMap<&OperationId, Wish> = members.iter().filter_map(|(operation, change)| Some((operation, change.wish()?))).collect();
-    if wishes.is_empty()
-        && members.iter().all(|(_, change)| change.purpose.as_ref().is_none_or(|purpose| purpose.kind != PurposeKind::Restore))
-    {
+    let needs_check = |change: &Change| match change.purpose.as_ref().map(|purpose| &purpose.kind) {
+        Some(PurposeKind::Restore) => true,
+        Some(PurposeKind::Values) => super::touched(change).any(|(path, _)| places.is_source(path, None)),
+        _ => false,
+    };
+    if wishes.is_empty() && !members.iter().any(|(_, change)| needs_check(change)) {
         return render(members, base, allowed_prefixes);
     }
     let texts = texts_of(places, base);

@@ -16,10 +16,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V13__lists_of_accesses.sql"),
     include_str!("../../../../migrations/V14__persons_who_are_forgotten.sql"),
     include_str!("../../../../migrations/V15__merges_by_muster.sql"),
+    include_str!("../../../../migrations/V16__changes_of_values.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 15;
+pub const VERSION: i64 = 16;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {
@@ -124,7 +125,7 @@ mod tests {
         assert_eq!((token.table, token.kind.as_str(), token.collation), ("merge_batch", "BINARY(16)", None));
         let target = all.columns.iter().find(|column| column.table == "target" && column.name == "target_key").unwrap();
         assert_eq!((target.kind.as_str(), target.collation), ("VARCHAR(128)", Some("utf8mb4_bin")));
-        assert_eq!(all.tables.len(), 21);
+        assert_eq!(all.tables.len(), 22);
         let of_each = |table: &&str| all.keys.iter().any(|key| key.table == *table && key.name == "PRIMARY");
         assert!(all.tables.iter().all(of_each));
     }

@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::ground::{Access, Ground, Partition, Seats, Underway};
+use super::pairs::{self, Position};
 use super::{Admission, AdmitOutcome, Member, Terms};
-use crate::decide::belongs::others_paths;
+use crate::decide::belongs::{access_paths, others_paths};
 use crate::decide::wanted::{path_problems, removing, wanted};
+use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, TargetKey};
 use crate::moment::Moment;
 use crate::request::{Change, Earlier, PathRow, Request, can_expire, is_same, replace, undo};
@@ -25,6 +27,8 @@ pub(super) struct Admitted<'m> {
     pub turn: u64,
     /// Id of the grant that is stored for an access that was given without Muster and is now revoked.
     pub adopted: Option<OperationId>,
+    /// Only for a request with the action `change`.
+    pub position: Option<Position>,
 }
 
 impl Admitted<'_> {
@@ -38,12 +42,13 @@ impl Admitted<'_> {
         self.member.request.action == Action::Grant && self.from.as_ref().is_some_and(Access::is_changeable)
     }
 
-    /// Status of the access after this request.
-    pub fn to(&self) -> AccessStatus {
+    /// Status of the access after this request. `None`: the request has no access.
+    pub fn to(&self) -> Option<AccessStatus> {
         match self.member.request.action {
-            Action::Grant if self.changes() => AccessStatus::Changing,
-            Action::Grant => AccessStatus::Applying,
-            Action::Revoke => AccessStatus::Revoking,
+            Action::Grant if self.changes() => Some(AccessStatus::Changing),
+            Action::Grant => Some(AccessStatus::Applying),
+            Action::Revoke => Some(AccessStatus::Revoking),
+            Action::Change => None,
         }
     }
 }
@@ -56,40 +61,42 @@ pub(super) struct Decided<'m> {
 }
 
 /// Decides about each member as if the members before it had been admitted one after another.
-pub(super) fn decide<'m>(members: &'m [Member], ground: &mut Ground, terms: Terms) -> Decided<'m> {
+pub(super) fn decide<'m>(members: &'m [Member], ground: &mut Ground, terms: Terms) -> Result<Decided<'m>, StoreError> {
     let mut decided = Decided { answers: Vec::with_capacity(members.len()), admitted: Vec::new() };
-    let mut keys: BTreeMap<(&str, &str), &Member> = BTreeMap::new();
+    let mut keys: BTreeMap<(&str, &str), (&Member, Moment)> = BTreeMap::new();
     let mut made: BTreeSet<&TargetKey> = BTreeSet::new();
-    let created_at = ground.now.replace(' ', "T") + "Z";
     for (at, member) in members.iter().enumerate() {
-        let admission = |of: &Member| Admission {
+        let admission = |of: &Member, at: Moment| Admission {
             operation: of.operation.clone(),
             status: OperationStatus::Waiting,
-            created_at: created_at.clone(),
+            created_at: at.to_rfc3339(),
             target_is_new: false,
             asks_round: None,
         };
         let key = (member.principal.as_str(), member.key.as_str());
         let answer = match (ground.known.get(&at), keys.get(&key)) {
             (Some(known), _) => repeated(member, &known.payload_hash, known.admission.clone()),
-            (None, Some(&twin)) => repeated(member, &twin.request.payload_hash(), admission(twin)),
+            (None, Some(&(twin, at))) => repeated(member, &twin.request.payload_hash(), admission(twin, at)),
             (None, None) => match judge(member, ground, terms.strict_targets) {
                 Ok(mut admitted) => {
-                    keys.insert(key, member);
+                    let now = pairs::moment(&ground.now)?;
+                    admitted.position = (member.request.action == Action::Change).then(|| ground.pairs.append(&admitted, now));
+                    let created_at = admitted.position.as_ref().map_or(now, |position| position.admitted_at);
+                    keys.insert(key, (member, created_at));
                     admitted.turn = take(&admitted, ground);
                     admitted.asks_round = terms.asks_rounds && finds_idle(&admitted.partition, ground);
                     let asks_round = admitted.asks_round.then(|| admitted.partition.clone());
                     decided.admitted.push(admitted);
                     let target = &member.request.target;
                     let target_is_new = ground.targets.get(target).is_some_and(|target| target.is_new) && made.insert(target);
-                    AdmitOutcome::Admitted(Admission { asks_round, target_is_new, ..admission(member) })
+                    AdmitOutcome::Admitted(Admission { asks_round, target_is_new, ..admission(member, created_at) })
                 }
                 Err(refusal) => refusal,
             },
         };
         decided.answers.push(answer);
     }
-    decided
+    Ok(decided)
 }
 
 /// The outcome for an idempotency key that was used before.
@@ -112,14 +119,14 @@ fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: bool) -> Resul
         return Err(AdmitOutcome::UnknownTarget);
     }
     let from = ground.accesses.get(&(request.subject.clone(), request.target.clone())).cloned();
-    // A closed target accepts no new grant, and only a grant takes a seat. An access can always be revoked.
-    if request.action == Action::Grant {
-        if target.is_closed {
-            return Err(AdmitOutcome::TargetClosed);
-        }
-        if let Some(Seats { capacity, used }) = target.seats.filter(|seats| seats.used >= seats.capacity && !holds_seat(from.as_ref())) {
-            return Err(AdmitOutcome::SeatsExhausted { capacity, used });
-        }
+    // A closed target accepts only revokes, and only a grant takes a seat.
+    if request.action != Action::Revoke && target.is_closed {
+        return Err(AdmitOutcome::TargetClosed);
+    }
+    if request.action == Action::Grant
+        && let Some(Seats { capacity, used }) = target.seats.filter(|seats| seats.used >= seats.capacity && !holds_seat(from.as_ref()))
+    {
+        return Err(AdmitOutcome::SeatsExhausted { capacity, used });
     }
     let partition = partition.ok_or(AdmitOutcome::PartitionNotConfigured)?;
     if partition.is_closed {
@@ -131,6 +138,8 @@ fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: bool) -> Resul
     if request.expires_at.is_some_and(|at| at.to_sql() <= ground.now) {
         return Err(AdmitOutcome::ExpiresInThePast);
     }
+    // A change may have the subject and the target of an access, but has nothing to do with it.
+    let from = from.filter(|_| request.action != Action::Change);
     let is_foreign = is_foreign(request, from.as_ref());
     let held = || AdmitOutcome::BindingHeld {
         status: from.as_ref().map(|one| one.status),
@@ -175,8 +184,16 @@ fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: bool) -> Resul
     if request.change.is_some() && !member.is_operator {
         problems.extend(others_paths(request, &change, &partition.layout, &ground.neighbours));
     }
+    if request.action == Action::Change {
+        // For one path, this reason is the more helpful one.
+        let accesses = access_paths(&change, &partition.layout);
+        problems = if accesses.is_empty() { problems } else { accesses };
+    }
     if !problems.is_empty() {
         return Err(AdmitOutcome::PathRefused { problems });
+    }
+    if request.sequence.is_some() {
+        ground.pairs.check_sequence(request)?;
     }
     // If that grant is merged, the revoke undoes it. So the claim must keep other changes of these places out of its batch.
     let undone = unfinished.and(earlier).filter(|_| request.change.is_none()).and_then(|granted| undo(granted).ok());
@@ -190,6 +207,7 @@ fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: bool) -> Resul
         asks_round: false,
         turn: 0,
         adopted: is_foreign.then(OperationId::new),
+        position: None,
     })
 }
 
@@ -201,7 +219,7 @@ fn within_limits(member: &Member, key: &PartitionKey, partition: &Partition, gro
         return Err(AdmitOutcome::PathRefused { problems: vec![problem] });
     }
     let waiting = ground.backlogs.get(&(member.principal.clone(), key.clone())).map_or(0, |backlog| backlog.waiting);
-    if member.request.action == Action::Grant && waiting >= partition.waiting_max {
+    if member.request.action != Action::Revoke && waiting >= partition.waiting_max {
         return Err(AdmitOutcome::TooManyWaiting { waiting_max: partition.waiting_max });
     }
     Ok(())
@@ -213,6 +231,7 @@ fn allows(member: &Member, access: Option<&Access>) -> bool {
         Action::Grant if is_restore(member) => access.is_some_and(Access::is_changeable),
         Action::Grant => access.is_none_or(Access::takes_grant),
         Action::Revoke => access.is_some_and(|access| access.takes_revoke(&member.principal)),
+        Action::Change => true,
     }
 }
 
@@ -244,8 +263,8 @@ fn take(admitted: &Admitted<'_>, ground: &mut Ground) -> u64 {
     {
         seats.used += 1;
     }
-    let access = Access {
-        status: admitted.to(),
+    let access = |status| Access {
+        status,
         operation: member.operation.clone(),
         version: 0,
         granted: Change::default(),
@@ -255,7 +274,7 @@ fn take(admitted: &Admitted<'_>, ground: &mut Ground) -> u64 {
         unmerged_grant: None,
         failed_grant: None,
     };
-    ground.accesses.insert((subject.clone(), target.clone()), access);
+    ground.accesses.extend(admitted.to().map(|status| ((subject.clone(), target.clone()), access(status))));
     let backlog = ground.backlogs.entry((member.principal.clone(), partition.clone())).or_default();
     backlog.waiting += 1;
     backlog.last_turn += 1;

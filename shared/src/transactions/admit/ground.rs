@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Admission;
+use super::pairs::Pairs;
 use super::replace::FailedGrant;
 use super::spelled::Spellings;
 use crate::decide::belongs::Neighbours;
@@ -28,6 +29,7 @@ pub(super) struct Ground {
     /// Owners of the files that the members' own changes name.
     pub neighbours: Neighbours,
     pub spellings: Spellings,
+    pub pairs: Pairs,
 }
 
 /// A caller's waiting requests in a partition.

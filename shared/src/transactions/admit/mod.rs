@@ -5,7 +5,7 @@
 //! of these rows has changed, nothing is written, and the transaction reads and decides again.
 //!
 //! Guards: the idempotency keys and new names are new, the accesses are as read, the targets have seats, targets and partitions are as
-//! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: new rows, the
+//! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: pairs, new rows, the
 //! members' accesses, targets (exclusive to take a seat, otherwise shared). An admission never locks the gate.
 
 mod adopt;
@@ -14,9 +14,11 @@ mod decide;
 mod ground;
 mod kept;
 mod overtake;
+mod pairs;
 mod read;
 mod replace;
 pub(crate) mod spelled;
+mod supersede;
 mod write;
 
 use serde::{Deserialize, Serialize};
@@ -102,6 +104,11 @@ pub enum AdmitOutcome {
         capacity: u64,
         used: u64,
     },
+    /// An earlier change of the same subject and target had this higher sequence.
+    StaleSequence {
+        sequence: u64,
+        operation: OperationId,
+    },
     /// The caller has reached the limit of waiting grants in the partition.
     TooManyWaiting {
         waiting_max: u64,
@@ -135,7 +142,7 @@ impl Guarded for Admit<'_> {
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Vec<AdmitOutcome>>, StoreError> {
         let mut ground = read::ground(tx, self.members).await?;
         let members = kept::with_kept(spelled::as_stored(self.members, &ground)?, &ground);
-        let decide::Decided { mut answers, admitted } = decide::decide(&members, &mut ground, self.terms);
+        let decide::Decided { mut answers, admitted } = decide::decide(&members, &mut ground, self.terms)?;
         if tx.is_resumed() {
             // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
             answers.iter_mut().filter(|answer| !answer.is_recorded()).for_each(|answer| *answer = AdmitOutcome::Unknown);
@@ -174,6 +181,7 @@ impl AdmitOutcome {
             Self::KeyReused { .. } => "key_reused",
             Self::BindingHeld { .. } => "binding_held",
             Self::SeatsExhausted { .. } => "seats_exhausted",
+            Self::StaleSequence { .. } => "stale_sequence",
             Self::TooManyWaiting { .. } => "too_many_waiting",
             Self::TargetClosed => "target_closed",
             Self::UnknownTarget => "unknown_target",

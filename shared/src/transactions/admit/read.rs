@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use self::statements::{READ_BACKLOGS, READ_BINDINGS, READ_CREATORS, READ_KNOWN_KEYS, READ_NAMED, READ_TARGETS};
 use super::ground::{Access, Backlog, Ground, Known, Partition, Seats, Target, Underway};
+use super::pairs::{self, Pairs};
 use super::replace::FailedGrant;
 use super::spelled::{READ_SPELLINGS, names};
 use super::{Admission, Member};
@@ -88,15 +89,12 @@ pub(super) async fn ground(tx: &mut Tx<'_>, members: &[Member]) -> Result<Ground
     let spelled = (READ_SPELLINGS, (names(members.iter().map(|one| (&one.request.subject, &one.request.target))),).into());
     let (touched, named) = named_paths(members);
     let of_paths = [(READ_CREATORS, json!(touched)), (READ_NAMED, json!(named))].into_iter().filter(|_| !touched.is_empty());
-    let mut answers = tx
-        .look(
-            std::iter::once(spelled)
-                .chain(lists.into_iter().chain(of_paths).map(|(sql, list)| (sql, (list.to_string(),).into())))
-                .collect(),
-        )
-        .await?
-        .into_iter();
-    let mut ground = Ground::default();
+    let mut reads = pairs::reads(members);
+    let of_pairs = reads.len();
+    reads.push(spelled);
+    reads.extend(lists.into_iter().chain(of_paths).map(|(sql, list)| (sql, (list.to_string(),).into())));
+    let mut answers = tx.look(reads).await?.into_iter();
+    let mut ground = Ground { pairs: Pairs::read(answers.by_ref().take(of_pairs).collect())?, ..Ground::default() };
     for row in typed(READ_SPELLINGS, answers.next().unwrap_or_default())? {
         ground.spellings.add(row);
     }
@@ -130,10 +128,10 @@ pub(super) async fn ground(tx: &mut Tx<'_>, members: &[Member]) -> Result<Ground
     Ok(ground)
 }
 
-/// The callers with their targets. `waiting_max` applies only to a caller who is not an operator and asks for a grant.
+/// The callers with their targets. `waiting_max` applies only to a caller who is not an operator and asks for a grant or a change.
 fn callers(members: &[Member]) -> Value {
     let limited: BTreeSet<&Principal> =
-        members.iter().filter(|one| !one.is_operator && one.request.action == Action::Grant).map(|one| &one.principal).collect();
+        members.iter().filter(|one| !one.is_operator && one.request.action != Action::Revoke).map(|one| &one.principal).collect();
     let callers: BTreeSet<(&Principal, &TargetKey)> = members.iter().map(|one| (&one.principal, &one.request.target)).collect();
     let row = |(caller, target): (&Principal, &TargetKey)| json!({ "p": caller, "l": i64::from(limited.contains(caller)), "t": target, "f": target.folded() });
     callers.into_iter().map(row).collect()

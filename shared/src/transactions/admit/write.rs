@@ -9,6 +9,7 @@ use super::adopt::{self, TAKE_ADOPTED_SEATS};
 use super::decide::Admitted;
 use super::ground::Ground;
 use super::spelled::first_spellings;
+use super::supersede::Superseded;
 use super::{overtake, replace};
 use crate::error::StoreError;
 use crate::hot_row::note_group;
@@ -20,8 +21,8 @@ use crate::request::PathRow;
 use crate::state::{Action, OperationStatus};
 
 const INSERT_WAITING_ROWS: &str = "/* admit.insert_waiting_rows */ \
-    INSERT INTO merge_batch_request (operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn) \
-    VALUES (?, ?, ?, CAST(? AS DATETIME(6)) - INTERVAL ? MINUTE, ?, ?, ?, ?)";
+    INSERT INTO merge_batch_request (operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn, admitted_at) \
+    VALUES (?, ?, ?, CAST(? AS DATETIME(6)) - INTERVAL ? MINUTE, ?, ?, ?, ?, ?)";
 
 const INSERT_CONTENTS: &str = "/* admit.insert_contents */ INSERT INTO operation_content (operation_id, content) VALUES (?, ?)";
 
@@ -30,8 +31,8 @@ const INSERT_PATHS: &str = "/* admit.insert_paths */ INSERT INTO request_path (o
 
 const INSERT_OPERATIONS: &str = "/* admit.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, approval_ref, priority, \
-        expires_at, created_at, updated_at, changes) \
-    VALUES (?, ?, ?, ?, ?, 1, ?, ?, ?, ?, ?, ?, ?)";
+        expires_at, created_at, updated_at, changes, sequence) \
+    VALUES (?, ?, ?, ?, ?, 1, ?, ?, ?, ?, ?, ?, ?, ?)";
 
 const INSERT_ABSENT_BINDINGS: &str = "/* admit.insert_absent_bindings */ \
     INSERT INTO binding (subject_id, target_key, status, operation_id, expires_at) VALUES (?, ?, 1, ?, ?)";
@@ -102,9 +103,13 @@ const EXPECT_READ_PARTITION: &str = "/* admit.expect_read_partition */ \
 
 /// The writes for the admitted requests, in the house order of locks. Rows that may exist already are written in ascending order.
 pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Statement>, StoreError> {
-    let mut rows = replace::waiting_rows(admitted);
+    let superseded = Superseded::by(admitted);
+    let mut rows = ground.pairs.writes();
+    rows.extend(superseded.waiting_rows());
+    rows.extend(replace::waiting_rows(admitted));
     rows.extend(overtake::waiting_rows(admitted));
-    rows.extend(requests(admitted, &ground.now)?);
+    rows.extend(requests(admitted, &superseded, &ground.now)?);
+    rows.extend(superseded.operations());
     rows.extend(replace::operations(admitted));
     rows.extend(adopt::operations(admitted, &ground.now));
     rows.extend(overtake::operations(admitted));
@@ -115,7 +120,9 @@ pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Sta
     rows.extend(adopt::records(admitted));
     rows.extend(replace::records(admitted));
     rows.extend(overtake::records(admitted));
-    let effects = [effects(admitted), adopt::effects(admitted), replace::effects(admitted), overtake::effects(admitted)].concat();
+    rows.extend(superseded.records());
+    let of_others = [adopt::effects(admitted), replace::effects(admitted), overtake::effects(admitted), superseded.effects()];
+    let effects = [effects(admitted), of_others.concat()].concat();
     rows.extend(outbox::insert(&effects));
     rows.extend(admitted.iter().filter(|one| one.asks_round).map(|one| outbox::asked_round(&one.partition, &one.member.operation)));
     rows.extend(keys(admitted));
@@ -124,28 +131,42 @@ pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Sta
 }
 
 /// The rows that a round reads. A round claims them in the order of this list.
-fn requests(admitted: &[Admitted<'_>], now: &str) -> Result<Vec<Statement>, StoreError> {
+fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_, '_>, now: &str) -> Result<Vec<Statement>, StoreError> {
     let (mut waiting, mut contents, mut paths, mut operations) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    for one @ Admitted { member, partition, change, turn, .. } in admitted {
+    for one @ Admitted { member, partition, change, turn, position, .. } in admitted {
         let (operation, request) = (&member.operation, &member.request);
         let expires_at = request.expires_at.map(Moment::to_sql);
         let bytes = change.bytes();
         let grant_expires_at = expires_at.as_ref().filter(|_| request.action == Action::Grant);
-        let rank = (now, now, u32::from(request.priority) * 5);
-        waiting.push((operation, partition, rank.0, rank.1, rank.2, bytes, grant_expires_at, &member.principal, turn).into());
+        let admitted_at = position.as_ref().map(|position| position.admitted_at.to_sql());
+        let rank = match position {
+            Some(position) => (position.waits_since.to_sql(), position.rank_at.to_sql(), 0),
+            None => (now.to_owned(), now.to_owned(), u32::from(request.priority) * 5),
+        };
+        if !superseded.contains(operation) {
+            waiting.push(
+                (operation, partition, rank.0, rank.1, rank.2, bytes, grant_expires_at, &member.principal, turn, &admitted_at).into(),
+            );
+        }
         contents.push((operation, serde_json::to_string(change)?).into());
         let row = |row: PathRow| Params::from((operation, row.path, partition, row.deletes, row.places, row.creates));
         paths.extend(one.paths.iter().cloned().map(row));
         let asked = (&request.subject, &request.target, request.action, &member.principal, request.approval(), request.priority);
-        operations
-            .push((operation, partition, asked.0, asked.1, asked.2, asked.3, asked.4, asked.5, expires_at, now, now, one.changes()).into());
+        let at = admitted_at.as_deref().unwrap_or(now);
+        // The driver converts tuples of at most twelve values.
+        let mut row =
+            Params::from((operation, partition, asked.0, asked.1, asked.2, asked.3, asked.4, asked.5, expires_at, at, at, one.changes()));
+        if let Params::Positional(values) = &mut row {
+            values.push(request.sequence.into());
+        }
+        operations.push(row);
     }
     let tables = [(INSERT_WAITING_ROWS, waiting), (INSERT_CONTENTS, contents), (INSERT_PATHS, paths), (INSERT_OPERATIONS, operations)];
     Ok(tables.into_iter().flat_map(|(sql, rows)| insert(sql, rows)).collect())
 }
 
 fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
-    let mut sorted: Vec<&Admitted<'_>> = admitted.iter().filter(|one| one.adopted.is_none()).collect();
+    let mut sorted: Vec<&Admitted<'_>> = admitted.iter().filter(|one| one.adopted.is_none() && one.to().is_some()).collect();
     let key = |one: &Admitted<'_>| (one.member.request.subject.clone(), one.member.request.target.clone());
     sorted.sort_by_cached_key(|one| key(one));
     let (mut absent, mut reset, mut changed, mut revoked) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
@@ -164,6 +185,7 @@ fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
             Action::Grant => reset.push(row),
             Action::Revoke if old.has_unfinished_grant() => unfinished.push(row),
             Action::Revoke => revoked.push(row),
+            Action::Change => {}
         }
     }
     let mut rows = insert(INSERT_ABSENT_BINDINGS, absent);
@@ -184,7 +206,7 @@ fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let history = |one: &Admitted<'_>| {
         let (member, request) = (one.member, &one.member.request);
         let from = one.from.as_ref().map(|old| old.status);
-        (&request.subject, &request.target, &member.operation, from, one.to(), &member.principal).into()
+        Some((&request.subject, &request.target, &member.operation, from, one.to()?, &member.principal).into())
     };
     let audit = |one: &Admitted<'_>| {
         let (member, request) = (one.member, &one.member.request);
@@ -192,7 +214,7 @@ fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
         let key = format!("admit:{}", member.operation);
         (key, &member.principal, request.approval(), &one.partition, &member.operation, after.to_string()).into()
     };
-    let mut rows = insert(INSERT_BINDING_HISTORY, admitted.iter().map(history));
+    let mut rows = insert(INSERT_BINDING_HISTORY, admitted.iter().filter_map(history));
     rows.extend(insert(INSERT_AUDITS, admitted.iter().map(audit)));
     rows
 }

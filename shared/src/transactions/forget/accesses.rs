@@ -3,11 +3,14 @@
 //!
 //! Deletes the contents of these requests, because no request for a forgotten person can be repeated.
 
+use std::collections::BTreeSet;
+
 use serde_json::json;
 
 use super::rows::Found;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
+use crate::ids::pair_key;
 use crate::packet::Statement;
 use crate::transactions::purge::{DELETE_CONTENTS, DELETE_KEPT_ROWS, DELETE_PATHS};
 use crate::tx::{Tx, typed};
@@ -17,8 +20,14 @@ const ACCESSES: u32 = 50;
 /// Requests in one statement.
 const CHUNK: usize = 500;
 
+/// The targets of the person's requests, and whether each has an access. A change has none.
 const FIND_ACCESSES: &str = "/* forget.find_accesses */ \
-    SELECT target_key FROM binding FORCE INDEX (PRIMARY) WHERE subject_id = ? AND target_key > ? ORDER BY target_key LIMIT ?";
+    SELECT target_key, MIN(action) <> 3 FROM operation FORCE INDEX (idx_subject_target) WHERE subject_id = ? AND target_key > ? \
+    GROUP BY target_key ORDER BY target_key LIMIT ?";
+
+const DELETE_PAIRS: &str = "/* forget.delete_pairs */ \
+    DELETE pair FROM JSON_TABLE(?, '$[*]' COLUMNS (pair_key VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = j.pair_key";
 
 const FIND_REQUESTS: &str = "/* forget.find_requests */ \
     SELECT o.operation_id, r.id, (SELECT COUNT(*) FROM operation_content c WHERE c.operation_id = o.operation_id), \
@@ -45,9 +54,9 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let number: usize = number.parse().unwrap_or_default();
     let Some((name, pseudonym)) = person.spelled().get(number) else { return Ok(Found::default()) };
     let accesses = (FIND_ACCESSES, (name, target, ACCESSES).into());
-    let targets = typed::<(String,)>(FIND_ACCESSES, tx.look(vec![accesses]).await?.pop().unwrap_or_default())?;
+    let targets = typed::<(String, bool)>(FIND_ACCESSES, tx.look(vec![accesses]).await?.pop().unwrap_or_default())?;
     let more = (number + 1 < person.spelled().len()).then(|| format!("{} ", number + 1));
-    let Some((last,)) = targets.last() else { return Ok(Found { after: more, ..Found::default() }) };
+    let Some((last, _)) = targets.last() else { return Ok(Found { after: more, ..Found::default() }) };
     let reads = vec![(FIND_REQUESTS, (name, target, last).into()), (FIND_HISTORY, (name, target, last).into())];
     let mut answers = tx.look(reads).await?.into_iter();
     let requests = typed::<(String, Option<u64>, u64, u64)>(FIND_REQUESTS, answers.next().unwrap_or_default())?;
@@ -55,7 +64,8 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let mut kept: Vec<u64> = requests.iter().filter_map(|request| request.1).collect();
     kept.sort_unstable();
     let ids: Vec<&String> = requests.iter().map(|request| &request.0).collect();
-    let mut writes: Vec<Statement> = Vec::new();
+    let pairs: BTreeSet<String> = targets.iter().map(|(target, _)| pair_key(name, target)).collect();
+    let mut writes: Vec<Statement> = vec![(DELETE_PAIRS, (json!(pairs).to_string(),).into())];
     writes.extend(kept.chunks(CHUNK).map(|rows| (DELETE_KEPT_ROWS, (json!(rows).to_string(),).into())));
     for sql in [DELETE_CONTENTS, DELETE_PATHS] {
         writes.extend(ids.chunks(CHUNK).map(|ids| (sql, (json!(ids).to_string(),).into())));
@@ -64,7 +74,7 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     writes.push((RENAME_ACCESSES, (pseudonym, name, target, last).into()));
     writes.extend(history.iter().map(|(entry,)| (RENAME_ENTRY, (pseudonym, entry).into())));
     let counts = [
-        ("binding", targets.len() as u64),
+        ("binding", targets.iter().filter(|(_, has_access)| *has_access).count() as u64),
         ("operation", requests.len() as u64),
         ("binding_history", history.len() as u64),
         ("merge_batch_request", kept.len() as u64),

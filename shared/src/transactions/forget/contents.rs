@@ -22,7 +22,7 @@ const WINDOW_OF_CONTENTS: &str = "/* forget.window_of_contents */ \
 const FIND_CONTENTS: &str = "/* forget.find_contents */ \
     SELECT c.operation_id, c.content, r.id AS waiting_row, \
         (SELECT COUNT(*) FROM request_path p WHERE p.operation_id = c.operation_id) AS paths, \
-        COALESCE(((o.status = 3 AND (b.status IN (4, 6) \
+        COALESCE(((o.status = 3 AND (o.action = 3 OR b.status IN (4, 6) \
                 OR (b.operation_id <> o.operation_id AND NOT b.granted_by_operation_id <=> o.operation_id))) OR o.status IN (4, 6, 7)) \
             AND COALESCE(o.batch_id, 0) NOT IN (SELECT x.batch_id FROM outbox x FORCE INDEX (idx_due) \
                 WHERE x.delivered_at IS NULL AND x.given_up_at IS NULL AND x.kind <> 'publish' AND x.batch_id IS NOT NULL), 0) AS has_ended \

@@ -111,6 +111,12 @@ const FIND_OPEN_REQUESTS: &str = "/* forget.find_open_requests */ \
     SELECT operation_id, requested_by FROM operation FORCE INDEX (idx_status_operation) \
     WHERE status IN (1, 2) AND CONVERT(requested_by USING utf8mb4) COLLATE utf8mb4_unicode_ci LIKE ? ORDER BY operation_id";
 
+/// A change has no access that would show that it has not ended.
+const FIND_OPEN_CHANGES: &str = "/* forget.find_open_changes */ \
+    SELECT o.operation_id FROM spelling z FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN operation o FORCE INDEX (idx_subject_target) ON o.subject_id = z.spelled AND o.action = 3 AND o.settled_at IS NULL \
+    WHERE z.kind = 1 AND z.folded = ? LIMIT ?";
+
 /// To perform the effects of a batch, the relay may ask the forge about the files of its members.
 const FIND_UNDELIVERED: &str = "/* forget.find_undelivered */ \
     SELECT DISTINCT CONCAT_WS(' ', x.kind, 'of batch', x.batch_id), DATE_FORMAT(x.due_at, '%Y-%m-%dT%H:%i:%sZ') FROM outbox x FORCE INDEX \
@@ -180,12 +186,14 @@ impl Forget {
         let person = Forgotten::new(&self.subject, "-", &[], &[]);
         let open = tx.rows::<(String, String)>(FIND_OPEN_REQUESTS, (&person.patterns()[0],)).await?;
         let open = open.into_iter().filter(|(_, requester)| person.id(requester).is_some()).map(|(operation, _)| operation);
+        let changes = tx.rows::<(String,)>(FIND_OPEN_CHANGES, (name, NAMED_MAX)).await?;
+        let open: std::collections::BTreeSet<String> = open.chain(changes.into_iter().map(|(operation,)| operation)).collect();
         Ok(Held {
             accesses: accesses
                 .into_iter()
                 .map(|(target, status)| Ok((target, AccessStatus::from_code(status)?)))
                 .collect::<Result<_, StoreError>>()?,
-            requests: open.take(NAMED_MAX as usize).collect(),
+            requests: open.into_iter().take(NAMED_MAX as usize).collect(),
             undelivered: tx.rows(FIND_UNDELIVERED, (name, NAMED_MAX)).await?,
         })
     }

@@ -66,23 +66,26 @@ pub(super) async fn reopen(transaction: &Recover, tx: &mut Tx<'_>, known: &Known
     if tx.first::<(i64,)>(HOLD_REMEMBERED_SUBJECT, (folded(&known.subject_id),)).await?.is_none() {
         return refuse(RecoverOutcome::TooLate);
     }
-    let (from, to) = match known.action {
-        Action::Grant if known.changes => (AccessStatus::Active, AccessStatus::Changing),
-        Action::Grant => (AccessStatus::Rejected, AccessStatus::Applying),
-        Action::Revoke => (AccessStatus::Active, AccessStatus::Revoking),
+    let access = match known.action {
+        Action::Grant if known.changes => Some((AccessStatus::Active, AccessStatus::Changing)),
+        Action::Grant => Some((AccessStatus::Rejected, AccessStatus::Applying)),
+        Action::Revoke => Some((AccessStatus::Active, AccessStatus::Revoking)),
+        Action::Change => None,
     };
-    let moved = if known.changes {
-        tx.write(CHANGE_UNCHANGED_BINDING, (operation, &known.subject_id, &known.target_key, operation)).await?
-    } else {
-        tx.write(MOVE_UNCHANGED_BINDING, (to, &known.subject_id, &known.target_key, from, operation)).await?
-    };
-    if moved == 0 {
-        return refuse(RecoverOutcome::RelationshipTaken);
+    if let Some((from, to)) = access {
+        let moved = if known.changes {
+            tx.write(CHANGE_UNCHANGED_BINDING, (operation, &known.subject_id, &known.target_key, operation)).await?
+        } else {
+            tx.write(MOVE_UNCHANGED_BINDING, (to, &known.subject_id, &known.target_key, from, operation)).await?
+        };
+        if moved == 0 {
+            return refuse(RecoverOutcome::RelationshipTaken);
+        }
+        transaction.record_history(tx, known, from, to).await?;
     }
-    transaction.record_history(tx, known, from, to).await?;
-    if known.action == Action::Grant {
-        // A grant that changes an access has a seat already.
-        let is_open = match known.changes {
+    if known.action != Action::Revoke {
+        // A grant that changes an access has a seat already, and a change needs none.
+        let is_open = match known.changes || known.action == Action::Change {
             true => tx.first::<(i64,)>(FIND_OPEN_TARGET, (&known.target_key,)).await?.is_some(),
             false => tx.write(TAKE_FREE_SEAT, (&known.target_key,)).await? == 1,
         };

@@ -178,6 +178,7 @@ impl Scene<'_> {
         match (step, operation, batch) {
             (Step::Grant, ..) => self.admit(admit(self.grant(&target, "reader"))).await,
             (Step::Change, ..) => self.admit(admit(self.grant(&target, "admin"))).await,
+            (Step::Set, ..) => self.admit(admit(Request { target: muster_tests::target(&target), ..set("alice", &[("tag", "v1")]) })).await,
             (Step::Revoke, ..) => self.admit(admit(revoke("alice", &target))).await,
             (Step::RevokeByChange, ..) => {
                 let file = format!("access/{target}/alice.json");

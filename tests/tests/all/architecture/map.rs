@@ -15,6 +15,8 @@ pub enum Step {
     Grant,
     /// A grant of an active access with another role.
     Change,
+    /// A request with the action `change`. Each one sets the same place.
+    Set,
     Revoke,
     /// With its own change, so that an access without a grant by Muster is revoked, too.
     RevokeByChange,
@@ -69,10 +71,14 @@ const STEPS: [Step; 24] = [
 
 /// The courses with two requests of one access that have not ended. They are listed here, because a situation does not distinguish them.
 pub fn courses_of_two_requests() -> Vec<Vec<Step>> {
-    use Step::{BeginFail, Change, Claim, Fail, Grant, ReconcileLateMerge, Revoke, Succeed, Withdraw};
+    use Step::{BeginFail, Change, Claim, Fail, Grant, ReconcileLateMerge, Revoke, Set, Succeed, Withdraw};
     let mut all: Vec<Vec<Step>> =
         courses_of_a_change().iter().map(|course| [&[Grant, Claim, Succeed, Change], &course[..]].concat()).collect();
     all.push(vec![Grant, Claim, BeginFail(FailCause::Content), Fail, Revoke, ReconcileLateMerge]);
+    all.extend([
+        vec![Set, Set, Claim, Set, Succeed, Withdraw],
+        vec![Set, Claim, BeginFail(FailCause::Content), Fail, Set, ReconcileLateMerge],
+    ]);
     all.extend([vec![Grant, Revoke], vec![Grant, Claim, Revoke, Succeed], vec![Grant, Claim, Revoke, Withdraw, Succeed]]);
     for cause in [FailCause::Content, FailCause::Infrastructure, FailCause::Rejected] {
         all.push(vec![Grant, Claim, Revoke, BeginFail(cause), Fail, ReconcileLateMerge]);

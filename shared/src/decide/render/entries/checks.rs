@@ -29,6 +29,7 @@ pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &
         let purpose = change.purpose.as_ref()?;
         match purpose.kind {
             PurposeKind::Grant => None,
+            PurposeKind::Values => alters_access(places, change, base),
             PurposeKind::Restore => {
                 let is_deleted =
                     change.files.iter().any(|file| matches!(file.base, Some(Base::Written(_))) && at(base, &file.path).is_none());
@@ -41,6 +42,22 @@ pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &
         }
     };
     members.iter().filter_map(|member| Some(expel(&member.0, misfit(member)?))).collect()
+}
+
+/// A change never adds, alters or removes an access. Admission checks its edits; this checks their result, with the present layout.
+fn alters_access(places: &Places, change: &Change, base: &BaseFiles) -> Option<Misfit> {
+    let accesses = |path: &str, text: Option<&str>| {
+        let entries = text.map(|text| places.read(path, text).entries).unwrap_or_default();
+        entries.into_iter().map(|entry| (entry.access, entry.attributes)).collect::<Vec<_>>()
+    };
+    let differs = |(path, edits): (&str, Vec<edits::Edit>)| {
+        let before = at(base, path).and_then(|file| file.text.as_ref()?.as_deref().ok());
+        let after = places.is_source(path, None).then(|| edits::apply(path, before, &[edits]).text)??;
+        (accesses(path, before) != accesses(path, Some(&after))).then(|| path.to_owned())
+    };
+    let whole = change.files.iter().find(|file| places.touches_access(&file.path, None)).map(|file| file.path.clone());
+    let path = whole.or_else(|| change.edits_by_path().into_iter().find_map(differs))?;
+    Some(("change_alters_access", format!("the change would alter an access in {path:?}; send a grant or a revoke for that")))
 }
 
 /// A revoke never adds an access.

@@ -1,0 +1,87 @@
+//! Closes the changes that newer changes replace. Guard: each of them has the version read.
+
+use std::collections::BTreeMap;
+
+use mysql_async::Params;
+use serde_json::{Value, json};
+
+use super::decide::Admitted;
+use super::pairs::OpenChange;
+use crate::ids::OperationId;
+use crate::outbox::{Effect, PublishedRequest};
+use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::state::{Action, OperationStatus, SUPERSEDED};
+
+/// It needs no guard of its own: a transaction that changes such a row also raises the version of its operation.
+const DELETE_SUPERSEDED_ROWS: &str = "/* admit.delete_superseded_rows */ \
+    DELETE r FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
+    STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id";
+
+const CLOSE_READ_CHANGES: &str = "/* admit.close_read_changes */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.operation', \
+        version BIGINT UNSIGNED PATH '$.version', successor VARCHAR(36) PATH '$.by')) AS j \
+    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
+    SET o.status = 7, o.code = ?, o.superseded_by = j.successor, o.message = CONCAT('the newer request ', j.successor, ' sets the same places'), \
+        o.settled_at = CURRENT_TIMESTAMP(6), o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
+    WHERE o.version = j.version";
+
+const INSERT_SUPERSESSIONS: &str = "/* admit.insert_supersessions */ \
+    INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id, before_state, after_state) \
+    VALUES (?, 'supersede', ?, ?, ?, ?, ?, ?)";
+
+/// The replaced changes, by their ids, each with its successor.
+pub(super) struct Superseded<'a, 'm>(BTreeMap<&'a OperationId, (&'a OpenChange, &'a Admitted<'m>)>);
+
+impl<'a, 'm> Superseded<'a, 'm> {
+    pub fn by(admitted: &'a [Admitted<'m>]) -> Self {
+        let replaced_by = |new: &'a Admitted<'m>| {
+            new.position.iter().flat_map(|position| &position.superseded).map(move |old| (&old.listed.operation, (old, new)))
+        };
+        Self(admitted.iter().flat_map(replaced_by).collect())
+    }
+
+    pub fn contains(&self, operation: &OperationId) -> bool {
+        self.0.contains_key(operation)
+    }
+
+    pub fn waiting_rows(&self) -> Option<Statement> {
+        let mut rows: Vec<u64> = self.0.values().filter_map(|(old, _)| old.row).collect();
+        rows.sort_unstable();
+        (!rows.is_empty()).then(|| (DELETE_SUPERSEDED_ROWS, (json!(rows).to_string(),).into()))
+    }
+
+    pub fn operations(&self) -> Vec<Statement> {
+        let rows: Vec<Value> =
+            self.0.iter().map(|(id, (old, new))| json!({ "operation": id, "version": old.version, "by": new.member.operation })).collect();
+        if rows.is_empty() {
+            return Vec::new();
+        }
+        vec![(CLOSE_READ_CHANGES, (json!(rows).to_string(), SUPERSEDED).into()), (EXPECT_CHANGED, (rows.len(),).into())]
+    }
+
+    pub fn records(&self) -> Vec<Statement> {
+        let row = |(id, (old, new)): (&&OperationId, &(&OpenChange, &Admitted<'_>))| -> Params {
+            let [before, after] = [old.status, OperationStatus::Closed].map(|status| json!({ "status": status.name() }).to_string());
+            let reason = format!("superseded by {}", new.member.operation);
+            (format!("supersede:{id}"), &new.member.principal, reason, &new.partition, *id, before, after).into()
+        };
+        insert(INSERT_SUPERSESSIONS, self.0.iter().map(row))
+    }
+
+    pub fn effects(&self) -> Vec<Effect> {
+        let event = |(old, new): &(&OpenChange, &Admitted<'_>)| {
+            let closed = PublishedRequest {
+                operation: &old.listed.operation,
+                version: old.version + 1,
+                partition: &new.partition,
+                batch: None,
+                subject_id: new.member.request.subject.as_str(),
+                target_key: new.member.request.target.as_str(),
+                action: Action::Change,
+                status: OperationStatus::Closed,
+            };
+            Effect::publish_superseded(&closed, &new.member.operation)
+        };
+        self.0.values().map(event).collect()
+    }
+}

@@ -1,0 +1,59 @@
+//! Requests with the action `change`: the newest value of a place wins.
+
+mod admitting;
+mod histories;
+mod landing;
+mod order;
+
+use muster_tests::*;
+use shared::ids::{BatchId, ClaimToken, OperationId};
+use shared::request::Request;
+use shared::state::FailCause;
+use shared::transactions::claim::{Claim, ClaimOutcome};
+use shared::transactions::recover::{Recover, RecoverTo};
+
+fn tag(value: &str) -> Request {
+    set("shop", &[("tag", value)])
+}
+
+/// The batch and its members. `None`: nothing was claimed.
+async fn round(world: &World) -> Option<(BatchId, Vec<OperationId>)> {
+    match world.run(&Claim { token: ClaimToken::random(), ..claim("") }).await {
+        ClaimOutcome::Claimed { batch, members } => Some((batch, members)),
+        _ => None,
+    }
+}
+
+/// Claims and merges one batch, and returns its members.
+async fn merged(world: &World) -> Vec<OperationId> {
+    let Some((batch, members)) = round(world).await else { return Vec::new() };
+    let _ = world.run(&succeed(batch, "settler")).await;
+    members
+}
+
+async fn end_by(world: &World, batch: BatchId, cause: FailCause) {
+    let _ = world.run(&begin_fail(batch, cause)).await;
+    let _ = world.run(&fail(batch, "settler")).await;
+}
+
+/// Admits the request, and lets its batch fail.
+async fn failed(world: &World, request: Request, cause: FailCause) -> OperationId {
+    let operation = world.admitted(request).await;
+    end_by(world, round(world).await.expect("a batch").0, cause).await;
+    operation
+}
+
+async fn recovery(world: &World, operation: &OperationId, to: RecoverTo) -> Recover {
+    let version = world.scalar("SELECT version FROM operation WHERE operation_id = ?", (operation,)).await;
+    Recover { operation: operation.clone(), version, to, actor: principal(OPERATOR) }
+}
+
+/// The status, the code, and the successor, as the requester sees them.
+async fn state(world: &World, operation: &OperationId) -> (&'static str, Option<String>, Option<OperationId>) {
+    let view = shared::read::requests::request(&world.store(), operation).await.expect("an answer").expect("a request");
+    (view.status.name(), view.code, view.superseded_by)
+}
+
+fn superseded_by(successor: &OperationId) -> (&'static str, Option<String>, Option<OperationId>) {
+    ("CLOSED", Some("superseded".to_owned()), Some(successor.clone()))
+}

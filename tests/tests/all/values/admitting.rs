@@ -1,0 +1,167 @@
+//! The admission of a change.
+
+use muster_tests::probes::{At, Pause};
+use muster_tests::*;
+use serde_json::json;
+use shared::read::requests::shares_pair;
+use shared::request::Request;
+use shared::state::FailCause;
+use shared::transactions::admit::AdmitOutcome;
+use shared::transactions::command::{Command, CommandOutcome};
+use shared::transactions::forget::Forget;
+use shared::transactions::purge::PurgeContents;
+
+use super::{failed, merged, round, state, superseded_by, tag};
+
+fn numbered(value: &str, sequence: u64) -> Request {
+    Request { sequence: Some(sequence), ..tag(value) }
+}
+
+#[tokio::test]
+async fn a_change_takes_no_seat_and_leaves_the_access_of_its_pair() {
+    let world = World::new().await.with_target("production", "default", Some(1)).await;
+    world.admitted(grant("shop", "production")).await;
+    let access = async || world.rows::<(u8, String, u64)>("SELECT status, operation_id, version FROM binding", ()).await;
+    merged(&world).await;
+    let before = access().await;
+    let withdrawn = world.admitted(tag("v1")).await;
+    let _ = world.run(&withdraw(&withdrawn)).await;
+    failed(&world, tag("v2"), FailCause::Rejected).await;
+    failed(&world, tag("v3"), FailCause::Content).await;
+    let last = world.admitted(tag("v4")).await;
+    assert_eq!(merged(&world).await, [last]);
+    assert_eq!((access().await, world.count("target WHERE used = 1").await), (before, 1));
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_change_replaces_a_waiting_one_and_takes_its_rank() {
+    let world = World::new().await;
+    let old = world.admitted(tag("v1")).await;
+    let other_place = world.admitted(set("shop", &[("replicas", "2")])).await;
+    let waiting = "SELECT CONCAT(created_at, rank_at) FROM merge_batch_request WHERE operation_id = ?";
+    let rank: String = world.scalar(waiting, (&old,)).await;
+    let new = world.admitted(Request { subject: subject("SHOP"), ..tag("v2") }).await;
+    assert_eq!((state(&world, &old).await, world.scalar::<String>(waiting, (&new,)).await), (superseded_by(&new), rank));
+    let event = format!("outbox WHERE dedup_key = 'request.superseded:{old}:2' AND payload LIKE '%{new}%'");
+    assert_eq!(world.count(&event).await, 1);
+    assert_eq!(merged(&world).await, [new, other_place]);
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn the_changes_of_one_transaction_replace_each_other_in_their_order() {
+    let world = World::new().await;
+    let stored = world.admitted(numbered("v0", 1)).await;
+    let group = admit_group([numbered("v1", 5), numbered("late", 4), numbered("v2", 5), set("shop", &[("replicas", "2")])]);
+    let ids: Vec<_> = group.members.iter().map(|member| member.operation.clone()).collect();
+    assert_eq!(world.run(&group).await[1], AdmitOutcome::StaleSequence { sequence: 5, operation: ids[0].clone() });
+    assert_eq!((state(&world, &stored).await, state(&world, &ids[0]).await), (superseded_by(&ids[0]), superseded_by(&ids[2])));
+    assert_eq!(merged(&world).await, ids[2..]);
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_late_sequence_is_refused_also_after_the_merge_but_a_repetition_is_not() {
+    let world = World::new().await;
+    let first = admit(numbered("v7", 7));
+    let _ = world.run(&first).await;
+    let newest = world.admitted(numbered("v9", 9)).await;
+    world.admitted(tag("without a number")).await;
+    merged(&world).await;
+    assert_eq!(world.run(&admit(numbered("v8", 8))).await, AdmitOutcome::StaleSequence { sequence: 9, operation: newest });
+    let again = Admit { operation: shared::ids::OperationId::new(), ..first };
+    assert!(matches!(world.run(&again).await, AdmitOutcome::Replayed(_)));
+    world.admitted(Request { target: target("staging"), ..numbered("v8", 8) }).await;
+}
+
+#[tokio::test]
+async fn a_late_sequence_is_refused_if_the_newer_one_arrives_after_the_read() {
+    for has_row in [false, true] {
+        let world = World::new().await.with_target("production", "default", None).await;
+        world.admitted(Request { target: target(if has_row { "production" } else { "staging" }), ..tag("v0") }).await;
+        merged(&world).await;
+        let write = if has_row { "admit.advance_read_pairs" } else { "admit.insert_absent_pairs" };
+        let pause = Pause::new("admit", At::Named(write));
+        let store = world.store_probed(pause.clone());
+        let late = tokio::spawn(async move { store.run(&admit(numbered("v1", 1))).await });
+        pause.reached().await;
+        let newer = world.admitted(numbered("v2", 2)).await;
+        pause.release();
+        assert_eq!(late.await.expect("no panic").expect("an outcome"), AdmitOutcome::StaleSequence { sequence: 2, operation: newer });
+    }
+}
+
+#[tokio::test]
+async fn a_change_that_a_round_claims_after_the_read_is_not_replaced() {
+    let world = World::new().await;
+    let old = world.admitted(tag("v1")).await;
+    let pause = Pause::new("admit", At::Named("admit.advance_read_pairs"));
+    let store = world.store_probed(pause.clone());
+    let new = tokio::spawn(async move { store.run(&admit(tag("v2"))).await });
+    pause.reached().await;
+    round(&world).await.expect("a batch");
+    pause.release();
+    assert!(matches!(new.await.expect("no panic").expect("an outcome"), AdmitOutcome::Admitted(_)));
+    assert_eq!(state(&world, &old).await, ("IN_BATCH", None, None));
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn only_a_caller_with_a_change_of_the_same_pair_may_read_another_callers_change() {
+    let world = World::new().await;
+    let (change, access) = (world.admitted(tag("v1")).await, world.admitted(grant("shop", "production")).await);
+    for (caller, request) in [("same-pair", tag("v2")), ("other-pair", set("cart", &[("tag", "v2")]))] {
+        let _ = world.run(&Admit { principal: principal(caller), ..admit(request) }).await;
+    }
+    for (caller, operation, may_read) in [("same-pair", &change, true), ("other-pair", &change, false), ("same-pair", &access, false)] {
+        assert_eq!(shares_pair(&world.store(), operation, &principal(caller)).await.expect("an answer"), may_read, "{caller}");
+    }
+}
+
+#[tokio::test]
+async fn the_content_of_a_merged_change_is_purged_after_30_days() {
+    let world = World::new().await;
+    world.admitted(tag("v1")).await;
+    merged(&world).await;
+    world.sql("UPDATE outbox SET delivered_at = due_at", ()).await;
+    for (days, purged) in [(29, 0), (2, 1)] {
+        world.age(days).await;
+        assert_eq!(world.run(&PurgeContents { after: None, dry_run: false }).await.contents, purged);
+    }
+    world.admitted(tag("v2")).await;
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_subject_with_an_open_change_is_not_forgotten() {
+    let world = World::new().await;
+    let waiting = world.admitted(tag("v1")).await;
+    world.sql("UPDATE outbox SET delivered_at = due_at", ()).await;
+    let command = Command::new("forget", principal(OPERATOR), "a test", false);
+    let outcome = world.run(&Forget { subject: subject("shop"), goes_on: false, command }).await;
+    assert!(matches!(&outcome, CommandOutcome::Refused(held) if held.to_string().contains(waiting.as_str())), "{outcome:?}");
+}
+
+#[test]
+fn members_that_a_change_cannot_use_are_named() {
+    let edits = json!({ "edits": [{ "path": "a.yaml", "at": ["tag"], "set": "v1" }] });
+    for (more, said) in [
+        (json!({ "change": null }), "change is missing"),
+        (json!({ "expires_at": "2099-01-01T00:00:00Z" }), "expires_at is for a grant"),
+        (json!({ "temporary": true }), "temporary is for a grant"),
+        (json!({ "attributes": { "role": "x" } }), "attributes is for a grant"),
+        (json!({ "sequence": -1 }), "sequence is -1; send a whole number"),
+        (json!({ "sequence": "1.2" }), "send a whole number"),
+        (json!({ "sequence": 1_u64 << 53 }), "send a whole number"),
+        (json!({ "sequence": 1, "action": "grant" }), "sequence is only for"),
+        (json!({ "sequence": " 12 ", "action": " Change", "attributes": {} }), ""),
+    ] {
+        let mut body = json!({ "subject_id": "shop", "target_key": "production", "action": "change", "change": edits });
+        body.as_object_mut().expect("an object").extend(more.as_object().expect("an object").clone());
+        match Request::parse(body.to_string().as_bytes()) {
+            Ok(request) => assert_eq!((request.sequence, said), (Some(12), "")),
+            Err(problems) => assert!(problems.len() == 1 && !said.is_empty() && problems[0].contains(said), "{more}: {problems:?}"),
+        }
+    }
+}
