@@ -80,7 +80,8 @@ mutants: ## Remove each guard of the SQL and Rust code, one at a time, and check
 	@$(MUSTER) with-mysql -- $(MUSTER) mutants $(ARGS)
 
 # `cargo test`, not nextest, so that the summary is the last line. CRASH_PARALLEL cells (default 8) run at the same time.
-# CRASH_EVERY=10 runs every tenth cell.
+# A stopped run goes on from its results in .muster, unless the code has changed.
+# CRASH_EVERY=10 and CRASH_STORIES=Round run a part of the cells, and do not write the page.
 crash-matrix: ## Kill every function at every boundary, after every answer of the forge; writes docs/CRASH_MATRIX.md (long)
 	@$(MUSTER) with-mysql -- cargo test --quiet --workspace --test crashes -- --ignored --exact --nocapture killed::the_whole_crash_matrix
 

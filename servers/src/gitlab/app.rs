@@ -1,7 +1,7 @@
 //! The parts that every route uses, and the clock that advances merge requests and pipelines.
 
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
@@ -11,6 +11,7 @@ use super::{
     knobs::take,
     merge_request::{Check, MrState},
     repo::Repo,
+    stepping::Stepping,
     webhook::Outgoing,
     world::World,
 };
@@ -31,8 +32,9 @@ pub(crate) struct App {
     pub world: Mutex<World>,
     pub wake: Notify,
     pub outgoing: mpsc::UnboundedSender<Outgoing>,
-    /// For webhooks, and for the steps of people in a scenario.
-    pub client: reqwest::Client,
+    /// For webhooks, and for the steps of people in a scenario. Created by its first use, because it reads the root certificates.
+    pub client: LazyLock<reqwest::Client>,
+    pub stepping: Stepping,
     /// `http://127.0.0.1:PORT`
     pub url: String,
 }
@@ -56,13 +58,16 @@ impl App {
         world.knobs.moved_to.as_deref().unwrap_or(&self.project.path)
     }
 
-    /// Advances everything that is due; runs until the stand-in stops.
+    /// Advances everything that is due; runs until the stand-in stops, or until a test steps it.
     pub async fn run_clock(self: Arc<Self>) {
         loop {
             let pause = self.next_step().saturating_duration_since(Instant::now());
             tokio::select! {
                 () = tokio::time::sleep(pause) => {}
                 () = self.wake.notified() => {}
+            }
+            if self.stepping.is_on() {
+                return;
             }
             if let Err(error) = self.tick().await {
                 tracing::error!(error = format!("{error:#}"), "the GitLab stand-in could not move on; trying again");
@@ -105,7 +110,7 @@ impl App {
     }
 
     /// Performs an armed merge whose pipeline has passed.
-    async fn merge_if_armed(&self, iid: u64) -> anyhow::Result<()> {
+    pub async fn merge_if_armed(&self, iid: u64) -> anyhow::Result<()> {
         let ready = {
             let world = self.world();
             world.merge_requests.get(&iid).and_then(|found| {

@@ -11,7 +11,7 @@ use axum::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{app::App, connection::Connection, knobs::take};
+use super::{app::App, connection::Connection, knobs::take, stepping::Pipelines};
 
 /// Applies to the next `times` calls whose method is `method` (any, if absent) and whose path contains `path`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -54,6 +54,9 @@ pub enum FaultEffect {
     },
     /// Answers as usual, but later; the call takes effect after the delay.
     Delay { ms: u64 },
+    /// Closes the connection without an answer. The call takes effect at [`StandIn::release_held_calls`](super::StandIn::release_held_calls).
+    #[serde(skip)]
+    Hold,
 }
 
 fn json_type() -> String {
@@ -146,9 +149,19 @@ pub(crate) async fn intercept(
     if path.starts_with("/_standin") {
         return next.run(request).await;
     }
+    if app.stepping.is_on()
+        && let Err(error) = app.catch_up(Pipelines::GoOn).await
+    {
+        return (StatusCode::INTERNAL_SERVER_ERROR, format!("{error:#}")).into_response();
+    }
     let response = match find_fault(&app, &method, &target) {
         None => Some(take_effect(next, request, Duration::ZERO).await),
         Some(FaultEffect::Delay { ms }) => Some(take_effect(next, request, Duration::from_millis(ms)).await),
+        Some(FaultEffect::Hold) => {
+            app.stepping.hold(next, request).await;
+            connection.cut();
+            None
+        }
         Some(FaultEffect::Cut { after_effect }) => {
             if after_effect {
                 drop(take_effect(next, request, Duration::ZERO).await);

@@ -1,6 +1,7 @@
 //! The bare Git repository of the stand-in, used through the real `git` binary and its plumbing commands.
 //!
 //! There is no second copy of its data: every answer is read from the repository, so a push made directly with `git` also counts.
+//! The exception is a stand-in with a stopped clock: see `remembered.rs`.
 
 use std::{
     collections::BTreeMap,
@@ -10,6 +11,8 @@ use std::{
 
 use anyhow::{Context, Result, bail};
 use tokio::{io::AsyncWriteExt, process::Command};
+
+use super::remembered::Remembered;
 
 /// Author of a commit, as Git records it.
 #[derive(Clone, Debug)]
@@ -29,6 +32,7 @@ pub(crate) struct NewCommit<'a> {
 
 pub(crate) struct Repo {
     path: PathBuf,
+    pub remembered: Remembered,
 }
 
 /// Environment of every `git` call, so that the machine's configuration cannot change an answer.
@@ -43,7 +47,7 @@ impl Repo {
     pub async fn open_or_create(path: &Path, branch: &str, owner: &Signature) -> Result<Self> {
         let absolute =
             std::path::absolute(path).with_context(|| format!("the repository path {} cannot be made absolute", path.display()))?;
-        let repo = Self { path: absolute };
+        let repo = Self { path: absolute, remembered: Remembered::default() };
         if !repo.path.join("HEAD").exists() {
             tokio::fs::create_dir_all(&repo.path)
                 .await
@@ -88,6 +92,11 @@ impl Repo {
 
     /// Runs `git` with `stdin` and returns its result, even a failure.
     pub async fn attempt(&self, args: &[&str], stdin: &[u8], environment: &[(&str, &str)]) -> Result<Output> {
+        let git = Box::pin(self.start(args, stdin, environment));
+        if stdin.is_empty() && environment.is_empty() { self.remembered.or_ask(args, git).await } else { git.await }
+    }
+
+    async fn start(&self, args: &[&str], stdin: &[u8], environment: &[(&str, &str)]) -> Result<Output> {
         let mut command = Command::new("git");
         command.arg("--git-dir").arg(&self.path).args(args).current_dir(&self.path);
         for name in FOREIGN {

@@ -4,7 +4,7 @@ use std::{
     collections::BTreeMap,
     net::SocketAddr,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex},
+    sync::{Arc, LazyLock, Mutex},
     time::Duration,
 };
 
@@ -25,6 +25,7 @@ use super::{
     repo::{ENVIRONMENT, FOREIGN, Repo},
     routes, routes_close,
     scenario::Scenario,
+    stepping::Stepping,
     webhook::{Delivery, Webhook},
     world::{MrView, World},
 };
@@ -47,7 +48,7 @@ pub struct Options {
 
 /// A running stand-in. Dropping it stops it too, without waiting.
 pub struct StandIn {
-    app: Arc<App>,
+    pub(super) app: Arc<App>,
     stop: Option<oneshot::Sender<()>>,
     server: Option<JoinHandle<()>>,
     tasks: Vec<JoinHandle<()>>,
@@ -79,7 +80,8 @@ impl StandIn {
             world: Mutex::new(world),
             wake: Notify::new(),
             outgoing,
-            client: reqwest::Client::builder().no_proxy().build().context("no HTTP client for webhooks")?,
+            client: LazyLock::new(|| reqwest::Client::builder().no_proxy().build().expect("the machine has root certificates")),
+            stepping: Stepping::default(),
             url: format!("http://{address}"),
         });
         let tasks = vec![tokio::spawn(Arc::clone(&app).run_clock()), tokio::spawn(Arc::clone(&app).run_webhooks(queue))];

@@ -1,18 +1,11 @@
 //! Possible answers of the forge to one call.
 
-use std::time::Duration;
-
 use local::gitlab::{Fault, FaultEffect};
+use serde::{Deserialize, Serialize};
 
 use super::turnstile::FORGE;
 
-/// Time-out of a call in these tests.
-const SHORT_TIMEOUT: Duration = Duration::from_millis(2_500);
-/// Delay after which a late call takes effect.
-pub const LATE: Duration = Duration::from_millis(3_500);
-const TIMEOUT: Duration = Duration::from_secs(15);
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Answer {
     Ok,
     /// The call takes effect, but its answer is lost.
@@ -23,12 +16,12 @@ pub enum Answer {
     Limited,
     /// 502 of a proxy without effect, or 500 after the effect, alternately.
     Broken,
-    /// The call takes effect after the caller's time-out, and maybe after the caller's death.
-    Timeout,
+    /// The call takes effect after the caller has given it up and has ended.
+    Late,
 }
 
 impl Answer {
-    pub const ALL: [Self; 6] = [Self::Ok, Self::Lost, Self::Conflict, Self::Limited, Self::Broken, Self::Timeout];
+    pub const ALL: [Self; 6] = [Self::Ok, Self::Lost, Self::Conflict, Self::Limited, Self::Broken, Self::Late];
 
     pub fn name(self) -> &'static str {
         match self {
@@ -37,7 +30,7 @@ impl Answer {
             Self::Conflict => "409",
             Self::Limited => "429",
             Self::Broken => "5xx",
-            Self::Timeout => "timeout",
+            Self::Late => "late effect",
         }
     }
 
@@ -48,21 +41,17 @@ impl Answer {
         !is_read || matches!(self, Self::Limited | Self::Broken)
     }
 
-    /// The fault that gives this answer to the call with this number, counted from 1.
-    pub fn fault(self, call: u32) -> Option<Fault> {
+    /// The fault that gives this answer to the call with this number, counted from 1. A 429 asks for a pause of `limited_s`.
+    pub fn fault(self, call: u32, limited_s: u64) -> Option<Fault> {
         let fault = match self {
             Self::Ok => return None,
             Self::Lost => Fault::lost_answer("", "/api/"),
             Self::Conflict => Fault::resource_lock("", "/api/"),
-            Self::Limited => Fault::rate_limited("", "/api/", Some(1)),
+            Self::Limited => Fault::rate_limited("", "/api/", Some(limited_s)),
             Self::Broken if call % 2 == 1 => Fault::bad_gateway("", "/api/"),
             Self::Broken => Fault::broken("", "/api/", true),
-            Self::Timeout => Fault::new("", "/api/", FaultEffect::Delay { ms: LATE.as_millis() as u64 }),
+            Self::Late => Fault::new("", "/api/", FaultEffect::Hold),
         };
         Some(Fault { method: None, skip: call - 1, ..fault })
-    }
-
-    pub fn call_timeout(self) -> Duration {
-        if self == Self::Timeout { SHORT_TIMEOUT } else { TIMEOUT }
     }
 }

@@ -1,30 +1,37 @@
 //! One cell of the matrix: a story, an answer of the forge, and the boundary at which the process is killed.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use adapters::forge::gitlab::GitLab;
+use adapters::forge::gitlab::{GitLab, GitLabOptions};
 use adapters::relay::Relay;
+use local::gitlab::MrState;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::sync::Arc;
+use shared::{Store, StoreOptions};
 
-use super::answers::{Answer, LATE};
+use super::answers::Answer;
 use super::hints;
 use super::parent::{self, End};
 use super::plan::{Function, Halt, Plan};
 use super::spool::Spool;
-use super::story::{Invocation, Story};
-use super::turnstile::Turnstile;
+use super::story::{Invocation, Story, step};
+use super::turnstile::{RETRY_AFTER, Turnstile};
 use super::verdict::{self, Verdict};
 use crate::commands::{REQUESTER, principal};
-use crate::journey::{Journey, TOKEN, stop_at};
+use crate::deadline::DEADLINE;
+use crate::journey::{Journey, TOKEN};
+use crate::world::patient;
 
 /// Time between two steps of the recovery, on the database's clock: longer than a lease and than every back-off.
 const STEP_S: i64 = 100;
 /// Most steps of the recovery. A request that has not ended by then never ends.
 const LOOKS: i64 = 80;
+/// A pause after a 429 that outlasts the process, and that is over at the first step of the recovery.
+const LONG_LIMIT_S: u64 = DEADLINE.as_secs();
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Cell {
     pub story: Story,
     pub answer: Answer,
@@ -36,8 +43,7 @@ pub struct Cell {
 
 /// Result of a cell.
 pub struct Outcome {
-    /// Whether the boundary was reached. A course that depends on time may have fewer boundaries than the counted one.
-    pub is_met: bool,
+    pub end: End,
     /// Every boundary that the process reached.
     pub boundaries: Vec<String>,
     pub verdict: Verdict,
@@ -46,37 +52,55 @@ pub struct Outcome {
 impl Cell {
     /// Invokes the function, kills it, lets the other functions continue, and checks the final state.
     pub async fn run(self) -> Outcome {
-        let journey = Journey::new().await;
         let folder = tempfile::tempdir().expect("a temporary folder");
-        let spool = folder.path().join("events");
-        let invocation = self.story.prepare(&journey).await;
-        let plan = Plan {
-            halt: self.boundary.map(|at| (at, Halt::Kill)),
-            ..plan(&journey, &invocation, self.answer.call_timeout(), folder.path().join("boundaries"), spool.clone()).await
-        };
-        if let Some(fault) = self.answer.fault(self.call) {
-            journey.forge.inject(fault);
-        }
-        let started = Instant::now();
+        let (journey, invocation, plan) = self.prepare(folder.path()).await;
         let end = parent::run(&plan).await;
         journey.forge.clear_faults();
+        // A late call takes effect before the recovery in half of the cells, and after it in the others.
+        if self.boundary.is_some_and(|at| at % 4 < 2) {
+            journey.forge.release_held_calls().await;
+        }
         self.story.meanwhile(&journey).await;
-        let recovery = Recovery { journey: &journey, invocation: &invocation, spool: &spool };
+        let recovery = Recovery { journey: &journey, invocation: &invocation, spool: &plan.spool };
         // Half of the killed functions are invoked again. For the other half, the sweep does the work.
         let again = invocation.function == Function::Admit || self.boundary.is_some_and(|at| at % 2 == 0);
         let mut at = recovery.run(again, invocation.ahead_s).await;
-        if self.answer == Answer::Timeout {
-            // The late call takes effect after everything else has ended.
-            tokio::time::sleep((LATE + Duration::from_millis(500)).saturating_sub(started.elapsed())).await;
+        if journey.forge.release_held_calls().await {
             at = recovery.run(false, at).await;
         }
-        let verdict = verdict::of(&journey, self.story, &spool, at - invocation.ahead_s).await;
-        Outcome { is_met: (end == End::Killed) == self.boundary.is_some(), boundaries: parent::boundaries(&plan.log), verdict }
+        let verdict = verdict::of(&journey, self.story, &plan.spool, at - invocation.ahead_s).await;
+        Outcome { end, boundaries: parent::boundaries(&plan.log), verdict }
+    }
+
+    /// Only invokes the function, and returns the boundaries that it passes.
+    pub async fn boundaries(self) -> Vec<String> {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let (_journey, _, plan) = self.prepare(folder.path()).await;
+        parent::run(&plan).await;
+        parent::boundaries(&plan.log)
+    }
+
+    async fn prepare(self, folder: &Path) -> (Journey, Invocation, Plan) {
+        let journey = Journey::new().await;
+        journey.forge.stop_clock();
+        let invocation = self.story.prepare(&journey).await;
+        // If the clock of a process is ahead, it stands still. So only the other processes try a failed call again.
+        let tries_again = invocation.ahead_s == 0;
+        let fault = self.answer.fault(self.call, if tries_again { RETRY_AFTER.as_secs() } else { LONG_LIMIT_S });
+        let plan = Plan {
+            halt: self.boundary.map(|at| (at, Halt::Kill)),
+            failing_call: (tries_again && fault.is_some()).then_some(self.call),
+            ..plan(&journey, &invocation, folder.join("boundaries"), folder.join("events")).await
+        };
+        if let Some(fault) = fault {
+            journey.forge.inject(fault);
+        }
+        (journey, invocation, plan)
     }
 }
 
 /// The plan of a process that is not stopped.
-pub async fn plan(journey: &Journey, invocation: &Invocation, call_timeout: Duration, log: PathBuf, spool: PathBuf) -> Plan {
+pub async fn plan(journey: &Journey, invocation: &Invocation, log: PathBuf, spool: PathBuf) -> Plan {
     Plan {
         function: invocation.function,
         event: invocation.event.clone(),
@@ -85,27 +109,40 @@ pub async fn plan(journey: &Journey, invocation: &Invocation, call_timeout: Dura
         forge: "gitlab".to_owned(),
         forge_url: journey.forge.url(),
         forge_token: TOKEN.to_owned(),
-        call_timeout_ms: call_timeout.as_millis() as u64,
         log,
         spool,
         halt: None,
         only: None,
+        failing_call: None,
     }
 }
 
+/// So late that each part of a function's work has enough time on a slow machine.
+pub fn stop_at() -> Instant {
+    Instant::now() + Duration::from_secs(3_600)
+}
+
+/// Limits that a slow machine keeps, and these assignments for each session.
+pub fn store_options(url: &str, session: &[String]) -> StoreOptions {
+    let mut options = StoreOptions { connect_limit: DEADLINE, ..patient(url) };
+    options.session.extend_from_slice(session);
+    options
+}
+
 /// Everything that continues by itself after a function has died.
-pub struct Recovery<'j> {
-    pub journey: &'j Journey,
-    pub invocation: &'j Invocation,
-    pub spool: &'j PathBuf,
+struct Recovery<'j> {
+    journey: &'j Journey,
+    invocation: &'j Invocation,
+    spool: &'j Path,
 }
 
 impl Recovery<'_> {
     /// Sweeps and runs rounds until nothing is left to do; returns the seconds by which the clock is then ahead.
-    pub async fn run(&self, again: bool, from_s: i64) -> i64 {
+    async fn run(&self, again: bool, from_s: i64) -> i64 {
         let mut at = from_s;
         for look in 0..LOOKS {
             at += STEP_S;
+            step(self.journey).await;
             let relay = self.runner(at).await;
             if again && look == 0 {
                 self.invoke_again(&relay).await;
@@ -122,14 +159,19 @@ impl Recovery<'_> {
             }
         }
         // A merge request that is left on the forge now belongs to no batch: one more sweep must find and close it.
-        at += STEP_S;
-        let relay = self.runner(at).await;
-        let _ = sweep::handle(&relay, json!({}), stop_at()).await.expect("a sweep always answers");
+        if self.journey.forge.merge_requests().iter().any(|found| found.state == MrState::Opened) {
+            at += STEP_S;
+            step(self.journey).await;
+            let _ = sweep::handle(&self.runner(at).await, json!({}), stop_at()).await.expect("a sweep always answers");
+        }
         at
     }
 
     async fn runner(&self, ahead_s: i64) -> Relay<GitLab, Spool> {
-        let Relay { store, forge, .. } = self.journey.runner_in(ahead_s).await;
+        let Journey { world, forge, .. } = self.journey;
+        let store = Store::new(store_options(world.url(), &[world.clock_in(ahead_s).await])).expect("a well-formed address");
+        let options = GitLabOptions { base_url: forge.url(), token: TOKEN.into(), connect_timeout: DEADLINE, call_timeout: DEADLINE };
+        let forge = GitLab::new(options).expect("a well-formed address");
         Relay { store, forge, outbound: Spool::new(self.spool, Arc::new(Turnstile::default())) }
     }
 

@@ -1,19 +1,19 @@
 //! Runs the function of a plan in its own process.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use adapters::forge::{AnyForge, ForgeKind, ForgeOptions};
 use adapters::relay::Relay;
 use lambda_http::request::from_str;
 use shared::{Store, StoreOptions};
 
+use super::cell::{stop_at, store_options};
 use super::hints;
-use super::plan::{Function, Plan, VARIABLE};
+use super::plan::{Function, Halt, Plan, VARIABLE};
 use super::spool::Spool;
 use super::turnstile::Turnstile;
 use crate::commands::{REQUESTER, principal};
-use crate::journey::stop_at;
+use crate::deadline::DEADLINE;
 
 /// Runs the function that the variable names. Without the variable it does nothing.
 ///
@@ -22,15 +22,20 @@ use crate::journey::stop_at;
 pub async fn run() {
     let Some(plan) = local::environment::variable(VARIABLE) else { return };
     let plan: Plan = serde_json::from_str(&plan).expect("a plan is made by `Plan` itself");
-    let turnstile = Arc::new(Turnstile::new(plan.halt, plan.only.clone(), &plan.log).expect("the log of boundaries can be made"));
-    let options = StoreOptions { session: plan.session.clone(), probe: Some(turnstile.clone()), ..StoreOptions::new(&plan.database_url) };
+    let turnstile = Arc::new(Turnstile::new(&plan).expect("the log of boundaries can be made"));
+    let mut options = match plan.halt {
+        // A frozen process has the limits of production, because they end its transaction and free its locks.
+        Some((_, Halt::Freeze)) => StoreOptions { session: plan.session.clone(), ..StoreOptions::new(&plan.database_url) },
+        _ => store_options(&plan.database_url, &plan.session),
+    };
+    options.probe = Some(turnstile.clone());
     let store = Store::new(options).expect("a well-formed address");
     let kind = ForgeKind::parse(&plan.forge).expect("a known forge");
     let options = ForgeOptions {
         base_url: plan.forge_url.clone(),
         token: plan.forge_token.clone(),
-        connect_timeout: Duration::from_secs(3),
-        call_timeout: Duration::from_millis(plan.call_timeout_ms),
+        connect_timeout: DEADLINE,
+        call_timeout: DEADLINE,
     };
     let forge = AnyForge::new(kind, options).expect("a well-formed address").probed(turnstile.clone());
     let relay = Relay { store, forge, outbound: Spool::new(&plan.spool, turnstile.clone()) };

@@ -7,6 +7,7 @@ pub mod answers;
 pub mod cell;
 pub mod child;
 pub mod hints;
+pub mod journal;
 pub mod matrix;
 pub mod parent;
 pub mod plan;
@@ -15,6 +16,7 @@ pub mod spool;
 pub mod story;
 pub mod turnstile;
 pub mod verdict;
+pub mod whole;
 
 pub use answers::Answer;
 pub use cell::Cell;

@@ -41,7 +41,6 @@ pub struct Plan {
     pub forge: String,
     pub forge_url: String,
     pub forge_token: String,
-    pub call_timeout_ms: u64,
     /// File for every boundary that it reaches, one per line.
     pub log: PathBuf,
     /// File for the published events, one JSON object per line.
@@ -50,4 +49,6 @@ pub struct Plan {
     pub halt: Option<(u32, Halt)>,
     /// Only boundaries with this label are counted; `None`: all.
     pub only: Option<String>,
+    /// Number of a call that fails, counted from 1. The process then pauses until its next try is due.
+    pub failing_call: Option<u32>,
 }

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use local::gitlab::{MrState, PipelinePlan};
+use local::gitlab::PipelinePlan;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::request::Request;
 
 use super::plan::Function;
 use crate::commands::{REQUESTER, grant, request, revoke};
-use crate::deadline::until;
 use crate::journey::Journey;
 
 /// Longer than every time limit of a batch.
@@ -20,13 +20,13 @@ const BRIEF: Duration = Duration::from_millis(1);
 const TEAM: &str = "access/team.yaml";
 const WRITTEN: &str = "# Ask dora before you change it.\nmembers:\n  - dora  # lead\nowner: dora\n";
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Story {
     /// `POST /requests`.
     Admit,
     /// A round opens the merge request of two requests.
     Round,
-    /// A round changes entries of one file that a team wrote: one joins, one leaves.
+    /// A round changes entries of one file that a team wrote: one joins, one leaves. The pipeline passes at once, so the round merges.
     Edited,
     /// GitLab's webhook reports that a merge request was merged.
     Webhook,
@@ -81,13 +81,10 @@ impl Story {
 
     /// Creates the state in which the function is invoked.
     pub async fn prepare(self, journey: &Journey) -> Invocation {
-        journey.forge.set_knobs(|knobs| {
-            knobs.check_step_ms = 1;
-            knobs.pipeline_appears_ms = 1;
-        });
         journey.forge.set_pipeline(match self {
             Self::Convicted => PipelinePlan::FailIfPath { substring: "bad".into(), after: BRIEF },
             Self::TimedOut | Self::Requeued => PipelinePlan::Hang,
+            Self::Edited => PipelinePlan::pass(Duration::ZERO),
             _ => PipelinePlan::pass(BRIEF),
         });
         let invoke = |function, event| Invocation { function, event, ahead_s: 0 };
@@ -108,9 +105,8 @@ impl Story {
             }
             Self::Webhook | Self::Landed => {
                 wait_for(journey, &["alice", "bob"]).await;
-                let batch = journey.claimed().await;
-                journey.armed(batch).await;
-                until_it_is(journey, MrState::Merged).await;
+                journey.claimed().await;
+                step(journey).await;
                 match self {
                     Self::Webhook => invoke(Function::Webhook, delivery(journey)),
                     _ => invoke(Function::Settle, hint(journey).await),
@@ -119,11 +115,7 @@ impl Story {
             Self::Convicted => {
                 wait_for(journey, &["bad", "good"]).await;
                 journey.claimed().await;
-                until("a failed pipeline", async || {
-                    let failed = |pipeline: &local::gitlab::PipelineView| pipeline.status == "failed";
-                    journey.forge.merge_requests()[0].pipeline.as_ref().is_some_and(failed).then_some(())
-                })
-                .await;
+                step(journey).await;
                 invoke(Function::Settle, hint(journey).await)
             }
             Self::TimedOut => {
@@ -143,6 +135,7 @@ impl Story {
                 let body = json!({ "subject_id": "alice", "target_key": "db", "action": "grant", "expires_at": expires });
                 journey.world.admitted(request(&body)).await;
                 let batch = journey.claimed().await;
+                step(journey).await;
                 journey.settle_until(batch, adapters::settlement::Progress::Succeeded).await;
                 leave_an_orphan(journey).await;
                 Invocation { ahead_s: THREE_DAYS_LATER_S, ..invoke(Function::Sweep, json!({})) }
@@ -205,8 +198,9 @@ async fn wait_for(journey: &Journey, subjects: &[&str]) {
     }
 }
 
-async fn until_it_is(journey: &Journey, state: MrState) {
-    until("the state of the merge request", async || (journey.forge.merge_requests()[0].state == state).then_some(())).await;
+/// Lets the pipelines end, and the armed merge requests merge.
+pub async fn step(journey: &Journey) {
+    journey.forge.step().await.expect("the stand-in can use its repository");
 }
 
 /// The event for `settle` about the only batch.
@@ -254,7 +248,7 @@ async fn leave_an_orphan(journey: &Journey) {
     journey.forge.push_as("muster-bot", &branch, &[("access/old", Some("x"))], "left over").await.expect("a push");
     let url = format!("{}/api/v4/projects/7/merge_requests", journey.forge.url());
     let body = json!({ "source_branch": branch, "target_branch": "main", "title": "left over" });
-    let client = reqwest::Client::new();
+    let client = reqwest::Client::builder().tls_certs_only([]).build().expect("a client for plain HTTP");
     let answer = client.post(url).header("PRIVATE-TOKEN", crate::journey::TOKEN).json(&body).send().await.expect("an answer");
     assert_eq!(answer.status(), 201);
 }

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use local::gitlab::MrState;
+use serde::{Deserialize, Serialize};
 
 use super::spool::events;
 use super::story::Story;
 use crate::journey::Journey;
 
 /// One sentence for each breach; all lists are empty if there are none.
-#[derive(Debug, Default, Clone, PartialEq, Eq)]
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
     /// Something did not end.
     pub stuck: Vec<String>,

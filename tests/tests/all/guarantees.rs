@@ -116,6 +116,7 @@ fn counts(mutants: &[Mutant]) -> String {
     let _ =
         writeln!(text, "| mutants that a test must kill, and those that no test can tell from the original | {killed} and {equivalent} |");
     let _ = write!(text, "\nThe runs that last for minutes ended, when they were last run whole, with:\n\n```\n{RUNS}```\n");
+    text += "\nThe result of the last `make crash-matrix` is in [CRASH_MATRIX.md](CRASH_MATRIX.md).\n";
     text
 }
 

@@ -1,7 +1,5 @@
 //! A frozen function that continues long after its batch has ended.
 
-use std::time::Duration;
-
 use local::gitlab::{MrState, PipelinePlan, PipelineStatus};
 use muster_tests::crash::cell::plan;
 use muster_tests::crash::parent::{self, End};
@@ -20,7 +18,7 @@ async fn comes_back_to_nothing(label: &str) {
     let (log, spool) = (folder.path().join("boundaries"), folder.path().join("events"));
     let invocation = Story::Round.prepare(&journey).await;
     journey.forge.set_pipeline(PipelinePlan::Hang);
-    let plan = plan(&journey, &invocation, Duration::from_secs(15), log, spool).await;
+    let plan = plan(&journey, &invocation, log, spool).await;
     let plan = Plan { halt: Some((1, Halt::Freeze)), only: Some(label.to_owned()), ..plan };
     let frozen = parent::start(&plan);
     parent::until_frozen(&frozen).await;

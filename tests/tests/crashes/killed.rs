@@ -1,6 +1,9 @@
 //! Functions as real processes, killed in the middle of their work.
 
-use muster_tests::crash::matrix::{cells, counted, faulty, run, whole};
+use muster_tests::crash::journal::{self, Journal};
+use muster_tests::crash::matrix::{Row, Task, cells, faulty, good, run};
+use muster_tests::crash::verdict::Verdict;
+use muster_tests::crash::whole::Run;
 use muster_tests::crash::{Answer, Story, child, report};
 
 /// Cells of each story in each run of the tests; `make crash-matrix` runs all.
@@ -12,28 +15,24 @@ async fn the_process_that_is_killed() {
     child::run().await;
 }
 
+async fn passed(task: &Task) -> Row {
+    let row = run(task).await;
+    assert_eq!(report::breaches(&row), "");
+    row
+}
+
 async fn is_survived(story: Story) {
-    let good = counted(story, Answer::Ok, 0).await;
-    assert_eq!(report::breaches(&good), "");
+    let good = passed(&good(story)).await;
     let all = cells(&good);
-    assert!(all.len() >= KILLED, "{:?}", good.outcome.boundaries);
+    assert!(all.len() >= KILLED, "{:?}", good.boundaries);
     for cell in all.iter().skip(all.len() / KILLED / 2).step_by(all.len() / KILLED) {
-        let row = run(*cell).await;
-        assert_eq!(report::breaches(&row), "");
+        passed(cell).await;
     }
-    // The answer to a call in the middle is lost, and then the process dies. A run may need fewer calls than the
-    // counted one, which repeats a call that the forge is not ready for. Then an earlier call is taken.
-    let calls = faulty(&good).into_iter().filter(|(answer, _)| *answer == Answer::Lost).collect::<Vec<_>>();
-    for (answer, call) in calls.iter().take(calls.len() / 2 + 1).rev() {
-        let course = counted(story, *answer, *call).await;
-        assert_eq!(report::breaches(&course), "");
-        if let Some(cell) = cells(&course).first() {
-            let row = run(*cell).await;
-            assert_eq!(report::breaches(&row), "");
-            return;
-        }
+    // The answer to a call in the middle is lost, and then the process dies.
+    let lost: Vec<Task> = faulty(&good).into_iter().filter(|task| task.cell.answer == Answer::Lost).collect();
+    if let Some(course) = lost.get(lost.len() / 2) {
+        passed(&cells(&passed(course).await)[0]).await;
     }
-    assert!(calls.is_empty(), "no run of {} reached its first call", story.name());
 }
 
 #[tokio::test]
@@ -81,27 +80,54 @@ async fn an_expiry_is_completed_after_a_crash_of_the_sweep() {
     is_survived(Story::Expired).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "minutes: `make crash-matrix`"]
-async fn the_whole_crash_matrix() {
-    let number = |name: &str| local::environment::variable(name).and_then(|text| text.parse().ok());
+#[test]
+fn a_resumed_run_skips_only_passed_cells_and_forgets_no_breach() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = folder.path().join("journal");
+    let boundaries = ["a", "b", "c", "d"].map(String::from).to_vec();
+    let course = Row { cell: good(Story::Round).cell, boundaries, verdict: Verdict::default(), unmet: None, tries: 1 };
+    let tasks = cells(&course);
+    let clean = |at: usize| Row { cell: tasks[at].cell, boundaries: tasks[at].path.clone(), ..course.clone() };
+    let broken = Row { verdict: Verdict { lost: vec!["a request".into()], ..Verdict::default() }, ..clean(1) };
+    let mut first = Journal::open(&path);
+    for row in [course.clone(), clean(0), broken.clone(), Row { unmet: Some("another path".into()), ..clean(2) }, clean(3)] {
+        first.keep(row);
+    }
+    // The run is killed while it writes its last line.
+    let written = std::fs::read(&path).expect("a journal");
+    std::fs::write(&path, &written[..written.len() - 9]).expect("a shorter journal");
+
+    let mut second = Journal::open(&path);
+    assert_eq!(tasks.iter().map(|task| second.passed(task)).collect::<Vec<_>>(), [Some(clean(0)), None, None, None]);
+    assert_eq!(second.passed(&good(Story::Round)), None, "the course of a cell that was not met is counted again");
+    assert_eq!(second.passed(&Task { path: vec!["z".into()], ..tasks[0].clone() }), None);
+    assert_eq!([3, 2, 1].map(|at| second.keep(clean(at))), [clean(3), clean(2), broken]);
+
+    let third = Journal::open(&path);
+    assert_eq!(tasks.iter().map(|task| third.passed(task).is_some()).collect::<Vec<_>>(), [true, false, true, true]);
+}
+
+#[test]
+#[ignore = "long: `make crash-matrix`"]
+fn the_whole_crash_matrix() {
+    let number = |name: &str| {
+        let text = local::environment::variable(name)?;
+        Some(text.parse::<std::num::NonZero<usize>>().unwrap_or_else(|_| panic!("{name} is {text:?}, not a number above 0")).get())
+    };
     let (parallel, every) = (number("CRASH_PARALLEL").unwrap_or(8), number("CRASH_EVERY").unwrap_or(1));
     let named = local::environment::variable("CRASH_STORIES");
     let stories: Vec<Story> =
         Story::ALL.into_iter().filter(|story| named.as_ref().is_none_or(|named| format!("{story:?}") == *named)).collect();
-    let rows = whole(&stories, parallel, every, |row| eprint!("{}", progress(row))).await;
-    let page = report::page(&rows, every);
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/CRASH_MATRIX.md");
-    if named.is_none() {
-        std::fs::write(path, &page).expect("docs/CRASH_MATRIX.md can be written");
+    assert!(!stories.is_empty(), "CRASH_STORIES must be one of {:?}", Story::ALL);
+    let journal = journal::of_this_program();
+    eprintln!("results: {}", journal.display());
+    let rows = Run { journal: Journal::open(&journal), parallel, every }.of(&stories);
+    if named.is_none() && every == 1 {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/CRASH_MATRIX.md");
+        std::fs::write(path, report::page(&rows)).expect("docs/CRASH_MATRIX.md can be written");
     }
     let (summary, is_well) = report::summary(&rows);
     println!("\n{}\n{}{summary}", report::table(&rows), rows.iter().map(report::breaches).collect::<String>());
     // Exits here, so that the summary is the last line.
     std::process::exit(i32::from(!is_well));
-}
-
-fn progress(row: &muster_tests::crash::matrix::Row) -> String {
-    let breaches = report::breaches(row);
-    if breaches.is_empty() { ".".into() } else { format!("\n{breaches}") }
 }

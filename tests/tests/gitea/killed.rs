@@ -9,7 +9,6 @@ use local::gitea::User;
 use muster_tests::crash::parent::{self, End};
 use muster_tests::crash::turnstile::FORGE;
 use muster_tests::crash::{Function, Halt, Plan, child};
-use muster_tests::deadline::DEADLINE;
 use serde_json::{Value, json};
 
 use crate::site::{CLOSE_CALL, MERGE_CALL, Site, UNCERTAIN_S, order};
@@ -59,11 +58,11 @@ impl Victim {
             forge: ForgeKind::Gitea.key().to_owned(),
             forge_url: gitea.url().to_owned(),
             forge_token: gitea.token(User::Muster).to_owned(),
-            call_timeout_ms: DEADLINE.as_millis() as u64,
             log: folder.path().join("boundaries"),
             spool: folder.path().join("events"),
             halt: occurrence.map(|at| (at, Halt::Kill)),
             only: label.clone(),
+            failing_call: None,
         };
         let end = parent::run(&plan).await;
         println!("{:?}, {label:?} {occurrence:?}: {end:?}", self.function);

@@ -74,7 +74,11 @@ impl Client {
 
     async fn http(&self, call: &'static str) -> Result<&reqwest::Client, ForgeError> {
         let build = async || {
-            reqwest::Client::builder()
+            let builder = reqwest::Client::builder();
+            // Plain HTTP to this machine needs no root certificates, so they are not read.
+            let is_local = self.base.scheme() == "http" && self.base.host_str() == Some("127.0.0.1");
+            let builder = if is_local { builder.tls_certs_only([]) } else { builder };
+            builder
                 .user_agent(USER_AGENT)
                 .connect_timeout(self.connect_timeout)
                 .timeout(self.call_timeout)
