@@ -9,7 +9,7 @@ use adapters::relay::Relay;
 use local::gitlab::MrState;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use shared::{Store, StoreOptions};
+use shared::StoreOptions;
 
 use super::answers::Answer;
 use super::hints;
@@ -169,7 +169,8 @@ impl Recovery<'_> {
 
     async fn runner(&self, ahead_s: i64) -> Relay<GitLab, Spool> {
         let Journey { world, forge, .. } = self.journey;
-        let store = Store::new(store_options(world.url(), &[world.clock_in(ahead_s).await])).expect("a well-formed address");
+        let clock = world.clock_in(ahead_s).await;
+        let store = world.store_with(|options| *options = store_options(world.url(), &[clock]));
         let options = GitLabOptions { base_url: forge.url(), token: TOKEN.into(), connect_timeout: DEADLINE, call_timeout: DEADLINE };
         let forge = GitLab::new(options).expect("a well-formed address");
         Relay { store, forge, outbound: Spool::new(self.spool, Arc::new(Turnstile::default())) }
