@@ -468,6 +468,13 @@ paths:
                          requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
+                freeze_windows:
+                  description: >-
+                    For `set_partition`: the parts of each week in which rounds claim only revokes, such as `Fri 16:00-Mon 08:00`,
+                    `Sat-Sun` or `Mon-Fri 18:00-08:00`. They replace the present windows, and null removes them.
+                  type: [array, string, "null"]
+                  items: { type: string }
+                freeze_time_zone: { type: [string, "null"], description: "For `set_partition`: the zone of the windows, such as `Europe/Berlin`." }
             examples:
               pause: { value: { action: pause, partition: default, reason: change freeze } }
               round: { value: { action: round, partition: default, dry_run: true } }
@@ -777,6 +784,9 @@ components:
       anyOf: [{ $ref: "#/components/schemas/Time" }, { type: "null" }]
     TextOrNull:
       type: [string, "null"]
+    Explanation:
+      description: What `code` means, or `fail_code` while a batch is failing, in a sentence for people. Omitted if there is no code.
+      type: string
     Action:
       enum: [grant, revoke]
     RequestStatus:
@@ -980,6 +990,7 @@ components:
         code:
           description: Reason for the status, if it needs one.
           $ref: "#/components/schemas/TextOrNull"
+        explanation: { $ref: "#/components/schemas/Explanation" }
         message: { $ref: "#/components/schemas/TextOrNull" }
         withdraw_requested: { type: boolean }
         withdraw_requested_at: { $ref: "#/components/schemas/TimeOrNull" }
@@ -989,6 +1000,10 @@ components:
             Empty when Muster no longer keeps the change.
           type: array
           items: { type: string }
+        attributes:
+          description: Role and other data that a grant asks for. Not in lists. Omitted if there are none, or Muster no longer keeps them.
+          type: object
+          additionalProperties: true
         waits:
           description: Why a WAITING or IN_BATCH request waits. Not in lists.
           type: object
@@ -1000,9 +1015,9 @@ components:
                 into the next one. `pipeline`: the request's own batch is in progress. `paused`: an operator paused the partition.
                 `people`: the merge request lacks an approval, or has an open thread. `target_red`: the pipeline of the target
                 branch itself fails. `division`: a batch failed, and smaller batches find the request at fault. `failing_batch`:
-                Muster is withdrawing the previous batch. `forge_away`: the forge does not answer, or limits the calls. `operator`: a
-                batch is BLOCKED until an operator acts.
-              enum: [next_round, batch_before, pipeline, paused, people, target_red, division, failing_batch, forge_away, operator]
+                Muster is withdrawing the previous batch. `forge_away`: the forge does not answer, limits the calls, or refuses
+                the commit. `operator`: a batch is BLOCKED until an operator acts. `frozen`: the partition is in a freeze window.
+              enum: [next_round, batch_before, pipeline, paused, people, target_red, division, failing_batch, forge_away, operator, frozen]
             reason: { type: string }
             about_s:
               description: Estimated seconds until the merge, from the last batches of the partition; null if there is no estimate.
@@ -1080,6 +1095,7 @@ components:
         code:
           description: Why the batch ended or is BLOCKED.
           $ref: "#/components/schemas/TextOrNull"
+        explanation: { $ref: "#/components/schemas/Explanation" }
         message: { $ref: "#/components/schemas/TextOrNull" }
         created_at: { $ref: "#/components/schemas/Time" }
         updated_at: { $ref: "#/components/schemas/Time" }
@@ -1143,6 +1159,10 @@ components:
                       progress_age_s: { type: integer }
                       fail_code: { $ref: "#/components/schemas/TextOrNull" }
                       code: { $ref: "#/components/schemas/TextOrNull" }
+                      explanation: { $ref: "#/components/schemas/Explanation" }
+                      cannot_open:
+                        description: The last attempt to make its commit and open its merge request has failed. Otherwise omitted.
+                        const: true
                       merge_request: { $ref: "#/components/schemas/MergeRequestOrNull" }
                   - type: "null"
               paused:
@@ -1155,6 +1175,14 @@ components:
                       until: { $ref: "#/components/schemas/TimeOrNull" }
                       except: { const: revokes, description: Rounds still claim revokes. }
                   - type: "null"
+              frozen:
+                description: The freeze that is in force, during which rounds claim only revokes. Otherwise omitted.
+                type: object
+                required: [since, until, until_local]
+                properties:
+                  since: { $ref: "#/components/schemas/Time" }
+                  until: { $ref: "#/components/schemas/Time" }
+                  until_local: { type: string, description: "The end for people, such as `Mon 2027-01-04 08:00 Europe/Berlin`." }
               closed_at: { $ref: "#/components/schemas/TimeOrNull" }
         outbox:
           description: Effects that Muster has not performed yet.

@@ -1791,6 +1791,13 @@
   replacement: "false"
   killers: [revokes::a_pause_except_for_revokes_claims_only_revokes]
 
+- id: R-claim-frozen
+  what: "of a frozen partition only revokes are claimed"
+  file: shared/src/transactions/claim.rs
+  text: "pause.or(frozen.map(|frozen| frozen.reason()))"
+  replacement: "pause.or(frozen.and(None))"
+  killers: [freezes::a_claim_takes_only_revokes_from_the_first_to_the_last_second_of_a_window]
+
 - id: S-revoke-urgent
   what: "a revoke of a failed batch is claimed next"
   statement: members.requeue_suspect_claimed_rows

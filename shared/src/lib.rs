@@ -4,11 +4,13 @@
 //! effect is an outbox row, written in the transaction that causes it.
 
 pub mod audit;
+pub mod codes;
 mod columns;
 pub mod decide;
 mod dialect;
 pub mod error;
 pub mod forge_words;
+pub mod freeze;
 pub mod hot_row;
 pub mod ids;
 pub mod layout;

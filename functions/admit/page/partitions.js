@@ -6,6 +6,7 @@ function stateOf(partition) {
   if (partition.closed_at) return ["closed", "none"];
   if (partition.active_batch?.status === "BLOCKED") return ["blocked", "bad"];
   if (partition.paused) return ["paused", "wait"];
+  if (partition.frozen) return ["frozen", "wait"];
   if (partition.active_batch) return ["running", "run"];
   return partition.waiting > 0 ? ["waiting for a round", "wait"] : ["idle", "good"];
 }
@@ -15,11 +16,12 @@ function activeBatch(batch) {
   if (!batch) return null;
   const link = element("a", { href: `#/batch/${batch.batch_id}` }, `Batch ${batch.batch_id}`);
   const merge = mergeRequestLink(batch.merge_request);
-  const step = batch.fail_code ? `it is being withdrawn (${batch.fail_code})` : stepInWords(batch.step, batch.merge_request);
+  const step = batch.fail_code ? `it is being withdrawn, because ${batch.explanation ?? batch.fail_code}` : stepInWords(batch.step, batch.merge_request);
   return [
     element("p", {}, link, batch.status !== "BLOCKED" && `: ${step}`, merge && ", ", merge),
     element("p", { class: "quiet" }, `Claimed ${duration(batch.age_s)} ago, last progress ${duration(batch.progress_age_s)} ago`),
-    batch.status === "BLOCKED" && element("p", { class: "bad" }, `Blocked: ${batch.code ?? "see the batch"}. It waits for an operator.`),
+    batch.status === "BLOCKED" && element("p", { class: "bad" }, `Blocked: ${reasonOf(batch) ?? "see the batch"}. It waits for an operator.`),
+    batch.status !== "BLOCKED" && batch.cannot_open && element("p", { class: "bad" }, "The forge refuses the batch or does not answer. Muster tries again."),
   ];
 }
 
@@ -37,6 +39,8 @@ function partitionCard(partition, recent) {
     activeBatch(partition.active_batch),
     element("p", {}, waits),
     paused && element("p", { class: "wait" }, `Paused by ${paused.by}`, paused.until && [" until ", time(paused.until)], `: ${paused.reason}`),
+    partition.frozen && element("p", { class: "wait" }, `Frozen until ${partition.frozen.until_local}. Only revokes are merged.`),
+    partition.revokes.failed > 0 && element("p", { class: "bad" }, `Failed revokes: ${partition.revokes.failed}. Their accesses still exist.`),
     recent.length > 0 && element("ul", { class: "strip", "aria-label": "Last batches, newest first" }, recent.map(batchMark)));
 }
 

@@ -6,7 +6,7 @@ function batchTable(batches) {
   if (batches.length === 0) return element("p", {}, "There are no batches yet.");
   const rows = batches.map((batch) => [
     element("a", { href: `#/batch/${batch.batch_id}` }, batch.batch_id), label(BATCH_STATES, batch.status), batch.member_count,
-    time(batch.created_at), duration(between(batch.created_at, batch.settled_at)), mergeRequestLink(batch.merge_request), batch.message ?? batch.code,
+    time(batch.created_at), duration(between(batch.created_at, batch.settled_at)), mergeRequestLink(batch.merge_request), reasonOf(batch),
   ]);
   return table(["Batch", "State", "Requests", "Claimed", "Took", "Link", "Reason"], rows, "Batches");
 }
@@ -31,13 +31,13 @@ async function batchView(id) {
   return element("section", {}, element("h1", {}, `Batch ${batch.batch_id} `, label(BATCH_STATES, batch.status)),
     element("div", { class: "card" }, factList([
       ["Partition", element("a", { href: `#/partition/${batch.partition}` }, batch.partition)], [forgeWords(batch.merge_request).title, mergeRequestLink(batch.merge_request)],
-      ["Requests", batch.member_count], ["Started by", batch.requested_by === batch.trigger ? batch.trigger.replaceAll("_", " ") : `${batch.requested_by}, ${batch.trigger.replaceAll("_", " ")}`], ["Branch", batch.branch], ["Reason", batch.message ?? batch.code],
+      ["Requests", batch.member_count], ["Started by", batch.requested_by === batch.trigger ? batch.trigger.replaceAll("_", " ") : `${batch.requested_by}, ${batch.trigger.replaceAll("_", " ")}`], ["Branch", batch.branch], ["Reason", reasonOf(batch)],
     ])),
     element("h2", {}, "What happened"),
     timeline([
       [batch.created_at, `Claimed ${batch.member_count} requests`, "run"],
       [isActive && batch.progress_at, `Now ${stepInWords(batch.step, batch.merge_request)}`, colour],
-      [batch.settled_at, `Ended: ${text}`, colour, batch.code],
+      [batch.settled_at, `Ended: ${text}`, colour, batch.explanation ?? batch.code],
       [batch.late_merged_at, "Merged after it had failed", "good"],
     ]),
     element("h2", {}, "Requests"),
@@ -50,7 +50,7 @@ async function requestView(id) {
   const batch = request.batch_id ? await read(`batches/${request.batch_id}`) : null;
   const [text, colour] = REQUEST_STATES[request.status] ?? [request.status, "none"];
   return element("section", {}, element("h1", {}, `${request.action} ${request.subject_id} on ${request.target_key} `, label(REQUEST_STATES, request.status)),
-    request.message && element("p", { class: "notice" }, request.message),
+    request.message && element("p", { class: "notice" }, reasonOf(request)),
     request.next && element("p", {}, `What you can do: ${request.next}.`),
     element("div", { class: "card" }, factList([
       ["Requested by", request.requested_by], ["Approval", request.approval_ref], ["Partition", element("a", { href: `#/partition/${request.partition}` }, request.partition)],
@@ -63,7 +63,7 @@ async function requestView(id) {
       [batch?.created_at, `Claimed by batch ${request.batch_id}`, "run", element("a", { href: `#/batch/${request.batch_id}` }, "Show the batch")],
       [request.status === "IN_BATCH" && batch?.progress_at, `Now ${stepInWords(batch?.step ?? "", request.merge_request)}`, "run"],
       [request.withdraw_requested_at, "The requester asked to withdraw it", "wait"],
-      [request.settled_at, `Ended: ${text}`, colour, request.code],
+      [request.settled_at, `Ended: ${text}`, colour, request.explanation ?? request.code],
     ]),
     request.waits && element("p", {}, `It waits: ${request.waits.reason}${request.waits.about_s === null ? "" : `, about ${duration(request.waits.about_s)}`}.`));
 }
@@ -72,7 +72,7 @@ async function requestView(id) {
 async function findView(query) {
   const filter = { subject: query.get("subject"), target: query.get("target"), status: query.get("status"), cursor: query.get("cursor") };
   const { requests, next_cursor } = await read("requests", filter);
-  const rows = requests.map((/** @type {any} */ one) => [change(one), label(REQUEST_STATES, one.status), time(one.created_at), duration(between(one.created_at, one.settled_at)), mergeRequestLink(one.merge_request), one.message ?? one.code]);
+  const rows = requests.map((/** @type {any} */ one) => [change(one), label(REQUEST_STATES, one.status), time(one.created_at), duration(between(one.created_at, one.settled_at)), mergeRequestLink(one.merge_request), reasonOf(one)]);
   const told = [filter.subject && `person ${filter.subject}`, filter.target && `target ${filter.target}`, filter.status && (REQUEST_STATES[filter.status]?.[0] ?? filter.status)].filter(Boolean);
   const next = new URLSearchParams(query);
   next.set("cursor", next_cursor ?? "");

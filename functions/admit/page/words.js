@@ -64,6 +64,16 @@ function label(states, state) {
 }
 
 /**
+ * Why a request or a batch is in its state: the server's sentence for its code, and the details.
+ * @param {any} one
+ * @returns {string | null}
+ */
+function reasonOf(one) {
+  const details = one.message ?? one.code ?? one.fail_code ?? null;
+  return one.explanation ? `${one.explanation} (${details})` : details;
+}
+
+/**
  * The forge's word and number sign, found from the address of a merge request.
  * @param {{url: string | null} | null} mergeRequest
  * @returns {{noun: string, title: string, sign: string}}

@@ -4,12 +4,14 @@ use adapters::problem::Problem;
 use lambda_http::http::{Response, StatusCode};
 use lambda_http::{Body, Request};
 use serde_json::json;
+use shared::decide::words::asked;
 use shared::ids::{OperationId, SubjectId, TargetKey};
-use shared::read::plan::asked;
+use shared::layout::attributes::attributes;
+use shared::read::changes::changes;
 use shared::read::requests::{self as read, RequestFilter, RequestView};
 use shared::read::view::{Listed, Page};
 use shared::read::waits::waits_for;
-use shared::state::OperationStatus;
+use shared::state::{Action, OperationStatus};
 use shared::transactions::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 
 use crate::caller::Caller;
@@ -75,7 +77,10 @@ async fn own(state: &AdmitState, caller: &Caller, id: &str) -> Result<OperationI
 async fn current(state: &AdmitState, operation: &OperationId) -> Result<RequestView, Problem> {
     let request = read::request(&state.store, operation).await.map_err(|error| problems::store(&error))?;
     let mut request = request.ok_or_else(|| problems::not_found(&format!("request {operation}")))?;
-    request.changes = Some(asked(&state.store, operation).await.map_err(|error| problems::store(&error))?);
+    let change = changes(&state.store, &[operation]).await.map_err(|error| problems::store(&error))?.pop().map(|(_, change)| change);
+    request.changes = Some(asked(&change));
+    let granted = change.filter(|_| request.action == Action::Grant);
+    request.attributes = granted.and_then(|change| attributes(&change, request.subject_id.as_str(), request.target_key.as_str()));
     request.waits = waits_for(&state.store, &request).await.map_err(|error| problems::store(&error))?;
     Ok(request)
 }

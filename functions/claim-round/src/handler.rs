@@ -16,7 +16,8 @@ use serde_json::Value;
 use shared::StoreError;
 use shared::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
 use shared::read::batch;
-use shared::read::waiting::{Prospect, open_partitions, prospect};
+use shared::read::freeze::prospect;
+use shared::read::waiting::{Prospect, open_partitions};
 use shared::state::Trigger;
 use shared::transactions::claim::{Claim, ClaimOutcome};
 

@@ -58,6 +58,10 @@ fn without_markdown(text: &str) -> String {
 fn sentence(event: &Value, escape: impl Fn(&str) -> String) -> String {
     let text = |name: &str| escape(&event[name].as_str().unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" "));
     let after = |mark: &str, name: &str| if text(name).is_empty() { String::new() } else { format!("{mark}{}", text(name)) };
+    let why = match text("explanation") {
+        explanation if explanation.is_empty() => after(": ", "reason"),
+        explanation => format!(": {explanation} ({})", text("reason")),
+    };
     let (subject, target, status) = (text("subject_id"), text("target_key"), text("status"));
     let news = match (event["type"].as_str().unwrap_or_default(), event["action"].as_str().unwrap_or_default()) {
         ("request.merged", "revoke") => format!("{subject} no longer has access to {target}"),
@@ -65,9 +69,9 @@ fn sentence(event: &Value, escape: impl Fn(&str) -> String) -> String {
         ("request.admitted", "revoke") => format!("{subject} is to lose access to {target}"),
         ("request.admitted", _) => format!("{subject} is to get access to {target}"),
         (kind, action) if kind.starts_with("request.") => format!("The {} of {target} for {subject} is {status}", escape(action)),
-        (_, _) => return format!("Batch {} of {} is {status}{}.", text("batch_id"), text("partition"), after(": ", "reason")),
+        (_, _) => return format!("Batch {} of {} is {status}{why}.", text("batch_id"), text("partition")),
     };
-    format!("{news}{}{}.", after(", requested by ", "requested_by"), after(": ", "reason"))
+    format!("{news}{}{why}.", after(", requested by ", "requested_by"))
 }
 
 #[cfg(test)]
@@ -106,7 +110,10 @@ mod tests {
         assert_eq!(said(request("request.admitted", "grant")), "ann is to get access to db.");
         let blocked = json!({ "type": "batch.blocked", "batch_id": "7", "partition": "default", "status": "BLOCKED",
             "requested_by": "schedule", "reason": "a foreign commit" });
-        assert_eq!(said(blocked), "Batch 7 of default is BLOCKED: a foreign commit.");
+        assert_eq!(said(blocked.clone()), "Batch 7 of default is BLOCKED: a foreign commit.");
+        let mut explained = blocked;
+        (explained["reason"], explained["explanation"]) = (json!("foreign_head"), json!("somebody pushed"));
+        assert_eq!(said(explained), "Batch 7 of default is BLOCKED: somebody pushed (foreign_head).");
     }
 
     #[test]

@@ -167,8 +167,9 @@ pub(crate) fn explain(refusal: &SettleOutcome, batch: BatchId, state: &Value, is
             let status = now.status().unwrap_or("gone");
             let reason = match now.fail_code() {
                 Some(code) if status == BatchStatus::Running.name() || status == BatchStatus::Blocked.name() => {
+                    let why = shared::codes::sentence(Some(code)).map(|sentence| format!(": {sentence}")).unwrap_or_default();
                     format!(
-                        "batch {batch} is already failing (code {code}); wait until the sweep has ended it. If forge and Git contradict \
+                        "batch {batch} is already failing (code {code}){why}; wait until the sweep has ended it. If forge and Git contradict \
                          each other (see why), check the target branch, then abort or requeue the batch with \"{NOT_MERGED}\": true"
                     )
                 }

@@ -1,4 +1,4 @@
-//! doctor: checks on the live database, queue and forge everything that Muster depends on. Writes nothing.
+//! doctor: checks on the live database, queue and forge everything that Muster depends on, and finds stalled work. Writes nothing.
 
 use std::time::{Duration, Instant};
 
@@ -13,6 +13,7 @@ use shared::read::spellings::being_forgotten;
 
 use crate::answer::Answer;
 use crate::fields::Fields;
+use crate::stalls;
 
 /// Time for one partition's preflight: a hanging forge must not hide the other answers.
 const PREFLIGHT_LIMIT: Duration = Duration::from_secs(15);
@@ -35,13 +36,17 @@ pub async fn examine<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fie
             checks.extend(if Instant::now() < stop_at { preflight(&relay.forge, partition).await } else { vec![unasked(partition)] });
         }
     }
-    let wrong: Vec<&Check> = checks.iter().filter(|check| check.is_wrong()).collect();
-    for check in &wrong {
+    for check in checks.iter().filter(|check| check.is_wrong()) {
         tracing::error!(event = "alarm", alarm = "precondition_broken", check = check.name, problem = check.problem);
     }
+    // These come after the log lines: stalled work has its own alarms, and the forge's words may contain a name.
+    if !checks.iter().any(|check| check.name.starts_with("schema.") && check.is_wrong()) {
+        checks.extend(stalls::examine(&relay.store).await?);
+    }
+    let wrong = checks.iter().filter(|check| check.is_wrong()).count();
     let found = json!({
-        "healthy": wrong.is_empty(),
-        "wrong": wrong.len(),
+        "healthy": wrong == 0,
+        "wrong": wrong,
         "unseen": checks.iter().filter(|check| check.ok.is_none()).count(),
         "checks": sorted(&checks),
     });

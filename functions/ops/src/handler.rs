@@ -23,6 +23,7 @@ mod plan;
 mod recover;
 mod reopen;
 mod retention;
+mod stalls;
 mod targets;
 mod why;
 

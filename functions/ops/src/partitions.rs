@@ -7,6 +7,7 @@ use adapters::outbound::Outbound;
 use adapters::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::freeze::FreezeWish;
 use shared::ids::PartitionKey;
 use shared::layout::Listing;
 use shared::moment::Moment;
@@ -80,9 +81,19 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         places: listing(fields, "places", Listing::of_places),
         allowed_prefixes: fields.texts("allowed_prefixes"),
         message_template: fields.text("message_template"),
+        freeze: FreezeWish { windows: freeze_windows(fields), time_zone: fields.text("freeze_time_zone") },
         limits,
         project_id: None,
         closed: fields.flag("closed"),
+    }
+}
+
+/// One text, or a list of texts. `null` and an empty list remove the windows.
+fn freeze_windows(fields: &mut Fields) -> Option<Vec<String>> {
+    match fields.value_or_null("freeze_windows")? {
+        Value::Null => Some(Vec::new()),
+        Value::String(text) => Some(vec![text]),
+        other => serde_json::from_value(other).map_err(|_| fields.wrong("freeze_windows is neither a text nor a list of texts")).ok(),
     }
 }
 

@@ -58,6 +58,7 @@ fn shown(plan: &Plan, members: &Members, changes: Value) -> Value {
     json!({
         "partition": plan.partition.key,
         "outcome": outcome(plan),
+        "frozen": plan.frozen,
         "batch_id": plan.holder,
         "suspect_of": plan.seen.chosen.suspect_of.map(|batch| batch.to_string()),
         "waiting": plan.seen.candidates.len(),
@@ -75,6 +76,8 @@ fn outcome(plan: &Plan) -> &'static str {
         "slot_occupied"
     } else if plan.seen.chosen.members.is_empty() {
         "nothing_to_claim"
+    } else if plan.frozen.is_some() && !plan.passes_freeze {
+        "paused"
     } else if plan.is_held_back() {
         "held_back"
     } else {

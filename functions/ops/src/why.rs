@@ -84,14 +84,8 @@ impl Why {
     }
 }
 
-/// `code: message`, as far as both are known.
 fn cause_of(code: Option<&str>, message: Option<&str>) -> String {
-    match (code, message) {
-        (Some(code), Some(message)) if message.starts_with(code) => message.to_owned(),
-        (Some(code), Some(message)) => format!("{code}: {message}"),
-        (Some(one), None) | (None, Some(one)) => one.to_owned(),
-        (None, None) => "no reason was recorded".to_owned(),
-    }
+    shared::codes::explained(code, message).unwrap_or_else(|| "no reason was recorded".to_owned())
 }
 
 /// The merge request of a batch; `None` if the forge does not answer in time.

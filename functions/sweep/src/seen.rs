@@ -21,10 +21,11 @@ pub(crate) async fn tell(store: &Store) -> Result<(), StoreError> {
             event = "partition_seen",
             partition = partition.partition,
             waiting = partition.waiting,
-            oldest_waiting_s = partition.oldest_waiting_age_s.unwrap_or(0),
+            oldest_waiting_s = partition.longest_wait_s,
             oldest_active_s = partition.active_batch.as_ref().map_or(0, |batch| batch.age_s),
             blocked = u64::from(partition.active_batch.as_ref().is_some_and(|batch| batch.status == BatchStatus::Blocked)),
             paused = partition.paused.is_some(),
+            frozen = partition.frozen.is_some(),
         );
         if let Some(batch) = &partition.active_batch {
             tracing::info!(event = "batch_seen", partition = partition.partition, batch = %batch.batch_id, step = batch.step, step_age_s = batch.progress_age_s);

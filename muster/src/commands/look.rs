@@ -5,6 +5,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 use shared::forge_words::ForgeWords;
 
+use super::trouble::{notes, reason};
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::moment::{age, ago};
@@ -88,31 +89,23 @@ pub async fn show(client: &Client, show: &Show, screen: &Screen) -> Result<(), F
         screen.answer(&batch, |screen| show_batch(&batch, screen));
     } else {
         let request = client.call(Call::get(format!("/requests/{}", encoded(&show.id)))).await?;
-        let attributes = if screen.is_json() { None } else { attributes(client, &request).await };
-        screen.answer(&request, |screen| show_request(&request, attributes, screen));
+        screen.answer(&request, |screen| show_request(&request, screen));
     }
     Ok(())
 }
 
-/// The role and the other attributes of a grant. The API has them only while the grant is in force.
-async fn attributes(client: &Client, request: &Value) -> Option<String> {
-    let filters = [("subject", given(&request["subject_id"])), ("target", given(&request["target_key"]))];
-    let access = pages(client, "/accesses", "accesses", &filters, 1).await.ok()?.pop()?;
-    Some(admit::csv::words(&access["attributes"])).filter(|words| !words.is_empty() && access["operation_id"] == request["operation_id"])
-}
-
-fn show_request(one: &Value, attributes: Option<String>, screen: &Screen) {
+fn show_request(one: &Value, screen: &Screen) {
     let fact = |name: &str| given(&one[name]);
     screen.facts(&[
         ("request", fact("operation_id")),
         ("status", fact("status")),
-        ("why", fact("message").or_else(|| fact("code"))),
+        ("why", reason(one)),
         ("waits", waits(one)),
         ("next", fact("next")),
         ("action", fact("action")),
         ("subject", fact("subject_id")),
         ("target", fact("target_key")),
-        ("attributes", attributes),
+        ("attributes", Some(admit::csv::words(&one["attributes"])).filter(|words| !words.is_empty())),
         ("changes", lines(&one["changes"])),
         ("access", given(&one["binding"]["status"])),
         ("expires", fact("expires_at")),
@@ -149,7 +142,7 @@ fn show_batch(one: &Value, screen: &Screen) {
     screen.facts(&[
         ("batch", fact("batch_id")),
         ("status", fact("status")),
-        ("why", fact("message").or_else(|| fact("code")).or_else(|| fact("fail_code"))),
+        ("why", reason(one)),
         ("partition", fact("partition")),
         ("step", fact("step")),
         (forge_words(one).merge_request, given(&one["merge_request"]["url"])),
@@ -197,8 +190,6 @@ fn partition_row(one: &Value) -> Vec<String> {
     let seconds = |value: &Value| value.as_u64().map(ago).unwrap_or_default();
     let batch = &one["active_batch"];
     let batch_name = given(&batch["batch_id"]).map(|id| format!("{} {id}", text(&batch["status"]))).unwrap_or_default();
-    let paused = given(&one["paused"]["reason"]).map(|reason| format!("paused: {reason}"));
-    let closed = given(&one["closed_at"]).map(|_| "closed".to_owned());
     vec![
         text(&one["partition"]),
         text(&one["waiting"]),
@@ -207,7 +198,7 @@ fn partition_row(one: &Value) -> Vec<String> {
         text(&batch["step"]),
         seconds(&batch["progress_age_s"]),
         format!("{} {}", text(&one["project"]), text(&one["target_branch"])),
-        paused.or(closed).unwrap_or_default(),
+        notes(one),
     ]
 }
 

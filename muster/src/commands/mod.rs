@@ -12,6 +12,7 @@ mod operate;
 mod orders;
 mod paged;
 mod report;
+mod trouble;
 mod watch;
 
 use std::path::{Path, PathBuf};
@@ -19,6 +20,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 use clap::{Args, CommandFactory, Parser, Subcommand};
+use migrations::MigrationError;
 use serde_json::json;
 use shared::ids::Principal;
 
@@ -26,8 +28,8 @@ use crate::client::failure::Failure;
 use crate::client::{Client, Connection};
 use crate::page::PageOptions;
 use crate::screen::{Screen, put};
-use crate::serve::ServeOptions;
 use crate::serve::sign_in::tokens::{Token, new_secret};
+use crate::serve::{ServeOptions, wrong};
 pub use init::init;
 
 const EXIT_CODES: &str = "\
@@ -128,7 +130,7 @@ pub enum ClientCommand {
     Offboard(offboard::Offboard),
     /// Operators: replace the name of a person who has left by a pseudonym, in all tables
     Forget(forget::Forget),
-    /// Operators: check the database, the queues and the forge
+    /// Operators: check the database, the queues and the forge, and find stalled work
     Doctor,
     /// Operators: check the invariants in the database, on the forge and in Git
     Audit(orders::Audit),
@@ -213,10 +215,15 @@ pub fn manual(folder: &Path) -> Result<ExitCode> {
 pub async fn migrate(options: MigrateOptions, screen: &Screen) -> Result<ExitCode> {
     // `rds` names authorities that are always trusted, as in the functions.
     let authorities = match options.authorities.filter(|path| path.as_os_str() != "rds") {
-        Some(path) => std::fs::read(&path).with_context(|| format!("cannot read the certificate authorities in {}", path.display()))?,
+        Some(path) => {
+            std::fs::read(&path).map_err(|why| wrong(format!("cannot read the certificate authorities in {}: {why}", path.display())))?
+        }
         None => Vec::new(),
     };
-    let applied = migrations::apply_trusting(&options.database, &authorities).await?;
+    let applied = migrations::apply_trusting(&options.database, &authorities).await.map_err(|error| match error {
+        MigrationError::Malformed | MigrationError::NoDatabase => wrong(error),
+        other => other.into(),
+    })?;
     screen.answer(&json!({ "applied": applied }), |screen| match applied.as_slice() {
         [] => screen.say("the schema is up to date"),
         names => screen.say(&format!("applied {}", names.join(", "))),

@@ -9,7 +9,7 @@ use super::look::{cells, given, text};
 use super::operate::{event, with};
 use super::orders::Signed;
 use super::paged::{Parts, items};
-use super::{report, watch};
+use super::{report, trouble, watch};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::moment::duration;
@@ -55,7 +55,9 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
     let done = verdict(&left, &["entries", "requests", "unreadable", "refused"], format!("{subject} may still have access"));
     screen.answer(&left, |screen| {
         if !ended.is_empty() {
-            let rows: Vec<_> = ended.iter().map(|one| cells(one, &["operation_id", "status", "target_key", "message"])).collect();
+            let row =
+                |one| [cells(one, &["operation_id", "status", "target_key"]), vec![trouble::reason(one).unwrap_or_default()]].concat();
+            let rows: Vec<_> = ended.iter().map(row).collect();
             screen.table(&["REQUEST", "STATUS", "TARGET", ""], &rows);
         }
         if !items(&left["requests"]).is_empty() {

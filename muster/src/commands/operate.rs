@@ -176,6 +176,8 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
         ("path_template", json!(set.path_template)),
         ("places", json!(set.places.as_deref().map(places).transpose()?)),
         ("allowed_prefixes", prefixes),
+        ("freeze_windows", json!((set.no_freeze || !set.freeze.is_empty()).then_some(&set.freeze))),
+        ("freeze_time_zone", json!(set.time_zone)),
         ("closed", json!(set.closed)),
     ];
     let mut event = event("set_partition", &members);

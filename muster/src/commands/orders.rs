@@ -156,6 +156,16 @@ pub struct SetPartition {
     /// Path prefix in which requests may change files of their own; repeat the option for several prefixes
     #[arg(long = "allow", value_name = "PREFIX")]
     pub allowed_prefixes: Vec<String>,
+    /// Weekly time in which only revokes are merged: "Fri 16:00-Mon 08:00", "Sat-Sun" or "Mon-Fri 18:00-08:00"; repeat the option for
+    /// several windows, which replace the present ones
+    #[arg(long, value_name = "WINDOW")]
+    pub freeze: Vec<String>,
+    /// Time zone of the freeze windows, such as Europe/Berlin or UTC
+    #[arg(long, alias = "timezone", value_name = "ZONE")]
+    pub time_zone: Option<String>,
+    /// Remove all freeze windows
+    #[arg(long, conflicts_with = "freeze")]
+    pub no_freeze: bool,
     /// Another setting, such as max_requests=200; repeat the option for several settings
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub settings: Vec<String>,

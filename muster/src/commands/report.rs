@@ -35,7 +35,10 @@ fn differences(before: &Value, after: &Value) -> Vec<(String, String, String)> {
     let (was, is) = (before.as_object().unwrap_or(&none), after.as_object().unwrap_or(&none));
     let names: std::collections::BTreeSet<&String> = was.keys().chain(is.keys()).collect();
     let is_shown = |name: &str| !matches!(name, "version" | "updated_at" | "created_at");
-    let of = |side: &Map<String, Value>, name: &String| side.get(name).and_then(given).unwrap_or_else(|| "-".to_owned());
+    let shown =
+        |name: &str, value: &Value| if name.ends_with("code") { shared::codes::explained(value.as_str(), None) } else { given(value) };
+    let of =
+        |side: &Map<String, Value>, name: &String| side.get(name).and_then(|value| shown(name, value)).unwrap_or_else(|| "-".to_owned());
     names
         .into_iter()
         .filter(|name| is_shown(name) && was.get(*name) != is.get(*name))
@@ -170,7 +173,8 @@ pub fn partitions(found: &Value, screen: &Screen) {
         let places = (!paths.is_empty()).then(|| paths.join(", "));
         row.push(places.or_else(|| given(&one["entry_template"]["path"])).unwrap_or_else(|| text(&one["path_template"])));
         row.push(text(&one["max_requests"]));
-        row.push(paused.or(closed).unwrap_or_default());
+        let freeze = lines(&one["freeze_windows"]).map(|windows| format!("freeze: {windows} ({})", text(&one["freeze_time_zone"])));
+        row.push([paused.or(closed), freeze].into_iter().flatten().collect::<Vec<_>>().join("; "));
         row
     };
     let rows: Vec<Vec<String>> = found.as_array().into_iter().flatten().map(row).collect();

@@ -94,7 +94,7 @@ pub async fn all(client: &Client, ids: &[String], timeout: Option<Duration>, scr
 async fn state(client: &Client, request: &Value) -> String {
     let status = text(&request["status"]);
     match given(&request["waits"]["reason"]) {
-        Some(reason) if status == "WAITING" => format!("{status}: {reason}"),
+        Some(reason) if status == "WAITING" || request["waits"]["for"] == "forge_away" => format!("{status}: {reason}"),
         _ => format!("{status}{}", step(client, request).await),
     }
 }
@@ -109,11 +109,12 @@ fn end(request: &Value, status: &str, screen: &Screen) -> Result<(), Failure> {
     if status == "MERGED" {
         let took = between(&request["created_at"], &request["settled_at"]).map(|s| format!(" after {}", ago(s))).unwrap_or_default();
         // For example, a revoke that found nothing to remove.
-        let note = given(&request["message"]).filter(|_| !request["code"].is_null()).map(|note| format!(": {note}")).unwrap_or_default();
+        let note =
+            super::trouble::reason(request).filter(|_| !request["code"].is_null()).map(|note| format!(": {note}")).unwrap_or_default();
         screen.answer(request, |screen| screen.state(&format!("{status}{took}{url}{note}")));
         return Ok(());
     }
-    let why = given(&request["message"]).or_else(|| given(&request["code"])).map(|why| format!(": {why}")).unwrap_or_default();
+    let why = super::trouble::reason(request).map(|why| format!(": {why}")).unwrap_or_default();
     let url =
         given(&request["merge_request"]["url"]).filter(|url| !why.contains(&**url)).map(|url| format!(" ({url})")).unwrap_or_default();
     let next = match status {
@@ -137,7 +138,10 @@ async fn step(client: &Client, request: &Value) -> String {
     let Some(id) = given(&request["batch_id"]).filter(|_| request["status"] == "IN_BATCH") else { return String::new() };
     let url = given(&request["merge_request"]["url"]).map(|url| format!(", {url}")).unwrap_or_default();
     match client.call(Call::get(format!("/batches/{id}"))).await {
-        Ok(batch) if batch["status"] == "BLOCKED" => format!(" {id}, which is BLOCKED: an operator must check it{url}"),
+        Ok(batch) if batch["status"] == "BLOCKED" => {
+            let why = super::trouble::reason(&batch).map(|why| format!(": {why}")).unwrap_or_default();
+            format!(" {id}, which is BLOCKED: an operator must check it{url}{why}")
+        }
         Ok(batch) => format!(" {id}: {}{url}", in_words(&batch)),
         Err(_) => format!(" {id}{url}"),
     }

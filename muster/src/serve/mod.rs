@@ -89,7 +89,7 @@ impl std::fmt::Display for WrongSettings {
     }
 }
 
-fn wrong(why: impl std::fmt::Display) -> anyhow::Error {
+pub(crate) fn wrong(why: impl std::fmt::Display) -> anyhow::Error {
     anyhow::Error::msg(WrongSettings(format!("{why:#}")))
 }
 

@@ -13,3 +13,4 @@ mod page;
 mod proposing;
 mod running;
 mod signing_in;
+mod stopped;

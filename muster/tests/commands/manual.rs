@@ -6,6 +6,14 @@ use crate::running::{muster, run};
 const LOCAL: [&str; 7] = ["serve", "init", "migrate", "token", "completions", "man", "page"];
 /// Operators' commands that need no reason.
 const WITHOUT_REASON: [&str; 8] = ["round", "plan", "why", "drift", "doctor", "audit", "partition list", "target list"];
+/// Options of `cargo install`, which the manual also shows.
+const OF_CARGO: [&str; 2] = ["--path", "--locked"];
+
+/// The long options that a text names.
+fn options(text: &str) -> impl Iterator<Item = &str> {
+    let words = text.split(|one: char| !one.is_ascii_alphanumeric() && one != '-');
+    words.filter(|word| word.strip_prefix("--").is_some_and(|name| name.starts_with(|one: char| one.is_ascii_lowercase())))
+}
 
 /// The names and descriptions of the commands in a help text.
 fn listed(help: &str) -> Vec<(&str, &str)> {
@@ -26,12 +34,24 @@ async fn every_command_keeps_the_promises_of_the_manual() {
     let mut open: Vec<(String, bool)> =
         listed(&help).iter().map(|(name, about)| ((*name).to_owned(), about.contains("Operators:"))).collect();
     assert!(open.len() > 20, "{help}");
+    let folder = tempfile::tempdir().expect("a folder");
+    let sheet = folder.path().join("changes.csv");
+    std::fs::write(&sheet, "person,target,action\nann,db,grant\n").expect("it can be written");
+    let mut all_help = help.clone();
     while let Some((name, is_for_operators)) = open.pop() {
         assert!([format!("`{name}`"), format!("`{name} ")].iter().any(|words| manual.contains(words)), "docs/CLI.md lacks {name}");
         let mut words: Vec<&str> = name.split(' ').collect();
         let help = run(muster(&[&words[..], &["--help"]].concat())).await.out;
         open.extend(listed(&help).iter().map(|(below, _)| (format!("{name} {below}"), is_for_operators)));
-        if LOCAL.contains(&name.as_str()) || !listed(&help).is_empty() || name == "import" {
+        all_help += &help;
+        // A row of the manual that describes only this command names only options of this command.
+        let row = manual.lines().find(|line| [format!("| `{name} "), format!("| `{name}`")].iter().any(|start| line.starts_with(start)));
+        for option in row.filter(|row| !row.split(" | ").next().unwrap_or_default().contains("`, `")).into_iter().flat_map(options) {
+            assert!(options(&help).any(|known| known == option), "docs/CLI.md gives {name} the option {option}");
+        }
+        let wrong = run(muster(&[&words[..], &["--json", "--no-such-option"]].concat())).await;
+        assert!(wrong.code == Some(2) && wrong.out.is_empty() && wrong.err.contains("--no-such-option"), "{name}: {wrong:?}");
+        if LOCAL.contains(&name.as_str()) || !listed(&help).is_empty() {
             continue;
         }
         let usage = help.lines().find(|line| line.starts_with("Usage:")).expect("a line of usage");
@@ -39,11 +59,29 @@ async fn every_command_keeps_the_promises_of_the_manual() {
         assert_eq!(usage.contains("--reason"), is_signed, "{usage}");
         words.extend(usage.split(' ').filter(|word| word.starts_with(['-', '<'])).map(|word| match word {
             "<TO>" => "waiting",
+            "<FILE>" if name == "import" => sheet.to_str().expect("a path of plain letters"),
             value if value.starts_with('<') => "1",
             option => option,
         }));
         words.extend(is_signed.then_some("--dry-run"));
         let done = run(muster(&[&words[..], &["--json", "--url", &url]].concat())).await;
         assert!(done.code == Some(5) && done.json()["detail"].is_string() && done.err.starts_with("muster: "), "{words:?}: {done:?}");
+    }
+    for option in options(&manual).filter(|option| !OF_CARGO.contains(option)) {
+        assert!(options(&all_help).any(|known| known == option), "no command has the option {option} of docs/CLI.md");
+    }
+    let empty = folder.path().to_str().expect("a path of plain letters");
+    for (words, code, is_json) in [
+        (&["token", "hr-portal"][..], 0, true),
+        (&["token", "HR portal"], 2, false),
+        (&["init", &format!("{empty}/missing")], 2, true),
+        (&["migrate", "--database", "not an address"], 2, false),
+        (&["migrate", "--database", "not an address", "--authorities", empty], 2, false),
+        (&["serve", "--config", empty], 2, false),
+        (&["serve"], 2, false),
+    ] {
+        let done = run(muster(&[words, &["--json"]].concat())).await;
+        let is_as_promised = if is_json { done.json().is_object() } else { done.out.is_empty() };
+        assert!(done.code == Some(code) && is_as_promised && (code == 0 || !done.err.is_empty()), "{words:?}: {done:?}");
     }
 }

@@ -66,6 +66,8 @@ fn body(event: &Delivery, request: Option<&RequestNow>, batch: Option<&BatchNow>
     });
     let details = [("requested_by", requested_by), ("approval_ref", approval_ref), ("reason", reason)];
     body.extend(details.into_iter().filter_map(|(name, value)| Some((name.to_owned(), json!(value?)))));
+    let explanation = reason.and(request.map_or_else(|| batch?.explanation, |request| request.explanation));
+    body.extend(explanation.map(|sentence| ("explanation".to_owned(), json!(sentence))));
     body.extend(merge_request.map(|one| ("merge_request".to_owned(), one)));
     Value::Object(body).to_string()
 }

@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::codes;
 use crate::forge_words::ForgeWords;
+use crate::freeze::Frozen;
 
 /// Why a request waits.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -22,6 +24,8 @@ pub struct Met {
     /// Seconds until the pause ends; `None`: an operator ends it.
     pub pause_s: Option<i64>,
     pub spares_revokes: u8,
+    #[serde(skip)]
+    pub frozen: Option<Frozen>,
     /// The forge limits the calls, or does not answer.
     pub is_forge_away: u8,
     /// A batch with this request has failed, and smaller batches find out which request is the cause.
@@ -29,7 +33,11 @@ pub struct Met {
     /// The batch that holds the partition's slot.
     pub batch_id: Option<String>,
     pub is_blocked: u8,
+    /// Why it is BLOCKED.
+    pub code: Option<String>,
     pub is_failing: u8,
+    /// The last attempt to make its commit and open its merge request has failed.
+    pub cannot_open: u8,
     pub step: Option<String>,
     /// Address of its merge request, which shows the kind of the forge.
     pub mr_url: Option<String>,
@@ -47,11 +55,17 @@ pub fn waits(met: &Met, in_batch: bool, revokes: bool) -> Waits {
     let say = |code, reason: String, about_s| Waits { code, reason, about_s };
     let left = met.usual_s.map(|usual| usual.saturating_sub(met.age_s.unwrap_or_default()));
     let is_paused = met.is_paused == 1 && !(revokes && met.spares_revokes == 1);
+    let frozen = met.frozen.as_ref().filter(|_| !in_batch && !revokes);
     if !in_batch && is_paused {
         let until = met.pause_s.and_then(|seconds| u64::try_from(seconds).ok());
         let end = if until.is_some() { "the pause ends by itself" } else { "until an operator resumes it" };
         let reason = format!("an operator paused the partition of this target; {end}");
+        // A freeze may last longer than the pause.
+        let until = until.map(|until| until.max(frozen.map_or(0, |frozen| frozen.left_s)));
         return say("paused", reason, until.zip(met.usual_s).map(|(until, usual)| until + usual));
+    }
+    if let Some(frozen) = frozen {
+        return say("frozen", frozen.reason(), met.usual_s.map(|usual| frozen.left_s + usual));
     }
     let words = met.mr_url.as_deref().map(ForgeWords::of_url);
     if met.is_forge_away == 1 {
@@ -71,7 +85,10 @@ pub fn waits(met: &Met, in_batch: bool, revokes: bool) -> Waits {
     let what = if in_batch { format!("its batch {batch}") } else { format!("batch {batch} must end first. It") };
     let step = met.step.as_deref().unwrap_or_default();
     match step {
-        _ if met.is_blocked == 1 => say("operator", format!("{what} is blocked until an operator has checked it"), None),
+        _ if met.is_blocked == 1 => {
+            let cause = codes::sentence(met.code.as_deref()).map(|sentence| format!(": {sentence}")).unwrap_or_default();
+            say("operator", format!("{what} is blocked until an operator has checked it{cause}"), None)
+        }
         "waits_for_target" => say(
             "target_red",
             format!("{what} waits until the pipeline of the target branch passes again; a person must repair the branch"),
@@ -83,6 +100,9 @@ pub fn waits(met: &Met, in_batch: bool, revokes: bool) -> Waits {
         }
         _ if met.is_failing == 1 => {
             say("failing_batch", format!("{what} has failed and is being withdrawn; then the next round begins"), None)
+        }
+        _ if met.cannot_open == 1 => {
+            say("forge_away", format!("{what} has not started, because the forge refuses it or does not answer; Muster tries again"), None)
         }
         _ if in_batch => say("pipeline", format!("{what} merges when its pipeline passes"), left.filter(|left| *left > 0)),
         _ if met.is_suspect == 1 => say("division", divided(&format!("batch {batch} tries some of the requests")), None),

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::codes;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::read::view::{
@@ -34,6 +35,9 @@ pub struct BatchView {
     pub fail_cause: Option<FailCause>,
     /// Why it ended or is BLOCKED.
     pub code: Option<String>,
+    /// What `code` means, or `fail_code` while the batch is failing.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub explanation: Option<String>,
     pub message: Option<String>,
     pub created_at: String,
     pub updated_at: String,
@@ -146,5 +150,8 @@ pub async fn members(store: &Store, id: BatchId, requested_by: Option<&Principal
 }
 
 fn view_from((batch, merge_request): Columns) -> Result<BatchView, StoreError> {
-    Ok(BatchView { merge_request: from_optional_json("batches.read", merge_request)?, ..from_json("batches.read", &batch)? })
+    let batch: BatchView = from_json("batches.read", &batch)?;
+    let code = batch.fail_code.as_deref().filter(|_| batch.settled_at.is_none()).or(batch.code.as_deref());
+    let explanation = codes::sentence(code).map(str::to_owned);
+    Ok(BatchView { merge_request: from_optional_json("batches.read", merge_request)?, explanation, ..batch })
 }

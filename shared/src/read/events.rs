@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 
+use crate::codes;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::read::view::MergeRequestView;
@@ -18,6 +19,8 @@ pub struct RequestNow {
     pub approval_ref: Option<String>,
     /// Why it is in this state, as a text for people; else the code.
     pub reason: Option<String>,
+    /// What its code means.
+    pub explanation: Option<&'static str>,
 }
 
 /// Data of a batch.
@@ -27,16 +30,18 @@ pub struct BatchNow {
     pub requested_by: String,
     /// Why it ended or is BLOCKED, as a text for people; else the code.
     pub reason: Option<String>,
+    /// What its code means.
+    pub explanation: Option<&'static str>,
     pub merge_request: Option<MergeRequestView>,
 }
 
 const READ_REQUESTS_OF_EVENTS: &str = "/* events.read_requests */ \
-    SELECT o.operation_id, o.status, o.requested_by, o.approval_ref, COALESCE(o.message, o.code) \
+    SELECT o.operation_id, o.status, o.requested_by, o.approval_ref, COALESCE(o.message, o.code), o.code \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id";
 
 const READ_BATCHES_OF_EVENTS: &str = "/* events.read_batches */ \
-    SELECT b.id, b.status, b.requested_by, COALESCE(b.message, b.code), b.mr_iid, b.mr_url \
+    SELECT b.id, b.status, b.requested_by, COALESCE(b.message, b.code), b.code, b.mr_iid, b.mr_url \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch b FORCE INDEX (PRIMARY) ON b.id = j.id";
 
@@ -46,10 +51,10 @@ pub async fn requests(store: &Store, ids: &[&OperationId]) -> Result<BTreeMap<Op
         return Ok(BTreeMap::new());
     }
     let rows = store.rows(READ_REQUESTS_OF_EVENTS, (json!(ids).to_string(),)).await?;
-    Ok(rows
-        .into_iter()
-        .map(|(id, status, requested_by, approval_ref, reason)| (id, RequestNow { status, requested_by, approval_ref, reason }))
-        .collect())
+    let request = |(id, status, requested_by, approval_ref, reason, code): (_, _, _, _, _, Option<String>)| {
+        (id, RequestNow { status, requested_by, approval_ref, reason, explanation: codes::sentence(code.as_deref()) })
+    };
+    Ok(rows.into_iter().map(request).collect())
 }
 
 /// Data of those batches that exist. `ids` contains each id once.
@@ -59,9 +64,9 @@ pub async fn batches(store: &Store, ids: &[BatchId]) -> Result<BTreeMap<BatchId,
     }
     let ids: Vec<u64> = ids.iter().map(|id| id.0).collect();
     let rows = store.rows(READ_BATCHES_OF_EVENTS, (json!(ids).to_string(),)).await?;
-    let batch = |(id, status, requested_by, reason, mr_iid, url): (_, _, _, _, Option<u64>, _)| {
+    let batch = |(id, status, requested_by, reason, code, mr_iid, url): (_, _, _, _, Option<String>, Option<u64>, _)| {
         let merge_request = mr_iid.map(|iid| MergeRequestView { iid: iid.to_string(), url });
-        (id, BatchNow { status, requested_by, reason, merge_request })
+        (id, BatchNow { status, requested_by, reason, explanation: codes::sentence(code.as_deref()), merge_request })
     };
     Ok(rows.into_iter().map(batch).collect())
 }

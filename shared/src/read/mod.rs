@@ -12,6 +12,7 @@ pub mod events;
 pub mod expiry;
 pub mod failed;
 pub mod forge;
+pub mod freeze;
 pub mod history;
 pub mod hot_rows;
 pub mod landed;

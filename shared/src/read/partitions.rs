@@ -4,6 +4,7 @@ use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
 use crate::error::StoreError;
+use crate::freeze::Freeze;
 use crate::ids::PartitionKey;
 use crate::layout::{Form, Layout};
 use crate::settings::Settings;
@@ -44,6 +45,7 @@ macro_rules! select_partition {
             "/* ",
             $name,
             " */ SELECT partition_key, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, message_template, \
+             freeze_windows, freeze_time_zone, \
              JSON_OBJECT('max_requests', max_requests, 'max_bytes', max_bytes, 'min_requests', min_requests, \
                  'max_wait_s', max_wait_s, 'not_started_s', not_started_s, 'no_progress_s', no_progress_s, 'total_s', total_s, \
                  'content_attempts', content_attempts, 'infra_attempts', infra_attempts, 'job_retries', job_retries, 'convictions', convictions, \
@@ -73,6 +75,8 @@ pub(crate) struct Row {
     entry_template: Option<String>,
     allowed_prefixes: String,
     message_template: Option<String>,
+    freeze_windows: Option<String>,
+    freeze_time_zone: Option<String>,
     limits: String,
     pause_reason: Option<String>,
     pause_by: Option<String>,
@@ -121,6 +125,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             listing: layout.listing,
             allowed_prefixes,
             message_template: row.message_template,
+            freeze: Freeze { windows: row.freeze_windows, time_zone: row.freeze_time_zone },
             limits,
             closed: row.closed_at.is_some(),
         },
@@ -141,6 +146,7 @@ impl Partition {
             "project_id": self.settings.project_id.map(|id| id.to_string()), "path_template": self.settings.path_template,
             "entry_template": listing(Form::EntryTemplate), "places": listing(Form::Places),
             "allowed_prefixes": self.settings.allowed_prefixes, "message_template": self.settings.message_template,
+            "freeze_windows": self.settings.freeze.listed(), "freeze_time_zone": self.settings.freeze.time_zone,
             "paused": self.pause.as_ref().map(|pause| json!({
                 "reason": pause.reason, "by": pause.by, "until": pause.until, "holds": pause.holds,
                 "except": pause.spares_revokes.then_some(EXCEPT_REVOKES),

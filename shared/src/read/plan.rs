@@ -3,8 +3,10 @@
 use crate::decide::claim_set::{ClaimLimits, choose};
 use crate::decide::words;
 use crate::error::StoreError;
+use crate::freeze::Frozen;
 use crate::ids::{BatchId, OperationId, PartitionKey};
 use crate::read::changes::changes;
+use crate::read::freeze::frozen;
 use crate::read::partitions::{Partition, partition};
 use crate::read::waiting::{Claimable, Seen, look};
 use crate::store::Store;
@@ -15,7 +17,11 @@ pub struct Plan {
     pub partition: Partition,
     /// The batch that holds the slot.
     pub holder: Option<BatchId>,
+    pub frozen: Option<Frozen>,
+    /// During a freeze: only the revokes if any wait, else the requests for the first round after it.
     pub seen: Seen,
+    /// Whether `seen` contains only revokes, because they pass a freeze.
+    pub passes_freeze: bool,
 }
 
 impl Plan {
@@ -37,8 +43,13 @@ pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, Sto
     let own = &partition.settings.limits;
     let limits = ClaimLimits { max_requests: own.max_requests as usize, max_bytes: own.max_bytes };
     let holder = store.first::<(u64,)>(PROBE_SLOT, (key,)).await?.map(|(id,)| BatchId(id));
-    let seen = look(&mut &*store, key, BatchId(0), limits, Claimable::All).await?;
-    let mut plan = Plan { partition, holder, seen };
+    let frozen = frozen(store, key.as_str()).await?;
+    let revokes = if frozen.is_some() { Some(look(&mut &*store, key, BatchId(0), limits, Claimable::Revokes).await?) } else { None };
+    let (seen, passes_freeze) = match revokes {
+        Some(revokes) if !revokes.candidates.is_empty() => (revokes, true),
+        _ => (look(&mut &*store, key, BatchId(0), limits, Claimable::All).await?, false),
+    };
+    let mut plan = Plan { partition, holder, frozen, seen, passes_freeze };
     if plan.is_held_back() {
         // As in the claim: a bisection does not wait for fresh requests that are held back.
         plan.seen.chosen = choose(&plan.seen.candidates, &plan.seen.touched, limits, false);

@@ -1,7 +1,9 @@
 //! Requests as their requesters see them.
 
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
+use crate::codes;
 use crate::decide::waits::Waits;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
@@ -29,6 +31,9 @@ pub struct RequestView {
     pub batch_id: Option<BatchId>,
     /// Why it is in this state, if that needs a reason.
     pub code: Option<String>,
+    /// What `code` means.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub explanation: Option<String>,
     pub message: Option<String>,
     #[serde(deserialize_with = "truth")]
     pub withdraw_requested: bool,
@@ -36,6 +41,9 @@ pub struct RequestView {
     /// Its changes in words, one line for each file. Only if a single request is read; empty after the content was purged.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub changes: Option<Vec<String>>,
+    /// The role and the other attributes that a grant asks for. Only if a single request is read, and its content is still stored.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub attributes: Option<Map<String, Value>>,
     /// Result of the wish to withdraw a grant, if its batch decides or has decided about it.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub withdrawal: Option<String>,
@@ -221,5 +229,6 @@ fn view_from((request, merge_request, binding): Columns) -> Result<RequestView, 
         // The stored code and message belong to an earlier batch.
         (request.code, request.message) = (None, None);
     }
+    request.explanation = codes::sentence(request.code.as_deref()).map(str::to_owned);
     Ok(request)
 }

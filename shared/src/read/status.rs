@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::codes;
 use crate::error::StoreError;
+use crate::freeze::{Freeze, Frozen};
 use crate::ids::BatchId;
 use crate::read::forge::{ForgeView, forges};
-use crate::read::view::{MergeRequestView, batch_status, from_json, from_optional_json};
+use crate::read::view::{MergeRequestView, batch_status, from_json, from_optional_json, truth};
 use crate::state::{BatchStatus, OperationStatus};
 use crate::store::Store;
 
@@ -39,7 +41,12 @@ pub struct PartitionStatus {
     /// `None` while rounds may run.
     #[serde(default)]
     pub paused: Option<Paused>,
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub frozen: Option<Frozen>,
     pub closed_at: Option<String>,
+    /// The longest wait in seconds that no freeze explains, for alarms. During a freeze only revokes count.
+    #[serde(skip)]
+    pub longest_wait_s: u64,
 }
 
 /// Accesses that are to be revoked and still exist. Ages are seconds since the revoke was requested.
@@ -68,6 +75,12 @@ pub struct ActiveBatch {
     pub fail_code: Option<String>,
     /// Why it is BLOCKED.
     pub code: Option<String>,
+    /// What `fail_code`, or else `code`, means.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub explanation: Option<String>,
+    /// The last attempt to make its commit and open its merge request has failed.
+    #[serde(deserialize_with = "truth", skip_serializing_if = "std::ops::Not::not")]
+    pub cannot_open: bool,
     #[serde(default)]
     pub merge_request: Option<MergeRequestView>,
 }
@@ -100,7 +113,8 @@ const READ_PARTITIONS: &str = "/* status.read_partitions */ \
             'closed_at', DATE_FORMAT(closed_at, '%Y-%m-%dT%H:%i:%s.%fZ')), \
         CASE WHEN pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) THEN \
             JSON_OBJECT('reason', pause_reason, 'by', pause_by, 'until', DATE_FORMAT(pause_until, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-                'except', IF(pause_spares_revokes = 1, 'revokes', NULL)) END \
+                'except', IF(pause_spares_revokes = 1, 'revokes', NULL)) END, \
+        freeze_windows, freeze_time_zone, UNIX_TIMESTAMP() \
     FROM merge_partition ORDER BY partition_key";
 
 /// Reads only the waiting set, not the rows that were claimed before.
@@ -117,6 +131,8 @@ const COUNT_OPEN_REVOKES: &str = "/* status.count_open_revokes */ \
 const READ_ACTIVE_BATCHES: &str = "/* status.read_active_batches */ \
     SELECT partition_key, \
         JSON_OBJECT('batch_id', CAST(id AS CHAR), 'status', status, 'step', step, 'fail_code', fail_code, 'code', code, \
+            'cannot_open', mr_iid IS NULL AND EXISTS (SELECT 1 FROM outbox x FORCE INDEX (idx_batch) WHERE x.batch_id = merge_batch.id \
+                AND x.kind = 'open_merge_request' AND x.delivered_at IS NULL AND x.last_error IS NOT NULL), \
             'age_s', GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6))), \
             'progress_age_s', GREATEST(0, TIMESTAMPDIFF(SECOND, progress_at, CURRENT_TIMESTAMP(6)))), \
         CASE WHEN mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(mr_iid AS CHAR), 'url', mr_url) END \
@@ -143,7 +159,7 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
     let mut revokes = open_revokes(store).await?;
     let mut active = active_batches(store).await?;
     let mut partitions = Vec::new();
-    for (partition, paused) in store.rows::<(String, Option<String>)>(READ_PARTITIONS, ()).await? {
+    for (partition, paused, windows, time_zone, now_s) in store.rows::<(String, Option<String>, _, _, i64)>(READ_PARTITIONS, ()).await? {
         let mut partition: PartitionStatus = from_json("status.read_partitions", &partition)?;
         partition.paused = from_optional_json("status.read_partitions", paused)?;
         partition.revokes = revokes.remove(&partition.partition).unwrap_or_default();
@@ -152,6 +168,11 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
             partition.waiting = rows;
             partition.oldest_waiting_age_s = Some(age_s);
         }
+        let (freeze, oldest_s) = (Freeze { windows, time_zone }, partition.oldest_waiting_age_s.unwrap_or(0));
+        partition.frozen = freeze.at(now_s)?;
+        let of_all_s = if partition.frozen.is_some() { 0 } else { freeze.open_s(now_s, oldest_s)? };
+        // The age of a revoke includes earlier attempts, so it may exceed the present wait.
+        partition.longest_wait_s = of_all_s.max(partition.revokes.oldest_waiting_age_s.unwrap_or(0).min(oldest_s));
         partitions.push(partition);
     }
     Ok(StatusView { partitions, outbox: outbox(store).await?, forges: forges(store).await? })
@@ -175,7 +196,9 @@ async fn active_batches(store: &Store) -> Result<BTreeMap<String, ActiveBatch>, 
     rows.into_iter()
         .map(|(partition, batch, merge_request)| {
             let merge_request = from_optional_json("status.read_active_batches", merge_request)?;
-            Ok((partition, ActiveBatch { merge_request, ..from_json("status.read_active_batches", &batch)? }))
+            let batch: ActiveBatch = from_json("status.read_active_batches", &batch)?;
+            let explanation = codes::sentence(batch.fail_code.as_deref().or(batch.code.as_deref())).map(str::to_owned);
+            Ok((partition, ActiveBatch { merge_request, explanation, ..batch }))
         })
         .collect()
 }

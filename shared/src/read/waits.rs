@@ -2,6 +2,7 @@
 
 use crate::decide::waits::{Met, Waits, waits};
 use crate::error::StoreError;
+use crate::read::freeze::frozen;
 use crate::read::requests::RequestView;
 use crate::read::view::from_json;
 use crate::state::{Action, OperationStatus};
@@ -14,6 +15,8 @@ const READ_MET: &str = "/* waits.read_met */ \
         'is_forge_away', IF(EXISTS (SELECT 1 FROM forge_circuit f WHERE f.state <> 1 AND f.until_at > CURRENT_TIMESTAMP(6)), 1, 0), \
         'is_suspect', IF(EXISTS (SELECT 1 FROM merge_batch_request r WHERE r.operation_id = ? AND r.suspect_of IS NOT NULL), 1, 0), \
         'batch_id', CAST(b.id AS CHAR), 'is_blocked', IF(b.status = 4, 1, 0), 'is_failing', IF(b.fail_code IS NOT NULL, 1, 0), 'step', b.step, \
+        'code', b.code, 'cannot_open', IF(b.mr_iid IS NULL AND EXISTS (SELECT 1 FROM outbox x FORCE INDEX (idx_batch) WHERE x.batch_id = b.id \
+            AND x.kind = 'open_merge_request' AND x.delivered_at IS NULL AND x.last_error IS NOT NULL), 1, 0), \
         'mr_url', b.mr_url, 'age_s', GREATEST(0, TIMESTAMPDIFF(SECOND, b.created_at, CURRENT_TIMESTAMP(6))), \
         'holds_it', IF(EXISTS (SELECT 1 FROM merge_batch_member m WHERE m.batch_id = b.id AND m.operation_id = ? AND m.outcome IS NULL), 1, 0)) \
     FROM merge_partition p LEFT JOIN merge_batch b FORCE INDEX (uk_active_slot) ON b.partition_key = p.partition_key AND b.active_slot = 1 \
@@ -38,7 +41,8 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
     let mut durations: Vec<u64> =
         store.rows::<(u64,)>(LIST_DURATIONS, (&request.partition,)).await?.into_iter().map(|(seconds,)| seconds).collect();
     durations.sort_unstable();
-    let met = Met { usual_s: durations.get(durations.len() / 2).copied(), ..from_json("waits.read_met", &met)? };
+    let frozen = if is_in_batch { None } else { frozen(store, &request.partition).await? };
+    let met = Met { usual_s: durations.get(durations.len() / 2).copied(), frozen, ..from_json("waits.read_met", &met)? };
     // A round may have claimed the request since it was read.
     Ok(Some(waits(&met, is_in_batch || met.holds_it == 1, request.action == Action::Revoke)))
 }

@@ -7,11 +7,12 @@ use forms::{wrong_branch, wrong_prefixes, wrong_project, wrong_template};
 use limits::{Limits, LimitsWish};
 
 use crate::decide::message;
+use crate::freeze::{Freeze, FreezeWish};
 use crate::layout::{Form, Layout, Listing};
 use crate::portable;
 
-/// Settings to be changed. An omitted setting stays as it is. For a new partition only `project_id`, `message_template`, `limits` and
-/// `closed` may be omitted.
+/// Settings to be changed. An omitted setting stays as it is. For a new partition only `project_id`, `message_template`, `freeze`,
+/// `limits` and `closed` may be omitted.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PartitionWish {
     pub project: Option<String>,
@@ -25,6 +26,7 @@ pub struct PartitionWish {
     pub allowed_prefixes: Option<Vec<String>>,
     /// Text of the commits. An empty text restores Muster's own.
     pub message_template: Option<String>,
+    pub freeze: FreezeWish,
     pub limits: LimitsWish,
     /// The forge's id of the project, from preflight.
     pub project_id: Option<u64>,
@@ -43,6 +45,7 @@ pub struct Settings {
     pub allowed_prefixes: Vec<String>,
     /// `None`: Muster's own text.
     pub message_template: Option<String>,
+    pub freeze: Freeze,
     pub limits: Limits,
     pub closed: bool,
 }
@@ -86,6 +89,7 @@ impl PartitionWish {
         if let Some(listing) = &listing {
             problems.extend(listing.problems(allowed_prefixes.as_deref().unwrap_or_default()));
         }
+        let freeze = self.freeze.over(current.map(|now| &now.freeze), &mut problems);
         problems.extend(limits.problems());
         if self.project_id == Some(0) {
             problems.push("project_id 0 is not a valid project id".into());
@@ -104,6 +108,7 @@ impl PartitionWish {
                     listing,
                     allowed_prefixes,
                     message_template,
+                    freeze,
                     limits,
                     closed,
                 })

@@ -9,6 +9,7 @@ use serde_json::json;
 
 use crate::decide::claim_set::{Candidate, Chosen, ClaimLimits, choose};
 use crate::error::StoreError;
+use crate::freeze::Freeze;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
 use crate::outbox::{self, CausingBatch, Effect, kind};
 use crate::packet::{EXPECT_CHANGED, Statement};
@@ -46,6 +47,7 @@ pub enum ClaimOutcome {
     NothingToClaim,
     /// Fewer than min_requests wait, and none of them longer than max_wait_s.
     HeldBack,
+    /// The partition is paused or frozen.
     Paused {
         reason: String,
     },
@@ -56,13 +58,13 @@ pub enum ClaimOutcome {
 }
 
 const LOCK_FREE_GATE: &str = "/* claim.lock_free_gate */ \
-    SELECT max_requests, max_bytes, min_requests, max_wait_s, \
+    SELECT max_requests, max_bytes, min_requests, max_wait_s, freeze_windows, freeze_time_zone, UNIX_TIMESTAMP() AS now_s, \
            IF(pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6), pause_reason, NULL) AS pause, pause_spares_revokes = 1 AS spares_revokes \
     FROM merge_partition FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE SKIP LOCKED";
 
 /// After an unanswered COMMIT the claim waits for the gate: its own earlier transaction may still hold it.
 const LOCK_GATE: &str = "/* claim.lock_gate */ \
-    SELECT max_requests, max_bytes, min_requests, max_wait_s, \
+    SELECT max_requests, max_bytes, min_requests, max_wait_s, freeze_windows, freeze_time_zone, UNIX_TIMESTAMP() AS now_s, \
            IF(pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6), pause_reason, NULL) AS pause, pause_spares_revokes = 1 AS spares_revokes \
     FROM merge_partition FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE";
 
@@ -73,6 +75,9 @@ struct Gate {
     max_bytes: u64,
     min_requests: u64,
     max_wait_s: i64,
+    freeze_windows: Option<String>,
+    freeze_time_zone: Option<String>,
+    now_s: i64,
     /// Reason of the pause; `None`: the partition is not paused.
     pause: Option<String>,
     spares_revokes: bool,
@@ -118,8 +123,17 @@ impl Guarded for Claim {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<ClaimOutcome>, StoreError> {
         let gate = if tx.is_resumed() { LOCK_GATE } else { LOCK_FREE_GATE };
-        let Some(Gate { max_requests, max_bytes, min_requests, max_wait_s, pause, spares_revokes }) =
-            tx.first(gate, (&self.partition,)).await?
+        let Some(Gate {
+            max_requests,
+            max_bytes,
+            min_requests,
+            max_wait_s,
+            freeze_windows,
+            freeze_time_zone,
+            now_s,
+            pause,
+            spares_revokes,
+        }) = tx.first(gate, (&self.partition,)).await?
         else {
             let exists = tx.first::<(i64,)>(READ_PARTITION, (&self.partition,)).await?.is_some();
             return refuse(if exists { ClaimOutcome::Contended } else { ClaimOutcome::UnknownPartition });
@@ -132,6 +146,9 @@ impl Guarded for Claim {
         if let Some(reason) = pause.clone().filter(|_| !spares_revokes) {
             return refuse(ClaimOutcome::Paused { reason });
         }
+        // From here on, a freeze is a pause that excepts revokes.
+        let frozen = Freeze { windows: freeze_windows, time_zone: freeze_time_zone }.at(now_s)?;
+        let pause = pause.or(frozen.map(|frozen| frozen.reason()));
         let batch = match tx.insert_new(TAKE_FREE_SLOT, (&self.partition, self.token, self.trigger, &self.requested_by)).await? {
             Inserted::New(id) => BatchId(id),
             // Looks for the token first, because the batch may be ours, from a COMMIT without an answer.

@@ -25,7 +25,7 @@ pub(super) async fn why(store: &Store, wording: Wording, id: BatchId) -> Result<
 pub(super) fn explain(wording: Wording, batch: &BatchFacts, pending: &[PendingEffect]) -> Why {
     match batch.status.as_str() {
         "SUCCEEDED" => {
-            let how = batch.code.as_deref().map_or(String::new(), |code| format!(" ({code})"));
+            let how = batch.code.as_deref().map_or(String::new(), |code| format!(", {}", cause_of(Some(code), None)));
             Why::ended(&batch.status, batch.settled_at.as_deref(), format!("batch {} has succeeded{how}", batch.batch_id))
         }
         "FAILED" => failed(batch),

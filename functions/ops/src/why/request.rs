@@ -89,6 +89,11 @@ async fn waiting(store: &Store, wording: Wording, request: &RequestFacts) -> Res
         let since = began.as_deref().unwrap_or(&plan.partition.updated_at);
         return Ok(say("paused", json!({ "paused_by": pause.by }), Some(since), reason, until));
     }
+    if let Some(frozen) = plan.frozen.as_ref().filter(|_| request.action != "revoke") {
+        let reason = format!("partition {} is frozen: {}", request.partition, frozen.reason());
+        let next = format!("the first scheduled round after {} may take it, unless an operator removes the window before", frozen.until);
+        return Ok(say("frozen", json!("a freeze window"), Some(&frozen.since), reason, next));
+    }
     if let Some(holder) = plan.holder {
         return occupied(store, wording, request, holder).await;
     }

@@ -13,7 +13,7 @@ use std::path::PathBuf;
 use clap::Args;
 use serde_json::json;
 
-use super::look::{given, text};
+use super::look::text;
 use super::watch;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
@@ -97,7 +97,7 @@ async fn wait(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(), 
     let ids: Vec<String> = rows.iter().filter_map(|row| row.operation_id.clone()).collect();
     let ended = watch::all(client, &ids, None, screen).await?;
     for (row, request) in rows.iter_mut().filter(|row| row.operation_id.is_some()).zip(ended) {
-        let why = given(&request["message"]).or_else(|| given(&request["code"]));
+        let why = super::trouble::reason(&request);
         if request["status"] == "MERGED" {
             row.result = Outcome::Merged;
             row.message = why.filter(|_| !request["code"].is_null()).or(row.message.take());

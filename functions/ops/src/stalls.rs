@@ -1,0 +1,48 @@
+//! The checks of `doctor` for work that does not continue without an operator.
+
+use shared::read::doctor::Check;
+use shared::read::status::{ActiveBatch, PartitionStatus, status};
+use shared::read::why;
+use shared::state::BatchStatus;
+use shared::{Store, StoreError, codes, outbox};
+
+/// One passed check for each partition without a problem, else one failed check for each problem.
+pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
+    let mut checks = Vec::new();
+    for partition in status(store).await?.partitions {
+        let name = format!("work.{}", partition.partition);
+        let mut problems = Vec::new();
+        if let Some(batch) = &partition.active_batch {
+            problems.extend(of_batch(store, batch).await?);
+        }
+        problems.extend(of_revokes(&partition));
+        if problems.is_empty() && partition.closed_at.is_none() {
+            checks.push(Check::passed(&name));
+        }
+        checks.extend(problems.into_iter().map(|(problem, todo)| Check::failed(&name, problem, todo)));
+    }
+    Ok(checks)
+}
+
+/// The problem, and what to do.
+async fn of_batch(store: &Store, batch: &ActiveBatch) -> Result<Option<(String, String)>, StoreError> {
+    let id = batch.batch_id;
+    if batch.status == BatchStatus::Blocked {
+        let cause = codes::explained(batch.code.as_deref(), None).unwrap_or_default();
+        let todo = format!("read `muster why {id}`, remove the cause, and then unblock, requeue or abort the batch");
+        return Ok(Some((format!("batch {id} is BLOCKED: {cause}"), todo)));
+    }
+    if !batch.cannot_open {
+        return Ok(None);
+    }
+    let opening = why::pending(store, id).await?.into_iter().filter(|effect| effect.kind == outbox::kind::OPEN_MERGE_REQUEST);
+    let todo = "remove the cause on the forge; Muster tries again by itself";
+    let problem = |error| format!("Muster cannot commit or open batch {id} on the forge: {error}");
+    Ok(opening.filter_map(|effect| effect.last_error).next_back().map(|error| (problem(error), todo.to_owned())))
+}
+
+fn of_revokes(partition: &PartitionStatus) -> Option<(String, String)> {
+    let failed = partition.revokes.failed;
+    let todo = "`muster list --status FAILED` shows them, and `muster why ID` the cause; remove it, and Muster tries them again";
+    (failed > 0).then(|| (format!("FAILED revokes: {failed}; their accesses still exist"), todo.to_owned()))
+}

@@ -1,0 +1,58 @@
+//! What the commands print into a pipe while a partition is frozen, or its work has stopped.
+
+use muster_tests::journey::Journey;
+use muster_tests::{begin_fail, fail, grant, revoke, succeed};
+use shared::codes::sentence;
+use shared::state::FailCause;
+use shared::transactions::block::Block;
+
+use crate::running::Server;
+
+#[tokio::test]
+async fn a_freeze_is_set_shown_and_removed() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    let set = async |words: &[&str]| server.run(&[&["partition", "set", "default", "-m", "a freeze"], words].concat()).await;
+    let wrong = set(&["--freeze", "Sat-Sun", "--time-zone", "berlin"]).await;
+    assert!(wrong.code == Some(2) && wrong.err.contains("did you mean Europe/Berlin?"), "{wrong:?}");
+    // The window lasts from yesterday to tomorrow, so it covers this test at any time.
+    let days = "SELECT CONCAT(DAYNAME(NOW() - INTERVAL 1 DAY), '-', DAYNAME(NOW() + INTERVAL 1 DAY))";
+    let days: String = journey.world.scalar(days, ()).await;
+    let frozen = set(&["--freeze", &days, "--freeze", "3am-4am", "--time-zone", "utc"]).await;
+    assert_eq!(frozen.code, Some(0), "{frozen:?}");
+    assert!(server.run(&["partition", "list"]).await.out.contains("; Mon-Sun 03:00-04:00 (UTC)"));
+    let asked = server.run(&["--json", "grant", "ann", "db", "--role", "reader"]).await.json();
+    let id = asked["operation_id"].as_str().expect("an id");
+    for words in [&["status"][..], &["show", id], &["why", id], &["round"]] {
+        let said = server.run(words).await;
+        assert!(said.code == Some(0) && said.out.contains(" until ") && said.out.contains(" 00:00 UTC"), "{words:?}: {said:?}");
+    }
+    assert!(server.run(&["show", id]).await.out.contains("attributes\trole: reader\n"), "a grant that waits shows its role");
+    assert_eq!(set(&["--no-freeze"]).await.code, Some(0));
+    let merged = server.run(&["watch", id]).await;
+    assert_eq!(merged.code, Some(0), "{merged:?}");
+}
+
+#[tokio::test]
+async fn status_and_doctor_show_a_blocked_batch_and_a_failed_revoke() {
+    let journey = Journey::new().await;
+    let world = &journey.world;
+    world.admitted(grant("leaver", "db")).await;
+    let _ = world.run(&succeed(world.claimed("access").await, "settler")).await;
+    world.admitted(revoke("leaver", "db")).await;
+    let failing = world.claimed("revoke").await;
+    let _ = world.run(&begin_fail(failing, FailCause::Content)).await;
+    let _ = world.run(&fail(failing, "settler")).await;
+    world.admitted(grant("ann", "db")).await;
+    let batch = world.claimed("grant").await;
+    let _ = world.run(&Block { batch, code: "foreign_head".into(), message: "two\nlines".into() }).await;
+    let server = Server::start(&journey, &[("SWEEP_EVERY_S", "86400")]).await;
+    let meaning = sentence(Some("foreign_head")).expect("a sentence");
+    for (command, code) in [("status", 0), ("doctor", 1)] {
+        let said = server.run(&[command]).await;
+        let has_all = ["BLOCKED", meaning, "FAILED revokes: 1"].iter().all(|part| said.out.contains(part));
+        assert!(said.code == Some(code) && has_all, "{said:?}");
+    }
+    let shown = server.run(&["show", &batch.to_string()]).await;
+    assert!(shown.out.contains(&format!("why\t{meaning} (foreign_head: two lines)\n")), "{shown:?}");
+}

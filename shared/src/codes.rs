@@ -1,0 +1,94 @@
+//! What each code of a batch or a request means. Answers, the page, the command and chat messages take their sentences from here.
+
+/// A sentence names no person and no file, so every caller may read it. It fits a batch and the requests that were in it.
+pub const SENTENCES: &[(&str, &str)] = &[
+    // The batch is BLOCKED.
+    ("foreign_head", "the branch of the batch has a commit that Muster did not make"),
+    ("forge_refused", "the forge refuses a call of Muster, for example because a token or a right is missing"),
+    ("infra_attempts_exhausted", "too many batches with the same request failed, and their content was not the cause"),
+    ("locked_past_deadline", "the forge began the merge and did not finish it in time"),
+    ("merged_not_on_target", "the forge reports a merge, but the commit is not on the target branch"),
+    ("merged_other_content", "the merge put other content on the target branch than Muster committed"),
+    // The batch fails, and its requests wait again.
+    ("branch_deleted", "the branch of the batch was deleted before the merge"),
+    ("closed_by_us", "Muster's own user closed the batch on the forge"),
+    ("commit_too_slow", "the forge took too long to make the commit"),
+    ("conflict", "the batch conflicts with a newer commit on the target branch"),
+    ("dropped_from_train", "the pipeline of the merge train failed, and the forge removed the batch from the train"),
+    ("jobs_not_run", "the pipeline failed, but no script did: for example, a runner was lost"),
+    ("needs_rebase", "the target branch has newer commits, and the forge merges only branches that are up to date"),
+    ("no_progress_in_time", "the batch made no progress within the limit no_progress_s"),
+    ("not_finished_in_time", "the batch did not end within the limit total_s"),
+    ("not_started_in_time", "Muster could not open the batch on the forge within the limit not_started_s"),
+    ("pipeline_canceled", "the pipeline was cancelled"),
+    ("pipeline_cannot_rerun", "the forge cannot run the failed jobs again"),
+    (
+        "pipeline_fails_everybody",
+        "the pipeline failed for several requests in a row, so Muster takes it as broken and pauses the partition",
+    ),
+    ("pipeline_skipped", "the pipeline was skipped, and the project does not merge without one"),
+    ("requeued", "an operator ended the batch and let its requests wait again"),
+    ("target_changed", "somebody pointed the batch at another target branch"),
+    ("target_rewritten", "a force-push removed the commit on which the batch was built from the target branch"),
+    ("target_was_red", "the pipeline failed while the target branch itself was broken"),
+    // The batch fails by its content, or by the decision of a person.
+    ("aborted", "an operator ended the batch and rejected its requests"),
+    ("closed_by_person", "a person closed the batch on the forge without a merge"),
+    ("commit_refused", "the forge refused the content of the commit"),
+    ("empty", "all requests of the batch were rejected before the commit"),
+    ("pipeline_failed", "a job of the pipeline failed"),
+    // The request does not fit the target branch.
+    ("base_mismatch", "a file is not in the state that the request expects"),
+    ("base_missing", "the request would replace an existing file, and does not say which content it expects there"),
+    ("edit_refused", "an edit of the request cannot be applied to its file"),
+    ("entry_file_missing", "the file that should contain the access does not exist"),
+    ("entry_stays", "the change would leave the access in its file"),
+    ("path_differs_in_case", "a path differs from another one only in upper and lower case"),
+    ("path_not_allowed", "the partition does not allow a path that the request writes"),
+    ("path_obstructed", "a folder, a link or another object is in the way of a path that the request writes"),
+    ("requirement_refused", "the access requires another access, which Muster cannot add"),
+    ("revoke_adds_access", "the change of the revoke would add an access"),
+    // The request ends without a batch.
+    ("expired", "the request expired before a round took it"),
+    ("revoked", "a revoke of the same access arrived before the request was merged"),
+    ("superseded", "a newer request sets the same places"),
+    // The change is on the target branch.
+    ("accepted", "an operator accepted the target branch as it is"),
+    ("adopted", "the access was already on the target branch, and Muster recorded it"),
+    ("already_applied", "the target branch already had the change"),
+    ("late_merge", "the batch was merged after Muster had given it up"),
+    ("recovered", "Muster found the change on the target branch after the request had failed"),
+];
+
+/// `None`: there is no code, or a newer version of Muster wrote it.
+pub fn sentence(code: Option<&str>) -> Option<&'static str> {
+    SENTENCES.iter().find(|(known, _)| Some(*known) == code).map(|(_, sentence)| *sentence)
+}
+
+/// `sentence (code: message)`, as far as the parts are known.
+pub fn explained(code: Option<&str>, message: Option<&str>) -> Option<String> {
+    let stored = match (code, message) {
+        (Some(code), Some(message)) if !message.starts_with(code) => format!("{code}: {message}"),
+        _ => message.or(code)?.to_owned(),
+    };
+    Some(sentence(code).map_or_else(|| stored.clone(), |sentence| format!("{sentence} ({stored})")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::explained;
+
+    #[test]
+    fn an_explanation_has_the_sentence_and_names_the_code_once() {
+        for (code, message, said) in [
+            (Some("pipeline_canceled"), None, Some("the pipeline was cancelled (pipeline_canceled)")),
+            (Some("pipeline_canceled"), Some("by ann"), Some("the pipeline was cancelled (pipeline_canceled: by ann)")),
+            (Some("pipeline_canceled"), Some("pipeline_canceled: !1"), Some("the pipeline was cancelled (pipeline_canceled: !1)")),
+            (Some("of_tomorrow"), Some("why"), Some("of_tomorrow: why")),
+            (None, Some("why"), Some("why")),
+            (None, None, None),
+        ] {
+            assert_eq!(explained(code, message).as_deref(), said);
+        }
+    }
+}
