@@ -65,7 +65,9 @@ async fn every_command_keeps_the_promises_of_the_manual() {
         }));
         words.extend(is_signed.then_some("--dry-run"));
         let done = run(muster(&[&words[..], &["--json", "--url", &url]].concat())).await;
-        assert!(done.code == Some(5) && done.json()["detail"].is_string() && done.err.starts_with("muster: "), "{words:?}: {done:?}");
+        // `import` prints the result of each row, also if it is interrupted.
+        let cause = if name == "import" { "error" } else { "detail" };
+        assert!(done.code == Some(5) && done.json()[cause].is_string() && done.err.starts_with("muster: "), "{words:?}: {done:?}");
     }
     for option in options(&manual).filter(|option| !OF_CARGO.contains(option)) {
         assert!(options(&all_help).any(|known| known == option), "no command has the option {option} of docs/CLI.md");

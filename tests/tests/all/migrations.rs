@@ -135,8 +135,8 @@ async fn the_previous_version_works_after_each_migration() {
     beside.drop().await;
 }
 
-/// Claims and the guard of a failure read columns of this migration.
-const NEEDED: i32 = 15;
+/// Claims read columns of this migration.
+const NEEDED: i32 = 17;
 
 #[tokio::test]
 async fn requests_land_without_the_last_migration() {
