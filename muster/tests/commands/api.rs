@@ -112,9 +112,10 @@ async fn every_route_responds_as_the_api_description_says() {
     assert_eq!(accesses["accesses"][0]["subject_id"], "eve@example.com", "{accesses}");
     contract.call(&server, get.clone(), "/accesses", "/accesses?format=csv", None, 200).await;
     contract.call(&server, get.clone(), "/accesses", "/accesses?status=CLOSED", None, 400).await;
-    contract.call(&server, get.clone(), "/batches", "/batches", None, 200).await;
-    contract.call(&server, get.clone(), "/batches/{id}", "/batches/1", None, 200).await;
-    contract.call(&server, get.clone(), "/batches/{id}", "/batches/999", None, 404).await;
+    let batches = contract.call(&server, get.clone(), "/batches", "/batches", None, 200).await;
+    let batch = format!("/batches/{}", batches["batches"][0]["batch_id"].as_str().expect("an id"));
+    contract.call(&server, get.clone(), "/batches/{id}", &batch, None, 200).await;
+    contract.call(&server, get.clone(), "/batches/{id}", "/batches/999999999", None, 404).await;
     contract.call(&server, get.clone(), "/status", "/status", None, 200).await;
     contract.call(&server, get.clone(), "/health", "/health", None, 200).await;
     let page = contract.call(&server, get.clone(), "/", "/", None, 200).await;
