@@ -17,10 +17,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V14__persons_who_are_forgotten.sql"),
     include_str!("../../../../migrations/V15__merges_by_muster.sql"),
     include_str!("../../../../migrations/V16__changes_of_values.sql"),
+    include_str!("../../../../migrations/V17__freeze_windows.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 16;
+pub const VERSION: i64 = 17;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {
