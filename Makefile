@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test accept test-mariadb test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
+.PHONY: help run demo watch test accept test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -40,6 +40,10 @@ accept: ## Write the reviewed output that tests compare with the code (plans, lo
 test-mariadb: ## Run the tests of the database against a real MariaDB 10.11 (MARIADB_URL is used if set)
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mariadb -- cargo nextest run --workspace --profile mariadb --no-tests=fail $(ARGS)
+
+# The omitted modules are about files, faults and interleavings. They are slow, and other tests run their SQL.
+test-mariadb-short: ## The same without the slowest modules, in a third of the time
+	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^(changes|fault_sweep|interleavings|journeys|killed|neighbours|places|shared_files|side_by_side|verdicts)::/)'"
 
 test-gitea: ## Run the forge's contract and the journeys against a real Gitea and MySQL; some minutes
 	@$(MUSTER) tools nextest
@@ -124,11 +128,10 @@ forge-clients: ## Open and merge merge requests on the GitLab stand-in with pyth
 	@$(MUSTER) tools clients
 	@.muster/venv/bin/python local/python/forge_clients.py
 
-check-template: ## Check template.yaml offline: cfn-lint, SAM, SAM's output, checkov, the roles, and SAM's build
-	@$(MUSTER) tools stack lint lambda
+check-template: ## Check template.yaml offline: cfn-lint, SAM, SAM's output, checkov, and the roles
+	@$(MUSTER) tools stack lint
 	@.muster/venv/bin/python local/python/check_template.py
 	@.muster/venv/bin/python local/python/least_privilege.py
-	@.muster/venv/bin/python local/python/check_template.py build quick
 
 check-python: ## Check the format and types of the scripts in local/python, and lint them
 	@$(MUSTER) tools python
@@ -148,7 +151,7 @@ sam-build: ## Build all functions with `sam build`, like a deployment but not op
 	@$(MUSTER) tools stack lint lambda
 	@.muster/venv/bin/python local/python/check_template.py build quick
 
-# It takes some minutes on two cores. .ci/run does not call it: there, `make check-template` builds without optimization.
+# It takes some minutes on two cores.
 sizes: ## Build all functions for release with `sam build`, and print the sizes of their binaries
 	@$(MUSTER) tools stack lint lambda
 	@.muster/venv/bin/python local/python/check_template.py build
