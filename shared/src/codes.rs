@@ -47,6 +47,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("path_not_allowed", "the partition does not allow a path that the request writes"),
     ("path_obstructed", "a folder, a link or another object is in the way of a path that the request writes"),
     ("requirement_refused", "the access requires another access, which Muster cannot add"),
+    ("change_alters_access", "the change would add, alter or remove an access, which only a grant or a revoke may do"),
     ("revoke_adds_access", "the change of the revoke would add an access"),
     // The request ends without a batch.
     ("expired", "the request expired before a round took it"),

@@ -32,14 +32,16 @@ const READ_OLDEST_WAITING: &str = "/* claim.read_oldest_waiting */ \
     ORDER BY rank_at, id LIMIT ?";
 
 /// The waiting revokes, which a round may claim even during a pause that excepts revokes. They are found by their accesses, because many
-/// grants may wait.
+/// grants may wait. A grant by which Muster ends a temporary role counts as a revoke.
 const READ_OLDEST_REVOKES: &str = "/* claim.read_oldest_revokes */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
         r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
         CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us \
     FROM binding b FORCE INDEX (idx_status_expires) \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = b.operation_id \
-    WHERE b.status = 3 AND r.partition_key = ? AND r.batch_id IS NULL AND r.created_at < CURRENT_TIMESTAMP(6) \
+    WHERE (b.status = 3 OR b.status = 2 AND b.expires_at <= CURRENT_TIMESTAMP(6)) AND (b.status = 3 OR r.requested_by = 'muster:expiry') \
+      AND r.partition_key = ? AND r.batch_id IS NULL AND r.created_at < CURRENT_TIMESTAMP(6) \
+      AND (r.expires_at IS NULL OR r.expires_at > CURRENT_TIMESTAMP(6)) \
     ORDER BY r.rank_at, r.id LIMIT ?";
 
 /// The first requests of each caller, even if another caller sent many requests before.

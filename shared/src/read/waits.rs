@@ -2,6 +2,7 @@
 
 use crate::decide::waits::{Met, Waits, waits};
 use crate::error::StoreError;
+use crate::ids::Principal;
 use crate::read::freeze::frozen;
 use crate::read::requests::RequestView;
 use crate::read::view::from_json;
@@ -44,5 +45,6 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
     let frozen = if is_in_batch { None } else { frozen(store, &request.partition).await? };
     let met = Met { usual_s: durations.get(durations.len() / 2).copied(), frozen, ..from_json("waits.read_met", &met)? };
     // A round may have claimed the request since it was read.
-    Ok(Some(waits(&met, is_in_batch || met.holds_it == 1, request.action == Action::Revoke)))
+    let revokes = request.action == Action::Revoke || request.requested_by == Principal::expiry().as_str();
+    Ok(Some(waits(&met, is_in_batch || met.holds_it == 1, revokes)))
 }

@@ -14,6 +14,7 @@ pub struct RequestFacts {
     pub partition: PartitionKey,
     pub status: String,
     pub action: String,
+    pub requested_by: String,
     pub code: Option<String>,
     pub message: Option<String>,
     pub batch_id: Option<BatchId>,
@@ -71,7 +72,8 @@ macro_rules! time {
 const READ_REQUEST: &str = concat!(
     "/* why.read_request */ SELECT JSON_OBJECT('operation_id', o.operation_id, 'partition', o.partition_key, \
      'status', ELT(o.status, 'WAITING', 'IN_BATCH', 'MERGED', 'REJECTED', 'FAILED', 'WITHDRAWN', 'CLOSED'), \
-     'action', ELT(o.action, 'grant', 'revoke', 'change'), 'code', o.code, 'message', o.message, 'batch_id', CAST(o.batch_id AS CHAR), \
+     'action', ELT(o.action, 'grant', 'revoke', 'change'), 'requested_by', o.requested_by, \
+     'code', o.code, 'message', o.message, 'batch_id', CAST(o.batch_id AS CHAR), \
      'created_at', ",
     time!("o.created_at"),
     ", 'updated_at', ",

@@ -77,7 +77,7 @@ fn every_code_in_the_source_has_a_sentence() {
     let without: Vec<_> = codes.iter().filter(|code| sentence(Some(code)).is_none()).collect();
     assert!(without.is_empty(), "add these codes to shared/src/codes.rs: {without:?}");
     let unseen: Vec<_> = shared::codes::SENTENCES.iter().map(|(code, _)| *code).filter(|code| !codes.contains(*code)).collect();
-    assert!(unseen.iter().all(|code| *code == "superseded"), "these codes are unused, or BEFORE_A_CODE does not find them: {unseen:?}");
+    assert!(unseen.is_empty(), "these codes are unused, or BEFORE_A_CODE does not find them: {unseen:?}");
 }
 
 /// The problems that `doctor` finds in the work of the partition.

@@ -72,6 +72,27 @@ async fn a_claim_takes_only_revokes_from_the_first_to_the_last_second_of_a_windo
 }
 
 #[tokio::test]
+async fn a_temporary_role_ends_in_a_window_and_a_change_waits() {
+    let journey = with_weekends().await;
+    let world = &journey.world;
+    let mut temporary = muster_tests::with_role("leaver", "db", "admin");
+    (temporary.expires_at, temporary.is_temporary) = (Moment::parse(BEGIN).ok(), true);
+    let before = at(&journey, BEGIN, -60).store;
+    let _ = before.run(&admit(temporary)).await.expect("an outcome");
+    let _ = before.run(&admit(muster_tests::set("shop", &[("tag", "v0")]))).await.expect("an outcome");
+    let ClaimOutcome::Claimed { batch, .. } = at(&journey, BEGIN, -1).store.run(&claim("before")).await.expect("an outcome") else {
+        panic!("not claimed before the window")
+    };
+    let _ = world.run(&succeed(batch, "settler")).await;
+    world.admitted(muster_tests::set("shop", &[("tag", "v1")])).await;
+    world.sql("UPDATE outbox SET delivered_at = due_at", ()).await;
+    sweep::handle(&at(&journey, BEGIN, 1), json!({}), stop_at()).await.expect("a sweep");
+    let _ = at(&journey, BEGIN, 2).store.run(&claim("within")).await.expect("an outcome");
+    let open = "SELECT CONCAT(requested_by = 'muster:expiry', action, status) FROM operation WHERE status < 3 ORDER BY action";
+    assert_eq!(world.rows::<String>(open, ()).await, ["112", "031"], "Muster's grant is in a batch, and the change waits");
+}
+
+#[tokio::test]
 async fn a_batch_that_runs_when_a_window_begins_is_finished() {
     let journey = with_weekends().await;
     let ann = journey.world.admitted(grant("ann", "db")).await;

@@ -5,7 +5,7 @@ use shared::StoreError;
 use shared::decide::claim_set::Candidate;
 use shared::decide::reserved::Reserved;
 use shared::decide::settlement::PIPELINE_FAILED;
-use shared::ids::{BatchId, OperationId};
+use shared::ids::{BatchId, OperationId, Principal};
 use shared::read::plan::{Plan, plan};
 use shared::read::why::{self, RequestFacts};
 use shared::store::Store;
@@ -93,7 +93,9 @@ async fn waiting(store: &Store, wording: Wording, request: &RequestFacts) -> Res
         let since = began.as_deref().unwrap_or(&plan.partition.updated_at);
         return Ok(say("paused", json!({ "paused_by": pause.by }), Some(since), reason, until));
     }
-    if let Some(frozen) = plan.frozen.as_ref().filter(|_| request.action != "revoke") {
+    if let Some(frozen) =
+        plan.frozen.as_ref().filter(|_| request.action != "revoke" && request.requested_by != Principal::expiry().as_str())
+    {
         let reason = format!("partition {} is frozen: {}", request.partition, frozen.reason());
         let next = format!("the first scheduled round after {} may take it, unless an operator removes the window before", frozen.until);
         return Ok(say("frozen", json!("a freeze window"), Some(&frozen.since), reason, next));
