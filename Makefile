@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test accept test-mariadb test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
+.PHONY: help run demo watch test accept test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -40,6 +40,10 @@ accept: ## Write the reviewed output that tests compare with the code (plans, lo
 test-mariadb: ## Run the tests of the database against a real MariaDB 10.11 (MARIADB_URL is used if set)
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mariadb -- cargo nextest run --workspace --profile mariadb --no-tests=fail $(ARGS)
+
+# The omitted modules are about files, faults and interleavings. They are slow, and other tests run their SQL.
+test-mariadb-short: ## The same without the slowest modules, in a third of the time
+	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^(changes|fault_sweep|interleavings|journeys|killed|neighbours|places|shared_files|side_by_side|verdicts)::/)'"
 
 test-gitea: ## Run the forge's contract and the journeys against a real Gitea and MySQL; some minutes
 	@$(MUSTER) tools nextest
@@ -80,7 +84,8 @@ mutants: ## Remove each guard of the SQL and Rust code, one at a time, and check
 	@$(MUSTER) with-mysql -- $(MUSTER) mutants $(ARGS)
 
 # `cargo test`, not nextest, so that the summary is the last line. CRASH_PARALLEL cells (default 8) run at the same time.
-# CRASH_EVERY=10 runs every tenth cell.
+# A stopped run goes on from its results in .muster, unless the code has changed.
+# CRASH_EVERY=10 and CRASH_STORIES=Round run a part of the cells, and do not write the page.
 crash-matrix: ## Kill every function at every boundary, after every answer of the forge; writes docs/CRASH_MATRIX.md (long)
 	@$(MUSTER) with-mysql -- cargo test --quiet --workspace --test crashes -- --ignored --exact --nocapture killed::the_whole_crash_matrix
 
@@ -105,7 +110,7 @@ bench-kernel: ## Compare admissions and claims with the least work of the databa
 	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin kernel -- $(ARGS)
 
 # ARGS=--quick is a trial of a minute, which writes only into .muster. ARGS=--report writes the page and the plot again from day.json.
-bench-day: ## Replay a busy day of deploy jobs on a real Gitea, with and without Muster; writes docs/benchmarks (a quarter of an hour)
+bench-day: ## Replay a busy day of deploy jobs on a real Gitea, with and without Muster; writes docs/benchmarks (15 to 20 minutes)
 	@cargo build --quiet --bin muster
 	@DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test gitea -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
 
@@ -128,11 +133,10 @@ forge-clients: ## Open and merge merge requests on the GitLab stand-in with pyth
 	@$(MUSTER) tools clients
 	@.muster/venv/bin/python local/python/forge_clients.py
 
-check-template: ## Check template.yaml offline: cfn-lint, SAM, SAM's output, checkov, the roles, and SAM's build
-	@$(MUSTER) tools stack lint lambda
+check-template: ## Check template.yaml offline: cfn-lint, SAM, SAM's output, checkov, and the roles
+	@$(MUSTER) tools stack lint
 	@.muster/venv/bin/python local/python/check_template.py
 	@.muster/venv/bin/python local/python/least_privilege.py
-	@.muster/venv/bin/python local/python/check_template.py build quick
 
 check-python: ## Check the format and types of the scripts in local/python, and lint them
 	@$(MUSTER) tools python
@@ -152,7 +156,7 @@ sam-build: ## Build all functions with `sam build`, like a deployment but not op
 	@$(MUSTER) tools stack lint lambda
 	@.muster/venv/bin/python local/python/check_template.py build quick
 
-# It takes some minutes on two cores. .ci/run does not call it: there, `make check-template` builds without optimization.
+# It takes some minutes on two cores.
 sizes: ## Build all functions for release with `sam build`, and print the sizes of their binaries
 	@$(MUSTER) tools stack lint lambda
 	@.muster/venv/bin/python local/python/check_template.py build

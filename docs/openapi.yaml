@@ -98,6 +98,7 @@ paths:
                 oneOf:
                   - $ref: "#/components/schemas/BindingHeld"
                   - $ref: "#/components/schemas/SeatsExhausted"
+                  - $ref: "#/components/schemas/StaleSequence"
                   - $ref: "#/components/schemas/TargetClosed"
                   - $ref: "#/components/schemas/PartitionClosed"
         "413":
@@ -208,6 +209,7 @@ paths:
                       attributes: { $ref: "#/components/schemas/NewRequest/properties/attributes" }
                       approval_ref: { $ref: "#/components/schemas/NewRequest/properties/approval_ref" }
                       temporary: { $ref: "#/components/schemas/NewRequest/properties/temporary" }
+                      sequence: { $ref: "#/components/schemas/NewRequest/properties/sequence" }
                       change: { $ref: "#/components/schemas/NewRequest/properties/change" }
                       priority: { $ref: "#/components/schemas/NewRequest/properties/priority" }
             examples:
@@ -468,6 +470,13 @@ paths:
                          requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
+                freeze_windows:
+                  description: >-
+                    For `set_partition`: the parts of each week in which rounds claim only revokes, such as `Fri 16:00-Mon 08:00`,
+                    `Sat-Sun` or `Mon-Fri 18:00-08:00`. They replace the present windows, and null removes them.
+                  type: [array, string, "null"]
+                  items: { type: string }
+                freeze_time_zone: { type: [string, "null"], description: "For `set_partition`: the zone of the windows, such as `Europe/Berlin`." }
             examples:
               pause: { value: { action: pause, partition: default, reason: change freeze } }
               round: { value: { action: round, partition: default, dry_run: true } }
@@ -777,11 +786,15 @@ components:
       anyOf: [{ $ref: "#/components/schemas/Time" }, { type: "null" }]
     TextOrNull:
       type: [string, "null"]
+    Explanation:
+      description: What `code` means, or `fail_code` while a batch is failing, in a sentence for people. Omitted if there is no code.
+      type: string
     Action:
-      enum: [grant, revoke]
+      description: A `change` sets values in files and has no access. It needs the member `change`.
+      enum: [grant, revoke, change]
     RequestStatus:
       description: >-
-        WAITING for a round; IN_BATCH; MERGED; REJECTED, with the reason in `code`; FAILED; WITHDRAWN; CLOSED after FAILED. Muster
+        WAITING for a round; IN_BATCH; MERGED; REJECTED, with the reason in `code`; FAILED; WITHDRAWN; CLOSED after FAILED, or if superseded. Muster
         tries a FAILED revoke again by itself. A FAILED grant stays so until an operator recovers it or its requester withdraws
         it.
       enum: [WAITING, IN_BATCH, MERGED, REJECTED, FAILED, WITHDRAWN, CLOSED]
@@ -815,12 +828,19 @@ components:
         temporary:
           type: [boolean, "null"]
           description: Needs `expires_at`. With `true`, the earlier state of the access returns at that time. Otherwise all access ends then.
+        sequence:
+          description: >-
+            Only for the action `change`: a build number. Muster refuses the request if an earlier change of the same subject and
+            target had a higher one.
+          type: [integer, "null"]
+          minimum: 0
+          maximum: 9007199254740991
         approval_ref:
           description: Reference to the approval. Muster stores it and does not check it.
           type: [string, "null"]
           maxLength: 255
         priority:
-          description: Each step moves the request five minutes ahead. A request never overtakes one that is more than 45 minutes older.
+          description: Each step moves the request five minutes ahead. It never overtakes an older request for the same place.
           type: integer
           minimum: 0
           maximum: 9
@@ -980,6 +1000,7 @@ components:
         code:
           description: Reason for the status, if it needs one.
           $ref: "#/components/schemas/TextOrNull"
+        explanation: { $ref: "#/components/schemas/Explanation" }
         message: { $ref: "#/components/schemas/TextOrNull" }
         withdraw_requested: { type: boolean }
         withdraw_requested_at: { $ref: "#/components/schemas/TimeOrNull" }
@@ -989,6 +1010,10 @@ components:
             Empty when Muster no longer keeps the change.
           type: array
           items: { type: string }
+        attributes:
+          description: Role and other data that a grant asks for. Not in lists. Omitted if there are none, or Muster no longer keeps them.
+          type: object
+          additionalProperties: true
         waits:
           description: Why a WAITING or IN_BATCH request waits. Not in lists.
           type: object
@@ -1000,9 +1025,9 @@ components:
                 into the next one. `pipeline`: the request's own batch is in progress. `paused`: an operator paused the partition.
                 `people`: the merge request lacks an approval, or has an open thread. `target_red`: the pipeline of the target
                 branch itself fails. `division`: a batch failed, and smaller batches find the request at fault. `failing_batch`:
-                Muster is withdrawing the previous batch. `forge_away`: the forge does not answer, or limits the calls. `operator`: a
-                batch is BLOCKED until an operator acts.
-              enum: [next_round, batch_before, pipeline, paused, people, target_red, division, failing_batch, forge_away, operator]
+                Muster is withdrawing the previous batch. `forge_away`: the forge does not answer, limits the calls, or refuses
+                the commit. `operator`: a batch is BLOCKED until an operator acts. `frozen`: the partition is in a freeze window.
+              enum: [next_round, batch_before, pipeline, paused, people, target_red, division, failing_batch, forge_away, operator, frozen]
             reason: { type: string }
             about_s:
               description: Estimated seconds until the merge, from the last batches of the partition; null if there is no estimate.
@@ -1013,6 +1038,12 @@ components:
         withdrawal:
           description: Result of the wish to withdraw a grant, if its batch decides or has decided about it.
           type: string
+        sequence:
+          description: As the request gave it. Otherwise omitted.
+          type: integer
+        superseded_by:
+          description: With the code `superseded`, the newer request for the same places. Otherwise omitted.
+          $ref: "#/components/schemas/OperationId"
         changes_access:
           description: True for a grant that changes an existing access. Otherwise omitted.
           type: boolean
@@ -1080,6 +1111,7 @@ components:
         code:
           description: Why the batch ended or is BLOCKED.
           $ref: "#/components/schemas/TextOrNull"
+        explanation: { $ref: "#/components/schemas/Explanation" }
         message: { $ref: "#/components/schemas/TextOrNull" }
         created_at: { $ref: "#/components/schemas/Time" }
         updated_at: { $ref: "#/components/schemas/Time" }
@@ -1143,6 +1175,10 @@ components:
                       progress_age_s: { type: integer }
                       fail_code: { $ref: "#/components/schemas/TextOrNull" }
                       code: { $ref: "#/components/schemas/TextOrNull" }
+                      explanation: { $ref: "#/components/schemas/Explanation" }
+                      cannot_open:
+                        description: The last attempt to make its commit and open its merge request has failed. Otherwise omitted.
+                        const: true
                       merge_request: { $ref: "#/components/schemas/MergeRequestOrNull" }
                   - type: "null"
               paused:
@@ -1155,6 +1191,14 @@ components:
                       until: { $ref: "#/components/schemas/TimeOrNull" }
                       except: { const: revokes, description: Rounds still claim revokes. }
                   - type: "null"
+              frozen:
+                description: The freeze that is in force, during which rounds claim only revokes. Otherwise omitted.
+                type: object
+                required: [since, until, until_local]
+                properties:
+                  since: { $ref: "#/components/schemas/Time" }
+                  until: { $ref: "#/components/schemas/Time" }
+                  until_local: { type: string, description: "The end for people, such as `Mon 2027-01-04 08:00 Europe/Berlin`." }
               closed_at: { $ref: "#/components/schemas/TimeOrNull" }
         outbox:
           description: Effects that Muster has not performed yet.
@@ -1230,6 +1274,14 @@ components:
             type: { const: /problems/seats-exhausted }
             capacity: { type: integer }
             used: { type: integer }
+    StaleSequence:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - required: [sequence, operation_id]
+          properties:
+            type: { const: /problems/stale-sequence }
+            sequence: { type: integer, description: The highest sequence of this subject and target. }
+            operation_id: { $ref: "#/components/schemas/OperationId" }
     TooManyWaiting:
       allOf:
         - $ref: "#/components/schemas/Problem"

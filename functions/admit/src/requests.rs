@@ -4,12 +4,14 @@ use adapters::problem::Problem;
 use lambda_http::http::{Response, StatusCode};
 use lambda_http::{Body, Request};
 use serde_json::json;
+use shared::decide::words::asked;
 use shared::ids::{OperationId, SubjectId, TargetKey};
-use shared::read::plan::asked;
+use shared::layout::attributes::attributes;
+use shared::read::changes::changes;
 use shared::read::requests::{self as read, RequestFilter, RequestView};
 use shared::read::view::{Listed, Page};
 use shared::read::waits::waits_for;
-use shared::state::OperationStatus;
+use shared::state::{Action, OperationStatus};
 use shared::transactions::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 
 use crate::caller::Caller;
@@ -33,7 +35,15 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
 }
 
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Result<Response<Body>, Problem> {
-    let operation = own(state, caller, id).await?;
+    let operation = match (own(state, caller, id).await, OperationId::parse(id)) {
+        (Ok(operation), _) => operation,
+        (Err(_), Ok(other))
+            if read::shares_pair(&state.store, &other, &caller.principal).await.map_err(|error| problems::store(&error))? =>
+        {
+            other
+        }
+        (Err(problem), _) => return Err(problem),
+    };
     let request = current(state, &operation).await?;
     answer::json(StatusCode::OK, &request)
 }
@@ -48,7 +58,7 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> R
         WithdrawOutcome::Noted { status } => (StatusCode::ACCEPTED, status),
         WithdrawOutcome::Ended { status } => {
             return Err(problems::REQUEST_ENDED
-                .because(format!("the request is {status}, which is final; to undo a merged grant, revoke it"))
+                .because(format!("the request is {status}, which is final; to undo a merged request, send a revoke or another change"))
                 .with("request", json!({ "operation_id": operation, "status": status })));
         }
         WithdrawOutcome::Unknown => return Err(problems::not_found(&format!("request {operation}"))),
@@ -75,7 +85,10 @@ async fn own(state: &AdmitState, caller: &Caller, id: &str) -> Result<OperationI
 async fn current(state: &AdmitState, operation: &OperationId) -> Result<RequestView, Problem> {
     let request = read::request(&state.store, operation).await.map_err(|error| problems::store(&error))?;
     let mut request = request.ok_or_else(|| problems::not_found(&format!("request {operation}")))?;
-    request.changes = Some(asked(&state.store, operation).await.map_err(|error| problems::store(&error))?);
+    let change = changes(&state.store, &[operation]).await.map_err(|error| problems::store(&error))?.pop().map(|(_, change)| change);
+    request.changes = Some(asked(&change));
+    let granted = change.filter(|_| request.action == Action::Grant);
+    request.attributes = granted.and_then(|change| attributes(&change, request.subject_id.as_str(), request.target_key.as_str()));
     request.waits = waits_for(&state.store, &request).await.map_err(|error| problems::store(&error))?;
     Ok(request)
 }

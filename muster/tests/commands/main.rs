@@ -14,3 +14,4 @@ mod page;
 mod proposing;
 mod running;
 mod signing_in;
+mod stopped;

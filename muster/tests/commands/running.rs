@@ -6,8 +6,8 @@ use std::time::Duration;
 use local::gitlab::Webhook;
 use muster_tests::journey::{Journey, TOKEN};
 use serde_json::Value;
-use tokio::io::{AsyncBufReadExt, BufReader, Lines};
-use tokio::process::{Child, ChildStdout, Command};
+use tokio::io::{AsyncBufReadExt, BufReader};
+use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
 /// Far more than any step takes on a loaded machine.
@@ -17,7 +17,6 @@ const SECRET: &str = "secret-of-the-webhook";
 pub struct Server {
     pub url: String,
     process: Child,
-    lines: Lines<BufReader<ChildStdout>>,
 }
 
 /// A command without the settings of the user who runs the tests.
@@ -46,7 +45,9 @@ impl Server {
         });
         let url = url.await.expect("the server starts in time");
         journey.forge.set_webhook(Some(Webhook { url: format!("{url}/webhooks/gitlab"), secret: SECRET.into() }));
-        Self { url, process, lines }
+        // If its output were not read, a full pipe would block the server.
+        tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
+        Self { url, process }
     }
 
     /// Runs a command against this server.
@@ -59,10 +60,7 @@ impl Server {
         let id = self.process.id().expect("it runs").to_string();
         let sent = Command::new("kill").args(["-TERM", &id]).status().await.expect("kill starts");
         assert!(sent.success());
-        // If its output were not read, a full pipe would block the server.
-        let reading = async { while let Ok(Some(_)) = self.lines.next_line().await {} };
-        let (ended, ()) = tokio::join!(timeout(LIMIT, self.process.wait()), reading);
-        ended.expect("the server ends in time").expect("it is ours").code()
+        timeout(LIMIT, self.process.wait()).await.expect("the server ends in time").expect("it is ours").code()
     }
 }
 

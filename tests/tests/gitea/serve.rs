@@ -21,22 +21,27 @@ pub fn muster(words: &[&str]) -> Command {
 
 /// Starts a server that gets the repository's webhooks, and returns it with its address.
 pub async fn serve(site: &Site, schedule_s: &str) -> (Child, String) {
-    serve_through(site, schedule_s, site.repository.gitea().url()).await
+    serve_with(site, schedule_s, &[]).await
 }
 
-/// As [`serve`], with the address of a proxy in front of Gitea.
-pub async fn serve_through(site: &Site, schedule_s: &str, forge_url: &str) -> (Child, String) {
+/// As [`serve`], with settings that add to the usual ones or replace them.
+pub async fn serve_with(site: &Site, schedule_s: &str, more: &[(&str, &str)]) -> (Child, String) {
     let gitea = site.repository.gitea();
     let settings = [
         ("DATABASE_URL", site.world.url()),
         ("FORGE", "gitea"),
-        ("FORGE_URL", forge_url),
+        ("FORGE_URL", gitea.url()),
         ("FORGE_TOKEN", gitea.token(User::Muster)),
         ("WEBHOOK_TOKEN", SECRET),
         ("ROUND_EVERY_S", schedule_s),
         ("SWEEP_EVERY_S", schedule_s),
     ];
-    let mut server = muster(&["serve", "--listen", "127.0.0.1:0"]).envs(settings).stdout(Stdio::piped()).spawn().expect("muster starts");
+    let mut server = muster(&["serve", "--listen", "127.0.0.1:0"])
+        .envs(settings)
+        .envs(more.iter().copied())
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("muster starts");
     let mut lines = BufReader::new(server.stdout.take().expect("a pipe")).lines();
     let url = loop {
         let line = within("the server's address", lines.next_line()).await.expect("text").expect("the server runs");

@@ -13,7 +13,7 @@ use super::meter::Meter;
 use super::results::{Merges, Run, Way};
 use super::{PIPELINE_S, ideal};
 use crate::large::peak_mb;
-use crate::serve::serve_through;
+use crate::serve::serve_with;
 use crate::site::{LIMIT, Site};
 
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -25,7 +25,7 @@ pub async fn run(gitea: &Gitea, load: &Load) -> [Run; 2] {
     let site = load.with_first_files(async |files| Site::on(gitea, files).await).await;
     site.set_partition(json!({ "allowed_prefixes": ["access/", "apps/"] })).await;
     let meter = Meter::before(gitea.url()).await;
-    let (server, url) = serve_through(&site, SCHEDULE_S, &meter.url).await;
+    let (server, url) = serve_with(&site, SCHEDULE_S, &[("FORGE_URL", &meter.url), ("RUST_LOG", "warn")]).await;
     let (merges, refused) = replay(&site, &meter, &url, load).await;
     site.world.assert_invariants().await;
     let left = builds_in(&site.repository).await;

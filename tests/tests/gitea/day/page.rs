@@ -86,15 +86,18 @@ fn table(results: &Results, load: Kind) -> String {
 fn against_parallel(muster: &Run, parallel: &Run) -> String {
     let compared = |figure: &str, own_s: f64, other_s: f64| {
         let verdict = if other_s < own_s { "**(b) is faster than Muster**" } else { "Muster is not slower than (b)" };
-        format!("At the {figure}, {verdict}: (b) takes {}, and Muster {}.\n", time(other_s), time(own_s))
+        format!("At the {figure}, {verdict}: (b) takes {other_s:.0} s, and Muster {own_s:.0} s.\n")
     };
     format!(
-        "{}{}(b) runs {:.1} times as many pipelines, and leaves an old value in {} of {} files.",
+        "{}{}(b) runs {:.1} times as many pipelines, and leaves an old value in {} of {} files.\n\
+         Muster makes {} forge calls for each pipeline, and (b) {}. A batch needs four writes; Muster's other calls read files and states.",
         compared("median", muster.median_s, parallel.median_s),
         compared("P95", muster.p95_s, parallel.p95_s),
         parallel.pipelines as f64 / muster.pipelines as f64,
         parallel.old_values,
         parallel.files,
+        muster.forge_calls / muster.pipelines,
+        parallel.forge_calls / parallel.pipelines,
     )
 }
 
