@@ -565,7 +565,7 @@ paths:
                         merged: { type: integer }
                         rejected: { type: integer }
                         failed: { type: integer }
-                        withdrawn: { type: integer }
+                        withdrawn: { type: integer, description: Also superseded changes. }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "500": { $ref: "#/components/responses/InternalError" }

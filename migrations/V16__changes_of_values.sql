@@ -9,7 +9,7 @@ ALTER TABLE operation
 
 -- A change that supersedes a waiting one keeps its created_at and rank_at, but is still the newer request.
 ALTER TABLE merge_batch_request
-  ADD COLUMN admitted_at DATETIME(6) NULL COMMENT 'created_at of the operation; NULL: the same as created_at of this row';
+  ADD COLUMN admitted_at DATETIME(6) NULL COMMENT 'created_at of a change; NULL for a grant or a revoke';
 
 -- One row for each subject and target with changes. Each admission raises its version, so the changes of a pair have one order.
 CREATE TABLE change_pair (

@@ -811,7 +811,7 @@
 
 - id: R-values-too-old
   what: "a change does not wait again when newer changes may be purged"
-  file: shared/src/transactions/recover.rs
+  file: shared/src/transactions/recover/order.rs
   text: "known.is_old"
   replacement: "false"
   killers: [values::order::a_change_does_not_wait_again_when_newer_changes_may_be_purged]

@@ -38,10 +38,11 @@ impl Places {
         })
     }
 
-    /// Whether a change of `path` may add, alter or remove any access. `edit` is `None` for a whole file.
+    /// Whether a change of `path` may add, alter or remove any access, or the record of a person. `edit` is `None` for a whole file.
     pub fn touches_access(&self, path: &str, edit: Option<&Edit>) -> bool {
         let edit = edit.filter(|edit| !edit.anchors);
-        self.places().any(|place| {
+        let records = self.all.iter().filter(|place| place.purpose == Purpose::Records && place.shape == Shape::File);
+        self.places().chain(records).any(|place| {
             let edit = edit.filter(|edit| place.shape != Shape::File && edit.format.is_none_or(|own| Some(own) == place.format_of(path)));
             let guard = Guard { place, own: &[], edit };
             let touches = |marks: &Marks| edit.is_none_or(|edit| guard.touches(&place.at, &edit.at, marks));

@@ -52,6 +52,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     // The request ends without a batch.
     ("expired", "the request expired before a round took it"),
     ("revoked", "a revoke of the same access arrived before the request was merged"),
+    ("outdated", "a newer request has set one of its places, so Muster did not try it again and made none of its changes"),
     ("superseded", "a newer request sets the same places"),
     // The change is on the target branch.
     ("accepted", "an operator accepted the target branch as it is"),

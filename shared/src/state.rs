@@ -7,9 +7,6 @@ use crate::error::StoreError;
 /// Code of a batch whose rendered tree equals its base: there was nothing left to merge.
 pub const ALREADY_APPLIED: &str = "already_applied";
 
-/// Code of a request that was closed because a newer request sets the same places.
-pub const SUPERSEDED: &str = "superseded";
-
 macro_rules! states {
     ($(#[$doc:meta])* $name:ident { $($variant:ident = $code:literal $text:literal),+ $(,)? }) => {
         $(#[$doc])*

@@ -191,7 +191,7 @@ fn explain(refusal: RecoverOutcome, operation: &OperationId, wish: Wish, now: Va
         RecoverOutcome::TooLate => {
             Answer::refused(format!("request {operation} has expired, or ended too long ago; send a new request"), now)
         }
-        RecoverOutcome::Superseded { by } => Answer::refused(
+        RecoverOutcome::Outdated { by } => Answer::refused(
             format!(
                 "the newer request {by} sets a place of request {operation}, and an older value must not replace it; send a new request"
             ),

@@ -56,7 +56,7 @@ async fn reopen_one<F: Forge, E: Outbound>(relay: &Relay<F, E>, one: &Rejected, 
         Ok(RecoverOutcome::WithdrawalWanted) => "its requester has withdrawn it",
         Ok(RecoverOutcome::PartitionClosed { .. }) => "its partition is closed",
         Ok(RecoverOutcome::TooLate) => "it has expired, or its content is not stored any more",
-        Ok(RecoverOutcome::Superseded { by }) => return (format!("refused: the newer request {by} sets one of its places"), false),
+        Ok(RecoverOutcome::Outdated { by }) => return (format!("refused: the newer request {by} sets one of its places"), false),
         Ok(RecoverOutcome::RelationshipTaken) => "another request has changed its access since",
         Ok(RecoverOutcome::NoSeat) => "its target is closed or has no free seat",
         Ok(RecoverOutcome::Unknown | RecoverOutcome::NotFailed { .. } | RecoverOutcome::Preempted) => {

@@ -72,11 +72,12 @@ pub fn choose(
 ) -> Chosen {
     // An urgent revoke does not wait for a bisection, and is not claimed together with grants that may fail.
     let urgent: Vec<Candidate> = candidates.iter().filter(|one| one.is_urgent).cloned().collect();
-    if let Some(first) = urgent.first() {
+    if let Some(first) = urgent.iter().min_by_key(|one| one.admission()) {
         let kind = first.suspect.map(|suspect| suspect.of);
         return take(&urgent, paths, limits, kind);
     }
-    let suspects = candidates.iter().find_map(|one| one.suspect).map(|suspect| suspect.of);
+    let oldest_suspect = candidates.iter().filter(|one| one.suspect.is_some()).min_by_key(|one| one.admission());
+    let suspects = oldest_suspect.and_then(|one| one.suspect).map(|suspect| suspect.of);
     let turns = if last_was_suspects { [None, suspects] } else { [suspects, None] };
     // The oldest candidate has no conflict, so one of the two turns takes it.
     let taken = turns.map(|kind| take(candidates, paths, limits, kind));
@@ -268,6 +269,21 @@ mod tests {
         candidates[2].is_urgent = true;
         for last_was_suspects in [false, true] {
             assert_eq!(rows(&choose(&candidates, &paths, WIDE, last_was_suspects)), [2]);
+        }
+    }
+
+    #[test]
+    fn every_claim_takes_a_request_whatever_the_ranks_and_suspects_are() {
+        let (same_path, paths) = world(&[(1, &["a"]), (1, &["a"]), (1, &["a"])]);
+        for (case, order) in (0..216_usize).flat_map(|case| [[0, 1, 2], [1, 2, 0], [2, 1, 0], [1, 0, 2]].map(|order| (case, order))) {
+            let candidates = order.map(|at| {
+                let kind = case / 6_usize.pow(at as u32) % 6;
+                let suspect = (kind % 3 > 0).then_some(Suspect { of: kind as u64 % 3, peer_limit: 1 });
+                Candidate { suspect, is_urgent: kind >= 3, ..same_path[at].clone() }
+            });
+            for last_was_suspects in [false, true] {
+                assert_eq!(choose(&candidates, &paths, WIDE, last_was_suspects).members.len(), 1, "{candidates:?}");
+            }
         }
     }
 

@@ -38,6 +38,7 @@ pub struct Day {
     pub rejected: u64,
     /// FAILED requests that have not ended, by the day of the request.
     pub failed: u64,
+    /// Also the changes that a newer one has superseded.
     pub withdrawn: u64,
 }
 
@@ -47,7 +48,7 @@ const COUNT_NEWEST_REQUESTS: &str = "/* history.count_newest_requests */ \
         DATE_FORMAT(settled_at, '%Y-%m-%d') AS ended, status, \
         FLOOR(4 * LOG2(1 + GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, settled_at)))) AS took, COUNT(*) AS requests, \
         CAST(COALESCE(AVG(TIMESTAMPDIFF(MICROSECOND, created_at, settled_at)), 0) / 1000000 AS DOUBLE) AS took_s \
-    FROM (SELECT created_at, settled_at, status, partition_key FROM operation FORCE INDEX (PRIMARY) \
+    FROM (SELECT created_at, settled_at, IF(superseded_by IS NULL, status, 6) AS status, partition_key FROM operation FORCE INDEX (PRIMARY) \
         WHERE operation_id < ? ORDER BY operation_id DESC LIMIT ?) o \
     GROUP BY is_wanted, asked, ended, status, took";
 

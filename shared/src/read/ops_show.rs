@@ -194,8 +194,12 @@ pub async fn operation(store: &Store, operation: &OperationId) -> Result<Option<
         return Ok(None);
     };
     let mut shown = parsed(&row)?;
-    shown["binding"] = first_parsed(store.first(READ_BINDING, (&subject, &target)).await?)?;
-    shown["history"] = all_parsed(store.rows(READ_HISTORY, (&subject, &target, EFFECTS_MAX)).await?)?;
+    // A change may have the subject and the target of an access, but has nothing to do with it.
+    (shown["binding"], shown["history"]) = (Value::Null, json!([]));
+    if shown["action"] != "change" {
+        shown["binding"] = first_parsed(store.first(READ_BINDING, (&subject, &target)).await?)?;
+        shown["history"] = all_parsed(store.rows(READ_HISTORY, (&subject, &target, EFFECTS_MAX)).await?)?;
+    }
     shown["changes"] = json!(plan::asked(store, operation).await?);
     shown["paths"] = all_parsed(store.rows(READ_PATHS, (operation, EFFECTS_MAX)).await?)?;
     shown["waiting_row"] = first_parsed(store.first(READ_WAITING_ROW, (operation,)).await?)?;

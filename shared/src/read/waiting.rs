@@ -25,7 +25,7 @@ const LOOKED_AT_MAX: usize = 20_000;
 const READ_OLDEST_WAITING: &str = "/* claim.read_oldest_waiting */ \
     SELECT id, operation_id, bytes, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6)) AS waited_s, suspect_of, peer_limit, is_urgent, \
         requested_by, CAST(UNIX_TIMESTAMP(rank_at) * 1000000 AS SIGNED) AS rank_us, \
-        CAST(UNIX_TIMESTAMP(COALESCE(admitted_at, created_at)) * 1000000 AS SIGNED) AS admitted_us \
+        CAST(UNIX_TIMESTAMP(COALESCE(admitted_at, created_at)) * 1000000 AS SIGNED) AS admitted_us, admitted_at IS NOT NULL AS is_change \
     FROM merge_batch_request FORCE INDEX (idx_waiting_rank) \
     WHERE partition_key = ? AND batch_id IS NULL AND created_at < CURRENT_TIMESTAMP(6) \
       AND (expires_at IS NULL OR expires_at > CURRENT_TIMESTAMP(6)) \
@@ -36,7 +36,7 @@ const READ_OLDEST_WAITING: &str = "/* claim.read_oldest_waiting */ \
 const READ_OLDEST_REVOKES: &str = "/* claim.read_oldest_revokes */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
         r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
-        CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us \
+        CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change \
     FROM binding b FORCE INDEX (idx_status_expires) \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = b.operation_id \
     WHERE (b.status = 3 OR b.status = 2 AND b.expires_at <= CURRENT_TIMESTAMP(6)) AND (b.status = 3 OR r.requested_by = 'muster:expiry') \
@@ -48,7 +48,7 @@ const READ_OLDEST_REVOKES: &str = "/* claim.read_oldest_revokes */ \
 const READ_FIRST_OF_CALLERS: &str = "/* claim.read_first_of_callers */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
         r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
-        CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us \
+        CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change \
     FROM (SELECT id, ROW_NUMBER() OVER (PARTITION BY requested_by ORDER BY turn, id) AS place \
         FROM merge_batch_request FORCE INDEX (idx_caller_turn) WHERE partition_key = ? AND batch_id IS NULL) AS f \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = f.id \
@@ -97,6 +97,7 @@ struct Waiting {
     requested_by: Option<String>,
     rank_us: i64,
     admitted_us: i64,
+    is_change: bool,
 }
 
 const PROBE_SLOT: &str = "/* round.probe_slot */ \
@@ -250,6 +251,7 @@ pub(crate) async fn look<R: Rows + Send>(
         if !is_all && claimable == Claimable::All {
             add_first_of_callers(rows, partition, limits, &mut read).await?;
         }
+        let changes: BTreeSet<u64> = read.iter().filter(|row| row.is_change).map(|row| row.id).collect();
         let candidates: Vec<Candidate> = read.into_iter().map(Candidate::from).collect();
         let unread: Vec<&OperationId> = candidates.iter().map(|one| &one.operation).filter(|id| !touched.contains_key(*id)).collect();
         let mut read = Vec::new();
@@ -258,9 +260,9 @@ pub(crate) async fn look<R: Rows + Send>(
         }
         add_touched(&mut touched, read)?;
         let chosen = choose(&candidates, &touched, limits, last_was_suspects);
+        let sets_value = |one: &Candidate| changes.contains(&one.row) || touched.get(&one.operation).is_some_and(|all| has_edits(all));
         // No rank is later than its admission. So an older request for the same place may be unread only if this holds.
-        let may_overtake =
-            |one: &Candidate| one.admitted_us > last_rank_us && touched.get(&one.operation).is_some_and(|all| sets_value(all));
+        let may_overtake = |one: &Candidate| one.admitted_us > last_rank_us && sets_value(one);
         if chosen.is_full && !chosen.members.iter().any(may_overtake) || is_all || window == LOOKED_AT_MAX {
             return Ok(Seen { candidates, touched, chosen, limits });
         }
@@ -268,8 +270,7 @@ pub(crate) async fn look<R: Rows + Send>(
     }
 }
 
-/// Whether a request edits a key or a list entry. A whole file is written only over the content that its request expects.
-fn sets_value(touched: &[Touched]) -> bool {
+fn has_edits(touched: &[Touched]) -> bool {
     touched.iter().any(|one| one.places.as_ref().is_some_and(|places| !places.is_empty()))
 }
 

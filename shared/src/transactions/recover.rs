@@ -4,7 +4,7 @@
 //!
 //! Guards: the operation is FAILED at the version read; its row is still kept by its batch; the access is FAILED
 //! by this request. [`rejected`] has the guards for a REJECTED operation. No request waits again after a newer one for its places ([`order`]).
-//! Refusals: `Unknown`, `NotFailed`, `WithdrawalWanted`, `PartitionClosed`, `TooLate`, `Superseded`, `RelationshipTaken`, `NoSeat`, `Preempted`.
+//! Refusals: `Unknown`, `NotFailed`, `WithdrawalWanted`, `PartitionClosed`, `TooLate`, `Outdated`, `RelationshipTaken`, `NoSeat`, `Preempted`.
 //! Locks, in house order: gate (for a request that sets values), waiting row, operation, binding, histories, outbox, target.
 
 mod order;
@@ -12,36 +12,40 @@ mod rejected;
 
 use mysql_async::prelude::FromRow;
 
+use self::order::Obstacle;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::outbox::{Effect, PublishedRequest, request_event};
-use crate::state::{AccessStatus, Action, OperationStatus, SUPERSEDED};
+use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
 use crate::tx::{Decision, Guarded, Tx, commit, refuse, rerun};
 
 /// Code of an operation that an operator found merged.
 pub const RECOVERED: &str = "recovered";
 
+/// Code of a FAILED operation that was not tried again, because a newer request has set one of its places.
+pub const OUTDATED_BY_NEWER: &str = "outdated";
+
 /// The new state of a FAILED operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RecoverTo {
     /// Its attempts count from 0 again, and it keeps its place in the waiting set.
     Waiting,
-    /// Muster lets it wait again, and it is claimed alone. If a newer request for one of its places is merged, it is superseded instead.
+    /// Muster lets it wait again, and it is claimed alone. If a newer request for one of its places is merged, it is closed instead.
     Retried,
     /// A grant is not on the target branch. After a revoke the access stays.
     Closed,
     /// It is on the target branch, by this commit.
     Merged { commit: String },
     /// It is CLOSED, because this newer request for one of its places is merged.
-    Superseded { by: OperationId },
+    Outdated { by: OperationId },
 }
 
 impl RecoverTo {
     pub fn status(&self) -> OperationStatus {
         match self {
             Self::Waiting | Self::Retried => OperationStatus::Waiting,
-            Self::Closed | Self::Superseded { .. } => OperationStatus::Closed,
+            Self::Closed | Self::Outdated { .. } => OperationStatus::Closed,
             Self::Merged { .. } => OperationStatus::Merged,
         }
     }
@@ -52,8 +56,8 @@ impl RecoverTo {
             (_, Action::Change) => return None,
             (Self::Waiting | Self::Retried, Action::Grant) => AccessStatus::Applying,
             (Self::Waiting | Self::Retried, Action::Revoke) => AccessStatus::Revoking,
-            (Self::Closed | Self::Superseded { .. }, Action::Grant) | (Self::Merged { .. }, Action::Revoke) => AccessStatus::Closed,
-            (Self::Closed | Self::Superseded { .. }, Action::Revoke) | (Self::Merged { .. }, Action::Grant) => AccessStatus::Active,
+            (Self::Closed | Self::Outdated { .. }, Action::Grant) | (Self::Merged { .. }, Action::Revoke) => AccessStatus::Closed,
+            (Self::Closed | Self::Outdated { .. }, Action::Revoke) | (Self::Merged { .. }, Action::Grant) => AccessStatus::Active,
         })
     }
 }
@@ -81,10 +85,10 @@ pub enum RecoverOutcome {
     PartitionClosed {
         partition: PartitionKey,
     },
-    /// The request was REJECTED. Since then it has expired, or its content was deleted. Or it is a change that failed 29 days ago.
+    /// The request was REJECTED. Since then it has expired, or its content was deleted. Or it sets values, and failed 29 days ago.
     TooLate,
     /// This newer request for one of its places is merged or in a batch.
-    Superseded {
+    Outdated {
         by: OperationId,
     },
     /// It was REJECTED, and another request has changed its access since.
@@ -116,7 +120,7 @@ const RETRY_KEPT_ROW: &str = "/* recover.retry_kept_row */ \
 const DELETE_KEPT_ROW: &str = "/* recover.delete_kept_row */ DELETE FROM merge_batch_request WHERE id = ? AND batch_id = ?";
 
 const MOVE_FAILED_OPERATION: &str = "/* recover.move_failed_operation */ \
-    UPDATE operation SET status = ?, code = ?, message = ?, superseded_by = ?, settled_at = IF(?, CURRENT_TIMESTAMP(6), NULL), \
+    UPDATE operation SET status = ?, code = ?, message = ?, settled_at = IF(?, CURRENT_TIMESTAMP(6), NULL), \
         updated_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE operation_id = ? AND status = 5 AND version = ?";
 
 /// An operator has looked at it, so the rejections of an expiry revoke count from 0 again.
@@ -170,14 +174,15 @@ impl Guarded for Recover {
         if waits && known.is_closed {
             return refuse(RecoverOutcome::PartitionClosed { partition: known.partition });
         }
-        if waits && known.action == Action::Change && known.is_old {
-            return refuse(RecoverOutcome::TooLate);
-        }
-        if waits && let Some((by, status)) = order::newer_request(tx, &self.operation, &known).await? {
-            if self.to == RecoverTo::Retried && status == OperationStatus::Merged {
-                return Self { to: RecoverTo::Superseded { by }, ..self.clone() }.move_all(tx, &known).await;
+        if waits {
+            match order::obstacle(tx, &self.operation, &known).await? {
+                Some(Obstacle::Merged(by)) if self.to == RecoverTo::Retried => {
+                    return Self { to: RecoverTo::Outdated { by }, ..self.clone() }.move_all(tx, &known).await;
+                }
+                Some(Obstacle::Merged(by) | Obstacle::InBatch(by)) => return refuse(RecoverOutcome::Outdated { by }),
+                Some(Obstacle::Unknown) => return refuse(RecoverOutcome::TooLate),
+                None => {}
             }
-            return refuse(RecoverOutcome::Superseded { by });
         }
         if is_rejected { rejected::reopen(self, tx, &known).await } else { self.move_all(tx, &known).await }
     }
@@ -190,7 +195,7 @@ impl Guarded for Recover {
             RecoverOutcome::WithdrawalWanted => "withdrawal_wanted",
             RecoverOutcome::PartitionClosed { .. } => "partition_closed",
             RecoverOutcome::TooLate => "too_late",
-            RecoverOutcome::Superseded { .. } => "superseded",
+            RecoverOutcome::Outdated { .. } => "outdated",
             RecoverOutcome::RelationshipTaken => "relationship_taken",
             RecoverOutcome::NoSeat => "no_seat",
             RecoverOutcome::Preempted => "preempted",
@@ -214,9 +219,7 @@ impl Recover {
             self.record_history(tx, failed, from, access).await?;
             change.note(&failed.target_key, from, access);
         }
-        if let RecoverTo::Superseded { by } = &self.to {
-            tx.emit(&[Effect::publish_superseded(&self.published(failed, status), by)]).await?;
-        } else if let Some(event) = request_event(status) {
+        if let Some(event) = request_event(status) {
             tx.emit(&[Effect::publish_request(event, &self.published(failed, status))]).await?;
         }
         if seats::end(tx, Vec::new(), &change).await? { commit(RecoverOutcome::Recovered) } else { rerun(RecoverOutcome::Preempted) }
@@ -232,7 +235,7 @@ impl Recover {
         let sql = match self.to {
             RecoverTo::Waiting => RESET_KEPT_ROW,
             RecoverTo::Retried => RETRY_KEPT_ROW,
-            RecoverTo::Closed | RecoverTo::Superseded { .. } => DELETE_KEPT_ROW,
+            RecoverTo::Closed | RecoverTo::Outdated { .. } => DELETE_KEPT_ROW,
             RecoverTo::Merged { .. } => return Ok(true),
         };
         let Some(row) = tx.first::<(u64, u64)>(READ_KEPT_ROW, (&self.operation,)).await? else { return Ok(false) };
@@ -241,18 +244,12 @@ impl Recover {
 
     async fn move_operation(&self, tx: &mut Tx<'_>, version: u64) -> Result<bool, StoreError> {
         let status = self.to.status();
-        let (code, message, successor) = match &self.to {
-            RecoverTo::Merged { commit } => {
-                (Some(RECOVERED), Some(format!("commit {commit} on the target branch contains the change")), None)
-            }
-            RecoverTo::Superseded { by } => (
-                Some(SUPERSEDED),
-                Some(format!("the newer request {by} has set one of its places, so none of its changes is made")),
-                Some(by),
-            ),
-            RecoverTo::Waiting | RecoverTo::Retried | RecoverTo::Closed => (None, None, None),
+        let (code, message) = match &self.to {
+            RecoverTo::Merged { commit } => (Some(RECOVERED), Some(format!("commit {commit} on the target branch contains the change"))),
+            RecoverTo::Outdated { by } => (Some(OUTDATED_BY_NEWER), Some(format!("the newer request is {by}"))),
+            RecoverTo::Waiting | RecoverTo::Retried | RecoverTo::Closed => (None, None),
         };
-        let columns = (status, code, message, successor, status.is_terminal(), &self.operation, version);
+        let columns = (status, code, message, status.is_terminal(), &self.operation, version);
         Ok(tx.write(MOVE_FAILED_OPERATION, columns).await? == 1)
     }
 

@@ -40,6 +40,7 @@ use crate::commands::{
     record_merge_request, record_render, revoke, set, subject, succeed, target, token, with_role, withdraw,
 };
 use crate::deadline::within;
+use crate::errand::RUNNER;
 
 /// A running command.
 pub type Running = Pin<Box<dyn Future<Output = Result<(), StoreError>> + Send>>;
@@ -59,7 +60,9 @@ impl Command {
             Self::AdmitRevoke | Self::AdmitOvertaking => spawned(store, self::admission(&own, revoke(&cast.subject("alice"), "db"))),
             Self::AdmitChange => spawned(store, self::admission(&own, with_role(&cast.subject("alice"), "db", "owner"))),
             Self::AdmitSuperseding => {
-                let change = Request { target: target("db"), ..set(&cast.subject("carol"), &[("tag", "v2")]) };
+                // The change of any other runner arrives late.
+                let sequence = Some(u64::from(by == RUNNER));
+                let change = Request { target: target("db"), sequence, ..set(&cast.subject("carol"), &[("tag", "v2")]) };
                 spawned(store, self::admission(&own, change))
             }
             Self::AdmitGroup => {

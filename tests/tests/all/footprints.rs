@@ -16,9 +16,10 @@ use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseTo
 use shared::transactions::purge::PurgeDated;
 
 /// The order of locks; all histories share one place.
-const HOUSE_ORDER: [&[&str]; 14] = [
+const HOUSE_ORDER: [&[&str]; 15] = [
     &["merge_partition"],
     &["merge_batch"],
+    &["change_pair"],
     &["merge_batch_request"],
     &["operation_content"],
     &["request_path"],
@@ -77,6 +78,7 @@ async fn every_transaction_locks_tables_in_the_fixed_order() {
                 let access: &[&str] = match command {
                     Command::AdmitAgain | Command::AdmitRevoke | Command::AdmitChange => &["binding", "spelling"],
                     Command::AdmitOvertaking => &["binding", "merge_batch_request", "operation", "spelling"],
+                    Command::AdmitSuperseding => &["change_pair", "merge_batch_request", "operation", "spelling"],
                     _ => &[],
                 };
                 let is_row = |lock: &&Lock| lock.index.is_some() && lock.table != "target" && !is_chance(command, &lock.table);
@@ -118,6 +120,7 @@ async fn a_transaction_that_locks_the_gate_locks_it_first() {
             | "set_partition" => {
                 assert_eq!(tables[0], "merge_partition", "{command:?}: {seen:?}");
             }
+            "recover" if command == Command::RecoverValue => assert_eq!(tables[0], "merge_partition", "{seen:?}"),
             "note_progress" | "note_merge_attempt" => assert_eq!(tables, ["merge_batch"], "{seen:?}"),
             // The other transactions take not even an intention lock on the gate or a batch.
             _ => assert!(tables.iter().all(|table| !["merge_partition", "merge_batch"].contains(table)), "{command:?}: {seen:?}"),

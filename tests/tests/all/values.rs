@@ -54,6 +54,10 @@ async fn state(world: &World, operation: &OperationId) -> (&'static str, Option<
     (view.status.name(), view.code, view.superseded_by)
 }
 
+fn outdated() -> (&'static str, Option<String>, Option<OperationId>) {
+    ("CLOSED", Some("outdated".to_owned()), None)
+}
+
 fn superseded_by(successor: &OperationId) -> (&'static str, Option<String>, Option<OperationId>) {
     ("CLOSED", Some("superseded".to_owned()), Some(successor.clone()))
 }

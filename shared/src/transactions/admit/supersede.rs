@@ -10,7 +10,7 @@ use super::pairs::OpenChange;
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
-use crate::state::{Action, OperationStatus, SUPERSEDED};
+use crate::state::{Action, OperationStatus};
 
 /// It needs no guard of its own: a transaction that changes such a row also raises the version of its operation.
 const DELETE_SUPERSEDED_ROWS: &str = "/* admit.delete_superseded_rows */ \
@@ -21,7 +21,7 @@ const CLOSE_READ_CHANGES: &str = "/* admit.close_read_changes */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.operation', \
         version BIGINT UNSIGNED PATH '$.version', successor VARCHAR(36) PATH '$.by')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
-    SET o.status = 7, o.code = ?, o.superseded_by = j.successor, o.message = CONCAT('the newer request ', j.successor, ' sets the same places'), \
+    SET o.status = 7, o.code = 'superseded', o.superseded_by = j.successor, o.message = CONCAT('the newer request ', j.successor, ' sets the same places'), \
         o.settled_at = CURRENT_TIMESTAMP(6), o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
     WHERE o.version = j.version";
 
@@ -56,7 +56,7 @@ impl<'a, 'm> Superseded<'a, 'm> {
         if rows.is_empty() {
             return Vec::new();
         }
-        vec![(CLOSE_READ_CHANGES, (json!(rows).to_string(), SUPERSEDED).into()), (EXPECT_CHANGED, (rows.len(),).into())]
+        vec![(CLOSE_READ_CHANGES, (json!(rows).to_string(),).into()), (EXPECT_CHANGED, (rows.len(),).into())]
     }
 
     pub fn records(&self) -> Vec<Statement> {

@@ -20,9 +20,11 @@ const ACCESSES: u32 = 50;
 /// Requests in one statement.
 const CHUNK: usize = 500;
 
-/// The targets of the person's requests, and whether each has an access. A change has none.
+/// The targets of the person's accesses and changes, and whether each has an access.
 const FIND_ACCESSES: &str = "/* forget.find_accesses */ \
-    SELECT target_key, MIN(action) <> 3 FROM operation FORCE INDEX (idx_subject_target) WHERE subject_id = ? AND target_key > ? \
+    SELECT target_key, MAX(has_access) FROM ( \
+        SELECT target_key, 1 AS has_access FROM binding FORCE INDEX (PRIMARY) WHERE subject_id = ? AND target_key > ? \
+        UNION ALL SELECT target_key, 0 FROM operation FORCE INDEX (idx_subject_target) WHERE subject_id = ? AND target_key > ? AND action = 3) AS named \
     GROUP BY target_key ORDER BY target_key LIMIT ?";
 
 const DELETE_PAIRS: &str = "/* forget.delete_pairs */ \
@@ -53,7 +55,7 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let (number, target) = after.and_then(|after| after.split_once(' ')).unwrap_or(("0", ""));
     let number: usize = number.parse().unwrap_or_default();
     let Some((name, pseudonym)) = person.spelled().get(number) else { return Ok(Found::default()) };
-    let accesses = (FIND_ACCESSES, (name, target, ACCESSES).into());
+    let accesses = (FIND_ACCESSES, (name, target, name, target, ACCESSES).into());
     let targets = typed::<(String, bool)>(FIND_ACCESSES, tx.look(vec![accesses]).await?.pop().unwrap_or_default())?;
     let more = (number + 1 < person.spelled().len()).then(|| format!("{} ", number + 1));
     let Some((last, _)) = targets.last() else { return Ok(Found { after: more, ..Found::default() }) };

@@ -30,12 +30,15 @@ const READ_NEWER_PLACES: &str = "/* recover.read_newer_places */ \
       AND (newer.created_at, newer.operation_id) > (own.created_at, own.operation_id) \
     ORDER BY newer.status DESC, newer.created_at DESC";
 
-/// A newer request for one of the same places, with its status.
-pub(super) async fn newer_request(
-    tx: &mut Tx<'_>,
-    operation: &OperationId,
-    known: &Known,
-) -> Result<Option<(OperationId, OperationStatus)>, StoreError> {
+/// A newer request for one of the same places.
+pub(super) enum Obstacle {
+    Merged(OperationId),
+    InBatch(OperationId),
+    /// The places of newer requests may have been purged.
+    Unknown,
+}
+
+pub(super) async fn obstacle(tx: &mut Tx<'_>, operation: &OperationId, known: &Known) -> Result<Option<Obstacle>, StoreError> {
     if known.action == Action::Revoke {
         return Ok(None); // An access must stay revocable.
     }
@@ -46,12 +49,16 @@ pub(super) async fn newer_request(
     if own.is_empty() {
         return Ok(None);
     }
+    if known.is_old {
+        return Ok(Some(Obstacle::Unknown));
+    }
     let mut reserved = Reserved::default();
     own.iter().for_each(|touched| reserved.insert(touched));
     tx.first::<(i64,)>(LOCK_GATE, (&known.partition,)).await?;
-    for (newer, status, path, places) in tx.rows(READ_NEWER_PLACES, (operation, EDITED, LAYOUT_FILES)).await? {
+    for (newer, status, path, places) in tx.rows::<(_, OperationStatus, _, _)>(READ_NEWER_PLACES, (operation, EDITED, LAYOUT_FILES)).await?
+    {
         if reserved.touches(&touched_of(&newer, path, places)?) {
-            return Ok(Some((newer, status)));
+            return Ok(Some(if status == OperationStatus::Merged { Obstacle::Merged(newer) } else { Obstacle::InBatch(newer) }));
         }
     }
     Ok(None)

@@ -46,6 +46,8 @@ async fn a_change_replaces_a_waiting_one_and_takes_its_rank() {
     let event = format!("outbox WHERE dedup_key = 'request.superseded:{old}:2' AND payload LIKE '%{new}%'");
     assert_eq!(world.count(&event).await, 1);
     assert_eq!(merged(&world).await, [new, other_place]);
+    let days = shared::read::history::history(&world.store(), None, 2).await.expect("an answer").days;
+    assert_eq!(days.iter().map(|day| day.failed).sum::<u64>(), 0, "a superseded change has not failed");
     world.assert_invariants().await;
 }
 
@@ -134,13 +136,19 @@ async fn the_content_of_a_merged_change_is_purged_after_30_days() {
 }
 
 #[tokio::test]
-async fn a_subject_with_an_open_change_is_not_forgotten() {
+async fn the_subject_of_a_change_is_forgotten_only_after_the_change_has_ended() {
     let world = World::new().await;
     let waiting = world.admitted(tag("v1")).await;
     world.sql("UPDATE outbox SET delivered_at = due_at", ()).await;
     let command = Command::new("forget", principal(OPERATOR), "a test", false);
     let outcome = world.run(&Forget { subject: subject("shop"), goes_on: false, command }).await;
     assert!(matches!(&outcome, CommandOutcome::Refused(held) if held.to_string().contains(waiting.as_str())), "{outcome:?}");
+    let _ = world.run(&withdraw(&waiting)).await;
+    world.sql("UPDATE outbox SET delivered_at = due_at", ()).await;
+    let journey = muster_tests::journey::Journey::with_world(world).await;
+    let done = crate::places::order(&journey, "forget", json!({ "subject_id": "shop" })).await;
+    let left = (journey.world.count("operation WHERE subject_id = 'shop'").await, journey.world.count("change_pair").await);
+    assert_eq!(left, (0, 0), "{done}");
 }
 
 #[test]

@@ -72,8 +72,12 @@ async fn no_history_puts_an_older_value_over_a_newer_one() {
             branch.merge(&members, seed);
         }
         for (operation, _) in &branch.requests {
-            let (status, _, successor) = state(&world, operation).await;
-            assert!(["MERGED", "FAILED", "REJECTED"].contains(&status) || successor > Some(operation.clone()), "seed {seed}: {status}");
+            let (status, code, successor) = state(&world, operation).await;
+            let is_outdated = code.as_deref() == Some("outdated");
+            assert!(
+                ["MERGED", "FAILED", "REJECTED"].contains(&status) || is_outdated || successor > Some(operation.clone()),
+                "seed {seed}: {status}"
+            );
         }
         world.assert_invariants().await;
     }

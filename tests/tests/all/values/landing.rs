@@ -7,7 +7,7 @@ use shared::request::Request;
 use shared::state::FailCause;
 use shared::transactions::admit::AdmitOutcome;
 
-use super::{failed, state, superseded_by, tag};
+use super::{failed, outdated, state, tag};
 use crate::places::{CORE, end_of, file, finish, order, push, set_places, teams, with_places};
 
 const SHOP: &str = "access/apps/shop.yaml";
@@ -29,7 +29,7 @@ async fn the_newest_value_lands_and_the_retry_of_an_older_one_does_not_replace_i
     journey.sweep().await;
     finish(&journey).await;
     assert_eq!(file(&journey, SHOP), "tag: v3 # by the build\nreplicas: two\n");
-    assert_eq!((state(&journey.world, &convicted).await, journey.forge.merge_requests().len()), (superseded_by(&last), 1));
+    assert_eq!((state(&journey.world, &convicted).await, journey.forge.merge_requests().len()), (outdated(), 1));
     assert_eq!(journey.world.count("binding").await, 0);
     let shown = order(&journey, "show", json!({ "operation_id": last })).await.to_string();
     assert!(shown.contains(r#""action":"change""#), "{shown}");
@@ -58,6 +58,13 @@ async fn not_even_an_operator_can_alter_an_access_by_a_change() {
     journey.world.admitted(edit(json!({ "at": ["title"], "set": "Platform" }))).await;
     finish(&journey).await;
     assert_eq!(file(&journey, CORE), "title: Platform\nadmin: []\nreader: [ann]\n");
+}
+
+#[tokio::test]
+async fn a_change_cannot_alter_the_record_of_a_person() {
+    let journey = with_places(json!([{ "path": "teams/{target_key}.yaml", "at": ["members"], "record": { "path": "people/{subject_id}.yaml", "value": { "name": "{subject_id}" } } }]), &[]).await;
+    let edit = change(json!({ "edits": [{ "path": "people/ben.yaml", "at": ["github"], "set": "eve" }] }));
+    assert!(matches!(journey.world.run(&admit(edit)).await, AdmitOutcome::PathRefused { .. }));
 }
 
 #[tokio::test]

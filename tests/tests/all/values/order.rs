@@ -2,12 +2,13 @@
 
 use muster_tests::probes::{At, Pause};
 use muster_tests::*;
+use serde_json::json;
 use shared::request::Request;
 use shared::state::{Action, FailCause};
 use shared::transactions::claim::ClaimOutcome;
 use shared::transactions::recover::{RecoverOutcome, RecoverTo};
 
-use super::{failed, merged, recovery, round, state, superseded_by, tag};
+use super::{failed, merged, outdated, recovery, round, state, tag};
 
 /// Sets the tag of the shop, with a subject of its own.
 fn build(value: &str, action: Action) -> Request {
@@ -16,12 +17,14 @@ fn build(value: &str, action: Action) -> Request {
 
 #[tokio::test]
 async fn a_priority_does_not_overtake_an_older_request_for_the_same_place_behind_many_others() {
-    for others in [0, 20] {
+    let whole_file = json!({ "files": [{ "path": "access/apps/shop.yaml", "content": "tag: v2", "base": "0".repeat(64) }] });
+    let whole_file = request(&json!({ "subject_id": "shop", "target_key": "production", "action": "change", "change": whole_file }));
+    for (others, newer) in [(0, tag("v2")), (20, build("v2", Action::Grant)), (20, whole_file)] {
         let world = World::new().await;
         world.sql("UPDATE merge_partition SET max_requests = 1", ()).await;
         let _ = world.run(&admit_group((0..others).map(|number| grant(&format!("person-{number}"), "db")))).await;
         let older = world.admitted(set("shop", &[("tag", "v1"), ("replicas", "2")])).await;
-        let newer = world.admitted(Request { priority: 9, ..tag("v2") }).await;
+        let newer = world.admitted(Request { priority: 9, ..newer }).await;
         let first = merged(&world).await;
         assert!(first != [newer] && (others > 0 || first == [older]), "{others} others");
     }
@@ -36,13 +39,13 @@ async fn a_failed_or_rejected_request_does_not_wait_again_after_a_newer_value() 
         let older = failed(&world, build("v2", action), cause).await;
         let newer = world.admitted(build("v3", action)).await;
         let (batch, _) = round(&world).await.expect("a batch");
-        let refused = RecoverOutcome::Superseded { by: newer.clone() };
+        let refused = RecoverOutcome::Outdated { by: newer.clone() };
         assert_eq!(world.run(&recovery(&world, &older, RecoverTo::Waiting).await).await, refused, "{action} in a batch");
         let _ = world.run(&succeed(batch, "settler")).await;
         assert_eq!(world.run(&recovery(&world, &older, RecoverTo::Waiting).await).await, refused, "{action} merged");
         if cause == FailCause::Content {
             let _ = world.run(&recovery(&world, &older, RecoverTo::Retried).await).await;
-            assert_eq!(state(&world, &older).await, superseded_by(&newer));
+            assert_eq!(state(&world, &older).await, outdated());
         }
         world.assert_invariants().await;
     }
