@@ -1610,7 +1610,7 @@
 - id: S-late-holder
   what: "an access with a newer request is left to that request"
   statement: reconcile_late_merge.read_gone_members
-  text: "b.operation_id = o.operation_id"
+  text: "b.operation_id <=> o.operation_id"
   replacement: "1"
   killers: [late_merge::a_late_merge_does_not_change_the_access_of_a_newer_request]
 
