@@ -14,6 +14,9 @@ pub mod code {
     /// Group replication refused the transaction at COMMIT.
     pub const CERTIFICATION_FAILED: u16 = 3101;
     pub const READ_ONLY: [u16; 3] = [1290, 1792, 1836];
+    /// Group replication: the server has left its group (3100), or is a new primary that cannot answer yet. After 3100 at COMMIT, the other
+    /// servers may still have committed the transaction.
+    pub const FAILING_OVER: [u16; 4] = [3100, 3781, 3782, 3783];
     pub const NO_CONNECTION_LEFT: [u16; 3] = [1040, 1203, 1226];
     pub const ACCESS_DENIED: u16 = 1045;
     /// On a table, and on one of its columns.
@@ -113,7 +116,7 @@ pub(crate) fn classify(error: &MysqlError) -> Failure {
         MysqlError::Server(server) => match server.code {
             code::DEADLOCK | code::RECORD_CHANGED | code::CERTIFICATION_FAILED => Failure::Undone(server.code),
             code::LOCK_WAIT_TIMEOUT => Failure::LockWait,
-            number if code::READ_ONLY.contains(&number) => Failure::Connection,
+            number if code::READ_ONLY.contains(&number) || code::FAILING_OVER.contains(&number) => Failure::Connection,
             number if code::NO_CONNECTION_LEFT.contains(&number) => Failure::NoConnection,
             // The server ends connections (shutdown, KILL, wait_timeout) and statements that take too long.
             1053 | 1077 | 1317 | 1927 | 1969 | 3024 | 3169 | 4031 => Failure::Connection,
@@ -135,6 +138,12 @@ pub(crate) fn duplicate_key_name(message: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_server_that_leaves_its_group_is_a_fault_of_the_connection() {
+        let error = mysql_async::ServerError { code: 3100, message: "Error on observer".to_owned(), state: "HY000".to_owned() };
+        assert_eq!(classify(&MysqlError::Server(error)), Failure::Connection);
+    }
 
     #[test]
     fn the_duplicate_key_name_is_the_same_on_both_servers() {

@@ -7,6 +7,7 @@ use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Error as MysqlError, Params, Row, Value};
 
 use crate::error::StoreError;
+use crate::json_rows::without_nulls;
 
 /// A statement with its parameters.
 pub type Statement = (&'static str, Params);
@@ -79,7 +80,7 @@ pub(crate) fn insert(sql: &'static str, rows: impl IntoIterator<Item = Params>) 
 /// # Errors
 /// If the numbers of question marks and parameters do not match.
 pub(crate) fn text((sql, params): Statement) -> Result<String, StoreError> {
-    let values = match params {
+    let values = match without_nulls(sql, params) {
         Params::Positional(values) => values,
         _ => Vec::new(),
     };

@@ -16,6 +16,7 @@ use tokio::time::timeout;
 
 use crate::dialect::statement_limit;
 use crate::error::{Failure, StoreError, classify};
+use crate::json_rows::without_nulls;
 use crate::tx::{BEGIN, Probe};
 
 use address::Address;
@@ -179,6 +180,7 @@ impl Store {
 
     async fn read(&self, sql: &'static str, params: Params) -> Result<Vec<Row>, StoreError> {
         let sql = self.inner.probe.as_ref().map_or(sql, |probe| probe.text(sql));
+        let params = without_nulls(sql, params);
         let reading = async {
             let mut held = self.checkout().await?;
             let mut answer = held.conn.exec(sql, params.clone()).await;

@@ -9,6 +9,7 @@ use mysql_async::prelude::{FromRow, Queryable};
 use mysql_async::{Conn, Error as MysqlError, Params, Row};
 
 use crate::error::{Failure, StoreError, classify, code, duplicate_key_name};
+use crate::json_rows::without_nulls;
 pub use crate::packet::Statement;
 use crate::packet::{self, statement_name};
 pub use probe::{Point, Probe};
@@ -202,7 +203,7 @@ impl<'c> Tx<'c> {
     async fn read(&mut self, sql: &'static str, params: Params) -> Result<Vec<Row>, StoreError> {
         let sql = self.reach(sql).await?;
         let answer = if std::mem::replace(&mut self.is_begun, true) {
-            self.conn.exec(sql, params).await
+            self.conn.exec(sql, without_nulls(sql, params)).await
         } else {
             let first = packet::text((sql, params))?;
             packet::run(self.conn, &[BEGIN.to_owned(), first])
@@ -232,7 +233,7 @@ impl<'c> Tx<'c> {
     async fn execute(&mut self, sql: &'static str, params: Params) -> Result<Result<(), MysqlError>, StoreError> {
         let sql = self.reach(sql).await?;
         self.begin(sql).await?;
-        Ok(self.conn.exec_drop(sql, params).await)
+        Ok(self.conn.exec_drop(sql, without_nulls(sql, params)).await)
     }
 
     /// Sends BEGIN, if it was not sent yet. Reads send it themselves, so this is only for a transaction that begins with a write.

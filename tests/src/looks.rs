@@ -17,7 +17,8 @@ pub struct Saved {
 impl World {
     /// Kinds and causing versions of the outbox rows, in the order of their keys: `arm_merge 2`.
     pub async fn effects_of(&self, batch: BatchId) -> Vec<String> {
-        let sql = "SELECT CONCAT(IF(kind = 'publish', JSON_UNQUOTE(JSON_EXTRACT(payload, '$.type')), kind), ' ', \
+        let sql = "SELECT CONCAT(IF(kind = 'publish', JSON_UNQUOTE(JSON_EXTRACT(payload, '$.type')), \
+                   CONVERT(kind USING utf8mb4) COLLATE utf8mb4_bin), ' ', \
                    SUBSTRING_INDEX(dedup_key, ':', -1)) FROM outbox WHERE batch_id = ? AND operation_id IS NULL ORDER BY 1";
         self.rows::<(String,)>(sql, (batch.0,)).await.into_iter().map(|(text,)| text).collect()
     }

@@ -5,11 +5,14 @@ use serde::Deserialize;
 use super::Check;
 use crate::error::StoreError;
 use crate::read::view::from_json;
+use crate::server_version::{Support, UPGRADE, support};
 use crate::store::{STATEMENTS, STATEMENTS_OF_ADMISSION, Store};
 
 /// What the server reports about itself and about a session of the store.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct ServerFacts {
+    /// The result of `VERSION()`.
+    pub version: String,
     pub isolation: String,
     pub time_zone: String,
     pub sql_mode: String,
@@ -30,7 +33,7 @@ pub struct ServerFacts {
 
 /// `+ 0` converts the ON and OFF of MariaDB into numbers.
 const READ_FACTS: &str = concat!(
-    "/* doctor.read_facts */ SELECT JSON_OBJECT('isolation', ",
+    "/* doctor.read_facts */ SELECT JSON_OBJECT('version', VERSION(), 'isolation', ",
     crate::isolation_of_session!(),
     ", 'time_zone', @@SESSION.time_zone, 'sql_mode', @@SESSION.sql_mode, 'lock_wait_timeout', @@SESSION.innodb_lock_wait_timeout, \
     'wait_timeout', @@SESSION.wait_timeout, 'unique_checks', @@SESSION.unique_checks + 0, 'read_only', @@GLOBAL.read_only + 0, \
@@ -99,6 +102,11 @@ pub fn judge(facts: &ServerFacts) -> Vec<Check> {
         if is_right { Check::passed(name) } else { Check::failed(name, problem, todo) }
     };
     vec![
+        match support(&facts.version) {
+            Support::Supported => Check::passed("server.version"),
+            Support::Untested(problem) => Check::unseen("server.version", problem, UPGRADE),
+            Support::TooOld(problem) => Check::failed("server.version", problem, UPGRADE),
+        },
         one(
             "session.isolation",
             facts.isolation == "READ-COMMITTED",
@@ -180,6 +188,7 @@ mod tests {
 
     fn right() -> ServerFacts {
         ServerFacts {
+            version: "8.0.19".into(),
             isolation: "READ-COMMITTED".into(),
             time_zone: "+00:00".into(),
             sql_mode: "STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION".into(),
@@ -217,6 +226,7 @@ mod tests {
     #[test]
     fn only_wrong_server_settings_are_reported() {
         assert!(failing(|_| ()).is_empty());
+        assert!(failing(|facts| facts.version = "8.0.16".into()).is_empty());
         assert_eq!(failing(|facts| facts.read_only = 1), ["server.writable"]);
         assert_eq!(failing(|facts| facts.binlog_format = "STATEMENT".into()), ["server.binlog_format"]);
         assert!(failing(|facts| facts.binlog_format = "MIXED".into()).is_empty());

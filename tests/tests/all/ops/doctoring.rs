@@ -278,6 +278,7 @@ async fn the_doctor_checks_the_forge_and_writes_nothing() {
 #[test]
 fn every_wrong_setting_of_the_server_is_reported() {
     let right = ServerFacts {
+        version: "8.0.19".into(),
         isolation: "READ-COMMITTED".into(),
         time_zone: "+00:00".into(),
         sql_mode: "STRICT_ALL_TABLES".into(),
@@ -295,6 +296,7 @@ fn every_wrong_setting_of_the_server_is_reported() {
     assert_eq!(wrong(&judge_server(&right)), []);
     let mut said = Said::default();
     for (done, facts, name) in [
+        ("MySQL 8.0.15", ServerFacts { version: "8.0.15".into(), ..right.clone() }, "server.version"),
         ("read_only = 1", ServerFacts { read_only: 1, ..right.clone() }, "server.writable"),
         ("binlog_format = 'STATEMENT'", ServerFacts { binlog_format: "STATEMENT".into(), ..right.clone() }, "server.binlog_format"),
         ("innodb_flush_log_at_trx_commit = 2", ServerFacts { flush_log: 2, ..right.clone() }, "server.durable"),
@@ -304,6 +306,9 @@ fn every_wrong_setting_of_the_server_is_reported() {
         assert!(matches!(failed[..], [check] if check.name == name), "{done}: {failed:?}");
         said.add(done, name, failed[0].problem.as_deref().expect("a problem"));
     }
+    let untested = judge_server(&ServerFacts { version: "8.0.18".into(), ..right }).into_iter().find(|check| check.ok.is_none());
+    let untested = untested.expect("a warning");
+    said.add("MySQL 8.0.18 (only a warning)", &untested.name, untested.problem.as_deref().expect("a problem"));
     let found_rows = judge_affected_rows(1);
     said.add("client_found_rows", &found_rows.name, found_rows.problem.as_deref().expect("a problem"));
     said.assert_is_written("The server");

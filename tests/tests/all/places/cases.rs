@@ -47,7 +47,8 @@ async fn run_from(first: usize) {
         let journey = with_places(case["places"].clone(), &files(&case["files"])).await;
         let adopted = adopt(&journey).await;
         assert_eq!((&adopted["unreadable"], &adopted["unmatched"]), (&json!([]), &json!([])), "{name}: {adopted}");
-        let stored = "SELECT b.subject_id, b.target_key, COALESCE(JSON_VALUE(c.content, '$.entries.listed.role'), '') \
+        let stored = "SELECT b.subject_id, b.target_key, \
+                      COALESCE(NULLIF(JSON_UNQUOTE(JSON_EXTRACT(c.content, '$.entries.listed.role')), 'null'), '') \
                       FROM binding b JOIN operation_content c ON c.operation_id = b.granted_by_operation_id";
         let found: BTreeSet<(String, String, String)> = journey.world.rows(stored, ()).await.into_iter().collect();
         let named = |access: &Value| ["subject", "target", "role"].map(|name| text(&access[name]).to_owned()).into();
