@@ -67,7 +67,7 @@ const WRONG_ROWS: &[Wrong] = &[
     ("ck_operation_target", "operation", &[("target_key", "'a '")]),
     ("ck_operation_status", "operation", &[("status", "0")]),
     ("ck_operation_status", "operation", &[("status", "8")]),
-    ("ck_operation_action", "operation", &[("action", "3")]),
+    ("ck_operation_action", "operation", &[("action", "4")]),
     ("ck_operation_priority", "operation", &[("priority", "-1")]),
     ("ck_operation_priority", "operation", &[("priority", "10")]),
     ("ck_operation_settled", "operation", &[("status", "3")]),
@@ -176,6 +176,18 @@ async fn the_schema_and_the_code_have_the_same_states() {
             }
         }
     }
+}
+
+/// This finds a function or a mix of collations that an older server refuses, also in a statement that no other test runs there.
+#[tokio::test]
+async fn the_server_can_prepare_every_statement() {
+    let world = World::empty().await;
+    let mut session = world.session().await;
+    let mut refused = Vec::new();
+    for statement in statements::all() {
+        refused.extend(session.prep(&statement.sql).await.err().map(|why| format!("{}: {why}", statement.name)));
+    }
+    assert_eq!(refused, Vec::<String>::new());
 }
 
 #[tokio::test]

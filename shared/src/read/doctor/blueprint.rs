@@ -16,10 +16,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V13__lists_of_accesses.sql"),
     include_str!("../../../../migrations/V14__persons_who_are_forgotten.sql"),
     include_str!("../../../../migrations/V15__merges_by_muster.sql"),
+    include_str!("../../../../migrations/V18__checks_without_a_backslash.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 15;
+pub const VERSION: i64 = 18;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {
