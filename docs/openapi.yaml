@@ -464,8 +464,8 @@ paths:
               required: [action]
               properties:
                 action:
-                  enum: [status, show, why, plan, doctor, list_partitions, list_targets, set_partition, set_target, pause, resume, abort,
-                         requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard, drift, audit, purge, forget, round]
+                  enum: [status, show, why, plan, doctor, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
+                         abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
             examples:

@@ -704,6 +704,20 @@
   replacement: "false"
   killers: [neighbours::a_request_cannot_change_the_file_of_another_access]
 
+- id: R-json-nulls
+  what: "no null member reaches JSON_TABLE"
+  file: shared/src/json_rows.rs
+  text: "!member.is_null()"
+  replacement: "!member.is_null() || true"
+  killers: [json_nulls::a_null_is_removed_on_each_way_to_the_server]
+
+- id: S-log-cursor
+  what: "a page continues within the records of one moment"
+  statement: audit_log.read_by_time
+  text: "OR dedup_key < ?"
+  replacement: "OR ? IS NULL"
+  killers: [ops::log::the_pages_of_each_filter_contain_exactly_its_records]
+
 - id: R-admit-waiting-max
   what: "a caller has a limit of waiting grants"
   file: shared/src/transactions/admit/decide.rs

@@ -2,7 +2,7 @@
 -- The function `migrate` creates the users with the names and passwords in their secrets, and runs every GRANT below
 -- (docs/DEPLOY.md). To do this by hand for a schema called `muster`, run this file as an administrator after the first migration,
 -- and again after each upgrade that changed it. You can repeat it at any time. MySQL prints the generated passwords only once.
--- Store them in the secrets.
+-- Store them in the secrets. `muster migrate --serve-user` gives the user of `muster serve` the grants of all functions.
 --
 -- Only muster_migrate may change the schema. No function may change or delete rows of audit_record and binding_history, or
 -- delete an operation, a binding, a batch, a member, a partition or a target. There is one exception: for the action

@@ -5,8 +5,10 @@ use mysql_async::{Conn, Opts, OptsBuilder, Pool, SslOpts};
 use refinery::Target;
 
 mod users;
+mod version;
 
-pub use users::{create_users, roles};
+pub use users::{create_users, grant_to_server, roles};
+pub use version::server_warning;
 
 mod embedded {
     refinery::embed_migrations!(".");
@@ -30,6 +32,8 @@ pub enum MigrationError {
     NoDatabase,
     #[error("the database cannot be reached for the migrations")]
     Unreachable(#[source] mysql_async::Error),
+    #[error("{problem}; nothing was changed: {}", shared::server_version::UPGRADE)]
+    TooOld { problem: String },
     #[error("the lock for the migrations cannot be asked for")]
     Lock(#[source] mysql_async::Error),
     #[error(
@@ -47,6 +51,10 @@ pub enum MigrationError {
     User { user: String, source: mysql_async::Error },
     #[error("the server refuses: {statement}")]
     Grant { statement: String, source: mysql_async::Error },
+    #[error("{user} cannot limit its own rights: connect as an administrator")]
+    OwnRights { user: String },
+    #[error("the rights of {user} cannot be set: create the user first, and connect as an administrator who may grant rights")]
+    Rights { user: String, source: mysql_async::Error },
     #[error("a connection of the migrations did not close")]
     Close(#[source] mysql_async::Error),
 }
@@ -58,7 +66,7 @@ pub enum MigrationError {
 /// Several processes may call this at once: the second one waits, and then finds nothing to do.
 ///
 /// # Errors
-/// If the database cannot be reached, if an applied migration was changed or is missing here, or if a statement
+/// If the database cannot be reached or is too old, if an applied migration was changed or is missing here, or if a statement
 /// fails. MySQL commits each `CREATE` and `ALTER` by itself, so a migration that failed half-way stays half-applied
 /// and is not recorded: the message says which one.
 pub async fn apply(url: &str) -> Result<Vec<String>, MigrationError> {
@@ -142,6 +150,9 @@ pub fn versions() -> Vec<i32> {
 async fn apply_until(options: Opts, target: Target) -> Result<Vec<String>, MigrationError> {
     let database = options.db_name().ok_or(MigrationError::NoDatabase)?.to_owned();
     let mut guard = Conn::new(options.clone()).await.map_err(MigrationError::Unreachable)?;
+    if let Some(problem) = version::examine(&mut guard).await? {
+        tracing::warn!(event = "server_untested", problem);
+    }
     let name = format!("muster.migrations.{database}");
     let locked: Option<Option<i64>> =
         guard.exec_first("SELECT GET_LOCK(LEFT(?, 64), ?)", (&name, WAIT_FOR_OTHER_MIGRATOR_S)).await.map_err(MigrationError::Lock)?;

@@ -1,4 +1,5 @@
 //! Creates the database users of the functions, with the grants of docs/sql/grants.sql and the passwords from the functions' secrets.
+//! The user of `muster serve` gets the grants of all functions together.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,8 +12,12 @@ const GRANTS: &str = include_str!("../../docs/sql/grants.sql");
 /// The schema and the user for migrations have these names in grants.sql.
 const SCHEMA: &str = " ON muster.";
 const MIGRATOR: &str = "muster_migrate";
+/// In this mode, a backslash starts an escape sequence in a text, as `quoted` expects, and a GRANT creates no user.
+const SESSION: &str = "SET NAMES utf8mb4, SESSION sql_mode = CONCAT('STRICT_ALL_TABLES' /*M!100600 , ',NO_AUTO_CREATE_USER' */)";
 /// MySQL's number for a syntax error. The message of this error quotes a part of the statement, which may be a password.
 const SYNTAX_ERROR: u16 = 1064;
+/// MySQL's number for a REVOKE of a right that the user does not have.
+const NO_SUCH_GRANT: u16 = 1141;
 
 /// Names of the functions' users in grants.sql, such as `muster_admit`.
 #[must_use]
@@ -49,8 +54,7 @@ async fn make(
     passwords: &BTreeMap<&str, &str>,
     roles: &BTreeMap<String, Opts>,
 ) -> Result<(), MigrationError> {
-    // In this mode, a backslash starts an escape sequence in a text, as `quoted` expects.
-    session.query_drop("SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES'").await.map_err(MigrationError::Unreachable)?;
+    session.query_drop(SESSION).await.map_err(MigrationError::Unreachable)?;
     for (user, password) in passwords {
         let refused = |error| MigrationError::User { user: (*user).to_owned(), source: without_text(error) };
         let identified = format!("{}@'%' IDENTIFIED BY {} REQUIRE SSL", quoted(user), quoted(password));
@@ -62,11 +66,43 @@ async fn make(
         let users: BTreeSet<String> = users.map(|user| format!("{}@'%'", quoted(user))).collect();
         if !users.is_empty() {
             let to = users.into_iter().collect::<Vec<_>>().join(", ");
-            let statement = format!("{} TO {to}", what.replacen(SCHEMA, &format!(" ON `{database}`."), 1));
+            let statement = grant(&what, database, &to);
             session.query_drop(&statement).await.map_err(|source| MigrationError::Grant { statement, source })?;
         }
     }
     Ok(())
+}
+
+/// Grants an existing user, `NAME` or `NAME@HOST`, the rights of all functions together. Then revokes its right to write to every table of
+/// the database of `url`. In this order, a server that runs meanwhile never lacks a right.
+///
+/// # Errors
+/// If the user does not exist or is that of `url`, or if the server refuses a statement.
+pub async fn grant_to_server(url: &str, authorities: &[u8], user: &str) -> Result<(), MigrationError> {
+    let options = crate::options(url, authorities)?;
+    let database = options.db_name().ok_or(MigrationError::NoDatabase)?.replace('`', "``");
+    let (name, host) = user.rsplit_once('@').unwrap_or((user, "%"));
+    if options.user() == Some(name) {
+        return Err(MigrationError::OwnRights { user: user.to_owned() });
+    }
+    let account = format!("{}@{}", quoted(name), quoted(host));
+    let of_functions = grants().filter(|(_, roles)| roles.iter().any(|role| *role != MIGRATOR));
+    let mut statements = vec![SESSION.to_owned()];
+    statements.extend(of_functions.map(|(what, _)| grant(&what, &database, &account)));
+    statements.extend(["INSERT", "UPDATE", "DELETE"].map(|right| format!("REVOKE {right} ON `{database}`.* FROM {account}")));
+    let mut session = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
+    for statement in statements {
+        match session.query_drop(statement).await {
+            Err(Error::Server(server)) if server.code == NO_SUCH_GRANT => {}
+            answer => answer.map_err(|source| MigrationError::Rights { user: account.clone(), source })?,
+        }
+    }
+    session.disconnect().await.map_err(MigrationError::Close)
+}
+
+/// A GRANT of grants.sql, for this database and these accounts.
+fn grant(what: &str, database: &str, accounts: &str) -> String {
+    format!("{} TO {accounts}", what.replacen(SCHEMA, &format!(" ON `{database}`."), 1))
 }
 
 /// Each GRANT of grants.sql: the granted rights, and the roles that get them.

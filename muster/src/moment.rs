@@ -33,16 +33,7 @@ pub fn until(text: &str) -> Result<String, String> {
         return Ok(text.to_owned());
     }
     let now = OffsetDateTime::now_utc();
-    let found = if let Ok(length) = duration(text) {
-        Some(now + length)
-    } else if let Ok(day) = Date::parse(text, format_description!("[year]-[month]-[day]")) {
-        day.next_day().map(|next| next.with_time(Time::MIDNIGHT).assume_utc())
-    } else {
-        OffsetDateTime::parse(text, &Rfc3339).ok()
-    };
-    let Some(found) = found else {
-        return Err(format!("{text:?} is not a time: give 8h, 30d, 2027-01-31 or 2027-01-31T18:00:00+01:00"));
-    };
+    let found = read(text, |length| now + length, Date::next_day)?;
     if found <= now {
         return Err(format!("{text:?} has passed"));
     }
@@ -55,6 +46,28 @@ pub fn from_now(text: &str) -> Result<String, String> {
         Ok(length) => (OffsetDateTime::now_utc() + length).format(&Rfc3339).map_err(|why| why.to_string()),
         Err(_) => Ok(text.to_owned()),
     }
+}
+
+/// Converts a duration before now, a day (its start, in UTC) or a full time to the format of the API.
+pub fn past_start(text: &str) -> Result<String, String> {
+    read(text, |length| OffsetDateTime::now_utc() - length, Some)?.format(&Rfc3339).map_err(|why| why.to_string())
+}
+
+/// As [`past_start`], but a day means its end.
+pub fn past_end(text: &str) -> Result<String, String> {
+    read(text, |length| OffsetDateTime::now_utc() - length, Date::next_day)?.format(&Rfc3339).map_err(|why| why.to_string())
+}
+
+/// `of_duration` gives a duration its meaning. A day means the start of the day that `of_day` returns.
+fn read(text: &str, of_duration: impl Fn(Duration) -> OffsetDateTime, of_day: fn(Date) -> Option<Date>) -> Result<OffsetDateTime, String> {
+    let found = if let Ok(length) = duration(text) {
+        Some(of_duration(length))
+    } else if let Ok(day) = Date::parse(text, format_description!("[year]-[month]-[day]")) {
+        of_day(day).map(|day| day.with_time(Time::MIDNIGHT).assume_utc())
+    } else {
+        OffsetDateTime::parse(text, &Rfc3339).ok()
+    };
+    found.ok_or_else(|| format!("{text:?} is not a time: give 8h, 30d, 2027-01-31 or 2027-01-31T18:00:00+01:00"))
 }
 
 fn parsed(value: &Value) -> Option<OffsetDateTime> {

@@ -1,11 +1,13 @@
-//! Writes accesses as CSV for spreadsheets, without text that a spreadsheet would run as a formula.
+//! Writes accesses and other lists as CSV for spreadsheets, without text that a spreadsheet would run as a formula.
 
 use std::fmt::Write as _;
 
 use serde_json::Value;
 
-/// Each heading with the JSON member of its column. Times have a form that spreadsheets recognise, without a zone.
-const COLUMNS: [(&str, &str); 11] = [
+/// A heading with the JSON member of its column. Times have a form that spreadsheets recognise, without a zone.
+pub type Column = (&'static str, &'static str);
+
+const COLUMNS: [Column; 11] = [
     ("subject_id", "/subject_id"),
     ("target_key", "/target_key"),
     ("status", "/status"),
@@ -23,15 +25,25 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 /// A cell that begins with one of these characters is read as a formula. The last four are the full-width forms.
 const FORMULAS: &str = "=+-@＝＋－＠";
 
-/// The headings.
+/// The headings of accesses.
 pub fn start() -> String {
-    format!("{BYTE_ORDER_MARK}{}", line(COLUMNS.iter().map(|(heading, _)| (*heading).to_owned())))
+    headings(&COLUMNS)
+}
+
+/// The first line of a file with these columns.
+pub fn headings(columns: &[Column]) -> String {
+    format!("{BYTE_ORDER_MARK}{}", line(columns.iter().map(|(heading, _)| (*heading).to_owned())))
 }
 
 /// An access, as the API answers it in JSON.
 pub fn row(access: &Value) -> String {
-    line(COLUMNS.iter().map(|(heading, member)| {
-        let value = access.pointer(member).unwrap_or(&Value::Null);
+    cells(&COLUMNS, access)
+}
+
+/// The line of one entry in a file with these columns.
+pub fn cells(columns: &[Column], entry: &Value) -> String {
+    line(columns.iter().map(|(heading, member)| {
+        let value = entry.pointer(member).unwrap_or(&Value::Null);
         if heading.ends_with("(UTC)") { moment(value) } else { words(value) }
     }))
 }

@@ -15,6 +15,7 @@ mod doctor;
 mod drift;
 mod fields;
 mod forget;
+mod log;
 mod looks;
 mod offboard;
 mod operations;
@@ -74,6 +75,7 @@ actions! { |relay, fields, stop_at|
     Reads "doctor" => doctor::examine(relay, fields, stop_at),
     Reads "list_partitions" => partitions::list(relay, fields),
     Reads "list_targets" => targets::list(relay, fields),
+    Reads "log" => log::list(relay, fields),
     Writes "set_partition" => partitions::set(relay, fields),
     Writes "set_target" => targets::set(relay, fields),
     Writes "pause" => partitions::pause(relay, fields),

@@ -6,6 +6,7 @@ mod branch;
 mod forget;
 mod import;
 mod init;
+mod log;
 mod look;
 mod offboard;
 mod operate;
@@ -132,6 +133,8 @@ pub enum ClientCommand {
     Doctor,
     /// Operators: check the invariants in the database, on the forge and in Git
     Audit(orders::Audit),
+    /// Operators: list or export the audit records, newest first
+    Log(log::Log),
     /// Operators: show and change partitions and their settings
     #[command(subcommand)]
     Partition(orders::Partition),
@@ -148,6 +151,9 @@ pub struct MigrateOptions {
     /// A PEM file of certificate authorities to trust in addition to the public ones
     #[arg(long, env = "DATABASE_CA", value_name = "FILE")]
     authorities: Option<PathBuf>,
+    /// Give this database user the rights that `muster serve` needs, and end its right to write to all tables
+    #[arg(long, value_name = "USER[@HOST]")]
+    serve_user: Option<String>,
 }
 
 #[derive(Debug, Args)]
@@ -192,6 +198,7 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Forget(forget) => forget::forget(&client, forget, screen).await,
         ClientCommand::Doctor => operate::doctor(&client, screen).await,
         ClientCommand::Audit(audit) => operate::audit(&client, audit, screen).await,
+        ClientCommand::Log(wanted) => log::log(&client, wanted, screen).await,
         ClientCommand::Partition(partition) => operate::partition(&client, partition, screen).await,
         ClientCommand::Target(target) => operate::target(&client, target, screen).await,
     }
@@ -216,11 +223,19 @@ pub async fn migrate(options: MigrateOptions, screen: &Screen) -> Result<ExitCod
         Some(path) => std::fs::read(&path).with_context(|| format!("cannot read the certificate authorities in {}", path.display()))?,
         None => Vec::new(),
     };
+    if let Some(warning) = migrations::server_warning(&options.database, &authorities).await? {
+        screen.progress(&format!("warning: {warning}"));
+    }
     let applied = migrations::apply_trusting(&options.database, &authorities).await?;
-    screen.answer(&json!({ "applied": applied }), |screen| match applied.as_slice() {
+    match applied.as_slice() {
         [] => screen.say("the schema is up to date"),
         names => screen.say(&format!("applied {}", names.join(", "))),
-    });
+    }
+    if let Some(user) = &options.serve_user {
+        migrations::grant_to_server(&options.database, &authorities, user).await?;
+        screen.say(&format!("{user} has the rights that `muster serve` needs"));
+    }
+    screen.answer(&json!({ "applied": applied }), |_| {});
     Ok(ExitCode::SUCCESS)
 }
 

@@ -2,6 +2,7 @@
 
 pub mod access_list;
 pub mod accesses;
+pub mod audit_log;
 pub mod batch;
 pub mod batches;
 pub mod breaches;

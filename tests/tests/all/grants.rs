@@ -356,7 +356,7 @@ async fn the_database_user_of_ops_can_run_every_action() {
         done.insert(order["action"].as_str().expect("an action").to_owned());
         all.ordered(order).await
     };
-    for read in ["status", "doctor", "list_partitions", "list_targets", "audit"] {
+    for read in ["status", "doctor", "list_partitions", "list_targets", "log", "audit"] {
         order(json!({"action": read})).await;
     }
     order(json!({"action": "plan", "partition": "default"})).await;

@@ -9,6 +9,7 @@ mod described;
 mod doctoring;
 mod explaining;
 mod forgetting;
+mod log;
 mod looks;
 mod partitions;
 mod recovering;

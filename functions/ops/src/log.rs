@@ -1,0 +1,51 @@
+//! log: lists audit records, newest first. Writes nothing.
+
+use adapters::forge::Forge;
+use adapters::outbound::Outbound;
+use adapters::relay::Relay;
+use serde_json::json;
+use shared::StoreError;
+use shared::ids::{OperationId, PartitionKey, Principal};
+use shared::moment::Moment;
+use shared::read::audit_log::{Cursor, Filter, PAGE_MAX, page};
+
+use crate::answer::Answer;
+use crate::fields::Fields;
+
+pub async fn list<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+    fields.skip_signature();
+    // `actor` and `action` belong to the event itself.
+    let filter = Filter {
+        since: parsed(&mut fields, "since", Moment::parse),
+        until: parsed(&mut fields, "until", Moment::parse),
+        actor: fields.id("by_actor", Principal::parse),
+        action: parsed(&mut fields, "of_action", action),
+        partition: fields.id("partition", PartitionKey::parse),
+        operation: fields.id("operation_id", OperationId::parse),
+        batch: fields.batch(),
+    };
+    if filter.since.zip(filter.until).is_some_and(|(since, until)| since >= until) {
+        fields.wrong("since must be earlier than until");
+    }
+    let after = parsed(&mut fields, "after", |text| Cursor::parse(text).ok_or_else(|| "it is not a next_after of this action".to_owned()));
+    let limit = fields.number("limit").unwrap_or(100);
+    if !(1..=u64::from(PAGE_MAX)).contains(&limit) {
+        fields.wrong(format!("limit {limit} is outside the range 1 to {PAGE_MAX}"));
+    }
+    let problems = fields.end(Vec::new());
+    if !problems.is_empty() {
+        return Ok(Answer::malformed(problems));
+    }
+    let found = page(&relay.store, &filter, after, limit as u32).await?;
+    Ok(Answer::read("records", found.records.into()).with("next_after", json!(found.next.map(|next| next.to_string()))))
+}
+
+fn parsed<T>(fields: &mut Fields, name: &str, parse: impl FnOnce(&str) -> Result<T, String>) -> Option<T> {
+    let text = fields.text(name)?;
+    parse(&text).map_err(|why| fields.wrong(format!("{name}: {why}"))).ok()
+}
+
+fn action(text: &str) -> Result<String, String> {
+    let is_name = !text.is_empty() && text.chars().all(|letter| letter.is_ascii_lowercase() || letter == '_');
+    is_name.then(|| text.to_owned()).ok_or_else(|| "it is not the name of an action, such as admit or set_partition".to_owned())
+}

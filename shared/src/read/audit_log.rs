@@ -1,0 +1,133 @@
+//! Pages of audit records, newest first.
+
+use mysql_async::Value as Parameter;
+use serde_json::{Value, json};
+
+use crate::error::StoreError;
+use crate::ids::{BatchId, OperationId, PartitionKey, Principal};
+use crate::moment::Moment;
+use crate::store::Store;
+
+/// Most records in a page.
+pub const PAGE_MAX: u32 = 1_000;
+/// Most records that one call examines. Actor, action and partition have no index, so a search for them takes several calls.
+pub const WINDOW: u32 = 20_000;
+/// A page ends after this size, well below the limit for the answer of a function.
+const PAGE_BYTES: usize = 2 * 1024 * 1024;
+const EARLIEST: &str = "1970-01-01 00:00:00";
+const LATEST: &str = "9999-12-31 23:59:59";
+
+/// The wanted records meet all conditions that are given.
+#[derive(Debug, Default)]
+pub struct Filter {
+    pub since: Option<Moment>,
+    /// Records of this moment are excluded.
+    pub until: Option<Moment>,
+    pub actor: Option<Principal>,
+    pub action: Option<String>,
+    pub partition: Option<PartitionKey>,
+    pub operation: Option<OperationId>,
+    pub batch: Option<BatchId>,
+}
+
+/// A place in the order of records. The next page contains older records, and those of the same time with a smaller key.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Cursor {
+    at: Moment,
+    key: String,
+}
+
+impl Cursor {
+    /// Reads what `to_string` writes.
+    pub fn parse(text: &str) -> Option<Self> {
+        let (at, key) = text.split_once('/').filter(|(_, key)| key.is_ascii())?;
+        Some(Self { at: Moment::parse(at).ok()?, key: key.to_owned() })
+    }
+
+    fn before(at: Moment) -> Self {
+        Self { at, key: String::new() }
+    }
+}
+
+impl std::fmt::Display for Cursor {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}/{}", self.at.to_rfc3339(), self.key)
+    }
+}
+
+/// A page may be short or empty although another one follows.
+#[derive(Debug)]
+pub struct Page {
+    pub records: Vec<Value>,
+    pub next: Option<Cursor>,
+}
+
+macro_rules! select_records {
+    ($name:literal, $source:literal) => {
+        concat!(
+            "/* audit_log.",
+            $name,
+            " */ SELECT DATE_FORMAT(at, '%Y-%m-%d %H:%i:%s.%f'), dedup_key, JSON_OBJECT('action', action, 'actor', actor, 'reason', reason, \
+             'partition', partition_key, 'operation_id', operation_id, 'batch_id', CAST(batch_id AS CHAR)), before_state, after_state \
+             FROM audit_record ",
+            $source,
+            " at >= ? AND at <= ? AND (at < ? OR dedup_key < ?) AND (? IS NULL OR actor = ?) AND (? IS NULL OR action = ?) \
+             AND (? IS NULL OR partition_key = ?) AND (? IS NULL OR batch_id = ?) ORDER BY at DESC, dedup_key DESC LIMIT ?"
+        )
+    };
+}
+
+const READ_BY_TIME: &str = select_records!("read_by_time", "FORCE INDEX (idx_at) WHERE");
+const READ_OF_OPERATION: &str = select_records!("read_of_operation", "FORCE INDEX (idx_operation) WHERE operation_id = ? AND");
+const READ_OF_BATCH: &str = select_records!("read_of_batch", "FORCE INDEX (idx_batch) WHERE batch_id = ? AND");
+
+/// The time of the last record of a window. There is no row if the records end before.
+const READ_END_OF_WINDOW: &str = "/* audit_log.read_end_of_window */ \
+    SELECT DATE_FORMAT(at, '%Y-%m-%d %H:%i:%s.%f') FROM audit_record FORCE INDEX (idx_at) \
+    WHERE at >= ? AND at < ? ORDER BY at DESC LIMIT 1 OFFSET ?";
+
+/// Time, key, the other plain columns as a JSON object, and the states before and after.
+type Row = (String, String, String, Option<String>, Option<String>);
+
+pub async fn page(store: &Store, filter: &Filter, after: Option<Cursor>, limit: u32) -> Result<Page, StoreError> {
+    let start = after.into_iter().chain(filter.until.map(Cursor::before)).min();
+    let (newest, key) = start.map_or((LATEST.to_owned(), String::new()), |start| (start.at.to_sql(), start.key));
+    let since = filter.since.map_or(EARLIEST.to_owned(), Moment::to_sql);
+    let (sql, mut params, end_of_window): (_, Vec<Parameter>, _) = match (&filter.operation, filter.batch) {
+        (Some(operation), _) => (READ_OF_OPERATION, vec![operation.into()], None),
+        (None, Some(batch)) => (READ_OF_BATCH, vec![batch.into()], None),
+        (None, None) => {
+            let end = store.first::<(String,)>(READ_END_OF_WINDOW, (&since, &newest, WINDOW - 1)).await?;
+            (READ_BY_TIME, Vec::new(), end.map(|(at,)| moment(&at)).transpose()?)
+        }
+    };
+    params.extend([end_of_window.map_or(since, Moment::to_sql), newest.clone(), newest, key].map(Parameter::from));
+    let optional: [Parameter; 4] =
+        [filter.actor.as_ref().into(), filter.action.as_ref().into(), filter.partition.as_ref().into(), filter.batch.into()];
+    params.extend(optional.into_iter().flat_map(|value| [value.clone(), value]));
+    // The additional row shows that there is a next page.
+    params.push((limit + 1).into());
+    cut(store.rows(sql, params).await?, limit, end_of_window)
+}
+
+fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>) -> Result<Page, StoreError> {
+    let (mut records, mut last, mut bytes) = (Vec::new(), None, 0);
+    for (at, key, columns, before, after) in rows {
+        if records.len() == limit as usize || bytes > PAGE_BYTES {
+            return Ok(Page { records, next: last });
+        }
+        bytes += columns.len() + before.iter().chain(&after).map(String::len).sum::<usize>();
+        let state = |text: Option<String>| text.map_or(Ok(Value::Null), |text| serde_json::from_str(&text));
+        let (at, mut record): (_, Value) = (moment(&at)?, serde_json::from_str(&columns)?);
+        for (name, value) in [("audit_id", json!(key)), ("at", json!(at)), ("before", state(before)?), ("after", state(after)?)] {
+            record[name] = value;
+        }
+        records.push(record);
+        last = Some(Cursor { at, key });
+    }
+    Ok(Page { records, next: end_of_window.map(Cursor::before) })
+}
+
+fn moment(text: &str) -> Result<Moment, StoreError> {
+    Moment::from_sql(text).ok_or_else(|| StoreError::corrupt(format!("an audit record has the time {text}")))
+}
