@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test accept test-mariadb test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
+.PHONY: help run demo watch test accept test-mariadb test-oldest-mysql failover test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -40,6 +40,14 @@ accept: ## Write the reviewed output that tests compare with the code (plans, lo
 test-mariadb: ## Run the tests of the database against a real MariaDB 10.11 (MARIADB_URL is used if set)
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mariadb -- cargo nextest run --workspace --profile mariadb --no-tests=fail $(ARGS)
+
+# ARGS='--ignore-default-filter ops::' chooses other tests.
+test-oldest-mysql: ## Run the journeys and the main tests of the database against MySQL 8.0.19 from conda-forge; a minute
+	@$(MUSTER) tools nextest
+	@$(MUSTER) with-oldest-mysql -- cargo nextest run --workspace --test all --profile oldest-mysql --no-tests=fail $(ARGS)
+
+failover: ## Stop and kill the primary of three MySQL servers behind MySQL Router, under load; needs Debian; some minutes
+	@cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture failover::no_request_is_lost_or_doubled_when_the_primary_fails
 
 test-gitea: ## Run the forge's contract and the journeys against a real Gitea and MySQL; some minutes
 	@$(MUSTER) tools nextest

@@ -9,7 +9,7 @@ mod with_server;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail};
-use local::mysql::Brand;
+use local::mysql::{self, Brand};
 use local::{environment, migrations, mutants, tools};
 
 const USAGE: &str = "\
@@ -20,6 +20,8 @@ usage: cargo run -q -p local -- COMMAND
   watch                              start everything, with hot reload of the functions
   with-mysql -- PROGRAM ARGUMENTS…   run a program with DATABASE_URL set: the given one, or a fresh MySQL of our own
   with-mariadb -- PROGRAM ARGUMENTS… the same with a MariaDB: the one of MARIADB_URL, or a fresh one
+  with-oldest-mysql -- PROGRAM ARGUMENTS…
+                                     the same with a fresh MySQL 8.0.19 from conda-forge
   with-replicated-mysql -- PROGRAM ARGUMENTS…
                                      the same with our schema and a semi-synchronous replica, whose address is REPLICA_URL
   with-gitea -- PROGRAM ARGUMENTS…   run a program with a fresh Gitea; TEST_GITEA has its address and tokens as JSON
@@ -51,6 +53,9 @@ async fn run() -> Result<ExitCode> {
         ["watch"] => watch::run().await,
         ["with-mysql", "--", program, arguments @ ..] => with_server::run(Brand::MySql, program, arguments).await,
         ["with-mariadb", "--", program, arguments @ ..] => with_server::run(Brand::MariaDb, program, arguments).await,
+        ["with-oldest-mysql", "--", program, arguments @ ..] => {
+            with_server::run_with(mysql::start_oldest().await?, program, arguments).await
+        }
         ["with-replicated-mysql", "--", program, arguments @ ..] => with_server::run_replicated(program, arguments).await,
         ["with-gitea", "--", program, arguments @ ..] => with_server::run_with_gitea(program, arguments).await,
         ["tools", sets @ ..] => {

@@ -21,7 +21,11 @@ pub async fn run(brand: Brand, program: &str, arguments: &[&str]) -> Result<Exit
         let error = Plain::new(program).args(arguments).env("DATABASE_URL", url).exec();
         return Err(error).with_context(|| format!("`{program}` cannot be started"));
     }
-    let server = mysql::start(brand).await?;
+    run_with(mysql::start(brand).await?, program, arguments).await
+}
+
+/// Runs the program with this server's address as DATABASE_URL, and then stops the server.
+pub async fn run_with(server: mysql::Server, program: &str, arguments: &[&str]) -> Result<ExitCode> {
     let outcome = until_it_ends(program, arguments, &[("DATABASE_URL", &server.url)]).await;
     server.stop().await?;
     Ok(exit_code(outcome?))

@@ -1,9 +1,11 @@
 //! A MySQL or MariaDB server for this process: fetched if the machine has none, started empty, and ended with the process.
 
+mod cluster;
 mod datadir;
 pub mod debian;
 mod program;
 mod replicated;
+mod router;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -17,6 +19,7 @@ use crate::places::{RunFolder, free_port};
 use crate::supervised::{LOG, Supervised};
 use program::Program;
 
+pub use cluster::Cluster;
 pub use program::Brand;
 pub use replicated::{Replicated, start_replicated};
 
@@ -26,6 +29,8 @@ const START_LIMIT: Duration = Duration::from_secs(60);
 const PORT_TRIES: usize = 3;
 /// The database that [`Server::url`] names.
 const DATABASE: &str = "muster";
+/// In the folder of a server.
+const PID_FILE: &str = "pid";
 
 /// A running server. It ends when this is dropped or its process dies, even by `kill -9`.
 #[derive(Debug)]
@@ -36,7 +41,7 @@ pub struct Server {
     pub version: String,
     server: Supervised,
     // Declared after the server, so that its folder is removed last.
-    _folder: RunFolder,
+    folder: RunFolder,
 }
 
 impl Server {
@@ -55,6 +60,15 @@ impl Server {
 /// If no server can be found or fetched, or if it does not start: the message ends with its log.
 pub async fn start(brand: Brand) -> Result<Server> {
     start_with(&find(brand).await?, &FOR_TESTS).await
+}
+
+/// As [`start`], with the oldest MySQL that Muster supports.
+///
+/// # Errors
+/// As [`start`].
+pub async fn start_oldest() -> Result<Server> {
+    let program = tokio::task::spawn_blocking(program::fetch_oldest).await.context("fetching a server was interrupted")??;
+    start_with(&program, &FOR_TESTS).await
 }
 
 /// As [`start`], but each commit is on the disk before its answer.
@@ -91,7 +105,7 @@ async fn start_on_free_port(program: &Program, options: &[&str]) -> Result<Optio
     command
         .arg(format!("--port={port}"))
         .arg(format!("--socket={}", socket_folder.join("s").display()))
-        .arg(format!("--pid-file={}", folder.path().join("pid").display()))
+        .arg(format!("--pid-file={}", folder.path().join(PID_FILE).display()))
         .arg(format!("--log-error={}", folder.path().join(LOG).display()))
         .args(["--bind-address=127.0.0.1", "--skip-name-resolve"])
         .args(options);
@@ -113,7 +127,7 @@ async fn start_on_free_port(program: &Program, options: &[&str]) -> Result<Optio
         sleep(Duration::from_millis(50)).await;
     }
     let url = create_database(port).await?;
-    Ok(Some(Server { url, version: program.version.to_string(), server, _folder: folder }))
+    Ok(Some(Server { url, version: program.version.to_string(), server, folder }))
 }
 
 /// Data survive a crash of the server, but not of the machine. That is enough for tests. `performance_schema` stays on, because tests read

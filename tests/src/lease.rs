@@ -100,6 +100,11 @@ pub async fn spare_with(purpose: &str, statements: &[&str]) -> Lease {
     Lease { _session: session, url }
 }
 
+/// A database on a server that belongs to this test alone.
+pub async fn own(url: &str) -> Lease {
+    Lease { _session: connect(url, true).await, url: url.to_owned() }
+}
+
 /// A session with the same clock and isolation level as Muster's own.
 pub async fn connect(url: &str, without_database: bool) -> Conn {
     let opts = Opts::from_url(url).expect("DATABASE_URL is of the form mysql://user:password@host:port/database");

@@ -48,6 +48,11 @@ impl World {
         world
     }
 
+    /// The migrated database at this address, as it is.
+    pub async fn at(url: &str) -> Self {
+        Self::on(crate::lease::own(url).await).await
+    }
+
     async fn on(lease: Lease) -> Self {
         let sql = Mutex::new(connect(&lease.url, false).await);
         let store = store_of(StoreOptions { connections: CONNECTIONS, ..patient(&lease.url) });

@@ -2,9 +2,11 @@
 
 mod api;
 mod asking;
+mod audit_log;
 mod branches;
 mod cloud;
 mod events;
+mod failover;
 mod forges;
 mod importing;
 mod landing;

@@ -5,7 +5,7 @@ use crate::running::{muster, run};
 /// Commands that call no server.
 const LOCAL: [&str; 7] = ["serve", "init", "migrate", "token", "completions", "man", "page"];
 /// Operators' commands that need no reason.
-const WITHOUT_REASON: [&str; 8] = ["round", "plan", "why", "drift", "doctor", "audit", "partition list", "target list"];
+const WITHOUT_REASON: [&str; 9] = ["round", "plan", "why", "drift", "doctor", "audit", "log", "partition list", "target list"];
 
 /// The names and descriptions of the commands in a help text.
 fn listed(help: &str) -> Vec<(&str, &str)> {

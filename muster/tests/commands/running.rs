@@ -54,6 +54,11 @@ impl Server {
         run(muster(&[&["--url", &self.url], words].concat())).await
     }
 
+    /// The next line of its log. Under load, a test must read the lines, because a full pipe blocks the server.
+    pub async fn next_line(&mut self) -> String {
+        self.lines.next_line().await.expect("text").expect("the server still runs")
+    }
+
     /// Asks the server to end, and returns its exit code.
     pub async fn end(mut self) -> Option<i32> {
         let id = self.process.id().expect("it runs").to_string();

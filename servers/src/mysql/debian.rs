@@ -32,7 +32,7 @@ pub const MYSQL: Source = Source {
     suite: "sid",
     wanted: &["mysql-server-core", "mysql-client-core", "libc6"],
     megabytes: 55,
-    otherwise: "Install MySQL 8.0.16 or later so that `mysqld` is on PATH, for example with `brew install mysql` or \
+    otherwise: "Install MySQL 8.0.19 or later so that `mysqld` is on PATH, for example with `brew install mysql` or \
                 `pixi global install mysql-server`. Or set DATABASE_URL to a running one (mysql://user:password@host:port/database).",
 };
 

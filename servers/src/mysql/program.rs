@@ -9,8 +9,14 @@ use anyhow::{Context, Result, bail};
 use super::debian;
 use crate::{conda, environment, places};
 
-/// The oldest MySQL that enforces CHECK constraints.
-const OLDEST: Version = Version(8, 0, 16);
+/// The oldest MySQL that conda-forge offers, and so the oldest that is tested.
+const OLDEST: Version = Version(8, 0, 19);
+const OLDEST_FROM_CONDA: conda::Package = conda::Package {
+    name: "MySQL 8.0.19",
+    spec: "mysql-server=8.0.19",
+    program: "mysqld",
+    otherwise: "Start such a server yourself, and run `make test` with its address in DATABASE_URL.",
+};
 const FROM_CONDA: conda::Package =
     conda::Package { name: "MySQL", spec: "mysql-server=9", program: "mysqld", otherwise: debian::MYSQL.otherwise };
 
@@ -153,6 +159,10 @@ pub fn find_or_fetch(brand: Brand) -> Result<Program> {
     let loader = debian::loader(&root)?;
     Program::ask(brand, Run::Unpacked { root: root.clone(), loader })
         .with_context(|| format!("the {brand} in {} does not run: remove that folder to fetch it again", root.display()))
+}
+
+pub fn fetch_oldest() -> Result<Program> {
+    Program::ask(Brand::MySql, Run::Installed(conda::install(&OLDEST_FROM_CONDA)?))
 }
 
 /// Every `mysqld` on PATH, and in the folders where packages put it outside an ordinary user's PATH.
