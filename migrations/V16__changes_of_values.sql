@@ -1,9 +1,5 @@
 -- A request with the action `change` sets values in files. It has no access.
 ALTER TABLE operation
-  /*!80016 DROP CHECK ck_operation_action, *//*M!100600 DROP CONSTRAINT ck_operation_action, */
-  ADD CONSTRAINT ck_operation_action CHECK (action IN (1, 2, 3));
-
-ALTER TABLE operation
   ADD COLUMN sequence BIGINT UNSIGNED NULL COMMENT 'the build number that the caller gave',
   ADD COLUMN superseded_by VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin NULL COMMENT 'the newer request for the same places';
 
