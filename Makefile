@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test accept test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
+.PHONY: help run demo watch test accept test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean test-oldest-mysql failover
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -44,6 +44,14 @@ test-mariadb: ## Run the tests of the database against a real MariaDB 10.11 (MAR
 # The omitted modules are about files, faults and interleavings. They are slow, and other tests run their SQL.
 test-mariadb-short: ## The same without the slowest modules, in a third of the time
 	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^(changes|fault_sweep|interleavings|journeys|killed|neighbours|places|shared_files|side_by_side|verdicts)::/)'"
+
+# ARGS='--ignore-default-filter ops::' chooses other tests.
+test-oldest-mysql: ## Run the journeys and the main tests of the database against MySQL 8.0.19 from conda-forge; a minute
+	@$(MUSTER) tools nextest
+	@$(MUSTER) with-oldest-mysql -- cargo nextest run --workspace --test all --profile oldest-mysql --no-tests=fail $(ARGS)
+
+failover: ## Stop and kill the primary of three MySQL servers behind MySQL Router, under load; needs Debian; some minutes
+	@cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture failover::no_request_is_lost_or_doubled_when_the_primary_fails
 
 test-gitea: ## Run the forge's contract and the journeys against a real Gitea and MySQL; some minutes
 	@$(MUSTER) tools nextest

@@ -1,15 +1,11 @@
 -- A request with the action `change` sets values in files. It has no access.
 ALTER TABLE operation
-  /*!80016 DROP CHECK ck_operation_action, *//*M!100600 DROP CONSTRAINT ck_operation_action, */
-  ADD CONSTRAINT ck_operation_action CHECK (action IN (1, 2, 3));
-
-ALTER TABLE operation
   ADD COLUMN sequence BIGINT UNSIGNED NULL COMMENT 'the build number that the caller gave',
   ADD COLUMN superseded_by VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin NULL COMMENT 'the newer request for the same places';
 
 -- A change that supersedes a waiting one keeps its created_at and rank_at, but is still the newer request.
 ALTER TABLE merge_batch_request
-  ADD COLUMN admitted_at DATETIME(6) NULL COMMENT 'created_at of the operation; NULL: the same as created_at of this row';
+  ADD COLUMN admitted_at DATETIME(6) NULL COMMENT 'created_at of a change; NULL for a grant or a revoke';
 
 -- One row for each subject and target with changes. Each admission raises its version, so the changes of a pair have one order.
 CREATE TABLE change_pair (

@@ -704,6 +704,20 @@
   replacement: "false"
   killers: [neighbours::a_request_cannot_change_the_file_of_another_access]
 
+- id: R-json-nulls
+  what: "no null member reaches JSON_TABLE"
+  file: shared/src/json_rows.rs
+  text: "!member.is_null()"
+  replacement: "!member.is_null() || true"
+  killers: [json_nulls::a_null_is_removed_on_each_way_to_the_server]
+
+- id: S-log-cursor
+  what: "a page continues within the records of one moment"
+  statement: audit_log.read_by_time
+  text: "OR dedup_key < ?"
+  replacement: "OR ? IS NULL"
+  killers: [ops::log::the_pages_of_each_filter_contain_exactly_its_records]
+
 - id: R-admit-waiting-max
   what: "a caller has a limit of waiting grants"
   file: shared/src/transactions/admit/decide.rs
@@ -811,7 +825,7 @@
 
 - id: R-values-too-old
   what: "a change does not wait again when newer changes may be purged"
-  file: shared/src/transactions/recover.rs
+  file: shared/src/transactions/recover/order.rs
   text: "known.is_old"
   replacement: "false"
   killers: [values::order::a_change_does_not_wait_again_when_newer_changes_may_be_purged]
@@ -1610,7 +1624,7 @@
 - id: S-late-holder
   what: "an access with a newer request is left to that request"
   statement: reconcile_late_merge.read_gone_members
-  text: "b.operation_id = o.operation_id"
+  text: "b.operation_id <=> o.operation_id"
   replacement: "1"
   killers: [late_merge::a_late_merge_does_not_change_the_access_of_a_newer_request]
 

@@ -2,10 +2,12 @@
 
 mod api;
 mod asking;
+mod audit_log;
 mod branches;
 mod changing;
 mod cloud;
 mod events;
+mod failover;
 mod forges;
 mod importing;
 mod landing;

@@ -180,6 +180,18 @@ async fn the_schema_and_the_code_have_the_same_states() {
     }
 }
 
+/// This finds a function or a mix of collations that an older server refuses, also in a statement that no other test runs there.
+#[tokio::test]
+async fn the_server_can_prepare_every_statement() {
+    let world = World::empty().await;
+    let mut session = world.session().await;
+    let mut refused = Vec::new();
+    for statement in statements::all() {
+        refused.extend(session.prep(&statement.sql).await.err().map(|why| format!("{}: {why}", statement.name)));
+    }
+    assert_eq!(refused, Vec::<String>::new());
+}
+
 #[tokio::test]
 async fn check_constraints_apply_in_every_session() {
     // A person's session, with local time and lax mode. The CHECKs and the collations do not depend on it.

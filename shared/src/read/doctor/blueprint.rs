@@ -18,10 +18,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V15__merges_by_muster.sql"),
     include_str!("../../../../migrations/V16__changes_of_values.sql"),
     include_str!("../../../../migrations/V17__freeze_windows.sql"),
+    include_str!("../../../../migrations/V18__checks_without_a_backslash.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 17;
+pub const VERSION: i64 = 18;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {
