@@ -8,6 +8,7 @@ use muster_tests::journey::{Journey, TOKEN};
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
+use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use tokio::time::timeout;
 
 /// Far more than any step takes on a loaded machine.
@@ -17,6 +18,7 @@ const SECRET: &str = "secret-of-the-webhook";
 pub struct Server {
     pub url: String,
     process: Child,
+    lines: UnboundedReceiver<String>,
 }
 
 /// A command without the settings of the user who runs the tests.
@@ -46,8 +48,13 @@ impl Server {
         let url = url.await.expect("the server starts in time");
         journey.forge.set_webhook(Some(Webhook { url: format!("{url}/webhooks/gitlab"), secret: SECRET.into() }));
         // If its output were not read, a full pipe would block the server.
-        tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
-        Self { url, process }
+        let (read, kept) = unbounded_channel();
+        tokio::spawn(async move {
+            while let Ok(Some(line)) = lines.next_line().await {
+                let _ = read.send(line);
+            }
+        });
+        Self { url, process, lines: kept }
     }
 
     /// Runs a command against this server.
@@ -57,7 +64,7 @@ impl Server {
 
     /// The next line of its log. Under load, a test must read the lines, because a full pipe blocks the server.
     pub async fn next_line(&mut self) -> String {
-        self.lines.next_line().await.expect("text").expect("the server still runs")
+        self.lines.recv().await.expect("the server still runs")
     }
 
     /// Asks the server to end, and returns its exit code.
