@@ -62,7 +62,7 @@ impl Server {
         run(muster(&[&["--url", &self.url], words].concat())).await
     }
 
-    /// The next line of its log. Under load, a test must read the lines, because a full pipe blocks the server.
+    /// The next line of its log.
     pub async fn next_line(&mut self) -> String {
         self.lines.recv().await.expect("the server still runs")
     }
