@@ -442,6 +442,7 @@ Conditions:
       - !Equals [!Ref Endpoints, lambda-secretsmanager]
       - !Equals [!Ref Endpoints, sqs-lambda-secretsmanager]
   TellPeople: !Not [!Equals [!Ref NotifyForm, ""]]
+  TellChat: !Or [!Equals [!Ref NotifyForm, slack], !Equals [!Ref NotifyForm, teams]]
   TokensNeedAScope: !And [!Condition CallersHaveTokens, !Not [!Equals [!Join ["", !Ref JwtScopes], ""]]]
   WithSecretsKey: !Not [!Equals [!Ref SecretsKeyArn, ""]]
   WithCaLayer: !Not [!Equals [!Ref DatabaseCaLayer, ""]]
@@ -1209,12 +1210,12 @@ Resources:
     Properties:
       QueueName: !Sub ${AWS::StackName}-notices
       SqsManagedSseEnabled: true
-      # Six times the time-out of notify. This is also the time between two attempts to reach a receiver.
-      VisibilityTimeout: 180
+      # More than six times the time-out of notify and its batching window. This is also the time between two attempts to reach a receiver.
+      VisibilityTimeout: 300
       MessageRetentionPeriod: 345600
       RedrivePolicy:
         deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
-        maxReceiveCount: 480 # A day.
+        maxReceiveCount: 288 # A day.
   NotifyRole:
     Type: AWS::IAM::Role
     Condition: TellPeople
@@ -1255,7 +1256,8 @@ Resources:
     Properties:
       FunctionName: !Sub ${AWS::StackName}-notify
       Role: !GetAtt NotifyRole.Arn
-      Timeout: 30
+      # Enough to wait for the next turn at Teams.
+      Timeout: 45
       Environment:
         Variables:
           METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
@@ -1270,7 +1272,9 @@ Resources:
           Type: SQS
           Properties:
             Queue: !GetAtt NoticesQueue.Arn
-            BatchSize: 10
+            # A summary contains the events of one invocation.
+            BatchSize: !If [TellChat, 1000, 10]
+            MaximumBatchingWindowInSeconds: !If [TellChat, 10, 0]
             FunctionResponseTypes: [ReportBatchItemFailures]
             ScalingConfig:
               MaximumConcurrency: 2

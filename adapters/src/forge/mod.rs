@@ -11,4 +11,5 @@ pub use any::{AnyForge, ForgeKind};
 pub use http::ForgeOptions;
 pub use http::address::BadForgeOptions;
 pub use http::probe::{CallProbe, Moment};
+pub use http::rate_limit::retry_after_s;
 pub use pipeline::forge::*;

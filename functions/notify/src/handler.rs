@@ -4,22 +4,36 @@
 //! `muster serve` posts the events itself.
 
 mod message;
+mod pace;
+mod summary;
 
 use std::time::{Duration, Instant};
 
-use adapters::config::NotifyConfig;
+use adapters::config::{Form, NotifyConfig};
+use adapters::forge::retry_after_s;
 use aws_lambda_events::sqs::{SqsBatchResponse, SqsEvent};
+use reqwest::header::RETRY_AFTER;
 use reqwest::redirect::Policy;
 use reqwest::{Client, StatusCode};
 use serde_json::Value;
 
+use pace::Pace;
+pub use pace::{Clock, SystemClock};
+
 const CALL_LIMIT: Duration = Duration::from_secs(5);
+/// Slack accepts one message a second.
+const SLACK_GAP: Duration = Duration::from_secs(1);
+/// A cautious rate: a workflow of Teams answers before it posts, so its answer does not show that it is throttled.
+const TEAMS_GAP: Duration = Duration::from_secs(12);
+/// Sandboxes of the function that may post at the same time: `MaximumConcurrency` in template.yaml.
+pub const SANDBOXES: u32 = 2;
 
 /// Posts to one receiver.
 #[derive(Debug)]
-pub struct Notifier {
+pub struct Notifier<C = SystemClock> {
     config: NotifyConfig,
     client: Client,
+    pace: Pace<C>,
 }
 
 /// Why a message did not arrive.
@@ -27,42 +41,58 @@ pub struct Notifier {
 enum Refused {
     /// The receiver accepts other messages.
     This(String),
-    /// The receiver is down or limits calls: the next message would fail in the same way.
+    /// The receiver is down, or the time is over: the next message would fail in the same way.
     All(String),
+    /// The receiver has asked for a wait, after which it accepts this message.
+    ForNow(String),
 }
 
 impl Notifier {
+    /// A notifier that has the receiver's whole rate.
+    ///
     /// # Errors
     /// If no HTTP client can be created.
     pub fn new(config: NotifyConfig) -> Result<Self, String> {
+        Self::one_of(1, config, SystemClock)
+    }
+}
+
+impl<C: Clock> Notifier<C> {
+    /// One of several `senders` that share the receiver's rate equally.
+    ///
+    /// # Errors
+    /// If no HTTP client can be created.
+    pub fn one_of(senders: u32, config: NotifyConfig, clock: C) -> Result<Self, String> {
         // No redirects: a redirected POST becomes a GET, and the status 200 of a GET says nothing about the message.
         let client = Client::builder().timeout(CALL_LIMIT).redirect(Policy::none()).build();
-        Ok(Self { config, client: client.map_err(|why| format!("cannot create an HTTP client: {why}"))? })
+        let gap = match config.form {
+            Form::Json => Duration::ZERO,
+            Form::Slack => SLACK_GAP,
+            Form::Teams => TEAMS_GAP,
+        };
+        let client = client.map_err(|why| format!("cannot create an HTTP client: {why}"))?;
+        Ok(Self { config, client, pace: Pace::new(clock, gap * senders) })
     }
 
-    /// Posts `(id, body)` pairs one by one, and begins none after `stop_at`. Returns one result for each, in their
-    /// order. Events that the configuration leaves out count as sent.
+    /// Posts the messages for these `(id, body)` pairs, and begins none after `stop_at`. Returns one result for each pair, in their
+    /// order: that of its message. Events that are left out count as sent.
     pub async fn post(&self, events: &[(String, String)], stop_at: Instant) -> Vec<Result<(), String>> {
-        let mut results = Vec::with_capacity(events.len());
+        let wanted: Vec<Option<Value>> = events.iter().map(|(_, body)| self.wanted(body)).collect();
+        let wanted: Vec<(usize, &Value)> = wanted.iter().enumerate().filter_map(|(at, event)| Some((at, event.as_ref()?))).collect();
+        let mut results = vec![Ok(()); events.len()];
         let mut ended: Option<String> = None;
-        for (id, body) in events {
-            let Some(event) = self.wanted(body) else {
-                results.push(Ok(()));
-                continue;
-            };
-            if ended.is_none() && Instant::now() >= stop_at {
-                ended = Some("the time limit passed before this event was posted; it is posted later".to_owned());
-            }
-            results.push(match &ended {
+        for message in message::of(self.config.form, &wanted) {
+            let (id, _) = &events[message.covers[0]];
+            let result = match &ended {
                 Some(why) => Err(why.clone()),
-                None => self.send(id, &event).await.map_err(|refused| match refused {
+                None => self.send_in_turn(id, &message.body, stop_at).await.map_err(|refused| match refused {
                     Refused::This(why) => why,
-                    Refused::All(why) => {
-                        ended = Some(why.clone());
-                        why
-                    }
+                    Refused::All(why) | Refused::ForNow(why) => ended.insert(why).clone(),
                 }),
-            });
+            };
+            for at in message.covers {
+                results[at] = result.clone();
+            }
         }
         results
     }
@@ -73,15 +103,33 @@ impl Notifier {
         self.config.events.iter().any(|wanted| wanted == kind).then_some(event)
     }
 
-    async fn send(&self, id: &str, event: &Value) -> Result<(), Refused> {
+    /// Sends the message again after each wait that the receiver asks for, while there is time.
+    async fn send_in_turn(&self, id: &str, body: &Value, stop_at: Instant) -> Result<(), Refused> {
+        let mut refusal = Refused::All("the time limit passed before the receiver could take this event; it is posted later".to_owned());
+        while self.pace.take_turn(stop_at).await {
+            match self.send(id, body).await {
+                Err(for_now @ Refused::ForNow(_)) => refusal = for_now,
+                result => return result,
+            }
+        }
+        Err(refusal)
+    }
+
+    async fn send(&self, id: &str, body: &Value) -> Result<(), Refused> {
         let call = self.client.post(self.config.url.expose()).header("idempotency-key", id);
         // The address is a secret, so no error contains it.
-        let sent = call.json(&message::of(self.config.form, event)).send().await;
-        let status = sent.map_err(|why| Refused::All(format!("the receiver of notices does not answer: {}", why.without_url())))?.status();
+        let sent = call.json(body).send().await;
+        let answer = sent.map_err(|why| Refused::All(format!("the receiver of notices does not answer: {}", why.without_url())))?;
+        let status = answer.status();
+        let asks_to_wait =
+            status == StatusCode::TOO_MANY_REQUESTS || status.is_server_error() && answer.headers().contains_key(RETRY_AFTER);
+        let wait_s = if asks_to_wait { retry_after_s(answer.headers()) } else { 0 };
+        self.pace.answered(Duration::from_secs(wait_s));
         let why = || format!("the receiver of notices answered {status}");
         match status {
             _ if status.is_success() => Ok(()),
-            StatusCode::REQUEST_TIMEOUT | StatusCode::TOO_MANY_REQUESTS => Err(Refused::All(why())),
+            _ if asks_to_wait => Err(Refused::ForNow(format!("{}; Muster waits for {wait_s} s", why()))),
+            StatusCode::REQUEST_TIMEOUT => Err(Refused::All(why())),
             _ if status.is_client_error() => Err(Refused::This(why())),
             _ => Err(Refused::All(why())),
         }
@@ -92,7 +140,7 @@ impl Notifier {
 ///
 /// # Errors
 /// If this is not an SQS event: nothing is posted.
-pub async fn handle(notifier: &Notifier, event: Value, stop_at: Instant) -> Result<SqsBatchResponse, lambda_runtime::Error> {
+pub async fn handle<C: Clock>(notifier: &Notifier<C>, event: Value, stop_at: Instant) -> Result<SqsBatchResponse, lambda_runtime::Error> {
     let event: SqsEvent =
         serde_json::from_value(event).map_err(|why| format!("the event is not an SQS event ({why}); no message was sent"))?;
     let id_of = |body: &str| serde_json::from_str::<Value>(body).ok().and_then(|event| event["id"].as_str().map(str::to_owned));

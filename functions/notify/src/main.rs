@@ -3,12 +3,13 @@
 use adapters::config::NotifyConfig;
 use adapters::{deadline, telemetry};
 use lambda_runtime::{Error, LambdaEvent, service_fn};
-use notify::Notifier;
+use notify::{Notifier, SANDBOXES, SystemClock};
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Error> {
     telemetry::init();
-    let notifier = NotifyConfig::from_environment().map_err(|why| why.to_string()).and_then(Notifier::new);
+    let notifier = NotifyConfig::from_environment().map_err(|why| why.to_string());
+    let notifier = notifier.and_then(|config| Notifier::one_of(SANDBOXES, config, SystemClock));
     let notifier = &notifier.inspect_err(|why| telemetry::start_refused(why))?;
     let serve = async |event: LambdaEvent<serde_json::Value>| {
         let answer = notify::handle(notifier, event.payload, deadline::stop_at(event.context.deadline)).await;

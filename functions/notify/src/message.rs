@@ -1,73 +1,95 @@
-//! Writes an event in the form that its receiver reads.
+//! Writes events in the form that their receiver reads.
 
 use adapters::config::Form;
 use serde_json::{Value, json};
 use shared::forge_words::ForgeWords;
 
-/// The body of the POST.
-pub fn of(form: Form, event: &Value) -> Value {
-    match form {
-        Form::Json => event.clone(),
-        Form::Slack => {
-            let plain = |text: &str| text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-            let url = merge_request(event).map(|url| format!(" {}", plain(url))).unwrap_or_default();
-            json!({ "text": format!("{}{url}", sentence(event, plain)) })
-        }
-        Form::Teams => {
-            let open = |url| json!({ "type": "Action.OpenUrl", "title": link_title(url), "url": url });
-            json!({
-                "type": "message",
-                "attachments": [{
-                    "contentType": "application/vnd.microsoft.card.adaptive",
-                    "contentUrl": null,
-                    "content": {
-                        "$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
-                        "type": "AdaptiveCard",
-                        "version": "1.4",
-                        "body": [{ "type": "TextBlock", "wrap": true, "text": sentence(event, without_markdown) }],
-                        "actions": merge_request(event).map(open).into_iter().collect::<Vec<_>>(),
-                    },
-                }],
-            })
+use crate::summary::{self, Escape, Summary};
+
+/// Summaries in one message. Teams shows at most six buttons.
+const SUMMARIES_MAX: usize = 5;
+/// A further summary joins a message only within this length.
+const TEXT_BYTES_MAX: usize = 3_500;
+
+/// The body of one POST.
+#[derive(Debug)]
+pub struct Message {
+    /// Positions of its events in the caller's list.
+    pub covers: Vec<usize>,
+    pub body: Value,
+}
+
+/// The messages for these events, in the order in which to post them. Summaries share a message, because a chat accepts few messages.
+pub fn of(form: Form, events: &[(usize, &Value)]) -> Vec<Message> {
+    let (escape, write): (Escape, fn(&[Summary<'_>]) -> Value) = match form {
+        Form::Json => return events.iter().map(|(at, event)| Message { covers: vec![*at], body: (*event).clone() }).collect(),
+        Form::Slack => (escape_for_slack, slack),
+        Form::Teams => (escape_markdown, teams),
+    };
+    let news: Vec<_> = events.iter().copied().filter(|(_, event)| !summary::is_superseded(event)).collect();
+    let bytes = |summary: &Summary<'_>| summary.lines.iter().map(String::len).sum::<usize>();
+    let mut packs: Vec<Vec<Summary<'_>>> = Vec::new();
+    for summary in summary::of(&news, escape) {
+        match packs.last_mut() {
+            Some(pack) if pack.len() < SUMMARIES_MAX && pack.iter().chain([&summary]).map(bytes).sum::<usize>() <= TEXT_BYTES_MAX => {
+                pack.push(summary);
+            }
+            _ => packs.push(vec![summary]),
         }
     }
+    packs.iter().map(|pack| Message { covers: pack.iter().flat_map(|one| one.covers.clone()).collect(), body: write(pack) }).collect()
 }
 
-fn merge_request(event: &Value) -> Option<&str> {
-    event["merge_request"]["url"].as_str()
+fn slack(summaries: &[Summary<'_>]) -> Value {
+    let text = |summary: &Summary<'_>| {
+        let mut lines = summary.lines.clone();
+        if let (Some(first), Some(url)) = (lines.first_mut(), summary.merge_request["url"].as_str()) {
+            *first += &format!(" {}", summary::plain(url, escape_for_slack, usize::MAX));
+        }
+        lines.join("\n")
+    };
+    json!({ "text": summaries.iter().map(text).collect::<Vec<_>>().join("\n\n") })
 }
 
-fn link_title(url: &str) -> String {
-    let (first, rest) = ForgeWords::of_url(url).merge_request.split_at(1);
-    first.to_uppercase() + rest
+fn teams(summaries: &[Summary<'_>]) -> Value {
+    let block = |(at, line): (usize, &String)| json!({ "type": "TextBlock", "wrap": true, "spacing": if at == 0 { "Medium" } else { "None" }, "text": line });
+    let open = |summary: &Summary<'_>| {
+        let url = summary.merge_request["url"].as_str()?;
+        let (first, rest) = ForgeWords::of_url(url).merge_request.split_at(1);
+        let number = summary.merge_request["iid"].as_str().filter(|_| summaries.len() > 1).map(|iid| format!(" {iid}"));
+        Some(json!({ "type": "Action.OpenUrl", "title": first.to_uppercase() + rest + &number.unwrap_or_default(), "url": url }))
+    };
+    json!({
+        "type": "message",
+        "attachments": [{
+            "contentType": "application/vnd.microsoft.card.adaptive",
+            "contentUrl": null,
+            "content": {
+                "$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
+                "type": "AdaptiveCard",
+                "version": "1.4",
+                "body": summaries.iter().flat_map(|summary| summary.lines.iter().enumerate().map(block)).collect::<Vec<_>>(),
+                "actions": summaries.iter().filter_map(open).collect::<Vec<_>>(),
+            },
+        }],
+    })
+}
+
+fn escape_for_slack(c: char, line: &mut String) {
+    match c {
+        '&' => line.push_str("&amp;"),
+        '<' => line.push_str("&lt;"),
+        '>' => line.push_str("&gt;"),
+        _ => line.push(c),
+    }
 }
 
 /// Escapes the text of users, so that it cannot contain links, mentions or headings.
-fn without_markdown(text: &str) -> String {
-    let mut plain = String::with_capacity(text.len());
-    for c in text.chars() {
-        if matches!(c, '\\' | '[' | ']' | '(' | ')' | '*' | '_' | '`' | '#' | '<' | '>' | '~') {
-            plain.push('\\');
-        }
-        plain.push(c);
+fn escape_markdown(c: char, line: &mut String) {
+    if matches!(c, '\\' | '[' | ']' | '(' | ')' | '*' | '_' | '`' | '#' | '<' | '>' | '~') {
+        line.push('\\');
     }
-    plain
-}
-
-/// One line, also if a value contains line breaks.
-fn sentence(event: &Value, escape: impl Fn(&str) -> String) -> String {
-    let text = |name: &str| escape(&event[name].as_str().unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" "));
-    let after = |mark: &str, name: &str| if text(name).is_empty() { String::new() } else { format!("{mark}{}", text(name)) };
-    let (subject, target, status) = (text("subject_id"), text("target_key"), text("status"));
-    let news = match (event["type"].as_str().unwrap_or_default(), event["action"].as_str().unwrap_or_default()) {
-        ("request.merged", "revoke") => format!("{subject} no longer has access to {target}"),
-        ("request.merged", _) => format!("{subject} has access to {target}"),
-        ("request.admitted", "revoke") => format!("{subject} is to lose access to {target}"),
-        ("request.admitted", _) => format!("{subject} is to get access to {target}"),
-        (kind, action) if kind.starts_with("request.") => format!("The {} of {target} for {subject} is {status}", escape(action)),
-        (_, _) => return format!("Batch {} of {} is {status}{}.", text("batch_id"), text("partition"), after(": ", "reason")),
-    };
-    format!("{news}{}{}.", after(", requested by ", "requested_by"), after(": ", "reason"))
+    line.push(c);
 }
 
 #[cfg(test)]
@@ -81,39 +103,51 @@ mod tests {
         })
     }
 
+    fn body(form: Form, event: &Value) -> Value {
+        of(form, &[(0, event)]).remove(0).body
+    }
+
     #[test]
     fn user_text_is_escaped_in_every_message_format() {
         let event = rejected("<!channel>\n[click](http://example.com)");
         assert_eq!(
-            of(Form::Slack, &event)["text"],
+            body(Form::Slack, &event)["text"],
             "The grant of db for ann is REJECTED, requested by ben: &lt;!channel&gt; [click](http://example.com). http://forge/1"
         );
-        let card = &of(Form::Teams, &event)["attachments"][0]["content"];
+        let card = &body(Form::Teams, &event)["attachments"][0]["content"];
         assert_eq!(
             card["body"][0]["text"],
             r"The grant of db for ann is REJECTED, requested by ben: \<!channel\> \[click\]\(http://example.com\)."
         );
         assert_eq!(card["actions"][0]["url"], "http://forge/1");
-        assert_eq!(of(Form::Json, &event), event);
-    }
-
-    #[test]
-    fn each_event_type_has_its_own_message() {
-        let said = |event: Value| of(Form::Slack, &event)["text"].as_str().map(str::to_owned).unwrap_or_default();
-        let request = |kind: &str, action: &str| json!({ "type": kind, "action": action, "subject_id": "ann", "target_key": "db" });
-        assert_eq!(said(request("request.merged", "grant")), "ann has access to db.");
-        assert_eq!(said(request("request.merged", "revoke")), "ann no longer has access to db.");
-        assert_eq!(said(request("request.admitted", "grant")), "ann is to get access to db.");
-        let blocked = json!({ "type": "batch.blocked", "batch_id": "7", "partition": "default", "status": "BLOCKED",
-            "requested_by": "schedule", "reason": "a foreign commit" });
-        assert_eq!(said(blocked), "Batch 7 of default is BLOCKED: a foreign commit.");
+        assert_eq!(body(Form::Json, &event), event);
     }
 
     #[test]
     fn the_link_of_a_card_has_the_word_of_its_forge() {
         for (url, title) in [("http://forge/a/b/-/merge_requests/1", "Merge request"), ("http://forge/a/b/pulls/1", "Pull request")] {
-            let card = of(Form::Teams, &json!({ "merge_request": { "url": url } }));
+            let card = body(Form::Teams, &json!({ "merge_request": { "url": url } }));
             assert_eq!(card["attachments"][0]["content"]["actions"][0]["title"], title);
+        }
+    }
+
+    #[test]
+    fn long_values_never_make_a_message_too_large_and_each_event_is_in_one_message() {
+        let event = |number: usize| {
+            let mut event = rejected(&"<".repeat(1024));
+            for name in ["subject_id", "target_key", "requested_by"] {
+                event[name] = json!("<".repeat(255));
+            }
+            (event["id"], event["batch_id"]) = (json!(number.to_string()), json!((number % 7).to_string()));
+            event
+        };
+        let events: Vec<Value> = (0..100).map(event).collect();
+        for form in [Form::Slack, Form::Teams] {
+            let messages = of(form, &events.iter().enumerate().collect::<Vec<_>>());
+            assert!(messages.iter().all(|message| message.body.to_string().len() < 20_000));
+            let mut covered: Vec<usize> = messages.into_iter().flat_map(|message| message.covers).collect();
+            covered.sort_unstable();
+            assert_eq!(covered, (0..100).collect::<Vec<_>>());
         }
     }
 }

@@ -11,7 +11,7 @@ use tokio::sync::mpsc::Sender;
 use tokio::time::{Instant, sleep_until};
 
 /// Time for all messages to people in one pass of the relay, which is shorter than its lease. The next pass sends the rest.
-const NOTICES_LIMIT: Duration = Duration::from_secs(20);
+const NOTICES_LIMIT: Duration = Duration::from_secs(15);
 /// Most ids of events in memory.
 const KEPT_MAX: usize = 10_000;
 

@@ -3,6 +3,7 @@
 mod api;
 mod asking;
 mod branches;
+mod chat;
 mod cloud;
 mod events;
 mod forges;

@@ -30,10 +30,12 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
         report: &mut RelayReport,
     ) -> Result<(), StoreError> {
         let mut published: BTreeMap<String, u64> = BTreeMap::new();
+        // One value for all, so that events that were refused together are due together again, and chat gets one summary of them.
+        let jitter = rand::random();
         let outcomes: Vec<(String, DeliveryOutcome)> = done
             .into_iter()
             .filter_map(|(delivery, performed)| {
-                let outcome = outcome_of(&delivery, performed);
+                let outcome = outcome_of(&delivery, performed, jitter);
                 report.note(&delivery, outcome.as_ref());
                 if let (Some(DeliveryOutcome::Delivered), Some(kind)) = (&outcome, delivery.payload["type"].as_str()) {
                     *published.entry(kind.to_owned()).or_default() += 1;
@@ -60,7 +62,7 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
 }
 
 /// `None`: the transaction that took its result has already recorded it.
-fn outcome_of(delivery: &Delivery, performed: Performed) -> Option<DeliveryOutcome> {
+fn outcome_of(delivery: &Delivery, performed: Performed, jitter: f64) -> Option<DeliveryOutcome> {
     Some(match performed {
         Performed::Recorded => return None,
         Performed::Done => DeliveryOutcome::Delivered,
@@ -68,7 +70,7 @@ fn outcome_of(delivery: &Delivery, performed: Performed) -> Option<DeliveryOutco
             DeliveryOutcome::GivenUp { error: why }
         }
         Performed::Later { delay_s, why } => {
-            DeliveryOutcome::Postponed { delay_s: delay_s.unwrap_or_else(|| back_off_s(delivery.attempts)), error: why }
+            DeliveryOutcome::Postponed { delay_s: delay_s.unwrap_or_else(|| back_off_s(delivery.attempts, jitter)), error: why }
         }
         Performed::GiveUp { why } => DeliveryOutcome::GivenUp { error: why },
         Performed::Untouched => DeliveryOutcome::Returned,
@@ -98,8 +100,8 @@ impl RelayReport {
     }
 }
 
-/// 1, 2, 4 … 60 s, minus a random part of up to half.
-fn back_off_s(attempts: u32) -> u32 {
+/// 1, 2, 4 … 60 s, minus a part of up to half. `jitter` is from 0 to 1.
+fn back_off_s(attempts: u32, jitter: f64) -> u32 {
     let ceiling = 2_u32.saturating_pow(attempts.saturating_sub(1).min(6)).min(BACK_OFF_MAX_S);
-    (f64::from(ceiling) * (1.0 - rand::random::<f64>() / 2.0)).round() as u32
+    (f64::from(ceiling) * (1.0 - jitter / 2.0)).round() as u32
 }

@@ -5,7 +5,7 @@ mod circuit;
 pub(crate) mod client;
 pub(crate) mod encoding;
 pub(crate) mod probe;
-mod rate_limit;
+pub(crate) mod rate_limit;
 pub(crate) mod reply;
 
 use std::time::Duration;

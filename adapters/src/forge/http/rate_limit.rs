@@ -12,7 +12,7 @@ const DEFAULT_S: u64 = 30;
 const LONGEST_S: u64 = 3_600;
 
 /// Seconds to wait, at least 1. Dates are compared with the answer's own `Date`, so our clock does not matter.
-pub(crate) fn retry_after_s(headers: &HeaderMap) -> u64 {
+pub fn retry_after_s(headers: &HeaderMap) -> u64 {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok()).map(str::trim);
     let date = |name: &str| text(name).and_then(|value| httpdate::parse_http_date(value).ok());
     let until = |at: SystemTime| {

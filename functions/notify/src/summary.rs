@@ -1,0 +1,154 @@
+//! Turns events into summaries for a chat: one for each batch, and one for the other requests of each partition.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+/// Events that a summary lists. It only counts the others.
+const LISTED_MAX: usize = 10;
+/// Longest value in a list, after escaping. It keeps a message below the 28 KB that Teams accepts.
+const LISTED_VALUE_BYTES_MAX: usize = 200;
+
+/// Writes one character of a user's text so that the chat shows it as it is.
+pub type Escape = fn(char, &mut String);
+
+#[derive(Debug)]
+pub struct Summary<'e> {
+    /// Positions of its events in the caller's list.
+    pub covers: Vec<usize>,
+    /// Escaped, and without line breaks.
+    pub lines: Vec<String>,
+    /// The batch's merge request, as the events have it.
+    pub merge_request: &'e Value,
+}
+
+/// The most urgent comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    Alarm,
+    Failure,
+    News,
+}
+
+fn urgency(event: &Value) -> Urgency {
+    match field(event, "type") {
+        "batch.blocked" => Urgency::Alarm,
+        "batch.failed" | "request.failed" | "request.rejected" => Urgency::Failure,
+        _ => Urgency::News,
+    }
+}
+
+fn field<'e>(event: &'e Value, name: &str) -> &'e str {
+    event[name].as_str().unwrap_or_default()
+}
+
+/// Whether Muster closed the request because a newer one replaces it. The newer request has its own events.
+pub fn is_superseded(event: &Value) -> bool {
+    field(event, "status") == "CLOSED" && ["code", "reason"].iter().any(|name| field(event, name).to_lowercase().starts_with("superseded"))
+}
+
+/// The summaries of these events: alarms, then those with failures, then the rest, and the oldest first within each kind.
+pub fn of<'e>(events: &[(usize, &'e Value)], escape: Escape) -> Vec<Summary<'e>> {
+    let mut sorted = events.to_vec();
+    sorted.sort_by_key(|(_, event)| (urgency(event), field(event, "at")));
+    let mut groups: Vec<Vec<(usize, &Value)>> = Vec::new();
+    let mut places = BTreeMap::new();
+    for (at, event) in sorted {
+        let key = (urgency(event) == Urgency::Alarm, field(event, "partition"), field(event, "batch_id"));
+        let place = *places.entry(key).or_insert(groups.len());
+        match groups.get_mut(place) {
+            Some(group) => group.push((at, event)),
+            None => groups.push(vec![(at, event)]),
+        }
+    }
+    groups.iter().map(|group| summary(group, escape)).collect()
+}
+
+fn summary<'e>(group: &[(usize, &'e Value)], escape: Escape) -> Summary<'e> {
+    // A queue may deliver an event twice.
+    let mut ids = BTreeSet::new();
+    let events: Vec<&Value> = group.iter().map(|(_, event)| *event).filter(|event| ids.insert(field(event, "id"))).collect();
+    let lines = match events[..] {
+        [only] => vec![sentence(only, escape, usize::MAX)],
+        _ => {
+            let listed = events.iter().take(LISTED_MAX).map(|event| sentence(event, escape, LISTED_VALUE_BYTES_MAX));
+            let rest = (events.len() > LISTED_MAX).then(|| format!("… and {} more.", events.len() - LISTED_MAX));
+            heading(&events, escape).into_iter().chain(listed).chain(rest).collect()
+        }
+    };
+    let merge_request = events.iter().map(|event| &event["merge_request"]).find(|one| one["url"].is_string()).unwrap_or(&Value::Null);
+    Summary { covers: group.iter().map(|(at, _)| *at).collect(), lines, merge_request }
+}
+
+/// Such as `Batch 7 of default: 2 requests failed, 998 requests merged.` `None` if no event is about a request.
+fn heading(events: &[&Value], escape: Escape) -> Option<String> {
+    let mut counts: BTreeMap<(Urgency, &str), usize> = BTreeMap::new();
+    for event in events {
+        if let Some(result) = field(event, "type").strip_prefix("request.") {
+            *counts.entry((urgency(event), result)).or_default() += 1;
+        }
+    }
+    let count = |((_, result), count): ((Urgency, &str), usize)| format!("{count} request{} {result}", if count == 1 { "" } else { "s" });
+    let counts = counts.into_iter().map(count).reduce(|all, one| format!("{all}, {one}"))?;
+    let text = |name| plain(field(events[0], name), escape, LISTED_VALUE_BYTES_MAX);
+    Some(match text("batch_id").as_str() {
+        "" => format!("Partition {}: {counts}.", text("partition")),
+        batch => format!("Batch {batch} of {}: {counts}.", text("partition")),
+    })
+}
+
+fn sentence(event: &Value, escape: Escape, value_bytes_max: usize) -> String {
+    let text = |name: &str| plain(field(event, name), escape, value_bytes_max);
+    let after = |mark: &str, name: &str| if text(name).is_empty() { String::new() } else { format!("{mark}{}", text(name)) };
+    let (subject, target, status) = (text("subject_id"), text("target_key"), text("status"));
+    let news = match (field(event, "type"), field(event, "action")) {
+        ("request.merged", "revoke") => format!("{subject} no longer has access to {target}"),
+        ("request.merged", "grant") => format!("{subject} has access to {target}"),
+        ("request.admitted", "revoke") => format!("{subject} is to lose access to {target}"),
+        ("request.admitted", "grant") => format!("{subject} is to get access to {target}"),
+        (kind, _) if kind.starts_with("request.") => {
+            format!("The {}{}{} is {status}", text("action"), after(" of ", "target_key"), after(" for ", "subject_id"))
+        }
+        (_, _) => return format!("Batch {} of {} is {status}{}.", text("batch_id"), text("partition"), after(": ", "reason")),
+    };
+    format!("{news}{}{}.", after(", requested by ", "requested_by"), after(": ", "reason"))
+}
+
+/// The text as one escaped line, cut after about `bytes_max`.
+pub fn plain(text: &str, escape: Escape, bytes_max: usize) -> String {
+    let mut line = String::new();
+    for c in text.split_whitespace().collect::<Vec<_>>().join(" ").chars() {
+        if line.len() >= bytes_max {
+            line.push('…');
+            break;
+        }
+        escape(c, &mut line);
+    }
+    line
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn said(event: &Value) -> String {
+        sentence(event, |c, line| line.push(c), usize::MAX)
+    }
+
+    #[test]
+    fn each_event_type_has_its_own_message() {
+        let request = |kind: &str, action: &str, status: &str| json!({ "type": kind, "action": action, "subject_id": "ann", "target_key": "db", "status": status });
+        assert_eq!(said(&request("request.merged", "grant", "MERGED")), "ann has access to db.");
+        assert_eq!(said(&request("request.merged", "revoke", "MERGED")), "ann no longer has access to db.");
+        assert_eq!(said(&request("request.admitted", "grant", "WAITING")), "ann is to get access to db.");
+        assert_eq!(said(&request("request.merged", "change", "MERGED")), "The change of db for ann is MERGED.");
+        assert_eq!(said(&request("request.admitted", "change", "WAITING")), "The change of db for ann is WAITING.");
+        let without_subject = json!({ "type": "request.failed", "action": "change", "target_key": "db", "status": "FAILED" });
+        assert_eq!(said(&without_subject), "The change of db is FAILED.");
+        let blocked = json!({ "type": "batch.blocked", "batch_id": "7", "partition": "default", "status": "BLOCKED",
+            "requested_by": "schedule", "reason": "a foreign commit" });
+        assert_eq!(said(&blocked), "Batch 7 of default is BLOCKED: a foreign commit.");
+    }
+}
