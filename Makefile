@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test accept test-mariadb test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
+.PHONY: help run demo watch test accept test-mariadb test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-adopt check-template check-alerts check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -128,6 +128,11 @@ check-template: ## Check template.yaml offline: cfn-lint, SAM, SAM's output, che
 	@.muster/venv/bin/python local/python/check_template.py
 	@.muster/venv/bin/python local/python/least_privilege.py
 	@.muster/venv/bin/python local/python/check_template.py build quick
+
+# It uses a `promtool` on PATH, or fetches Debian's.
+check-alerts: ## Check the alert rules for Prometheus, their test cases and a server's metrics with promtool
+	@$(MUSTER) tools nextest
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --test commands --profile long --no-tests=fail --run-ignored only -E 'test(/^metrics::promtool_/)'
 
 check-python: ## Check the format and types of the scripts in local/python, and lint them
 	@$(MUSTER) tools python

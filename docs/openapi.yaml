@@ -27,8 +27,8 @@ info:
     unknown routes, 429 above the stack's rate limit, and 500 or 503 if the function is throttled or timed out. After 429, 500 or
     503, you can send the same request again with the same Idempotency-Key.
 
-    `muster serve` has two routes that AWS does not have: `POST /ops` and `GET /health`. On AWS, operators invoke the function
-    `ops`.
+    `muster serve` has three routes that AWS does not have: `POST /ops`, `GET /health` and `GET /metrics`. On AWS, operators
+    invoke the function `ops`.
 servers:
   - url: http://127.0.0.1:8080
     description: muster serve
@@ -516,6 +516,22 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/Health" }
+  /metrics:
+    get:
+      operationId: getMetrics
+      summary: Metrics of this server for Prometheus
+      description: >-
+        The bearer token is the setting METRICS_TOKEN, which works for no other route, or the token of any caller. The answer names
+        partitions, but no person and no target.
+      security:
+        - token: []
+      responses:
+        "200":
+          description: The metrics of docs/METRICS.md in the text format of Prometheus.
+          content:
+            text/plain: { schema: { type: string } }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /history:
     get:
       operationId: getHistory

@@ -1,35 +1,58 @@
-//! AWS configuration, from the environment variables and profile files that every AWS client reads.
+//! AWS configuration: region, credentials and address.
+//!
+//! A function has the credentials that Lambda gives it. Only `muster` calls the SDK's default chain, so the clients of STS and SSO are
+//! not linked into the functions.
+
+use std::sync::OnceLock;
 
 use aws_config::ecs::EcsCredentialsProvider;
 use aws_config::environment::EnvironmentVariableCredentialsProvider;
 use aws_config::meta::credentials::CredentialsProviderChain;
-use aws_config::meta::region::ProvideRegion;
-use aws_config::profile::{ProfileFileCredentialsProvider, ProfileFileRegionProvider};
+use aws_config::profile::ProfileFileCredentialsProvider;
 use aws_config::provider_config::ProviderConfig;
 use aws_config::{BehaviorVersion, Region, SdkConfig};
 use aws_sdk_sqs::config::SharedCredentialsProvider;
+use futures_util::future::BoxFuture;
 
 use crate::config::variable;
 
-/// Profile files come last: an error in them ends the chain, and must not hide the container's role. EC2's metadata service is used only if
-/// a profile says so (`credential_source = Ec2InstanceMetadata`): on other machines a call without credentials would wait for a time-out.
-fn credentials(region: Option<Region>) -> CredentialsProviderChain {
-    // A profile with a role needs the region for its call to STS.
-    let files = ProfileFileCredentialsProvider::builder().configure(&ProviderConfig::default().with_region(region)).build();
-    CredentialsProviderChain::first_try("Environment", EnvironmentVariableCredentialsProvider::new())
-        .or_else("Container", EcsCredentialsProvider::builder().build())
-        .or_else("Profile", files)
+static LOAD: OnceLock<fn() -> BoxFuture<'static, SdkConfig>> = OnceLock::new();
+
+/// Lets all AWS clients of this process use [`default_chain`]. Nothing is read before a client is needed.
+pub fn use_default_chain() {
+    LOAD.get_or_init(|| || Box::pin(default_chain(None, None)));
 }
 
-/// Variables have priority, so a function on Lambda reads no file.
-pub(crate) async fn config() -> SdkConfig {
+/// Region and credentials as every AWS tool finds them: variables, profile files (keys, roles, SSO, a process), web identity, the role of
+/// the container, the role of the EC2 instance. A given `profile` or `region` has priority over the variables.
+pub async fn default_chain(profile: Option<&str>, region: Option<String>) -> SdkConfig {
     let given = config_of(variable);
-    let region = match given.region() {
-        Some(region) => Some(region.clone()),
-        None => ProfileFileRegionProvider::new().region().await,
-    };
-    let credentials = SharedCredentialsProvider::new(credentials(region.clone()));
-    given.into_builder().region(region).credentials_provider(credentials).build()
+    let mut loader = aws_config::defaults(BehaviorVersion::v2026_01_12());
+    if let Some(name) = profile {
+        loader = loader.profile_name(name);
+    }
+    if let Some(region) = region.map(Region::new).or_else(|| given.region().cloned()) {
+        loader = loader.region(region);
+    }
+    let found = Box::pin(loader.load()).await;
+    let region = found.region().filter(|region| !region.as_ref().is_empty()).cloned();
+    // The chain reads the variables first, even if it is given a profile.
+    let of_profile = profile.map(|name| {
+        let with_region = ProviderConfig::default().with_region(region.clone());
+        SharedCredentialsProvider::new(ProfileFileCredentialsProvider::builder().configure(&with_region).profile_name(name).build())
+    });
+    let mut config = given.into_builder().region(region);
+    config.set_credentials_provider(of_profile.or_else(|| found.credentials_provider()));
+    config.build()
+}
+
+pub(crate) async fn config() -> SdkConfig {
+    if let Some(load) = LOAD.get() {
+        return load().await;
+    }
+    let of_lambda = CredentialsProviderChain::first_try("Environment", EnvironmentVariableCredentialsProvider::new())
+        .or_else("Container", EcsCredentialsProvider::builder().build());
+    config_of(variable).into_builder().credentials_provider(SharedCredentialsProvider::new(of_lambda)).build()
 }
 
 fn config_of(variable: impl Fn(&str) -> Option<String>) -> SdkConfig {

@@ -2,7 +2,7 @@
 //!
 //! Nothing here changes state directly. The answer of a forge or a queue becomes the input of the next guarded transaction in `shared`.
 
-mod aws;
+pub mod aws;
 pub mod config;
 pub mod forge;
 pub mod outbound;

@@ -1,17 +1,20 @@
 //! Logs and metrics: one JSON object a line on standard output, where Lambda collects them.
 
 mod emf;
+mod line;
+mod list;
 
 use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 
-use tracing_subscriber::Registry;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
+use tracing_subscriber::{Layer, Registry};
 
 use crate::config::{Lookup, variable};
 
-pub use emf::{METRICS, Metric, Unit};
+pub use line::Line;
+pub use list::{METRICS, Metric, Series, Unit, count};
 
 /// Variable that names the metrics' namespace; without it there are none.
 pub const NAMESPACE: &str = "METRICS_NAMESPACE";
@@ -23,6 +26,11 @@ static KEPT: OnceLock<Arc<emf::Kept>> = OnceLock::new();
 /// `AWS_LAMBDA_LOG_LEVEL` (Lambda's own setting) decides the level, else `RUST_LOG` (`shared=debug,warn`; no spans),
 /// else INFO. Lines are JSON unless `AWS_LAMBDA_LOG_FORMAT` is `Text`.
 pub fn init() {
+    init_with(None);
+}
+
+/// As [`init`], with another reader of the logged lines.
+pub fn init_with(reader: Option<Box<dyn Layer<Registry> + Send + Sync>>) {
     let lines = tracing_subscriber::fmt::layer::<Registry>().with_ansi(false).with_writer(std::io::stdout);
     let lines = if wants_text(&variable) {
         // Lambda adds its own time stamp to a line of text.
@@ -34,7 +42,10 @@ pub fn init() {
     // Metrics do not depend on the log level.
     let counting = collecting.as_ref().and_then(|kept| kept.as_ref().ok()).cloned();
     let counting = counting.map(|kept| emf::Counting(kept).with_filter(LevelFilter::INFO));
-    let started = tracing_subscriber::registry().with(lines.with_filter(filter(&variable))).with(counting).try_init();
+    let mut layers = vec![lines.with_filter(filter(&variable)).boxed()];
+    layers.extend(counting.map(Layer::boxed));
+    layers.extend(reader);
+    let started = tracing_subscriber::registry().with(layers).try_init();
     if started.is_err() {
         tracing::debug!("logging was set up before");
     }

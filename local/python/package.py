@@ -47,6 +47,7 @@ def main(arguments: list[str]) -> int:
         (folder / "share" / place).parent.mkdir(parents=True)
         (folder / "share" / place).write_bytes(script)
     shutil.copy2(CHECKOUT / "LICENSE", folder)
+    shutil.copy2(CHECKOUT / "prometheus/alerts.yaml", folder / "share/prometheus-alerts.yaml")
     pack_functions(folder / "aws", architecture)
     archive = folder.parent / f"{name}.tar.gz"
     with tarfile.open(archive, "w:gz") as packed:

@@ -1,99 +1,16 @@
 //! CloudWatch metrics, counted from the logged lines and written as EMF once per invocation.
-//!
-//! One table says what each metric counts. The code that logs contains no metrics. docs/METRICS.md has the same table.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::{fmt, io};
 
 use metrics_cloudwatch_embedded::Collector;
-use tracing::field::{Field, Visit};
 use tracing::{Event, Subscriber};
 use tracing_subscriber::Layer;
 use tracing_subscriber::layer::Context;
 
-/// Unit of a metric's values.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Unit {
-    Count,
-    Seconds,
-}
-
-impl Unit {
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Count => "count",
-            Self::Seconds => "seconds",
-        }
-    }
-}
-
-/// One metric, and the lines that it counts.
-#[derive(Debug, Clone, Copy)]
-pub struct Metric {
-    pub name: &'static str,
-    pub unit: Unit,
-    /// Each of these fields must hold one of its values.
-    pub when: &'static [(&'static str, &'static [&'static str])],
-    /// The field that holds the value; without it, lines are counted.
-    pub value: Option<&'static str>,
-    /// Whether the values are added up instead of recorded one by one.
-    pub is_sum: bool,
-    /// The field that becomes a dimension.
-    pub by: Option<&'static str>,
-}
-
-const fn count(name: &'static str, when: &'static [(&'static str, &'static [&'static str])]) -> Metric {
-    Metric { name, unit: Unit::Count, when, value: None, is_sum: false, by: None }
-}
-
-/// Events are counted when they leave the outbox, so it does not matter which transaction caused them.
-const fn published(name: &'static str, when: &'static [(&'static str, &'static [&'static str])]) -> Metric {
-    Metric { name, unit: Unit::Count, when, value: Some("count"), is_sum: true, by: None }
-}
-
-const fn seen(name: &'static str, unit: Unit, event: &'static [(&'static str, &'static [&'static str])], value: &'static str) -> Metric {
-    Metric { name, unit, when: event, value: Some(value), is_sum: false, by: None }
-}
-
-const PARTITION: &[(&str, &[&str])] = &[("event", &["partition_seen"])];
-const OUTBOX: &[(&str, &[&str])] = &[("event", &["outbox_seen"])];
-
-pub const METRICS: &[Metric] = &[
-    count("LoggedAlarms", &[("event", &["alarm", "corruption", "internal_error", "start_refused"])]),
-    count("DatabaseFaults", &[("event", &["fault"])]),
-    count("Deadlocks", &[("event", &["conflict"]), ("code", &["1213"])]),
-    count("LockWaits", &[("event", &["conflict"]), ("code", &["1205"])]),
-    count("ForgeUnreachable", &[("event", &["forge_unreachable"])]),
-    count("ForgeLimited", &[("event", &["forge_circuit"]), ("state", &["limited"])]),
-    count("ForgeDown", &[("event", &["forge_circuit"]), ("state", &["down"])]),
-    count("DeliveriesAuthentic", &[("event", &["hint_sent", "delivery_ignored"])]),
-    count("EffectsPostponed", &[("event", &["effect_postponed"])]),
-    published("RequestsAdmitted", &[("event", &["published"]), ("kind", &["request.admitted"])]),
-    published("BatchesClaimed", &[("event", &["published"]), ("kind", &["batch.claimed"])]),
-    published("BatchesSucceeded", &[("event", &["published"]), ("kind", &["batch.succeeded"])]),
-    published("BatchesFailed", &[("event", &["published"]), ("kind", &["batch.failed"])]),
-    published("BatchesBlocked", &[("event", &["published"]), ("kind", &["batch.blocked"])]),
-    count("LateMerges", &[("event", &["outcome"]), ("unit", &["reconcile_late_merge"]), ("outcome", &["reconciled"])]),
-    count("MergedGroups", &[("event", &["group_merged"])]),
-    seen("MergedOperations", Unit::Count, &[("event", &["group_merged"])], "operations"),
-    seen("RequestsWaiting", Unit::Count, PARTITION, "waiting"),
-    seen("OldestWaitingSeconds", Unit::Seconds, PARTITION, "oldest_waiting_s"),
-    seen("OldestActiveSeconds", Unit::Seconds, PARTITION, "oldest_active_s"),
-    seen("PartitionsBlocked", Unit::Count, PARTITION, "blocked"),
-    Metric {
-        name: "BatchStepSeconds",
-        unit: Unit::Seconds,
-        when: &[("event", &["batch_seen"])],
-        value: Some("step_age_s"),
-        is_sum: false,
-        by: Some("step"),
-    },
-    seen("OutboxLagSeconds", Unit::Seconds, OUTBOX, "lag_s"),
-    seen("TokenDaysLeft", Unit::Count, &[("event", &["token_seen"])], "days_left"),
-    seen("InvariantsBroken", Unit::Count, &[("event", &["audited"])], "broken"),
-    seen("EffectsGivenUp", Unit::Count, OUTBOX, "given_up"),
-];
+use super::line::Line;
+use super::list::{METRICS, Unit};
 
 /// Values of one metric in one EMF document, at most. The collector drops further ones.
 const VALUES_MAX: u32 = 100;
@@ -169,58 +86,15 @@ pub(super) struct Counting(pub Arc<Kept>);
 
 impl<S: Subscriber> Layer<S> for Counting {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
-        let mut line = Line::default();
-        event.record(&mut line);
-        for (metric, value) in line.metrics() {
+        let line = Line::of(event);
+        for (metric, value) in line.values(METRICS) {
             match (metric.value, metric.by) {
                 (None, _) => metrics::counter!(metric.name).increment(1),
                 (Some(_), _) if metric.is_sum => metrics::counter!(metric.name).increment(value as u64),
-                (Some(_), by) => self.0.record(metric.name, by.map(|by| (by, line.text(by))), value),
+                (Some(_), by) => self.0.record(metric.name, by.map(|by| (by, line.text(by).unwrap_or_default().to_owned())), value),
             }
         }
     }
-}
-
-/// The fields of one line that are texts or numbers.
-#[derive(Default)]
-struct Line {
-    fields: BTreeMap<&'static str, String>,
-}
-
-impl Line {
-    fn text(&self, field: &str) -> String {
-        self.fields.get(field).cloned().unwrap_or_default()
-    }
-
-    fn metrics(&self) -> impl Iterator<Item = (&'static Metric, f64)> {
-        METRICS.iter().filter_map(|metric| {
-            let holds = |(field, values): &(&str, &[&str])| self.fields.get(field).is_some_and(|value| values.contains(&value.as_str()));
-            if !metric.when.iter().all(holds) {
-                return None;
-            }
-            match metric.value {
-                None => Some((metric, 1.0)),
-                Some(field) => Some((metric, self.fields.get(field)?.parse().ok()?)),
-            }
-        })
-    }
-}
-
-impl Visit for Line {
-    fn record_str(&mut self, field: &Field, value: &str) {
-        self.fields.insert(field.name(), value.to_owned());
-    }
-
-    fn record_u64(&mut self, field: &Field, value: u64) {
-        self.fields.insert(field.name(), value.to_string());
-    }
-
-    fn record_i64(&mut self, field: &Field, value: i64) {
-        self.fields.insert(field.name(), value.to_string());
-    }
-
-    /// Other values belong to no metric.
-    fn record_debug(&mut self, _: &Field, _: &dyn fmt::Debug) {}
 }
 
 #[cfg(test)]

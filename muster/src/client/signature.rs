@@ -1,26 +1,26 @@
-//! Signs requests for AWS with the usual credentials: variables, profile files, containers.
-//!
-//! EC2's metadata service is used only if a profile says so (`credential_source = Ec2InstanceMetadata`): on other
-//! machines a command without credentials would wait for a time-out.
+//! Signs requests for AWS with the credentials of the SDK's default chain.
 
-use aws_config::ecs::EcsCredentialsProvider;
-use aws_config::environment::EnvironmentVariableCredentialsProvider;
-use aws_config::meta::credentials::CredentialsProviderChain;
-use aws_config::meta::region::ProvideRegion;
-use aws_config::profile::{ProfileFileCredentialsProvider, ProfileFileRegionProvider};
-use aws_credential_types::provider::ProvideCredentials;
+use std::time::Duration;
+
+use aws_credential_types::Credentials;
+use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider};
 use aws_sigv4::http_request::{SignableBody, SignableRequest, SigningSettings, sign};
 use aws_sigv4::sign::v4;
 use reqwest::Request;
 use reqwest::header::{HeaderName, HeaderValue};
 use time::OffsetDateTime;
+use tokio::sync::Mutex;
 
 use super::failure::{Failure, Kind};
-use crate::environment::variable;
+
+/// Credentials that expire within this time are fetched again.
+const RENEW_WITHIN: Duration = Duration::from_secs(120);
 
 #[derive(Debug)]
 pub struct Signer {
-    credentials: CredentialsProviderChain,
+    provider: SharedCredentialsProvider,
+    /// The provider has no cache: without this one, each call of `watch` or `import` would assume the role again.
+    fetched: Mutex<Option<Credentials>>,
     region: String,
 }
 
@@ -28,27 +28,11 @@ impl Signer {
     /// # Errors
     /// If no region is known.
     pub async fn find(profile: Option<&str>, region: Option<String>) -> Result<Self, Failure> {
-        let (mut keys, mut place) = (ProfileFileCredentialsProvider::builder(), ProfileFileRegionProvider::builder());
-        if let Some(name) = profile {
-            (keys, place) = (keys.profile_name(name), place.profile_name(name));
-        }
-        let given = region.or_else(|| variable("AWS_REGION")).or_else(|| variable("AWS_DEFAULT_REGION"));
-        let region = match given {
-            Some(region) => Some(region),
-            None => place.build().region().await.map(|region| region.to_string()),
+        let config = adapters::aws::default_chain(profile, region).await;
+        let (Some(region), Some(provider)) = (config.region(), config.credentials_provider()) else {
+            return Err(Failure::new(Kind::Usage, "no AWS region is known: set AWS_REGION, or `region` in your profile in profiles.toml"));
         };
-        let region = region.ok_or_else(|| {
-            Failure::new(Kind::Usage, "no AWS region is known: set AWS_REGION, or `region` in your profile in profiles.toml")
-        })?;
-        let files = keys.build();
-        // A named profile wins over all other settings.
-        let credentials = match profile {
-            Some(_) => CredentialsProviderChain::first_try("Profile", files),
-            None => CredentialsProviderChain::first_try("Environment", EnvironmentVariableCredentialsProvider::new())
-                .or_else("Profile", files)
-                .or_else("Container", EcsCredentialsProvider::builder().build()),
-        };
-        Ok(Self { credentials, region })
+        Ok(Self { provider, fetched: Mutex::default(), region: region.to_string() })
     }
 
     pub fn region(&self) -> &str {
@@ -60,16 +44,7 @@ impl Signer {
     /// # Errors
     /// If there are no credentials.
     pub async fn sign(&self, service: &str, request: &mut Request) -> Result<(), Failure> {
-        let credentials = self.credentials.provide_credentials().await.map_err(|why| {
-            let mut cause: &dyn std::error::Error = &why;
-            while let Some(deeper) = cause.source() {
-                cause = deeper;
-            }
-            let next = "sign in to AWS, then try again. To use the credentials of the aws command, run\n  \
-                        eval \"$(aws configure export-credentials --format env)\"";
-            Failure::new(Kind::SignIn, format!("there are no AWS credentials ({cause}): {next}"))
-        })?;
-        let identity = credentials.into();
+        let identity = self.credentials().await?.into();
         let wrong = |why: String| Failure::new(Kind::Usage, format!("the request cannot be signed: {why}"));
         let parameters = v4::SigningParams::builder()
             .identity(&identity)
@@ -91,5 +66,23 @@ impl Signer {
             }
         }
         Ok(())
+    }
+
+    async fn credentials(&self) -> Result<Credentials, Failure> {
+        let mut fetched = self.fetched.lock().await;
+        let lasts = |one: &&Credentials| one.expiry().is_none_or(|end| end > OffsetDateTime::now_utc() + RENEW_WITHIN);
+        if let Some(credentials) = fetched.as_ref().filter(lasts) {
+            return Ok(credentials.clone());
+        }
+        let credentials = self.provider.provide_credentials().await.map_err(|why| {
+            let mut cause: &dyn std::error::Error = &why;
+            while let Some(deeper) = cause.source() {
+                cause = deeper;
+            }
+            let next = "sign in to AWS, for example with `aws sso login`, then try again. If only the aws command has credentials, run\n  \
+                        eval \"$(aws configure export-credentials --format env)\"";
+            Failure::new(Kind::SignIn, format!("there are no AWS credentials ({cause}): {next}"))
+        })?;
+        Ok(fetched.insert(credentials).clone())
     }
 }

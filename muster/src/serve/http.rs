@@ -10,7 +10,8 @@ use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, Response, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, Response, StatusCode};
+use axum::middleware::map_response_with_state;
 use axum::routing::{any, get, post};
 use lambda_http::RequestExt;
 use lambda_http::aws_lambda_events::apigw::{
@@ -27,6 +28,7 @@ use super::{operate, pages};
 
 /// More than any route accepts: each handler has its own limit and error.
 const BODY_BYTES_READ: usize = 5 * 1024 * 1024;
+const PROMETHEUS_TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
 const TOO_LARGE: ProblemType = ProblemType { status: 413, name: "too-large", title: "The body is too large" };
 const INTERNAL_ERROR: ProblemType = ProblemType { status: 500, name: "internal-error", title: "An operator must repair Muster" };
 
@@ -46,11 +48,14 @@ pub fn router(doors: Arc<Doors>) -> Router {
         .route("/", get(page))
         .route("/openapi.json", get(pages::openapi))
         .route("/problems/{name}", get(pages::problem))
-        .route("/health", get(health))
         .route("/webhooks/gitlab", any(deliver))
         .route("/webhooks/gitea", any(deliver))
         .route("/ops", post(order))
         .fallback(ask)
+        .layer(map_response_with_state(Arc::clone(&doors), counted))
+        // These answers are not counted: regular probes would hide the share of errors among the calls of users.
+        .route("/health", get(health))
+        .route("/metrics", get(scrape))
         .with_state(doors)
 }
 
@@ -110,6 +115,19 @@ async fn health(State(doors): State<Arc<Doors>>) -> Answer {
     let status = carried_through(async move { admit::handle(&doors.admit, question).await }).await.status();
     let healthy = status.is_success();
     json(status, "application/json", format!(r#"{{"healthy":{healthy}}}"#))
+}
+
+/// For Prometheus. It reads no database, so it also answers during an outage.
+async fn scrape(State(doors): State<Arc<Doors>>, headers: HeaderMap) -> Answer {
+    match doors.sign_in.may_scrape(&headers).await {
+        Ok(()) => json(StatusCode::OK, PROMETHEUS_TEXT, doors.works.metrics.render()),
+        Err(problem) => refusal(&problem),
+    }
+}
+
+async fn counted(State(doors): State<Arc<Doors>>, answer: Answer) -> Answer {
+    doors.works.metrics.count_answer(answer.status());
+    answer
 }
 
 /// Completes the work even if the caller has closed the connection, because the same transaction may admit requests of other callers.

@@ -3,6 +3,7 @@
 #[cfg_attr(not(all(feature = "demo", unix)), path = "no_demo.rs")]
 mod demo;
 pub mod http;
+pub(crate) mod metrics;
 mod operate;
 mod outbound;
 mod pages;
@@ -29,6 +30,7 @@ use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use webhook::WebhookState;
 
+use self::metrics::Metrics;
 use crate::interrupt::Interrupts;
 use crate::logs;
 use crate::screen::tell;
@@ -98,7 +100,9 @@ fn wrong(why: impl std::fmt::Display) -> anyhow::Error {
 /// # Errors
 /// If a setting is missing or wrong, or a part does not start. The message says what to do.
 pub async fn run(options: ServeOptions) -> Result<ExitCode> {
-    logs::init(options.demo || std::io::stdout().is_terminal());
+    let metrics = Metrics::default();
+    logs::init(options.demo || std::io::stdout().is_terminal(), metrics.clone());
+    adapters::aws::use_default_chain();
     // This comes first, because nothing needs to be stopped yet if it fails.
     let mut interrupts = Interrupts::catch()?;
     let demo = if options.demo {
@@ -125,7 +129,7 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
         Some(demo) => Sources::only(demo.settings(given)),
         None => Sources::new(given, options.config.as_deref()).map_err(wrong)?,
     };
-    let server = Server::start(sources.settings().map_err(wrong)?).await?;
+    let server = Server::start(sources.settings().map_err(wrong)?, metrics).await?;
     tell(&server.announcement());
     if let Some(demo) = &demo {
         demo.open(&server).await?;
@@ -155,10 +159,10 @@ struct Server {
 }
 
 impl Server {
-    async fn start(settings: Settings) -> Result<Self> {
+    async fn start(settings: Settings, metrics: Metrics) -> Result<Self> {
         schema(&settings).await?;
         let issuer = settings.issuer.map(Verifier::new).transpose().context("cannot create the HTTP client for the token issuer")?;
-        let sign_in = SignIn::new(issuer, settings.tokens, settings.operators);
+        let sign_in = SignIn::new(issuer, settings.tokens, settings.operators).with_scraper(settings.scraper);
         let is_open = sign_in.is_open();
         let listener = listen(&settings.listen, is_open).await?;
         let url = format!("http://{}", listener.local_addr()?);
@@ -172,7 +176,8 @@ impl Server {
         let notifier = settings.notify.map(Notifier::new).transpose().map_err(anyhow::Error::msg)?;
         let outbound = Within { queue, notifier, queued: Mutex::default(), rounds: follow_up, hints: hint.clone() };
         let relay = Relay { store: admit.store.clone(), forge, outbound };
-        let works = Arc::new(Works { relay });
+        metrics.set_takes_webhooks(settings.takes_webhooks);
+        let works = Arc::new(Works { relay, metrics });
         let read = settings.hints_queue.as_ref().map(Queue::connect);
         let hints_queue = settings.hints_queue.map_or_else(|| Queue::within(hint), Queue::connect);
         let webhook = WebhookState { queue: hints_queue, ..WebhookState::new(settings.webhook).map_err(anyhow::Error::msg)? };

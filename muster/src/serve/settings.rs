@@ -9,7 +9,7 @@ use adapters::config::{AdmitConfig, ConfigError, NotifyConfig, OperatorRule, Run
 use anyhow::{Context, Result, bail};
 use serde::Deserialize;
 
-use super::sign_in::tokens::{Token, new_secret};
+use super::sign_in::tokens::{self, Token, new_secret};
 use crate::environment::variable;
 use crate::near::nearest;
 
@@ -18,6 +18,7 @@ pub const OPERATOR_CLAIM: &str = "muster-operator";
 const OPERATOR_VALUE: &str = "true";
 /// Requests that one process handles at once; they share its connections.
 const CONCURRENCY: &str = "64";
+const METRICS_TOKEN_CHARS_MIN: usize = 16;
 const EVERY_S_MAX: u64 = 86_400;
 
 /// All settings of a server.
@@ -34,6 +35,8 @@ pub struct Settings {
     pub listen: String,
     pub issuer: Option<Issuer>,
     pub tokens: Vec<Token>,
+    /// `METRICS_TOKEN`.
+    pub scraper: Option<Token>,
     /// Which callers with a token of the issuer are operators.
     pub operators: Option<OperatorRule>,
     pub round_every: Duration,
@@ -133,6 +136,7 @@ impl Sources {
             }
         };
         let issuer = self.issuer(&mut problems);
+        let scraper = self.scraper(&mut problems);
         let round_every = self.seconds("ROUND_EVERY_S", 60, &mut problems);
         let sweep_every = self.seconds("SWEEP_EVERY_S", 60, &mut problems);
         let listen = self.get("LISTEN").unwrap_or_else(|| "127.0.0.1:8080".to_owned());
@@ -154,6 +158,7 @@ impl Sources {
             listen,
             issuer,
             tokens,
+            scraper,
             operators,
             round_every,
             sweep_every,
@@ -183,6 +188,21 @@ impl Sources {
                 None
             }
         }
+    }
+
+    fn scraper(&self, problems: &mut Vec<String>) -> Option<Token> {
+        let secret = self.get("METRICS_TOKEN")?;
+        let secret = secret.trim();
+        if secret.len() < METRICS_TOKEN_CHARS_MIN || !secret.bytes().all(|byte| byte.is_ascii_graphic()) {
+            problems.push(format!(
+                "METRICS_TOKEN is not valid; give {METRICS_TOKEN_CHARS_MIN} or more random ASCII characters without a space"
+            ));
+        }
+        if tokens::find(&self.file.tokens, secret).is_some() || self.get("WEBHOOK_TOKEN").is_some_and(|other| other.trim() == secret) {
+            problems
+                .push("METRICS_TOKEN is also an API token or the webhook's secret, so it can do more than read; give a new value".into());
+        }
+        Some(Token::of("metrics", secret, false))
     }
 
     fn seconds(&self, name: &str, default: u64, problems: &mut Vec<String>) -> Duration {

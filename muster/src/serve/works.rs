@@ -16,6 +16,7 @@ use tokio::sync::mpsc::Receiver;
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval_at, sleep, timeout};
 
+use super::metrics::Metrics;
 use super::outbound::Within;
 
 /// Time in which one invocation begins new work, as in a function with a time-out of 60 s.
@@ -33,6 +34,7 @@ const QUEUE_AGAIN_WITHIN: Duration = Duration::from_secs(300);
 /// Everything that the background work needs.
 pub struct Works {
     pub relay: Relay<AnyForge, Within>,
+    pub metrics: Metrics,
 }
 
 /// Periods of the regular work.
@@ -70,9 +72,11 @@ async fn round(works: Arc<Works>, event: Value) {
 }
 
 async fn sweep(works: Arc<Works>, event: Value) {
-    if let Err(error) = ::sweep::handle(&works.relay, event, Instant::now() + INVOCATION).await {
+    let begun = Instant::now();
+    if let Err(error) = ::sweep::handle(&works.relay, event, begun + INVOCATION).await {
         tracing::error!(event = "sweep_failed", %error);
     }
+    works.metrics.set_sweep_duration(begun.elapsed());
 }
 
 async fn look(works: Arc<Works>, event: Value) {

@@ -210,8 +210,6 @@ async fn a_server_signs_events_with_the_key_and_region_of_its_profile() {
         ("AWS_PROFILE", "prod"),
         ("AWS_CONFIG_FILE", config.as_str()),
         ("AWS_SHARED_CREDENTIALS_FILE", credentials.as_str()),
-        // Even if the server does not read the profile, it must call only the stand-in.
-        ("AWS_EC2_METADATA_DISABLED", "true"),
     ];
     let server = Server::start(&journey, &settings).await;
     assert_eq!(server.run(&["grant", "ann@example.com", "billing-db", "--wait"]).await.code, Some(0));

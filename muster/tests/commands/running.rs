@@ -25,6 +25,8 @@ pub fn muster(words: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_muster"));
     command.args(words).env_clear().stdin(Stdio::null()).kill_on_drop(true);
     command.env("PATH", local::environment::variable("PATH").unwrap_or_default()).env("MUSTER_PROFILES", "/nowhere/profiles.toml");
+    // Without other credentials, the AWS SDK would call the metadata service of EC2.
+    command.env("AWS_EC2_METADATA_DISABLED", "true");
     command
 }
 

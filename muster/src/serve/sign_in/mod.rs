@@ -32,11 +32,29 @@ pub struct SignIn {
     issuer: Option<Verifier>,
     tokens: Vec<Token>,
     operators: Option<OperatorRule>,
+    /// The token that may read the metrics, and nothing else.
+    scraper: Option<Token>,
 }
 
 impl SignIn {
     pub fn new(issuer: Option<Verifier>, tokens: Vec<Token>, operators: Option<OperatorRule>) -> Self {
-        Self { issuer, tokens, operators }
+        Self { issuer, tokens, operators, scraper: None }
+    }
+
+    #[must_use]
+    pub fn with_scraper(self, scraper: Option<Token>) -> Self {
+        Self { scraper, ..self }
+    }
+
+    /// Every caller may read the metrics too, because `GET /status` shows more.
+    ///
+    /// # Errors
+    /// As [`caller`](Self::caller).
+    pub async fn may_scrape(&self, headers: &HeaderMap) -> Result<(), Problem> {
+        if bearer(headers).is_some_and(|token| tokens::find(self.scraper.as_slice(), token).is_some()) {
+            return Ok(());
+        }
+        self.caller(headers).await.map(drop)
     }
 
     /// Without tokens, callers cannot be distinguished: then only this machine may call.
@@ -51,24 +69,27 @@ impl SignIn {
             refuse_foreign_pages(headers)?;
             return Ok(Caller { name: LOCAL_CALLER.to_owned(), is_operator: true });
         }
-        let given = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
-        let token = given.and_then(|value| value.split_once(' ')).filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
-        let Some((_, token)) = token else {
+        let Some(token) = bearer(headers) else {
             return Err(not_signed_in("the header Authorization has no bearer token"));
         };
-        if let Some(known) = tokens::find(&self.tokens, token.trim()) {
+        if let Some(known) = tokens::find(&self.tokens, token) {
             return Ok(Caller { name: known.name.clone(), is_operator: known.operator });
         }
         let Some(issuer) = &self.issuer else {
             return Err(not_signed_in("this server does not know the API token"));
         };
-        let claims = issuer.claims(token.trim()).await.map_err(|why| match why {
+        let claims = issuer.claims(token).await.map_err(|why| match why {
             oidc::Refusal::Token(why) => not_signed_in(&why),
             oidc::Refusal::Issuer(why) => UNAVAILABLE.because(format!("{why}; send the same request again")).retry_after(RETRY_S),
         })?;
         let name = claims.get("sub").and_then(Value::as_str).ok_or_else(|| not_signed_in("the token has no claim sub"))?;
         Ok(Caller { name: name.to_owned(), is_operator: self.operators.as_ref().is_some_and(|rule| holds(&claims, rule)) })
     }
+}
+
+fn bearer(headers: &HeaderMap) -> Option<&str> {
+    let (scheme, token) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }
 
 fn not_signed_in(why: &str) -> Problem {

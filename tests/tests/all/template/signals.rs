@@ -34,7 +34,8 @@ pub fn alarms(template: &Value) -> Vec<String> {
             }
         }
     }
-    let documented = documents::headings(&documents::read("docs/RUNBOOK.md"), "## ");
+    let runbook = documents::read("docs/RUNBOOK.md");
+    let documented = documents::headings(runbook.split("\n# Alerts of Prometheus only\n").next().unwrap_or_default(), "## ");
     let documented: BTreeSet<_> = documented.into_iter().filter(|heading| !heading.contains(' ')).collect();
     breaches.extend(documents::differences("docs/RUNBOOK.md", "section (##) of the alarm", &documented, &named));
     breaches
