@@ -8,7 +8,8 @@ use super::{ConfigError, Lookup, Secret, variable};
 /// Events that are sent by default: how requests end, and what needs an operator.
 pub const USUAL_EVENTS: [&str; 4] = ["request.merged", "request.rejected", "request.failed", "batch.blocked"];
 /// All other events that Muster publishes.
-pub const OTHER_EVENTS: [&str; 5] = ["request.admitted", "request.withdrawn", "batch.claimed", "batch.succeeded", "batch.failed"];
+pub const OTHER_EVENTS: [&str; 6] =
+    ["request.admitted", "request.withdrawn", "request.superseded", "batch.claimed", "batch.succeeded", "batch.failed"];
 
 /// Form of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -44,7 +44,7 @@ fn field<'e>(event: &'e Value, name: &str) -> &'e str {
 
 /// Whether Muster closed the request because a newer one replaces it. The newer request has its own events.
 pub fn is_superseded(event: &Value) -> bool {
-    field(event, "status") == "CLOSED" && ["code", "reason"].iter().any(|name| field(event, name).to_lowercase().starts_with("superseded"))
+    field(event, "type") == "request.superseded"
 }
 
 /// The summaries of these events: alarms, then those with failures, then the rest, and the oldest first within each kind.
@@ -106,9 +106,9 @@ fn sentence(event: &Value, escape: Escape, value_bytes_max: usize) -> String {
         ("request.merged", "grant") => format!("{subject} has access to {target}"),
         ("request.admitted", "revoke") => format!("{subject} is to lose access to {target}"),
         ("request.admitted", "grant") => format!("{subject} is to get access to {target}"),
-        (kind, _) if kind.starts_with("request.") => {
-            format!("The {}{}{} is {status}", text("action"), after(" of ", "target_key"), after(" for ", "subject_id"))
-        }
+        (_, action @ ("grant" | "revoke")) => format!("The {action} of {target} for {subject} is {status}"),
+        // The subject of any other request is a thing, and its target is the place of that thing.
+        (kind, _) if kind.starts_with("request.") => format!("The {} of {subject} in {target} is {status}", text("action")),
         (_, _) => return format!("Batch {} of {} is {status}{}.", text("batch_id"), text("partition"), after(": ", "reason")),
     };
     format!("{news}{}{}.", after(", requested by ", "requested_by"), after(": ", "reason"))
@@ -143,10 +143,11 @@ mod tests {
         assert_eq!(said(&request("request.merged", "grant", "MERGED")), "ann has access to db.");
         assert_eq!(said(&request("request.merged", "revoke", "MERGED")), "ann no longer has access to db.");
         assert_eq!(said(&request("request.admitted", "grant", "WAITING")), "ann is to get access to db.");
-        assert_eq!(said(&request("request.merged", "change", "MERGED")), "The change of db for ann is MERGED.");
-        assert_eq!(said(&request("request.admitted", "change", "WAITING")), "The change of db for ann is WAITING.");
-        let without_subject = json!({ "type": "request.failed", "action": "change", "target_key": "db", "status": "FAILED" });
-        assert_eq!(said(&without_subject), "The change of db is FAILED.");
+        assert_eq!(said(&request("request.failed", "revoke", "FAILED")), "The revoke of db for ann is FAILED.");
+        for (kind, status) in [("request.admitted", "WAITING"), ("request.merged", "MERGED")] {
+            let change = json!({ "type": kind, "action": "change", "subject_id": "shop", "target_key": "prod", "status": status });
+            assert_eq!(said(&change), format!("The change of shop in prod is {status}."));
+        }
         let blocked = json!({ "type": "batch.blocked", "batch_id": "7", "partition": "default", "status": "BLOCKED",
             "requested_by": "schedule", "reason": "a foreign commit" });
         assert_eq!(said(&blocked), "Batch 7 of default is BLOCKED: a foreign commit.");

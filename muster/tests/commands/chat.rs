@@ -75,7 +75,7 @@ impl Chat {
     }
 
     fn notifier(&self, form: &str, senders: u32) -> Notifier<Self> {
-        let events = "request.merged,request.failed,request.withdrawn,batch.blocked";
+        let events = "request.merged,request.failed,request.superseded,batch.blocked";
         let settings = [("NOTIFY_URL", self.url.as_str()), ("NOTIFY_FORM", form), ("NOTIFY_EVENTS", events)];
         let config = NotifyConfig::from(&|name| settings.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned()));
         Notifier::one_of(senders, config.expect("valid"), self.clone()).expect("a client")
@@ -162,15 +162,10 @@ async fn a_receiver_is_not_called_while_it_asks_to_wait_and_loses_nothing() {
 
 #[tokio::test]
 async fn only_the_json_form_reports_a_superseded_request() {
-    let ended = |person, status: &str| {
-        let mut event = event("request.withdrawn", 1, person);
-        (event["action"], event["status"], event["reason"]) = (json!("change"), json!(status), json!("superseded"));
-        event
-    };
-    let events = [ended(1, "CLOSED"), ended(2, "WITHDRAWN")];
+    let events = [event("request.superseded", 1, 1), event("request.merged", 1, 2)];
     let (slack, program) = (Chat::start(&[]).await, Chat::start(&[]).await);
     assert!(slack.invoke(&slack.notifier("slack", 1), &events).await.is_empty());
-    assert_eq!(slack.texts(), ["The change of db for p2 is WITHDRAWN: superseded. http://forge/1"]);
+    assert_eq!(slack.texts(), ["p2 has access to db. http://forge/1"]);
     assert!(program.invoke(&program.notifier("json", 1), &events).await.is_empty());
     assert_eq!(program.log().calls, events.map(|event| (0, event)));
 }
