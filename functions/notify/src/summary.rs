@@ -106,7 +106,9 @@ fn sentence(event: &Value, escape: Escape, value_bytes_max: usize) -> String {
         ("request.merged", "grant") => format!("{subject} has access to {target}"),
         ("request.admitted", "revoke") => format!("{subject} is to lose access to {target}"),
         ("request.admitted", "grant") => format!("{subject} is to get access to {target}"),
-        (_, action @ ("grant" | "revoke")) => format!("The {action} of {target} for {subject} is {status}"),
+        (kind, action @ ("grant" | "revoke")) if kind.starts_with("request.") => {
+            format!("The {action} of {target} for {subject} is {status}")
+        }
         // The subject of any other request is a thing, and its target is the place of that thing.
         (kind, _) if kind.starts_with("request.") => format!("The {} of {subject} in {target} is {status}", text("action")),
         (_, _) => return format!("Batch {} of {} is {status}{}.", text("batch_id"), text("partition"), after(": ", "reason")),
