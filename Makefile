@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test accept test-mariadb test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
+.PHONY: help run demo watch test accept test-mariadb test-gitea test-github gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test package clean
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -45,6 +45,15 @@ test-gitea: ## Run the forge's contract and the journeys against a real Gitea an
 	@$(MUSTER) tools nextest
 	@cargo build --quiet --bin muster
 	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo nextest run --workspace --test gitea --profile gitea --no-tests=fail $(ARGS)
+
+# It needs Node.js 20 and npm. GitHub's published schemas and examples take 430 MB in .muster/github.
+test-github: ## Run the forge's contract and the journeys against the stand-in for GitHub, and validate each call by GitHub's schemas
+	@command -v npm >/dev/null || { echo 'install Node.js 20 or later, with npm'; exit 1; }
+	@$(MUSTER) tools nextest
+	@rm -rf .muster/github/calls && mkdir -p .muster/github/calls
+	@cd .muster/github && { cmp -s ../../local/node/package.json installed || { cp ../../local/node/package.json . && npm install --loglevel=error --ignore-scripts --no-audit --no-fund && cp package.json installed; }; }
+	@GITHUB_CALLS='$(CURDIR)/.muster/github/calls' $(MUSTER) with-mysql -- cargo nextest run --workspace --test gitea --profile github --no-tests=fail $(ARGS)
+	@node local/node/check_github.mjs .muster/github
 
 gitea-races: ## Race closes and hang-ups against merges on a real Gitea, RACES times (200); a quarter of an hour
 	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test gitea -- --ignored --exact --nocapture races::no_request_differs_from_git_after_a_race

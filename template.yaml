@@ -20,8 +20,8 @@ Parameters:
     AllowedPattern: "[A-Za-z0-9/_+=.@-]{1,240}"
     Description: >-
       Name of the secret in Secrets Manager, in this account and region, with the keys webhook_token and gitlab_token
-      (gitea_token with Forge=gitea). Five more secrets have one key, database_url: SecretName/admit, /claim-round, /settle,
-      /sweep and /ops. Its value is mysql://user:password@host:port/database, with the password percent-encoded. The
+      (or gitea_token or github_token, as Forge says). Five more secrets have one key, database_url: SecretName/admit,
+      /claim-round, /settle, /sweep and /ops. Its value is mysql://user:password@host:port/database, with the password percent-encoded. The
       deployment reads all six. A function reads its own again if the database refuses the password. Only the function migrate
       reads SecretName/migrate. Not used locally.
   SecretVersionId:
@@ -67,8 +67,15 @@ Parameters:
   Forge:
     Type: String
     Default: gitlab
-    AllowedValues: [gitlab, gitea]
+    AllowedValues: [gitlab, gitea, github]
     Description: Kind of the Git server. gitea is also for Forgejo.
+  ForgeAppId:
+    Type: String
+    Default: ""
+    AllowedPattern: "[A-Za-z0-9.]{0,64}"
+    Description: >-
+      App ID or Client ID of your GitHub App, only with Forge=github. The key github_token of the secret is then the App's private
+      key. Empty means that github_token is a personal token.
   ForgeUrl:
     Type: String
     Default: ""
@@ -359,11 +366,16 @@ Rules:
         AssertDescription: "Give the address of your forge in ForgeUrl"
       - Assert: !Or [!Equals [!Ref ForgeUrl, ""], !Equals [!Ref GitlabUrl, ""]]
         AssertDescription: "ForgeUrl and GitlabUrl name the same setting; make one of them empty"
-  GiteaTakesNoSettingsOfGitlab:
-    RuleCondition: !Equals [!Ref Forge, gitea]
+  OnlyGithubTakesAnApp:
+    RuleCondition: !Not [!Equals [!Ref Forge, github]]
+    Assertions:
+      - Assert: !Equals [!Ref ForgeAppId, ""]
+        AssertDescription: "ForgeAppId needs Forge=github"
+  OtherForgesTakeNoSettingsOfGitlab:
+    RuleCondition: !Not [!Equals [!Ref Forge, gitlab]]
     Assertions:
       - Assert: !And [!Equals [!Ref GitlabUrl, ""], !Equals [!Ref GitlabToken, ""]]
-        AssertDescription: "Forge=gitea takes ForgeUrl and ForgeToken, not GitlabUrl or GitlabToken"
+        AssertDescription: "Forge=gitea and Forge=github take ForgeUrl and ForgeToken, not GitlabUrl or GitlabToken"
   LocalNeedsItsSecrets:
     RuleCondition: !Equals [!Ref Stage, local]
     Assertions:
@@ -413,7 +425,7 @@ Conditions:
   IsLocal: !Equals [!Ref Stage, local]
   NotLocal: !Not [!Condition IsLocal]
   ReadsGitlabToken: !And [!Condition NotLocal, !Equals [!Ref Forge, gitlab]]
-  ReadsGiteaToken: !And [!Condition NotLocal, !Equals [!Ref Forge, gitea]]
+  ReadsForgeToken: !And [!Condition NotLocal, !Not [!Equals [!Ref Forge, gitlab]]]
   CallersHaveTokens: !Equals [!Ref CallersSignInWith, jwt]
   PageSignsIn: !And [!Condition CallersHaveTokens, !Not [!Equals [!Ref PageClientId, ""]]]
   CallersSign: !And [!Condition NotLocal, !Not [!Condition CallersHaveTokens]]
@@ -867,9 +879,10 @@ Resources:
           SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2", ""]
           FORGE: !Ref Forge
           FORGE_URL: !Ref ForgeUrl
+          FORGE_APP_ID: !Ref ForgeAppId
           FORGE_TOKEN: !If
-            - ReadsGiteaToken
-            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitea_token::${SecretVersionId}}}"
+            - ReadsForgeToken
+            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:${Forge}_token::${SecretVersionId}}}"
             - !Ref ForgeToken
           GITLAB_URL: !Ref GitlabUrl
           GITLAB_TOKEN: !If
@@ -975,9 +988,10 @@ Resources:
           SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2", ""]
           FORGE: !Ref Forge
           FORGE_URL: !Ref ForgeUrl
+          FORGE_APP_ID: !Ref ForgeAppId
           FORGE_TOKEN: !If
-            - ReadsGiteaToken
-            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitea_token::${SecretVersionId}}}"
+            - ReadsForgeToken
+            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:${Forge}_token::${SecretVersionId}}}"
             - !Ref ForgeToken
           GITLAB_URL: !Ref GitlabUrl
           GITLAB_TOKEN: !If
@@ -1062,9 +1076,10 @@ Resources:
           SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2", ""]
           FORGE: !Ref Forge
           FORGE_URL: !Ref ForgeUrl
+          FORGE_APP_ID: !Ref ForgeAppId
           FORGE_TOKEN: !If
-            - ReadsGiteaToken
-            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitea_token::${SecretVersionId}}}"
+            - ReadsForgeToken
+            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:${Forge}_token::${SecretVersionId}}}"
             - !Ref ForgeToken
           GITLAB_URL: !Ref GitlabUrl
           GITLAB_TOKEN: !If
@@ -1158,9 +1173,10 @@ Resources:
           SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2", ""]
           FORGE: !Ref Forge
           FORGE_URL: !Ref ForgeUrl
+          FORGE_APP_ID: !Ref ForgeAppId
           FORGE_TOKEN: !If
-            - ReadsGiteaToken
-            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:gitea_token::${SecretVersionId}}}"
+            - ReadsForgeToken
+            - !Sub "{{resolve:secretsmanager:${SecretName}:SecretString:${Forge}_token::${SecretVersionId}}}"
             - !Ref ForgeToken
           GITLAB_URL: !Ref GitlabUrl
           GITLAB_TOKEN: !If
@@ -2158,7 +2174,7 @@ Outputs:
   WebhookUrl:
     Description: >-
       Next - add it to the project's webhooks, with webhook_token as its secret. Events on GitLab - pipeline and merge request.
-      On Gitea - pull request, review and status
+      On Gitea - pull request, review and status. On GitHub - these three, check suite and workflow run
     Value: !Sub ${HttpApi.ApiEndpoint}/webhooks/${Forge}
   MigrateFunction:
     Description: Next - invoke it with {}; it updates the schema to this version and creates the database's users

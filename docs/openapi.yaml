@@ -464,7 +464,7 @@ paths:
               required: [action]
               properties:
                 action:
-                  enum: [status, show, why, plan, doctor, list_partitions, list_targets, set_partition, set_target, pause, resume, abort,
+                  enum: [status, show, why, plan, doctor, trial, list_partitions, list_targets, set_partition, set_target, pause, resume, abort,
                          requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
@@ -658,6 +658,49 @@ paths:
                 allOf:
                   - $ref: "#/components/schemas/Problem"
                   - properties: { type: { const: /problems/not-authentic } }
+  /webhooks/github:
+    post:
+      operationId: postGithubWebhook
+      summary: Receives the webhook of GitHub, with FORGE=github
+      description: >-
+        Muster turns pull request, review, check suite, workflow run and status events of its batches into hints for the settlement.
+        It answers 200 to all other authentic calls and ignores them, even if it cannot read them.
+      security:
+        - githubWebhook: []
+      requestBody:
+        content:
+          application/json:
+            schema: { type: object }
+      responses:
+        "200":
+          description: Authentic, but the event does not concern a batch.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [outcome, reason]
+                properties:
+                  outcome: { const: ignored }
+                  reason: { type: string }
+        "202":
+          description: >-
+            `sent`: Muster sent a hint to the settlement. `left_to_the_sweep`: the queue could not be reached, and the next sweep
+            asks GitHub instead.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [outcome]
+                properties:
+                  outcome: { enum: [sent, left_to_the_sweep] }
+        "401":
+          description: The signature is missing or wrong.
+          content:
+            application/problem+json:
+              schema:
+                allOf:
+                  - $ref: "#/components/schemas/Problem"
+                  - properties: { type: { const: /problems/not-authentic } }
 components:
   securitySchemes:
     token:
@@ -680,6 +723,11 @@ components:
       in: header
       name: X-Gitea-Signature
       description: HMAC-SHA256 of the body with the webhook's secret, in hex. X-Forgejo-Signature is accepted too.
+    githubWebhook:
+      type: apiKey
+      in: header
+      name: X-Hub-Signature-256
+      description: "`sha256=` and the HMAC-SHA256 of the body with the webhook's secret, in hex."
   headers:
     Location:
       description: Path of the request, relative to the API's root.

@@ -2552,6 +2552,13 @@
   replacement: "true"
   killers: [hints::a_status_finds_its_batch_by_the_token]
 
+- id: R-github-signature
+  what: "a delivery of GitHub counts only with its signature"
+  file: adapters/src/forge/webhook.rs
+  text: "github::webhook::is_signed(headers, body, secrets)"
+  replacement: "true"
+  killers: [hints::gitea::a_delivery_of_the_other_forge_is_refused]
+
 - id: R-status-hint-active
   what: "a status counts only for an active batch"
   file: functions/settle/src/handler.rs

@@ -78,7 +78,7 @@ pub struct AdmitConfig {
 /// Variables of `webhook`.
 #[derive(Debug, Clone)]
 pub struct WebhookConfig {
-    /// `FORGE`: `gitlab` (the default) or `gitea`.
+    /// `FORGE`: `gitlab` (the default), `gitea` or `github`.
     pub forge: ForgeKind,
     /// `WEBHOOK_TOKEN`: one secret, or two with a comma between them while they are rotated.
     pub tokens: Vec<Secret>,
@@ -92,12 +92,14 @@ pub struct RunnerConfig {
     pub database: DatabaseConfig,
     /// `STAGE`: `local` or `prod`.
     pub stage: Stage,
-    /// `FORGE`: `gitlab` (the default) or `gitea`.
+    /// `FORGE`: `gitlab` (the default), `gitea` or `github`.
     pub forge: ForgeKind,
     /// `FORGE_URL` or `GITLAB_URL`: root of the forge.
     pub forge_url: String,
-    /// `FORGE_TOKEN` or `GITLAB_TOKEN`.
+    /// `FORGE_TOKEN` or `GITLAB_TOKEN`. With `FORGE_APP_ID`, it is the App's private key.
     pub forge_token: Secret,
+    /// `FORGE_APP_ID`: the GitHub App as which Muster signs in.
+    pub forge_app_id: Option<String>,
     /// `EVENTS_QUEUE_URL`.
     pub events_queue_url: String,
     /// `NOTICES_QUEUE_URL`: the queue that `notify` reads; without it, people get no messages.
@@ -181,7 +183,8 @@ impl RunnerConfig {
         let database = reading.database(stage);
         let forge = reading.forge();
         let forge_url = reading.forge_url(forge);
-        let forge_token = reading.forge_token(forge);
+        let forge_app_id = reading.forge_app_id(forge);
+        let forge_token = if forge_app_id.is_some() { reading.app_key() } else { reading.forge_token(forge) };
         let events_queue_url = reading.url("EVENTS_QUEUE_URL", "the address of the SQS queue events");
         let notices_queue_url = reading.queue_url_or_none("NOTICES_QUEUE_URL", "the address of the SQS queue notices");
         let claim_round_function = reading.text("CLAIM_ROUND_FUNCTION", "the name of the function claim-round");
@@ -192,6 +195,7 @@ impl RunnerConfig {
             forge,
             forge_url,
             forge_token,
+            forge_app_id,
             events_queue_url,
             notices_queue_url,
             claim_round_function,

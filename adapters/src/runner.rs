@@ -6,6 +6,7 @@ use std::time::Duration;
 use shared::{AddressSource, STATEMENTS_OF_ADMISSION, Store, StoreOptions};
 
 use crate::config::{DatabaseConfig, OpsConfig, RunnerConfig};
+use crate::forge::github::GitHub;
 use crate::forge::{AnyForge, ForgeOptions};
 use crate::outbound::Cloud;
 use crate::queue::Queue;
@@ -27,7 +28,11 @@ pub fn runner(config: &RunnerConfig) -> Result<Runner, String> {
         connect_timeout: Duration::from_secs(3),
         call_timeout: Duration::from_secs(15),
     };
-    let forge = AnyForge::new(config.forge, options).map_err(|why| format!("the forge's address or token is not usable: {why}"))?;
+    let forge = match &config.forge_app_id {
+        Some(app_id) => GitHub::of_app(app_id, options).map(AnyForge::GitHub),
+        None => AnyForge::new(config.forge, options),
+    };
+    let forge = forge.map_err(|why| format!("the forge's address or token is not usable: {why}"))?;
     let reminders = config.reminders_queue_url.as_ref().map(Queue::connect);
     let outbound = Cloud::new(Queue::connect(&config.events_queue_url), &config.claim_round_function).reminding(reminders);
     let outbound = outbound.telling(config.notices_queue_url.as_ref().map(Queue::connect));

@@ -5,6 +5,7 @@
 mod conda;
 pub mod environment;
 pub mod gitea;
+pub mod github;
 pub mod gitlab;
 pub mod mysql;
 pub mod places;

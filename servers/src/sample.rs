@@ -41,6 +41,7 @@ impl FromStr for Kind {
         match text.trim().to_lowercase().as_str() {
             "" | "gitlab" => Ok(Self::GitLab),
             "gitea" | "forgejo" => Ok(Self::Gitea),
+            "github" => bail!("there is no demo with GitHub; choose gitlab or gitea"),
             _ => bail!("FORGE is {text:?}, but must be gitlab or gitea"),
         }
     }

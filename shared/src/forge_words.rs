@@ -11,9 +11,14 @@ pub struct ForgeWords {
 impl ForgeWords {
     pub const GITLAB: Self = Self { name: "GitLab", merge_request: "merge request", sign: '!' };
     pub const GITEA: Self = Self { name: "Gitea", merge_request: "pull request", sign: '#' };
+    pub const GITHUB: Self = Self { name: "GitHub", ..Self::GITEA };
 
     /// The words of the forge that has a merge request at this address.
     pub fn of_url(mr_url: &str) -> Self {
-        if mr_url.rsplit('/').nth(1) == Some("pulls") { Self::GITEA } else { Self::GITLAB }
+        match mr_url.rsplit('/').nth(1) {
+            Some("pulls") => Self::GITEA,
+            Some("pull") => Self::GITHUB,
+            _ => Self::GITLAB,
+        }
     }
 }

@@ -6,11 +6,13 @@ use super::Secret;
 use super::reading::Reading;
 use crate::forge::ForgeKind;
 
+const APP_ID_MAX: usize = 64;
+
 impl Reading<'_> {
     pub fn forge(&mut self) -> ForgeKind {
         let Some(value) = self.optional("FORGE") else { return ForgeKind::GitLab };
         ForgeKind::parse(&value).unwrap_or_else(|| {
-            self.refuse(format!("FORGE is {value:?}; give gitlab, or gitea for Gitea and Forgejo"));
+            self.refuse(format!("FORGE is {value:?}; give gitlab, github, or gitea for Gitea and Forgejo"));
             ForgeKind::GitLab
         })
     }
@@ -20,7 +22,22 @@ impl Reading<'_> {
         if forge != ForgeKind::GitLab && self.optional("GITLAB_URL").is_some() {
             self.refuse(format!("GITLAB_URL is set although FORGE is {}; remove it, and give the address in FORGE_URL", forge.key()));
         }
-        self.url(name, &format!("the root of your {}, such as https://{}.example.com", forge.words().name, forge.key()))
+        let example = if forge == ForgeKind::GitHub { "github".to_owned() } else { format!("{}.example", forge.key()) };
+        self.url(name, &format!("the root of your {}, such as https://{example}.com", forge.words().name))
+    }
+
+    pub fn forge_app_id(&mut self, forge: ForgeKind) -> Option<String> {
+        let id = self.optional("FORGE_APP_ID")?;
+        if forge != ForgeKind::GitHub {
+            self.refuse(format!("FORGE_APP_ID is set although FORGE is {}; remove it, or set FORGE=github", forge.key()));
+        } else if id.len() > APP_ID_MAX || !id.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'.') {
+            self.refuse("FORGE_APP_ID is not an id; give the App ID or the Client ID from the App's settings".to_owned());
+        }
+        Some(id)
+    }
+
+    pub fn app_key(&mut self) -> Secret {
+        Secret::new(self.text("FORGE_TOKEN", "the private key of the App that FORGE_APP_ID names"))
     }
 
     /// Another forge never gets `GITLAB_TOKEN`. The variable is no error then, because a shell often has it for other programs.
@@ -29,6 +46,7 @@ impl Reading<'_> {
         let meaning = match forge {
             ForgeKind::GitLab => "a GitLab token with scope api",
             ForgeKind::Gitea => "a Gitea token with the scopes write:repository and read:issue",
+            ForgeKind::GitHub => "a GitHub token with the scope repo, or set FORGE_APP_ID and give the private key of that App",
         };
         self.secret(name, meaning)
     }

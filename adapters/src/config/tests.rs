@@ -142,6 +142,7 @@ fn the_forge_is_read_from_the_general_names_or_from_those_of_gitlab() {
         (&[URL, TOKEN, url, token], "gitlab"),
         (&[("FORGE", "Gitea "), URL, TOKEN, ("GITLAB_URL", "")], "gitea"),
         (&[("FORGE", "forgejo"), URL, TOKEN, ("GITLAB_TOKEN", "of-another-program")], "gitea"),
+        (&[("FORGE", "GitHub"), URL, TOKEN, ("FORGE_APP_ID", "Iv1.8a61")], "github"),
     ] {
         assert_eq!(forge_of(given), Ok(format!("{forge} https://a.example hunter2")), "{given:?}");
     }
@@ -150,7 +151,10 @@ fn the_forge_is_read_from_the_general_names_or_from_those_of_gitlab() {
 #[test]
 fn contradictory_forge_settings_are_refused() {
     for (given, said) in [
-        ([URL, TOKEN, ("FORGE", "github")], "FORGE is \"github\"; give gitlab"),
+        ([URL, TOKEN, ("FORGE", "svn")], "FORGE is \"svn\"; give gitlab"),
+        ([URL, TOKEN, ("FORGE_APP_ID", "7")], "FORGE_APP_ID is set although FORGE is gitlab"),
+        ([URL, ("FORGE", "github"), ("FORGE_APP_ID", "7")], "FORGE_TOKEN is not set; give the private key"),
+        ([URL, ("FORGE", "github"), ("FORGE_APP_ID", "--BEGIN hunter2")], "FORGE_APP_ID is not an id"),
         ([URL, TOKEN, ("GITLAB_URL", "https://b.example")], "FORGE_URL and GITLAB_URL"),
         ([URL, TOKEN, ("GITLAB_TOKEN", "hunter3")], "FORGE_TOKEN and GITLAB_TOKEN"),
         ([("FORGE", "gitea"), TOKEN, ("GITLAB_URL", "https://a.example")], "GITLAB_URL is set although FORGE is gitea"),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::gitea::Gitea;
+use super::github::GitHub;
 use super::gitlab::GitLab;
 use super::{BadForgeOptions, CallProbe, Features, Forge, ForgeCondition, ForgeOptions, ForgeWords};
 
@@ -12,6 +13,8 @@ pub enum ForgeKind {
     GitLab,
     /// Gitea or Forgejo.
     Gitea,
+    /// GitHub or GitHub Enterprise Server.
+    GitHub,
 }
 
 impl ForgeKind {
@@ -20,6 +23,7 @@ impl ForgeKind {
         match text.trim().to_ascii_lowercase().as_str() {
             "gitlab" => Some(Self::GitLab),
             "gitea" | "forgejo" => Some(Self::Gitea),
+            "github" => Some(Self::GitHub),
             _ => None,
         }
     }
@@ -29,6 +33,7 @@ impl ForgeKind {
         match self {
             Self::GitLab => "gitlab",
             Self::Gitea => "gitea",
+            Self::GitHub => "github",
         }
     }
 
@@ -36,6 +41,7 @@ impl ForgeKind {
         match self {
             Self::GitLab => ForgeWords::GITLAB,
             Self::Gitea => ForgeWords::GITEA,
+            Self::GitHub => ForgeWords::GITHUB,
         }
     }
 }
@@ -45,6 +51,7 @@ impl ForgeKind {
 pub enum AnyForge {
     GitLab(GitLab),
     Gitea(Gitea),
+    GitHub(GitHub),
 }
 
 macro_rules! ask {
@@ -52,6 +59,7 @@ macro_rules! ask {
         match $any {
             AnyForge::GitLab(forge) => forge.$($call)+,
             AnyForge::Gitea(forge) => forge.$($call)+,
+            AnyForge::GitHub(forge) => forge.$($call)+,
         }
     };
 }
@@ -62,6 +70,7 @@ macro_rules! call {
         match $any {
             AnyForge::GitLab(forge) => futures_util::FutureExt::boxed(forge.$($call)+).await,
             AnyForge::Gitea(forge) => futures_util::FutureExt::boxed(forge.$($call)+).await,
+            AnyForge::GitHub(forge) => futures_util::FutureExt::boxed(forge.$($call)+).await,
         }
     };
 }
@@ -75,6 +84,7 @@ impl AnyForge {
         match kind {
             ForgeKind::GitLab => GitLab::new(options).map(Self::GitLab),
             ForgeKind::Gitea => Gitea::new(options).map(Self::Gitea),
+            ForgeKind::GitHub => GitHub::new(options).map(Self::GitHub),
         }
     }
 
@@ -84,6 +94,7 @@ impl AnyForge {
         match self {
             Self::GitLab(forge) => Self::GitLab(forge.probed(probe)),
             Self::Gitea(forge) => Self::Gitea(forge.probed(probe)),
+            Self::GitHub(forge) => Self::GitHub(forge.probed(probe)),
         }
     }
 

@@ -47,6 +47,14 @@ pub(super) async fn target_contains(git: &impl Git, carried: &Carried) -> Answer
     search(git, carried).await
 }
 
+/// A squash by a person or a merge queue can lose our trailer. Then the content of the commit that the forge names decides.
+pub(super) async fn target_contains_or_names(git: &impl Git, carried: &Carried) -> Answer<Containment> {
+    match (target_contains(git, carried).await?, carried.landed_as.first()) {
+        (Containment::No, Some(named)) if git.reachable(named).await?.is_some() => judged(git, carried, named).await,
+        (found, _) => Ok(found),
+    }
+}
+
 fn is_ours(commit: &Commit, carried: &Carried) -> bool {
     Some(&commit.id) == carried.head_sha.as_ref() || carries(&commit.message, &carried.token_hex)
 }

@@ -22,9 +22,11 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::OnceCell;
 
-use super::git::Git;
+use super::git::{self, Git};
 use super::http::Api;
 use super::http::client::Client;
+use super::own_merge::readiness;
+use super::remembered::Remembered;
 use super::{
     Answer, ArmAnswer, BadForgeOptions, CallProbe, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features,
     FileContent, FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef,
@@ -46,7 +48,7 @@ const CLOSE_DELAY: Duration = Duration::from_secs(30);
 pub struct Gitea {
     client: Client,
     close_delay: Duration,
-    repositories: repository::Remembered,
+    repositories: Remembered<wire::Settings>,
     /// Most items in one page of a list, read once.
     page_size: OnceCell<usize>,
 }
@@ -57,7 +59,7 @@ impl Gitea {
     /// # Errors
     /// The address is not an `http` or `https` URL, or the token cannot stand in a header.
     pub fn new(options: ForgeOptions) -> Result<Self, BadForgeOptions> {
-        let repositories = repository::Remembered::default();
+        let repositories = Remembered::default();
         Ok(Self { client: Client::new(API, options)?, close_delay: CLOSE_DELAY, repositories, page_size: OnceCell::new() })
     }
 
@@ -93,6 +95,7 @@ impl Forge for Gitea {
             has_auto_merge: false,
             skip_marks: &["[no ci]", "[skip actions]", "[actions skip]"],
             description_bytes_max: 500_000,
+            has_hourly_budget: false,
         }
     }
 
@@ -134,7 +137,7 @@ impl Forge for Gitea {
 
     async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, _: &str) -> Answer<ArmAnswer> {
         let facts = self.repository(project).await?.facts(iid).await?;
-        Ok(merge::readiness(&facts, &project.target_branch, head_sha))
+        Ok(readiness(self.words(), &facts, &project.target_branch, head_sha))
     }
 
     async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> Answer<MergeAnswer> {
@@ -165,7 +168,7 @@ impl Forge for Gitea {
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Answer<Containment> {
-        self.repository(project).await?.target_contains(carried).await
+        git::target_contains_or_names(&self.repository(project).await?, carried).await
     }
 
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> Answer<bool> {

@@ -91,7 +91,13 @@ fn pipeline_of(facts: &MrFacts) -> Result<u64, ForgeError> {
 
 impl Forge for GitLab {
     fn features(&self) -> Features {
-        Features { words: ForgeWords::GITLAB, has_auto_merge: true, skip_marks: &[], description_bytes_max: 500_000 }
+        Features {
+            words: ForgeWords::GITLAB,
+            has_auto_merge: true,
+            skip_marks: &[],
+            description_bytes_max: 500_000,
+            has_hourly_budget: false,
+        }
     }
 
     fn place(&self) -> &str {

@@ -3,8 +3,11 @@
 mod any;
 mod git;
 pub mod gitea;
+pub mod github;
 pub mod gitlab;
 mod http;
+mod own_merge;
+mod remembered;
 pub mod webhook;
 
 pub use any::{AnyForge, ForgeKind};

@@ -1,9 +1,12 @@
 //! What a webhook delivery tells Muster, for every forge.
 
+use hmac::{Hmac, KeyInit, Mac};
 use reqwest::header::HeaderMap;
+use sha2::Sha256;
 use shared::ids::ClaimToken;
+use subtle::{Choice, ConstantTimeEq};
 
-use super::{ForgeKind, gitea, gitlab};
+use super::{ForgeKind, gitea, github, gitlab};
 use crate::config::Secret;
 
 /// The secrets that deliveries are checked against. They are valid for one forge only.
@@ -12,6 +15,7 @@ pub struct Secrets(OfForge);
 enum OfForge {
     GitLab(gitlab::webhook::Secrets),
     Gitea(Vec<Secret>),
+    GitHub(Vec<Secret>),
 }
 
 impl Secrets {
@@ -29,6 +33,7 @@ impl Secrets {
         Ok(Self(match forge {
             ForgeKind::GitLab => OfForge::GitLab(gitlab::webhook::Secrets::new(secrets)?),
             ForgeKind::Gitea => OfForge::Gitea(secrets),
+            ForgeKind::GitHub => OfForge::GitHub(secrets),
         }))
     }
 
@@ -37,6 +42,8 @@ impl Secrets {
         let event = match &self.0 {
             OfForge::GitLab(secrets) if secrets.vouch_for(headers, body, now) => gitlab::webhook::event::read(body),
             OfForge::Gitea(secrets) if gitea::webhook::is_signed(headers, body, secrets) => gitea::webhook::read(headers, body),
+            OfForge::GitHub(secrets) if github::webhook::is_signed(headers, body, secrets) => github::webhook::read(headers, body),
+            OfForge::GitHub(_) => return Delivery::NotAuthentic(github::webhook::NOT_AUTHENTIC),
             OfForge::GitLab(_) => return Delivery::NotAuthentic(gitlab::webhook::NOT_AUTHENTIC),
             OfForge::Gitea(_) => return Delivery::NotAuthentic(gitea::webhook::NOT_AUTHENTIC),
         };
@@ -92,6 +99,15 @@ impl Ignored {
             Self::OtherCommit => "the commit message names no batch",
         }
     }
+}
+
+/// Whether `given` is the body's HMAC-SHA256 with one of the secrets, in hex. All are compared in constant time, so the duration shows
+/// only their number.
+pub(super) fn is_hmac_of(given: &[u8], body: &[u8], secrets: &[Secret]) -> bool {
+    let Ok(given) = hex::decode(given) else { return false };
+    let keys = secrets.iter().filter_map(|secret| Hmac::<Sha256>::new_from_slice(secret.expose().as_bytes()).ok());
+    let matches = keys.map(|key| key.chain_update(body).finalize().into_bytes()[..].ct_eq(&given));
+    matches.fold(Choice::from(0), |any, one| any | one).into()
 }
 
 /// A header's value, if the header was sent once.

@@ -69,8 +69,8 @@ function label(states, state) {
  * @returns {{noun: string, title: string, sign: string}}
  */
 function forgeWords(mergeRequest) {
-  const isGitea = /\/pulls\/\d+$/.test(mergeRequest?.url ?? "");
-  return isGitea ? { noun: "pull request", title: "Pull request", sign: "#" } : { noun: "merge request", title: "Merge request", sign: "!" };
+  const isPull = /\/pulls?\/\d+$/.test(mergeRequest?.url ?? "");
+  return isPull ? { noun: "pull request", title: "Pull request", sign: "#" } : { noun: "merge request", title: "Merge request", sign: "!" };
 }
 
 /**

@@ -191,6 +191,9 @@ async fn run<F: Forge, E: Outbound>(
         Prospect::Claimable { members } if order.manual.dry_run => return Ok(Round { members, ..Round::new(partition, "would_claim") }),
         Prospect::Claimable { .. } => {}
     }
+    if let Some(reason) = relay.budget_forbids(order.trigger).await? {
+        return Ok(Round { reason: Some(reason), ..Round::new(partition, ClaimOutcome::HeldBack.name()) });
+    }
     match claim(relay, partition, order).await? {
         ClaimOutcome::Claimed { batch, members } => opened(relay, Round::new(partition, "claimed"), batch, members, stop_at).await,
         ClaimOutcome::AlreadyClaimed { batch, members } => {

@@ -24,6 +24,7 @@ mod recover;
 mod reopen;
 mod retention;
 mod targets;
+mod trial;
 mod why;
 
 use std::time::{Duration, Instant};
@@ -72,6 +73,7 @@ actions! { |relay, fields, stop_at|
     Reads "why" => why::why(relay, fields),
     Reads "plan" => plan::show(relay, fields),
     Reads "doctor" => doctor::examine(relay, fields, stop_at),
+    Writes "trial" => trial::run(relay, fields, stop_at),
     Reads "list_partitions" => partitions::list(relay, fields),
     Reads "list_targets" => targets::list(relay, fields),
     Writes "set_partition" => partitions::set(relay, fields),

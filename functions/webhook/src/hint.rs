@@ -9,8 +9,8 @@ use time::macros::format_description;
 
 /// Version of the message's form.
 const VERSION: u32 = 1;
-/// Headers that identify a delivery: of GitLab, Standard Webhooks, Gitea and Forgejo.
-const DELIVERY_HEADERS: [&str; 4] = ["idempotency-key", "webhook-id", "x-gitea-delivery", "x-forgejo-delivery"];
+/// Headers that identify a delivery: of GitLab, Standard Webhooks, Gitea, Forgejo and GitHub.
+const DELIVERY_HEADERS: [&str; 5] = ["idempotency-key", "webhook-id", "x-gitea-delivery", "x-forgejo-delivery", "x-github-delivery"];
 const DELIVERY_ID_MAX: usize = 255;
 
 #[derive(Debug, Serialize)]

@@ -12,6 +12,7 @@ mod operate;
 mod orders;
 mod paged;
 mod report;
+mod trial;
 mod watch;
 
 use std::path::{Path, PathBuf};
@@ -129,7 +130,7 @@ pub enum ClientCommand {
     /// Operators: replace the name of a person who has left by a pseudonym, in all tables
     Forget(forget::Forget),
     /// Operators: check the database, the queues and the forge
-    Doctor,
+    Doctor(trial::Trial),
     /// Operators: check the invariants in the database, on the forge and in Git
     Audit(orders::Audit),
     /// Operators: show and change partitions and their settings
@@ -190,7 +191,8 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Drift(place) => branch::drift(&client, place, screen).await,
         ClientCommand::Offboard(offboard) => offboard::offboard(&client, offboard, screen).await,
         ClientCommand::Forget(forget) => forget::forget(&client, forget, screen).await,
-        ClientCommand::Doctor => operate::doctor(&client, screen).await,
+        ClientCommand::Doctor(trial::Trial { trial: Some(partition), yes }) => trial::trial(&client, &partition, yes, screen).await,
+        ClientCommand::Doctor(_) => operate::doctor(&client, screen).await,
         ClientCommand::Audit(audit) => operate::audit(&client, audit, screen).await,
         ClientCommand::Partition(partition) => operate::partition(&client, partition, screen).await,
         ClientCommand::Target(target) => operate::target(&client, target, screen).await,

@@ -49,6 +49,7 @@ pub fn router(doors: Arc<Doors>) -> Router {
         .route("/health", get(health))
         .route("/webhooks/gitlab", any(deliver))
         .route("/webhooks/gitea", any(deliver))
+        .route("/webhooks/github", any(deliver))
         .route("/ops", post(order))
         .fallback(ask)
         .with_state(doors)

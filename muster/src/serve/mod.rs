@@ -52,7 +52,7 @@ pub struct ServeOptions {
     /// mysql://user:password@host:port/database; set DATABASE_URL instead if the address has a password
     #[arg(long, value_name = "URL")]
     database: Option<String>,
-    /// Kind of your forge: gitlab, or gitea for Gitea and Forgejo [default: gitlab]
+    /// Kind of your forge: gitlab, github, or gitea for Gitea and Forgejo [default: gitlab]
     #[arg(long, value_name = "KIND", value_parser = forge_kind)]
     forge: Option<ForgeKind>,
     /// Address of your forge; set its token in FORGE_TOKEN
@@ -76,7 +76,7 @@ pub struct ServeOptions {
 }
 
 fn forge_kind(text: &str) -> Result<ForgeKind, &'static str> {
-    ForgeKind::parse(text).ok_or("give gitlab, or gitea for Gitea and Forgejo")
+    ForgeKind::parse(text).ok_or("give gitlab, github, or gitea for Gitea and Forgejo")
 }
 
 /// The settings are wrong, so starting again does not help.

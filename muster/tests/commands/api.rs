@@ -123,6 +123,7 @@ async fn every_route_responds_as_the_api_description_says() {
     assert_eq!(history["days"].as_array().map(Vec::len), Some(2), "{history}");
     contract.call(&server, get.clone(), "/history", "/history?days=0", None, 400).await;
     contract.call(&server, post.clone(), "/webhooks/gitea", "/webhooks/gitea", Some(json!({})), 401).await;
+    contract.call(&server, post.clone(), "/webhooks/github", "/webhooks/github", Some(json!({})), 401).await;
     contract.call(&server, post, "/webhooks/gitlab", "/webhooks/gitlab", Some(json!({})), 401).await;
 
     let described = contract.document["paths"].as_object().expect("paths").iter();

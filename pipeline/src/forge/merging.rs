@@ -70,10 +70,12 @@ pub enum ArmAnswer {
     },
 }
 
-/// A clear answer to a call to merge. Each answer except `Merged` means that this call has changed nothing.
+/// A clear answer to a call to merge. Each answer except `Merged` means that this call has not merged.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MergeAnswer {
     Merged,
+    /// A merge queue has taken this head, and merges it after its own checks. `disarm` and `withdraw` take it out again.
+    Queued,
     /// The merge request has changed since it was read: read it again.
     NotYet {
         reason: String,

@@ -63,6 +63,8 @@ pub struct Features {
     pub skip_marks: &'static [&'static str],
     /// Longest description of a merge request.
     pub description_bytes_max: usize,
+    /// Its rate limit counts by the hour, so rounds must slow down before the limit is reached.
+    pub has_hourly_budget: bool,
 }
 
 pub type Answer<T> = Result<T, ForgeError>;

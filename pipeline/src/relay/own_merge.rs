@@ -44,7 +44,7 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
             let _ = self.store.run(&NoteMergeAttempt { attempt: Attempt::Refused, ..begins }).await?;
         }
         match answer? {
-            MergeAnswer::Merged => {}
+            MergeAnswer::Merged | MergeAnswer::Queued => {}
             MergeAnswer::NotYet { reason } => {
                 // People are not the cause, so the time limits must run.
                 let _ = self.store.run(&NoteProgress { batch: batch.id, step: PIPELINE_PASSED }).await?;

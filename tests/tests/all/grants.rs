@@ -375,6 +375,7 @@ async fn the_database_user_of_ops_can_run_every_action() {
     order(json!({"action": "abort", "batch_id": batch})).await;
     order(json!({"action": "reopen", "batch_id": batch})).await;
     all.journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_millis(20)));
+    order(json!({"action": "trial", "partition": "default"})).await;
     all.journey.forge.set_knobs(|knobs| knobs.merged_other_content = 1);
     all.admitted(grant("bob", "db")).await;
     let batch = all.claimed().await;

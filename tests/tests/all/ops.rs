@@ -117,7 +117,7 @@ async fn every_writing_action_lists_all_errors_of_its_event() {
     });
     for (action, _) in ops::ACTIONS.iter().filter(|(_, kind)| *kind == ops::Kind::Writes) {
         let own: &[&str] = match *action {
-            "set_partition" | "resume" => &["partition"],
+            "set_partition" | "resume" | "trial" => &["partition"],
             "set_target" => &["target_key", "partition", "capacity"],
             "pause" => &["partition", "until"],
             "abort" | "requeue" | "unblock" | "accept" | "reopen" => &["batch_id"],

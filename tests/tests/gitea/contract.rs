@@ -1,19 +1,23 @@
-//! What the pipeline needs of every forge. Each rule runs on the GitLab stand-in and on a real Gitea.
+//! What the pipeline needs of every forge. Each rule runs on the stand-ins for GitLab and GitHub, and on a real Gitea.
 
-mod forges;
+pub mod forges;
 mod gitea_only;
+pub mod handlers;
 
 use adapters::forge::{
     AnyForge, ArmAnswer, CommitAnswer, Containment, Depth, FileAction, FileContent, Forge, ForgeError, ForgeKind, JobFailure, Kind,
     Mergeability, MrState, PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
 };
 use forges::{Tested, create, merge_request, options};
+use handlers::Handlers;
+use serde_json::json;
 use shared::request::blob_id;
 
 macro_rules! on_every_forge {
     ($($rule:ident),+ $(,)?) => {
         on_every_forge!(gitlab = GitLab: $($rule)+);
         on_every_forge!(gitea = Gitea: $($rule)+);
+        on_every_forge!(github = GitHub: $($rule)+);
     };
     ($module:ident = $kind:ident: $($rule:ident)+) => {
         mod $module {
@@ -37,6 +41,7 @@ on_every_forge! {
     a_force_push_removes_a_commit_from_the_target,
     the_targets_own_pipelines_give_its_health,
     a_wrong_token_or_name_is_an_error_and_never_an_absence,
+    a_trial_passes_and_leaves_nothing_behind,
 }
 
 async fn files_are_read_completely_and_exactly(kind: ForgeKind) {
@@ -220,4 +225,22 @@ async fn a_wrong_token_or_name_is_an_error_and_never_an_absence(kind: ForgeKind)
         forge.is_on_target(&ProjectRef { target_branch: "unknown".into(), ..project.clone() }, &tested.head().await).await.err(),
     ];
     assert!(errors.iter().all(|error| matches!(error, Some(ForgeError::NotFound { .. }))), "{errors:?}");
+}
+
+async fn a_trial_passes_and_leaves_nothing_behind(kind: ForgeKind) {
+    let tested = Tested::new(kind).await;
+    tested.pass_pipelines();
+    let handlers = Handlers::new(&tested).await;
+    let branches = async || tested.git(&["for-each-ref", "refs/heads"]).await;
+    let before = branches().await;
+    let rehearsal = handlers.order("trial", json!({ "partition": "default", "dry_run": true })).await;
+    assert_eq!((&rehearsal["outcome"], &rehearsal["after"]["project"]), (&json!("dry_run"), &json!(tested.project.path)));
+    assert_eq!(tested.git(&["rev-list", "--all", "--not", "main"]).await, "");
+
+    let checks = handlers.trial().await;
+    assert!(checks.iter().all(|check| check["ok"] == true), "{checks:#?}");
+    let names: Vec<&str> = checks.iter().filter_map(|check| check["name"].as_str()?.strip_prefix("trial.")).collect();
+    assert_eq!(names, ["commit_and_open", "read_files", "repeat", "close", "clean_up", "merge", "find_merge", "clean_up"]);
+    assert_eq!(branches().await, before);
+    assert_eq!(tested.forge.open_with_prefix(&tested.project, "").await, Ok(vec![]));
 }

@@ -1,7 +1,8 @@
-//! Muster on a real Gitea and a real MySQL: `make test-gitea`.
+//! Muster on a real Gitea and a real MySQL: `make test-gitea`. The tests of the stand-in for GitHub share this binary: `make test-github`.
 
 mod contract;
 mod gateway;
+mod github;
 mod held_push;
 mod journeys;
 mod killed;

@@ -34,7 +34,7 @@ pub async fn until(what: &str, mut look: impl AsyncFnMut() -> bool) {
     }
 }
 
-fn stop_at() -> Instant {
+pub fn stop_at() -> Instant {
     Instant::now() + LIMIT
 }
 

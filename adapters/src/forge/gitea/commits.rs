@@ -7,9 +7,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
-use super::repository::{Repository, encoded_path, write_error};
+use super::repository::{Repository, write_error};
 use crate::forge::git::adopt;
 use crate::forge::http::client::is_timeout;
+use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
 use crate::forge::{Answer, CommitAnswer, CommitPlan, FileAction, ForgeError};
 

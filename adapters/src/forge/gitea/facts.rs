@@ -10,7 +10,8 @@ use time::format_description::well_known::Rfc3339;
 
 use super::repository::{Repository, parsed};
 use super::wire::{Branch, FAST_FORWARD_ONLY, Pull, User};
-use crate::forge::{Answer, Approvals, Hold, Mergeability, MrFacts, MrState, PipelineState};
+use crate::forge::own_merge::held;
+use crate::forge::{Answer, Approvals, Mergeability, MrFacts, MrState, PipelineState};
 
 #[derive(Deserialize)]
 struct Event {
@@ -140,8 +141,4 @@ impl Repository<'_> {
         let last: BTreeMap<String, Review> = verdicts.filter_map(|review| Some((review.user.clone()?.login, review))).collect();
         Ok(last.into_values().filter(|review| review.official && !review.dismissed).map(|review| review.state).collect())
     }
-}
-
-fn held(word: &str, awaited: &str, lacks_approval: bool) -> Mergeability {
-    Mergeability::Held(Hold { word: word.to_owned(), awaited: Some(awaited.to_owned()), lacks_approval })
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::repository::{Repository, parsed};
 use super::wire;
-use crate::forge::git::{self, Commit, Git};
-use crate::forge::{Answer, Carried, Containment, ExistingFile, PathQuery};
+use crate::forge::git::{Commit, Git};
+use crate::forge::{Answer, ExistingFile, PathQuery};
 
 /// Without these parameters Gitea computes the diff of each commit, and checks its signature.
 const BRIEF: &str = "stat=false&verification=false";
@@ -39,14 +39,6 @@ impl Git for Repository<'_> {
 }
 
 impl Repository<'_> {
-    pub async fn target_contains(&self, carried: &Carried) -> Answer<Containment> {
-        match (git::target_contains(self, carried).await?, carried.landed_as.first()) {
-            // A squash by a person can lose our trailer. Then the content of the commit that Gitea names decides.
-            (Containment::No, Some(named)) if self.reachable(named).await?.is_some() => git::judged(self, carried, named).await,
-            (found, _) => Ok(found),
-        }
-    }
-
     pub async fn is_on_target(&self, id: &str) -> Answer<bool> {
         let head = self.target().await?.commit.id;
         if head == id {

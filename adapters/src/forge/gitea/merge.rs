@@ -3,25 +3,9 @@
 use serde_json::json;
 
 use super::repository::{Repository, write_error};
-use crate::forge::{Answer, ArmAnswer, ForgeError, MergeAnswer, Mergeability, MrFacts, MrState};
+use crate::forge::{Answer, ForgeError, MergeAnswer};
 
 pub(super) const NO_MERGE_STYLE: &str = "The repository allows no merge style; allow one in its settings, under \"Pull Requests\"";
-
-/// Muster checks the statuses itself, because Gitea merges a red commit if the branch has lost its protection.
-pub(super) fn readiness(facts: &MrFacts, target_branch: &str, head_sha: &str) -> ArmAnswer {
-    match (facts.state, &facts.head_sha) {
-        (MrState::Merged, _) => ArmAnswer::Merged,
-        (MrState::Closed | MrState::Locked, _) => ArmAnswer::Closed,
-        (MrState::Unknown, _) | (_, None) => ArmAnswer::NotYet { reason: "Gitea does not show the state of the pull request".to_owned() },
-        _ if facts.target_branch != target_branch => {
-            ArmAnswer::Never { reason: format!("its target branch is {} instead of {target_branch}", facts.target_branch) }
-        }
-        (_, Some(head)) if head != head_sha => ArmAnswer::ForeignHead { head_sha: head.clone() },
-        _ if !facts.is_due_to_merge() => ArmAnswer::Waits,
-        _ if facts.mergeability == Mergeability::Ready => ArmAnswer::Ready,
-        _ => ArmAnswer::NotYet { reason: "Gitea checks the pull request for conflicts".to_owned() },
-    }
-}
 
 impl Repository<'_> {
     pub async fn merge(&self, number: u64, head_sha: &str, message: &str) -> Answer<MergeAnswer> {

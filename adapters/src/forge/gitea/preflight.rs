@@ -6,6 +6,7 @@ use super::merge::NO_MERGE_STYLE;
 use super::repository::Repository;
 use super::wire::FAST_FORWARD_ONLY;
 use crate::forge::http::reply::Reply;
+use crate::forge::own_merge::found;
 use crate::forge::{Answer, ForgeError, Preflight};
 
 impl Repository<'_> {
@@ -59,8 +60,4 @@ fn is_forbidden(answer: Answer<Reply>) -> Answer<bool> {
         Err(ForgeError::Unauthorized { .. }) => Ok(true),
         answer => answer.map(|_| false),
     }
-}
-
-fn found(checks: impl IntoIterator<Item = (bool, String)>) -> Vec<String> {
-    checks.into_iter().filter_map(|(applies, sentence)| applies.then(|| sentence + ".")).collect()
 }

@@ -4,9 +4,9 @@ use std::convert::identity;
 
 use serde_json::json;
 
-use super::repository::{Repository, encoded_path, write_error};
+use super::repository::{Repository, write_error};
 use super::wire::Pull;
-use crate::forge::http::encoding::encoded;
+use crate::forge::http::encoding::{encoded, encoded_path};
 use crate::forge::{Answer, ForgeError, MergeRequestPlan, MergeRequestRef, OpenMergeRequest};
 
 impl Repository<'_> {

@@ -1,38 +1,18 @@
 //! One repository on Gitea: its name, its settings, and the reads below its route.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::Gitea;
 use super::wire::{Branch, Settings};
-use crate::forge::http::encoding::encoded;
+use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
 use crate::forge::{Answer, ForgeError, ProjectRef};
 
-/// How long the name and settings of a repository are used without a new read.
-const REMEMBERED_FOR: Duration = Duration::from_secs(10);
 /// Most pages of one list.
 const PAGES_MAX: usize = 200;
-
-type ByProject = BTreeMap<(String, Option<u64>), (Instant, Arc<Settings>)>;
-
-/// The settings that were read last.
-#[derive(Default)]
-pub(super) struct Remembered(Mutex<ByProject>);
-
-impl Remembered {
-    fn all(&self) -> MutexGuard<'_, ByProject> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub fn forget(&self) {
-        self.all().clear();
-    }
-}
 
 pub(super) struct Repository<'g> {
     pub gitea: &'g Gitea,
@@ -42,16 +22,7 @@ pub(super) struct Repository<'g> {
 
 impl Gitea {
     pub(super) async fn repository<'g>(&'g self, project: &'g ProjectRef) -> Answer<Repository<'g>> {
-        let key = (project.path.clone(), project.id);
-        let known = self.repositories.all().get(&key).filter(|(read_at, _)| read_at.elapsed() < REMEMBERED_FOR).cloned();
-        let settings = match known {
-            Some((_, settings)) => settings,
-            None => {
-                let settings = Arc::new(self.settings(project).await?);
-                self.repositories.all().insert(key, (Instant::now(), settings.clone()));
-                settings
-            }
-        };
+        let settings = self.repositories.get_or_read(project, self.settings(project)).await?;
         Ok(Repository { gitea: self, settings, target_branch: &project.target_branch })
     }
 
@@ -158,9 +129,4 @@ pub(super) fn write_error(reply: &Reply) -> ForgeError {
         423 => ForgeError::Refused { detail: reply.text() },
         _ => reply.unexpected(),
     }
-}
-
-/// Slashes stay, because some proxies refuse or decode `%2F`.
-pub(super) fn encoded_path(path: &str) -> String {
-    path.split('/').map(encoded).collect::<Vec<_>>().join("/")
 }

@@ -7,8 +7,9 @@ use base64::engine::general_purpose::STANDARD;
 use futures_util::future::try_join_all;
 use serde::Deserialize;
 
-use super::repository::{Repository, encoded_path};
+use super::repository::Repository;
 use crate::forge::git::file_content;
+use crate::forge::http::encoding::encoded_path;
 use crate::forge::{Answer, Depth, EDITED_BYTES_MAX, ExistingFile, FileContent, FolderEntry, Kind, PathQuery};
 
 const CALLS_AT_ONCE: usize = 4;

@@ -3,28 +3,21 @@
 //! The signature is the HMAC-SHA256 of the body, in hex. It covers no time and no header, so a recorded delivery stays valid.
 //! That is safe, because a delivery only makes Muster look at a batch.
 
-use hmac::{Hmac, KeyInit, Mac};
 use reqwest::header::HeaderMap;
 use serde_json::Value;
-use sha2::Sha256;
 use shared::ids::{BRANCH_ROOT, ClaimToken};
-use subtle::{Choice, ConstantTimeEq};
 
 use crate::config::Secret;
 use crate::forge::trailer::token_of;
-use crate::forge::webhook::{BatchName, Event, Ignored, only};
+use crate::forge::webhook::{BatchName, Event, Ignored, is_hmac_of, only};
 
 pub const NOT_AUTHENTIC: &str = "the delivery has no valid signature in X-Gitea-Signature or X-Forgejo-Signature; set the same secret in \
     Gitea's webhook and in Muster's WEBHOOK_TOKEN, and choose the content type application/json. For GitLab, set FORGE=gitlab";
 const SIGNATURE_HEADERS: [&str; 2] = ["x-gitea-signature", "x-forgejo-signature"];
 const EVENT_HEADERS: [&str; 2] = ["x-gitea-event", "x-forgejo-event"];
 
-/// Whether one of the secrets made the signature. All are compared in constant time, so the duration shows only their number.
 pub fn is_signed(headers: &HeaderMap, body: &[u8], secrets: &[Secret]) -> bool {
-    let Some(given) = first_of(headers, SIGNATURE_HEADERS).and_then(|text| hex::decode(text).ok()) else { return false };
-    let keys = secrets.iter().filter_map(|secret| Hmac::<Sha256>::new_from_slice(secret.expose().as_bytes()).ok());
-    let matches = keys.map(|key| key.chain_update(body).finalize().into_bytes()[..].ct_eq(&given));
-    matches.fold(Choice::from(0), |any, one| any | one).into()
+    first_of(headers, SIGNATURE_HEADERS).is_some_and(|given| is_hmac_of(given, body, secrets))
 }
 
 pub fn read(headers: &HeaderMap, body: &[u8]) -> Result<Event, Ignored> {

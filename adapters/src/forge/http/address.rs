@@ -9,6 +9,8 @@ pub enum BadForgeOptions {
     BaseUrl { given: String },
     #[error("the token is empty or has characters that cannot stand in a header; copy it from the forge again")]
     Token,
+    #[error("the App's private key is not an RSA key in PEM; give the content of the file that GitHub made")]
+    AppKey,
 }
 
 pub(crate) fn base_url(given: &str, api_root: &str) -> Result<Url, BadForgeOptions> {

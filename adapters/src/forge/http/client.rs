@@ -1,12 +1,13 @@
 //! One HTTP call to the forge: its limits, its secret, and the answers that mean the same for every call.
 
 mod contents;
+pub(crate) mod exchange;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderValue, LINK, LOCATION};
+use reqwest::header::{CONTENT_TYPE, HeaderMap, LINK, LOCATION};
 use reqwest::{Method, Response, Url};
 use serde::Serialize;
 use tokio::sync::OnceCell;
@@ -37,7 +38,8 @@ pub(crate) struct Client {
     /// Ends with a slash.
     base: Url,
     api: Api,
-    token: HeaderValue,
+    /// The token's header; empty if each call brings its own.
+    signature: HeaderMap,
     connect_timeout: Duration,
     call_timeout: Duration,
     calls: AtomicU64,
@@ -47,19 +49,20 @@ pub(crate) struct Client {
 
 impl Client {
     pub fn new(api: Api, options: ForgeOptions) -> Result<Self, BadForgeOptions> {
+        let mut client = Self::without_token(api, &options)?;
+        client.signature.insert(api.token_header, api.token_value(&options.token)?);
+        Ok(client)
+    }
+
+    /// For [`exchange`](Self::exchange) only.
+    pub fn without_token(api: Api, options: &ForgeOptions) -> Result<Self, BadForgeOptions> {
         let base = base_url(&options.base_url, api.root)?;
-        let mut token = HeaderValue::from_str(&format!("{}{}", api.token_prefix, options.token)).map_err(|_| BadForgeOptions::Token)?;
-        if options.token.is_empty() {
-            return Err(BadForgeOptions::Token);
-        }
-        // Keeps the token out of every debug text.
-        token.set_sensitive(true);
-        let ForgeOptions { connect_timeout, call_timeout, .. } = options;
+        let ForgeOptions { connect_timeout, call_timeout, .. } = *options;
         Ok(Self {
             http: OnceCell::new(),
             base,
             api,
-            token,
+            signature: HeaderMap::new(),
             connect_timeout,
             call_timeout,
             calls: AtomicU64::new(0),
@@ -141,12 +144,24 @@ impl Client {
     /// `route` is relative to the API's root, except `graphql`, which has no version.
     async fn send(&self, call: &'static str, method: Method, route: &str, body: Option<Vec<u8>>) -> Result<Response, ForgeError> {
         let prefix = if route == "graphql" { "api" } else { self.api.root };
-        let url = self.base.join(&format!("{prefix}/{route}")).map_err(|error| ForgeError::Unexpected {
+        self.send_to(call, method, &format!("{prefix}/{route}"), self.signature.clone(), body).await
+    }
+
+    /// `path` is relative to the forge's address.
+    async fn send_to(
+        &self,
+        call: &'static str,
+        method: Method,
+        path: &str,
+        headers: HeaderMap,
+        body: Option<Vec<u8>>,
+    ) -> Result<Response, ForgeError> {
+        let url = self.base.join(path).map_err(|error| ForgeError::Unexpected {
             call,
             status: 0,
             detail: format!("its URL is not valid: {error}"),
         })?;
-        let mut request = self.http(call).await?.request(method, url).header(self.api.token_header, self.token.clone());
+        let mut request = self.http(call).await?.request(method, url).headers(headers);
         if let Some(body) = body {
             request = request.header(CONTENT_TYPE, "application/json").body(body);
         }
@@ -169,14 +184,20 @@ impl Client {
 }
 
 async fn take_body(call: &'static str, needs: &'static str, limit: Duration, mut response: Response) -> Result<Taken, ForgeError> {
+    let Some(body) = body_of(limit, &mut response).await? else { return Ok(Taken::TooLarge) };
+    judge(call, needs, response.status().as_u16(), response.headers(), body).map(Taken::Whole)
+}
+
+/// `None`: it exceeds [`BODY_LIMIT`].
+async fn body_of(limit: Duration, response: &mut Response) -> Result<Option<Vec<u8>>, ForgeError> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(|error| lost(limit, error))? {
         if body.len() + chunk.len() > BODY_LIMIT {
-            return Ok(Taken::TooLarge);
+            return Ok(None);
         }
         body.extend_from_slice(&chunk);
     }
-    judge(call, needs, response.status().as_u16(), response.headers(), body).map(Taken::Whole)
+    Ok(Some(body))
 }
 
 /// Interprets the answers that mean the same for every call.
@@ -235,7 +256,7 @@ fn chain(error: reqwest::Error) -> String {
     text
 }
 
-fn too_large(call: &'static str) -> ForgeError {
+pub(crate) fn too_large(call: &'static str) -> ForgeError {
     ForgeError::Unexpected { call, status: 200, detail: format!("its body exceeds {BODY_LIMIT} bytes") }
 }
 

@@ -5,10 +5,13 @@ mod circuit;
 pub(crate) mod client;
 pub(crate) mod encoding;
 pub(crate) mod probe;
-mod rate_limit;
+pub(crate) mod rate_limit;
 pub(crate) mod reply;
 
 use std::time::Duration;
+
+use address::BadForgeOptions;
+use reqwest::header::HeaderValue;
 
 /// Address, token and time limits of a forge.
 pub struct ForgeOptions {
@@ -29,4 +32,14 @@ pub(crate) struct Api {
     pub token_prefix: &'static str,
     /// The rights that the token needs, as a sentence.
     pub token_needs: &'static str,
+}
+
+impl Api {
+    /// The value of the token's header. No debug text shows it.
+    pub fn token_value(&self, token: &str) -> Result<HeaderValue, BadForgeOptions> {
+        let value = HeaderValue::from_str(&format!("{}{token}", self.token_prefix)).ok().filter(|_| !token.is_empty());
+        let mut value = value.ok_or(BadForgeOptions::Token)?;
+        value.set_sensitive(true);
+        Ok(value)
+    }
 }

@@ -91,6 +91,7 @@ async fn only_a_body_signed_with_one_of_the_secrets_is_accepted() {
 async fn a_delivery_of_the_other_forge_is_refused() {
     assert_eq!(from_gitea(sample("merge-request")).await, (401, None));
     assert_eq!(received(ForgeKind::GitLab, &[SECRET], sample("gitea-status")).await, (401, None));
+    assert_eq!(received(ForgeKind::GitHub, &[SECRET], sample("merge-request")).await, (401, None));
 }
 
 #[tokio::test]

@@ -8,6 +8,7 @@ use adapters::forge::{
     MergeRequestPlan, MrFacts, MrState, ProjectRef,
 };
 use local::gitea::{Repository, Status, User};
+use local::github;
 use local::gitlab::{Options, PipelinePlan, PipelineStatus, StandIn};
 use muster_tests::deadline::{DEADLINE, until};
 use serde_json::{Value, json};
@@ -17,6 +18,7 @@ use tempfile::TempDir;
 enum Server {
     GitLab { stand_in: StandIn, _folder: TempDir },
     Gitea(Repository),
+    GitHub(github::StandIn),
 }
 
 pub struct Tested {
@@ -54,6 +56,11 @@ impl Tested {
             let project = project(repository.project(), repository.id());
             return Self { forge: AnyForge::Gitea(client), project, server: Server::Gitea(repository) };
         }
+        if kind == ForgeKind::GitHub {
+            let stand_in = github::StandIn::start().await.expect("the stand-in starts");
+            let forge = AnyForge::new(kind, options(stand_in.url(), github::TOKEN)).expect("a client");
+            return Self { forge, project: project(github::PROJECT, github::PROJECT_ID), server: Server::GitHub(stand_in) };
+        }
         let folder = tempfile::tempdir().expect("a folder");
         let stand_in = StandIn::start(Options {
             repository: folder.path().join("access.git"),
@@ -75,6 +82,18 @@ impl Tested {
         repository
     }
 
+    pub async fn github(&self) -> tokio::sync::MutexGuard<'_, github::World> {
+        let Server::GitHub(stand_in) = &self.server else { panic!("this is not GitHub") };
+        stand_in.world().await
+    }
+
+    /// Only GitLab requires a pipeline on every branch.
+    pub fn pass_pipelines(&self) {
+        if let Server::GitLab { stand_in, .. } = &self.server {
+            stand_in.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+        }
+    }
+
     pub async fn call_gitea(&self, user: User, method: &str, route: &str, body: Value) -> Value {
         self.gitea().call(user, method, route, body).await.and_then(|answer| answer.ok()).expect("Gitea accepts the call")
     }
@@ -83,6 +102,7 @@ impl Tested {
         match &self.server {
             Server::GitLab { stand_in, .. } => stand_in.git(args),
             Server::Gitea(repository) => repository.git(args).await,
+            Server::GitHub(_) => self.github().await.git(args).await,
         }
         .expect("git answers")
     }
@@ -92,6 +112,7 @@ impl Tested {
         match &self.server {
             Server::GitLab { stand_in, .. } => stand_in.push_as(User::Person.name(), branch, files, "By hand").await,
             Server::Gitea(repository) => repository.push(branch, "By hand", files).await,
+            Server::GitHub(_) => self.github().await.push(branch, files).await,
         }
         .expect("the push works")
     }
@@ -99,7 +120,7 @@ impl Tested {
     /// A person moves the target branch to `commit`.
     pub async fn force_push(&self, commit: &str) {
         match &self.server {
-            Server::GitLab { .. } => drop(self.git(&["update-ref", "refs/heads/main", commit]).await),
+            Server::GitLab { .. } | Server::GitHub(_) => drop(self.git(&["update-ref", "refs/heads/main", commit]).await),
             Server::Gitea(repository) => repository.force_push(commit).await.expect("the push works"),
         }
     }
@@ -107,6 +128,7 @@ impl Tested {
     pub async fn close_by_hand(&self, proposal: &Proposal) {
         match &self.server {
             Server::GitLab { stand_in, .. } => stand_in.close_as(proposal.iid, User::Person.name()).await.expect("it closes"),
+            Server::GitHub(_) => self.github().await.pulls[proposal.iid as usize - 1].closed_by = Some(github::PERSON.into()),
             Server::Gitea(_) => {
                 drop(self.call_gitea(User::Person, "PATCH", &format!("/pulls/{}", proposal.iid), json!({ "state": "closed" })).await)
             }
@@ -116,6 +138,7 @@ impl Tested {
     pub async fn delete_by_hand(&self, branch: &str) {
         match &self.server {
             Server::GitLab { stand_in, .. } => stand_in.delete_branch_as(branch, User::Person.name()).await.expect("it is deleted"),
+            Server::GitHub(_) => self.github().await.delete_branch(branch, github::PERSON).await.expect("it is deleted"),
             Server::Gitea(_) => drop(self.call_gitea(User::Person, "DELETE", &format!("/branches/{branch}"), Value::Null).await),
         }
     }
@@ -126,6 +149,9 @@ impl Tested {
             if passes { (PipelineStatus::Success, Status::Success) } else { (PipelineStatus::Failed, Status::Failure) };
         match &self.server {
             Server::Gitea(repository) => repository.post_status(commit, on_gitea).await.expect("a status"),
+            Server::GitHub(_) => {
+                self.github().await.report(commit, Some(if passes { "SUCCESS" } else { "FAILURE" }));
+            }
             Server::GitLab { stand_in, .. } if self.head().await == commit => {
                 stand_in.add_branch_pipeline("main", on_gitlab).await.expect("a pipeline");
             }

@@ -1,5 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
+use reqwest::header::HeaderValue;
+
 use super::*;
 
 fn judged(status: u16, body: &str) -> Result<Reply, ForgeError> {

@@ -1,0 +1,220 @@
+//! GitHub and GitHub Enterprise Server. Git's objects, rules and jobs go over REST; repositories, pull requests and checks over GraphQL.
+//!
+//! Only this module and its children contain GitHub's status codes, field names and error texts. Muster never sets GitHub's auto-merge,
+//! because that also merges a commit that another writer pushes later.
+
+mod address;
+mod calls;
+mod checks;
+mod commits;
+mod facts;
+mod files;
+mod history;
+mod jobs;
+mod limits;
+mod merge;
+mod preflight;
+mod pulls;
+mod repository;
+mod rules;
+mod sign_in;
+pub(super) mod webhook;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Instant;
+
+use super::git::{self, Git};
+use super::http::Api;
+use super::http::client::Client;
+use super::own_merge::readiness;
+use super::remembered::Remembered;
+use super::{
+    Answer, ArmAnswer, BadForgeOptions, CallProbe, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features,
+    FileContent, FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef,
+    MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
+};
+use sign_in::{App, SignIn};
+
+const API: Api = Api {
+    root: "api/v3",
+    token_header: "authorization",
+    token_prefix: "Bearer ",
+    token_needs: "FORGE_TOKEN must be the private key of the App in FORGE_APP_ID, with the permissions that docs/GITHUB.md lists, or a \
+                  valid token with the scope `repo` of a user with write access",
+};
+
+/// GitHub, or one Enterprise Server. All its calls share one pool of connections.
+pub struct GitHub {
+    client: Client,
+    roots: address::Roots,
+    sign_in: SignIn,
+    limits: limits::Limits,
+    repositories: Remembered<repository::Settings>,
+}
+
+impl GitHub {
+    /// Signs in with a personal token. Makes no call, so that a function can start while GitHub is down.
+    ///
+    /// # Errors
+    /// The address is not an `http` or `https` URL, or the token cannot stand in a header.
+    pub fn new(options: ForgeOptions) -> Result<Self, BadForgeOptions> {
+        Self::with(SignIn::Personal(API.token_value(&options.token)?), options)
+    }
+
+    /// Signs in as an App, whose private key is the token of `options`. Makes no call.
+    ///
+    /// # Errors
+    /// The address is not an `http` or `https` URL, or the key cannot be read.
+    pub fn of_app(app_id: &str, options: ForgeOptions) -> Result<Self, BadForgeOptions> {
+        Self::with(SignIn::App(Box::new(App::new(app_id, &options.token)?)), options)
+    }
+
+    fn with(sign_in: SignIn, options: ForgeOptions) -> Result<Self, BadForgeOptions> {
+        let (base_url, roots) = address::of_api(&options.base_url)?;
+        let client = Client::without_token(API, &ForgeOptions { base_url, ..options })?;
+        Ok(Self { client, roots, sign_in, limits: limits::Limits::default(), repositories: Remembered::default() })
+    }
+
+    /// The same, with a probe that watches each call.
+    #[must_use]
+    pub fn probed(mut self, probe: Arc<dyn CallProbe>) -> Self {
+        self.client.probe = Some(probe);
+        self
+    }
+
+    /// How many calls were sent to GitHub so far, lost ones included.
+    pub fn calls(&self) -> u64 {
+        self.client.calls()
+    }
+}
+
+impl fmt::Debug for GitHub {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("GitHub").field("base", &self.client.base()).finish_non_exhaustive()
+    }
+}
+
+impl Forge for GitHub {
+    fn features(&self) -> Features {
+        Features {
+            words: ForgeWords::GITHUB,
+            has_auto_merge: false,
+            skip_marks: &["[no ci]", "[skip actions]", "[actions skip]", "skip-checks"],
+            // GitHub's limit is 65,536 characters.
+            description_bytes_max: 58_000,
+            has_hourly_budget: true,
+        }
+    }
+
+    fn place(&self) -> &str {
+        self.client.base()
+    }
+
+    fn condition(&self) -> ForgeCondition {
+        let now = Instant::now();
+        ForgeCondition { budget: self.limits.tightest(now), ..self.client.circuit.condition(now) }
+    }
+
+    fn heed(&self, condition: &ForgeCondition) {
+        self.client.circuit.heed(Instant::now(), condition);
+    }
+
+    async fn target_head(&self, project: &ProjectRef) -> Answer<String> {
+        self.repository(project).await?.target_head().await
+    }
+
+    async fn existing_paths(&self, project: &ProjectRef, commit: &str, paths: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+        self.repository(project).await?.existing_paths(commit, paths).await
+    }
+
+    async fn list_folder(&self, project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> Answer<Vec<FolderEntry>> {
+        self.repository(project).await?.list_folder(commit, folder, depth).await
+    }
+
+    async fn read_file(&self, project: &ProjectRef, _: &str, _: &str, blob_id: &str) -> Answer<FileContent> {
+        git::file_content(self.repository(project).await?.blob(blob_id).await?, blob_id)
+    }
+
+    async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> Answer<CommitAnswer> {
+        self.repository(project).await?.ensure_commit(plan).await
+    }
+
+    async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> Answer<MergeRequestRef> {
+        self.repository(project).await?.ensure_pull(plan).await
+    }
+
+    async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, _: &str) -> Answer<ArmAnswer> {
+        let facts = self.repository(project).await?.facts(iid).await?;
+        Ok(readiness(self.words(), &facts, &project.target_branch, head_sha))
+    }
+
+    async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> Answer<MergeAnswer> {
+        self.repository(project).await?.merge(iid, head_sha, merge_message).await
+    }
+
+    async fn disarm(&self, project: &ProjectRef, iid: u64) -> Answer<MrFacts> {
+        let repository = self.repository(project).await?;
+        repository.disarm(&repository.pull(iid).await?).await?;
+        repository.facts(iid).await
+    }
+
+    async fn withdraw(&self, project: &ProjectRef, iid: u64) -> Answer<MrFacts> {
+        let repository = self.repository(project).await?;
+        repository.withdraw(&repository.pull(iid).await?).await?;
+        repository.facts(iid).await
+    }
+
+    async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> Answer<Option<MrFacts>> {
+        let repository = self.repository(project).await?;
+        let number = match iid {
+            Some(iid) => Some(iid),
+            None => repository.pull_of(branch).await?.map(|pull| pull.iid),
+        };
+        let Some(number) = number else { return Ok(None) };
+        let Some(pull) = repository.find_pull(number).await? else { return Ok(None) };
+        repository.facts_of(pull).await.map(Some)
+    }
+
+    async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Answer<Containment> {
+        git::target_contains_or_names(&self.repository(project).await?, carried).await
+    }
+
+    async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> Answer<bool> {
+        self.repository(project).await?.is_on_target(commit).await
+    }
+
+    async fn target_health(&self, project: &ProjectRef, commit: &str) -> Answer<TargetHealth> {
+        self.repository(project).await?.target_health(commit).await
+    }
+
+    async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> Answer<JobFailure> {
+        let Some(head) = &facts.head_sha else { return Ok(JobFailure::Running) };
+        self.repository(project).await?.job_failure(head).await
+    }
+
+    async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> Answer<Rerun> {
+        let Some(head) = &facts.head_sha else { return Ok(Rerun::Impossible) };
+        self.repository(project).await?.run_again(head).await
+    }
+
+    async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> Answer<Vec<OpenMergeRequest>> {
+        self.repository(project).await?.open_with_prefix(prefix).await
+    }
+
+    async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> Answer<()> {
+        self.repository(project).await?.delete_branch(branch).await
+    }
+
+    async fn preflight(&self, project: &ProjectRef) -> Answer<Preflight> {
+        self.repositories.forget();
+        // A token keeps the permissions that the App had when it was made.
+        self.forget_token(project).await;
+        self.repository(project).await?.preflight().await
+    }
+
+    async fn token_term(&self) -> Answer<TokenTerm> {
+        self.term().await
+    }
+}

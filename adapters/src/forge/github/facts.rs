@@ -1,0 +1,198 @@
+//! Reads the state of one pull request.
+
+use reqwest::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::calls::{Page, says};
+use super::repository::Repository;
+use super::rules::Rules;
+use crate::forge::own_merge::held;
+use crate::forge::{Answer, Approvals, Mergeability, MrFacts, MrState, PipelineState};
+
+const PULL: &str = "query Pull($owner: String!, $name: String!, $number: Int!) { repository(owner: $owner, name: $name) { \
+    pullRequest(number: $number) { id number url state isDraft headRefName headRefOid baseRefName author { login } \
+    mergeable mergeStateStatus reviewDecision isMergeQueueEnabled isInMergeQueue autoMergeRequest { enabledAt } mergeCommit { oid } \
+    reviews: latestOpinionatedReviews(first: 100, writersOnly: true) { nodes { state } } \
+    closes: timelineItems(last: 1, itemTypes: [CLOSED_EVENT]) { nodes { ... on ClosedEvent { actor { login } } } } \
+    removals: timelineItems(last: 1, itemTypes: [REMOVED_FROM_MERGE_QUEUE_EVENT]) { \
+    nodes { ... on RemovedFromMergeQueueEvent { actor { login } reason } } } } } }";
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Pull {
+    pub id: String,
+    number: u64,
+    url: String,
+    state: String,
+    is_draft: bool,
+    head_ref_name: String,
+    pub head_ref_oid: String,
+    pub base_ref_name: String,
+    author: Option<Actor>,
+    mergeable: String,
+    merge_state_status: String,
+    review_decision: Option<String>,
+    pub is_merge_queue_enabled: bool,
+    pub is_in_merge_queue: bool,
+    pub auto_merge_request: Option<Value>,
+    merge_commit: Option<MergeCommit>,
+    reviews: Option<Page<Review>>,
+    closes: Page<Event>,
+    removals: Page<Event>,
+}
+
+#[derive(PartialEq, Deserialize)]
+struct Actor {
+    login: String,
+}
+
+#[derive(Deserialize)]
+struct MergeCommit {
+    oid: String,
+}
+
+#[derive(Deserialize)]
+struct Review {
+    state: String,
+}
+
+#[derive(Deserialize)]
+struct Event {
+    actor: Option<Actor>,
+    reason: Option<String>,
+}
+
+/// What the merge queue has done with an open pull request.
+#[derive(Clone, Copy, PartialEq)]
+enum Queue {
+    /// It was never in the queue, or Muster took it out.
+    Outside,
+    Inside,
+    RemovedByPerson,
+    Dropped,
+}
+
+impl Pull {
+    pub fn state(&self) -> MrState {
+        match self.state.as_str() {
+            "OPEN" => MrState::Opened,
+            "MERGED" => MrState::Merged,
+            "CLOSED" => MrState::Closed,
+            _ => MrState::Unknown,
+        }
+    }
+
+    /// Muster is the author of its pull requests. So it need not know its own login.
+    fn is_by_us(&self, event: &Event) -> bool {
+        event.actor.is_some() && event.actor == self.author
+    }
+
+    fn queue(&self) -> Queue {
+        let has_reason = |event: &Event, word: &str| event.reason.as_deref().is_some_and(|reason| says(reason, &[word]));
+        match self.removals.nodes.last() {
+            _ if self.state() != MrState::Opened => Queue::Outside,
+            _ if self.is_in_merge_queue => Queue::Inside,
+            None => Queue::Outside,
+            Some(removal) if has_reason(removal, "merged") => Queue::Inside,
+            Some(removal) if !has_reason(removal, "manual") => Queue::Dropped,
+            Some(removal) if self.is_by_us(removal) => Queue::Outside,
+            Some(_) => Queue::RemovedByPerson,
+        }
+    }
+
+    fn mergeability(&self, rules: &Rules, pipeline: PipelineState) -> (Mergeability, Option<Approvals>) {
+        let reviews = |state: &str| self.reviews.iter().flat_map(|page| &page.nodes).filter(|review| review.state == state).count() as u64;
+        let (given, decision, status) = (reviews("APPROVED"), self.review_decision.as_deref(), self.merge_state_status.as_str());
+        let mergeability = match self.queue() {
+            _ if self.state() != MrState::Opened => Mergeability::Waiting,
+            Queue::Inside | Queue::Dropped => Mergeability::Waiting,
+            Queue::RemovedByPerson => held("dequeued", "a person adds it to the merge queue again", false),
+            // Without names, one quick check could pass before the others have begun.
+            _ if rules.checks.is_empty() => {
+                held("no required checks", "an administrator names the required checks of the target branch", false)
+            }
+            _ if self.is_draft => held("draft", "a person marks it as ready: it is a draft", false),
+            _ if self.mergeable == "CONFLICTING" || status == "DIRTY" => Mergeability::Conflict,
+            _ if status == "BEHIND" && !self.is_merge_queue_enabled => Mergeability::NeedsRebase,
+            _ if reviews("CHANGES_REQUESTED") > 0 => held("requested changes", "a reviewer withdraws the request for changes", false),
+            // GitHub can leave out the decision if a ruleset requires the reviews.
+            _ if decision == Some("REVIEW_REQUIRED") || (decision.is_none() && given < rules.approvals) => {
+                let missing = vec![format!("{} of the reviewers of {}", rules.approvals.saturating_sub(given).max(1), self.base_ref_name)];
+                return (held("review required", "people approve it", true), Some(Approvals { given, missing }));
+            }
+            _ => match status {
+                "UNKNOWN" => Mergeability::Unchecked,
+                "CLEAN" | "HAS_HOOKS" | "UNSTABLE" => Mergeability::Ready,
+                // The queue checks the rules itself when it takes a pull request.
+                "BLOCKED" | "BEHIND" if self.is_merge_queue_enabled => Mergeability::Ready,
+                // Muster does not try the merge, because its user may have the right to bypass the rule.
+                "BLOCKED" if pipeline == PipelineState::Passed => {
+                    held("blocked", "people meet the rule of the target branch that the pull request's page names", false)
+                }
+                _ => Mergeability::Waiting,
+            },
+        };
+        (mergeability, None)
+    }
+}
+
+impl Repository<'_> {
+    /// `None`: the repository is visible, and has no such pull request.
+    pub async fn find_pull(&self, number: u64) -> Answer<Option<Pull>> {
+        self.query("read the pull request", PULL, json!({ "number": number })).await?.absent_at(2).take("/repository/pullRequest")
+    }
+
+    pub async fn pull(&self, number: u64) -> Answer<Pull> {
+        self.find_pull(number).await?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))
+    }
+
+    pub async fn facts(&self, number: u64) -> Answer<MrFacts> {
+        self.facts_of(self.pull(number).await?).await
+    }
+
+    pub async fn facts_of(&self, pull: Pull) -> Answer<MrFacts> {
+        let rules = self.rules().await?;
+        let checks = self.checks(&pull.head_ref_oid, &rules.checks).await?;
+        let (state, queue) = (pull.state(), pull.queue());
+        let (mergeability, approvals) = pull.mergeability(&rules, checks.state());
+        if mergeability == Mergeability::Unchecked {
+            // GitHub documents that this read starts its check.
+            self.try_call("start the check for conflicts", Method::GET, &format!("pulls/{}", pull.number), None).await?;
+        }
+        let (pipeline, pipeline_note) = match queue {
+            Queue::Inside => (PipelineState::Underway, Some("it is in the merge queue".to_owned())),
+            Queue::Dropped => {
+                let reason = pull.removals.nodes.last().and_then(|removal| removal.reason.as_deref()).unwrap_or("no reason");
+                (PipelineState::FailedOnTrain, Some(format!("the merge queue removed it: {reason}")))
+            }
+            Queue::Outside | Queue::RemovedByPerson => (checks.state(), checks.note()),
+        };
+        let close = pull.closes.nodes.last().filter(|_| state == MrState::Closed);
+        Ok(MrFacts {
+            iid: pull.number,
+            // The timeline can show a close later than the state does. Until then it is unknown who closed it.
+            state: if state == MrState::Closed && close.is_none() { MrState::Locked } else { state },
+            // An entry of the queue is for one head, so it is no danger.
+            armed: state == MrState::Opened && pull.auto_merge_request.is_some() && !pull.is_in_merge_queue,
+            closed_by_us: close.is_some_and(|close| pull.is_by_us(close)),
+            closed_by: close.and_then(|close| close.actor.as_ref()).map(|actor| actor.login.clone()),
+            // A deleted branch looks like a close with a later click on "Delete branch". Both count as a close, so that a batch that a
+            // person has rejected never lands.
+            branch_deleted: false,
+            url: pull.url,
+            source_branch: pull.head_ref_name,
+            target_branch: pull.base_ref_name,
+            head_sha: Some(pull.head_ref_oid),
+            pipeline,
+            pipeline_id: None,
+            pipeline_url: checks.url(),
+            pipeline_note,
+            mergeability,
+            approvals,
+            merge_commit_sha: pull.merge_commit.filter(|_| state == MrState::Merged).map(|commit| commit.oid),
+            squash_commit_sha: None,
+            merge_error: None,
+        })
+    }
+}

@@ -1,0 +1,95 @@
+//! Reads commits.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+use super::repository::{Object, Repository};
+use crate::forge::git::{Commit, Git};
+use crate::forge::{Answer, ExistingFile, PathQuery};
+
+const PAGE_SIZE: usize = 100;
+
+#[derive(Deserialize)]
+pub(super) struct GitCommit {
+    sha: String,
+    message: String,
+    parents: Vec<Object>,
+    pub tree: Object,
+}
+
+#[derive(Deserialize)]
+struct Comparison {
+    status: String,
+    total_commits: usize,
+    /// The oldest first.
+    commits: Vec<Compared>,
+}
+
+#[derive(Deserialize)]
+struct Compared {
+    sha: String,
+    commit: Message,
+    parents: Vec<Object>,
+}
+
+#[derive(Deserialize)]
+struct Message {
+    message: String,
+}
+
+fn commit(id: String, message: String, parents: Vec<Object>) -> Commit {
+    Commit { id, message, parents: parents.into_iter().map(|parent| parent.sha).collect() }
+}
+
+impl Git for Repository<'_> {
+    async fn reachable(&self, id: &str) -> Answer<Option<Commit>> {
+        if self.is_on_target(id).await? { self.commit(id).await.map(Some) } else { Ok(None) }
+    }
+
+    /// GitHub lists the oldest commits first, so the pages are read backwards. A page is named `HEAD:NUMBER`.
+    async fn commits_since(&self, start: &str, page: Option<&str>) -> Answer<(Vec<Commit>, Option<String>)> {
+        let (head, number) = match page.and_then(|page| page.split_once(':')) {
+            Some((head, number)) => (head.to_owned(), number.parse().unwrap_or(1)),
+            None => (self.target_head().await?, 1_usize),
+        };
+        if head == start {
+            return Ok((Vec::new(), None));
+        }
+        let found: Comparison = self.get("list commits", &format!("compare/{start}...{head}?per_page={PAGE_SIZE}&page={number}")).await?;
+        if page.is_none() && found.total_commits > PAGE_SIZE {
+            return Ok((Vec::new(), Some(format!("{head}:{}", found.total_commits.div_ceil(PAGE_SIZE)))));
+        }
+        let commits = found.commits.into_iter().rev().map(|one| commit(one.sha, one.commit.message, one.parents)).collect();
+        Ok((commits, (number > 1).then(|| format!("{head}:{}", number - 1))))
+    }
+
+    async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+        self.files(commit, paths).await
+    }
+
+    /// GitHub's API never replaces our content by a pointer of Git LFS, so a blob with another id has other content.
+    async fn content(&self, _: &str, _: &str) -> Answer<Option<Vec<u8>>> {
+        Ok(None)
+    }
+}
+
+impl Repository<'_> {
+    pub async fn is_on_target(&self, id: &str) -> Answer<bool> {
+        let head = self.target_head().await?;
+        if head == id {
+            return Ok(true);
+        }
+        // In this direction the answer has no diff if the target contains the commit.
+        let found: Option<Comparison> = self.find("compare commits", &format!("compare/{head}...{id}?per_page=1")).await?;
+        Ok(found.is_some_and(|found| ["behind", "identical"].contains(&found.status.as_str())))
+    }
+
+    pub async fn git_commit(&self, id: &str) -> Answer<GitCommit> {
+        self.get("read a commit", &format!("git/commits/{id}")).await
+    }
+
+    pub async fn commit(&self, id: &str) -> Answer<Commit> {
+        self.git_commit(id).await.map(|found| commit(found.sha, found.message, found.parents))
+    }
+}

@@ -1,0 +1,117 @@
+//! Jobs of GitHub Actions: why they failed, a new run, and their cancellation. Statuses and the checks of other Apps cannot run again.
+
+use std::collections::BTreeSet;
+
+use serde::Deserialize;
+use serde_json::json;
+
+use super::calls::{PAGES_MAX, says, too_many_pages};
+use super::checks::{Check, Verdict};
+use super::repository::Repository;
+use crate::forge::{Answer, ForgeError, JobFailure, Rerun};
+
+const PAGE_SIZE: usize = 100;
+/// The step in which a runner prepares itself.
+const SET_UP: &str = "Set up job";
+
+#[derive(Deserialize)]
+struct Jobs {
+    jobs: Vec<Step>,
+}
+
+/// A job, or one of its steps.
+#[derive(Deserialize)]
+struct Step {
+    name: String,
+    conclusion: Option<String>,
+    run_attempt: Option<u64>,
+    #[serde(default)]
+    steps: Vec<Step>,
+}
+
+impl Step {
+    fn has_failed(&self) -> bool {
+        self.conclusion.as_deref() == Some("failure")
+    }
+}
+
+impl Repository<'_> {
+    /// The required checks that have ended without passing.
+    async fn ended_badly(&self, commit: &str) -> Answer<Vec<Check>> {
+        let names = self.rules().await?.checks;
+        let mut checks = self.checks(commit, &names).await?.required;
+        checks.retain(|check| check.verdict >= Verdict::Canceled);
+        Ok(checks)
+    }
+
+    /// The jobs of the run's last attempt.
+    async fn jobs(&self, run: u64) -> Answer<Vec<Step>> {
+        const CALL: &str = "list jobs";
+        let mut all = Vec::new();
+        for page in 1..=PAGES_MAX {
+            let Jobs { jobs } = self.get(CALL, &format!("actions/runs/{run}/jobs?per_page={PAGE_SIZE}&page={page}")).await?;
+            let is_last = jobs.len() < PAGE_SIZE;
+            all.extend(jobs);
+            if is_last {
+                return Ok(all);
+            }
+        }
+        Err(too_many_pages(CALL))
+    }
+
+    /// No field gives the reason of a failure. A job without a failed step of the project has lost its runner, or never got one.
+    pub async fn job_failure(&self, commit: &str) -> Answer<JobFailure> {
+        let (mut runs, mut reasons) = (Vec::new(), Vec::new());
+        for check in self.ended_badly(commit).await? {
+            match (check.verdict, check.run) {
+                (Verdict::Failed, None) => return Ok(JobFailure::ScriptWithoutRerun),
+                (Verdict::Failed, Some(run)) => {
+                    for job in self.jobs(run).await?.iter().filter(|job| job.name == check.name && job.has_failed()) {
+                        if job.steps.iter().any(|step| step.has_failed() && step.name != SET_UP) {
+                            runs.push(job.run_attempt.unwrap_or(1));
+                        } else {
+                            reasons.push(format!("no failed step in the check {}", check.name));
+                        }
+                    }
+                }
+                _ => reasons.push(format!("{} of the check {}", check.word, check.name)),
+            }
+        }
+        Ok(match runs.into_iter().min() {
+            Some(runs) => JobFailure::Script { runs },
+            None if reasons.is_empty() => JobFailure::Running,
+            None => JobFailure::Infrastructure { reasons: reasons.join(", ") },
+        })
+    }
+
+    pub async fn run_again(&self, commit: &str) -> Answer<Rerun> {
+        let runs: Option<BTreeSet<u64>> = self.ended_badly(commit).await?.into_iter().map(|check| check.run).collect();
+        let Some(runs) = runs else { return Ok(Rerun::Impossible) };
+        for run in runs {
+            match self.post("run the failed jobs again", &format!("actions/runs/{run}/rerun-failed-jobs"), json!({})).await {
+                Ok(reply) if reply.is_success() => {}
+                Ok(reply) => return Err(reply.unexpected()),
+                Err(ForgeError::Unauthorized { detail, .. }) if says(&detail, &["already running"]) => {
+                    return Err(ForgeError::Busy { detail });
+                }
+                // The run is too old, or has had all its attempts.
+                Err(ForgeError::Unauthorized { detail, .. }) if says(&detail, &["retry", "retried", "rerun", "re-run"]) => {
+                    return Ok(Rerun::Impossible);
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(Rerun::Started)
+    }
+
+    /// A run that has just ended gives 409, which needs nothing.
+    pub async fn cancel_runs(&self, commit: &str) -> Answer<()> {
+        let checks = self.checks(commit, &BTreeSet::new()).await?.optional;
+        let runs: BTreeSet<u64> =
+            checks.into_iter().filter(|check| check.verdict == Verdict::Underway).filter_map(|check| check.run).collect();
+        for run in runs {
+            self.post("cancel a run", &format!("actions/runs/{run}/cancel"), json!({})).await?;
+        }
+        Ok(())
+    }
+}

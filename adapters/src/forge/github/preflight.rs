@@ -1,0 +1,131 @@
+//! Checks the settings and rules of a repository, and Muster's rights there. It needs no right of an administrator.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use shared::ids::BRANCH_ROOT;
+
+use super::merge::NO_MERGE_METHOD;
+use super::repository::Repository;
+use super::rules::{Rule, Rules};
+use crate::forge::own_merge::found;
+use crate::forge::{Answer, ForgeError, Preflight};
+
+/// The App's permissions: GitHub's key, the name in the App's settings, and the level.
+const PERMISSIONS: [(&str, &str, &str); 5] = [
+    ("contents", "Contents", "write"),
+    ("pull_requests", "Pull requests", "write"),
+    ("actions", "Actions", "write"),
+    ("checks", "Checks", "read"),
+    ("statuses", "Commit statuses", "read"),
+];
+/// Rules that can refuse a commit or a branch. Muster does not evaluate their patterns.
+const PATTERNS: [&str; 8] = [
+    "commit_message_pattern",
+    "commit_author_email_pattern",
+    "committer_email_pattern",
+    "branch_name_pattern",
+    "file_path_restriction",
+    "file_extension_restriction",
+    "max_file_path_length",
+    "max_file_size",
+];
+const EXPIRES_SOON_DAYS: i64 = 30;
+
+impl Repository<'_> {
+    pub async fn preflight(&self) -> Answer<Preflight> {
+        let (settings, branch) = (&self.settings, &self.project.target_branch);
+        let mut refusals = self.lacking_rights().await?;
+        if !refusals.is_empty() {
+            return Ok(Preflight { project_id: settings.database_id, refusals, problems: Vec::new() });
+        }
+        let head = self.target_head().await?;
+        let rules = self.rules().await?;
+        let cannot_read_checks = match self.checks(&head, &rules.checks).await {
+            Err(ForgeError::Unauthorized { .. }) => true,
+            checks => checks.map(|_| false)?,
+        };
+        let of_batches = self.rules_of(&format!("{BRANCH_ROOT}default/{:032}", 0)).await?;
+        let batches_have = |kind: &str| of_batches.iter().any(|rule| rule.kind == kind);
+        let checks_new_branches =
+            |rule: &Rule| rule.kind == "required_status_checks" && rule.parameters["do_not_enforce_on_create"] != true;
+        let signatures = rules.needs_signatures || batches_have("required_signatures");
+        refusals.extend(found([
+            (settings.is_archived, "The repository is archived, so it accepts no commit".to_owned()),
+            (cannot_read_checks, "Muster's token cannot read checks; use an App, or a classic token with the scope `repo`".to_owned()),
+            (rules.methods.is_empty() && !rules.has("merge_queue"), NO_MERGE_METHOD.to_owned()),
+            (
+                rules.checks.is_empty(),
+                format!("The branch {branch} requires no status check; add a ruleset that names the checks that must pass"),
+            ),
+            (rules.has("update"), format!("A ruleset restricts updates of {branch}, and Muster bypasses no rule; remove that rule")),
+            (
+                batches_have("creation") || of_batches.iter().any(checks_new_branches),
+                format!("A ruleset forbids new branches {BRANCH_ROOT}**, or requires checks for them; exclude these branches from it"),
+            ),
+            (
+                signatures && !self.github.is_app(),
+                "A rule requires signed commits, and GitHub signs only those of an App; sign in as an App".to_owned(),
+            ),
+        ]));
+        let patterns: Vec<&str> = PATTERNS.into_iter().filter(|kind| rules.has(kind) || batches_have(kind)).collect();
+        let is_strict = rules.rules.iter().any(|rule| rule.parameters["strict_required_status_checks_policy"] == true);
+        let can_bypass = self.can_bypass(&rules).await?;
+        let days_left = self.github.term().await?.days_left.filter(|days| *days <= EXPIRES_SOON_DAYS);
+        let problems = found([
+            (
+                rules.approvals > 0,
+                format!("The branch {branch} requires approvals, so each batch waits until people approve its pull request"),
+            ),
+            (
+                is_strict && !rules.has("merge_queue"),
+                format!("A pull request must be up to date, so each other push to {branch} makes Muster start its batch again"),
+            ),
+            (
+                rules.has("required_deployments"),
+                format!("The branch {branch} requires deployments, so each batch waits until its commit is deployed"),
+            ),
+            (
+                can_bypass,
+                format!("Muster may bypass a ruleset of {branch}, and so may a thief of its token; remove it from the bypass list"),
+            ),
+            (
+                settings.delete_branch_on_merge,
+                "The repository deletes head branches automatically, so a delayed process can make a batch's branch again; turn that off"
+                    .to_owned(),
+            ),
+            (
+                batches_have("deletion"),
+                format!("A ruleset forbids the deletion of branches {BRANCH_ROOT}**; exclude these branches from it"),
+            ),
+            (
+                !patterns.is_empty(),
+                format!("These rules can refuse a batch, and Muster cannot check them in advance: {}", patterns.join(", ")),
+            ),
+            (days_left.is_some(), format!("Muster's token expires in {} days; make a new one", days_left.unwrap_or_default())),
+        ]);
+        Ok(Preflight { project_id: settings.database_id, refusals, problems })
+    }
+
+    async fn lacking_rights(&self) -> Answer<Vec<String>> {
+        let Some(given) = self.github.permissions(self.project).await? else {
+            let may_write = matches!(self.settings.viewer_permission.as_deref(), None | Some("WRITE" | "MAINTAIN" | "ADMIN"));
+            return Ok(found([(!may_write, "Muster's user may not write to the repository; give it write access".to_owned())]));
+        };
+        Ok(found(PERMISSIONS.map(|(key, name, level)| {
+            let has = given.get(key).is_some_and(|given| given == level || given == "write");
+            (!has, format!("The App lacks the permission \"{name}: {level}\"; add it, and accept it in the App's installation"))
+        })))
+    }
+
+    async fn can_bypass(&self, rules: &Rules) -> Answer<bool> {
+        let rulesets: BTreeSet<u64> = rules.rules.iter().filter_map(|rule| rule.ruleset_id).collect();
+        for id in rulesets {
+            let ruleset: Option<Value> = self.find("read a ruleset", &format!("rulesets/{id}")).await?;
+            if ruleset.is_some_and(|ruleset| ruleset["current_user_can_bypass"].as_str().is_some_and(|when| when != "never")) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

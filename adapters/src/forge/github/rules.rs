@@ -1,0 +1,99 @@
+//! What a branch requires. Rulesets and the classic protection are separate systems, and both apply.
+
+use std::collections::BTreeSet;
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::calls::{PAGES_MAX, says, too_many_pages};
+use super::repository::Repository;
+use crate::forge::http::encoding::encoded_path;
+use crate::forge::{Answer, ForgeError};
+
+const PAGE_SIZE: usize = 100;
+
+/// An active rule of a ruleset of the repository or its organization.
+#[derive(Deserialize)]
+pub(super) struct Rule {
+    #[serde(rename = "type")]
+    pub kind: String,
+    #[serde(default)]
+    pub parameters: Value,
+    pub ruleset_id: Option<u64>,
+}
+
+/// The requirements of the target branch.
+pub(super) struct Rules {
+    pub rules: Vec<Rule>,
+    /// Names of the checks and statuses that must pass.
+    pub checks: BTreeSet<String>,
+    pub approvals: u64,
+    pub needs_signatures: bool,
+    /// The merge methods that Muster may use, the best first.
+    pub methods: Vec<&'static str>,
+}
+
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+impl Rules {
+    pub fn has(&self, kind: &str) -> bool {
+        self.rules.iter().any(|rule| rule.kind == kind)
+    }
+}
+
+impl Repository<'_> {
+    /// The branch need not exist.
+    pub async fn rules_of(&self, branch: &str) -> Answer<Vec<Rule>> {
+        const CALL: &str = "read the rules";
+        let mut all = Vec::new();
+        for page in 1..=PAGES_MAX {
+            let route = format!("rules/branches/{}?per_page={PAGE_SIZE}&page={page}", encoded_path(branch));
+            let rules: Vec<Rule> = match self.get(CALL, &route).await {
+                // The plan of the repository's owner has no rulesets.
+                Err(ForgeError::Unauthorized { detail, .. }) if says(&detail, &["upgrade to github"]) => Vec::new(),
+                rules => rules?,
+            };
+            let is_last = rules.len() < PAGE_SIZE;
+            all.extend(rules);
+            if is_last {
+                return Ok(all);
+            }
+        }
+        Err(too_many_pages(CALL))
+    }
+
+    pub async fn rules(&self) -> Answer<Rules> {
+        let (settings, target) = (&self.settings, &self.project.target_branch);
+        // Unlike the route of the protection, this one needs no right of an administrator.
+        let branch: Value = self.get("read the protection", &format!("branches/{}", encoded_path(target))).await?;
+        let rules = self.rules_of(target).await?;
+        let of_kind = |kind: &'static str| rules.iter().filter(move |rule| rule.kind == kind).map(|rule| &rule.parameters);
+        let has = |kind| of_kind(kind).next().is_some();
+
+        let classic = &branch["protection"]["required_status_checks"];
+        let of_protection = items(&classic["contexts"]).filter(|_| classic["enforcement_level"] != "off");
+        let of_rulesets =
+            of_kind("required_status_checks").flat_map(|one| items(&one["required_status_checks"])).map(|one| &one["context"]);
+        let checks = of_protection.chain(of_rulesets).filter_map(Value::as_str).map(str::to_owned).collect();
+
+        let protection = settings.protection();
+        let approvals = of_kind("pull_request").filter_map(|one| one["required_approving_review_count"].as_u64());
+        let approvals = approvals.chain(protection.required_approving_review_count).max().unwrap_or(0);
+        let needs_signatures = protection.requires_signatures || has("required_signatures");
+        let methods = [
+            ("merge", settings.merge_commit_allowed && !protection.requires_linear_history && !has("required_linear_history")),
+            ("squash", settings.squash_merge_allowed),
+            // GitHub cannot sign a commit that it rebases.
+            ("rebase", settings.rebase_merge_allowed && !needs_signatures),
+        ];
+        let is_listed = |method: &str| {
+            let mut lists = of_kind("pull_request").filter_map(|one| one["allowed_merge_methods"].as_array());
+            lists.all(|list| list.iter().any(|one| one.as_str() == Some(method)))
+        };
+        let methods =
+            methods.into_iter().filter(|(method, is_allowed)| *is_allowed && is_listed(method)).map(|(method, _)| method).collect();
+        Ok(Rules { rules, checks, approvals, needs_signatures, methods })
+    }
+}

@@ -1,0 +1,57 @@
+//! trial: tries on scratch branches what Muster assumes of the forge. It never writes to the target branch.
+//!
+//! One call runs one part, so that a slow forge leaves time to clean up. The answer names the next part.
+
+mod scratch;
+mod steps;
+
+use std::convert::Infallible;
+use std::time::{Duration, Instant};
+
+use adapters::forge::Forge;
+use adapters::outbound::Outbound;
+use adapters::relay::Relay;
+use serde_json::{Value, json};
+use shared::StoreError;
+use shared::ids::PartitionKey;
+use shared::read::partitions::partition;
+use shared::transactions::command::{Change, CommandOutcome, Concerns};
+use shared::transactions::record_command::RecordCommand;
+
+use crate::answer::Answer;
+use crate::fields::Fields;
+use scratch::{SCRATCH_ROOT, Trial};
+
+/// The steps end so long before the call's own limit.
+const CLEANING_TAKES: Duration = Duration::from_secs(7);
+const CLOSE: &str = "close";
+const MERGE: &str = "merge";
+
+pub async fn run<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+    let command = fields.command("trial");
+    let key = fields.needed_id("partition", PartitionKey::parse);
+    let part = fields.text("part").unwrap_or_else(|| CLOSE.to_owned());
+    if ![CLOSE, MERGE].contains(&part.as_str()) {
+        fields.wrong(format!("part can only be {CLOSE:?} or {MERGE:?}"));
+    }
+    let problems = fields.end(Vec::new());
+    let (Some(command), Some(key), true) = (command, key, problems.is_empty()) else { return Ok(Answer::malformed(problems)) };
+    let Some(found) = partition(&relay.store, &key).await? else {
+        return Ok(Answer::refused(format!("there is no partition {key}; create it with set_partition"), Value::Null));
+    };
+    let mut after = json!({ "project": found.settings.project, "branches": format!("{SCRATCH_ROOT}*"), "part": part });
+    if command.dry_run {
+        let outcome = CommandOutcome::<Infallible>::WouldDo { change: Change { before: Value::Null, after } };
+        return Ok(Answer::from_outcome(outcome, |never| match never {}));
+    }
+    let mut trial = Trial::new(&relay.forge, &found);
+    let steps = async { if part == CLOSE { trial.commit_and_close().await } else { trial.merge().await } };
+    let ended = tokio::time::timeout(stop_at.saturating_duration_since(Instant::now() + CLEANING_TAKES), Box::pin(steps)).await;
+    let checks = Box::pin(trial.end(ended.ok())).await;
+    after["wrong"] = json!(checks.iter().filter(|check| check.is_wrong()).count());
+    after["unseen"] = json!(checks.iter().filter(|check| check.ok.is_none()).count());
+    let concerns = Concerns { partition: Some(key), ..Concerns::default() };
+    let outcome = relay.store.run(&RecordCommand { command, concerns, change: Change { before: Value::Null, after } }).await?;
+    let answer = Answer::from_outcome(outcome, |never| match never {});
+    Ok(answer.with("checks", json!(checks)).with("next", json!((part == CLOSE).then_some(MERGE))))
+}

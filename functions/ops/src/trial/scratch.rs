@@ -1,0 +1,148 @@
+//! The two scratch branches of a trial, and its results. One branch takes the place of the target branch, the other that of a batch.
+
+use std::time::Duration;
+
+use adapters::forge::trailer::TRAILER;
+use adapters::forge::{CommitAnswer, CommitPlan, FileAction, Forge, ForgeError, MrState, ProjectRef};
+use shared::decide::message::{Values, message};
+use shared::ids::ClaimToken;
+use shared::read::doctor::Check;
+use shared::read::partitions::Partition;
+
+/// It is outside the branches of batches, so neither the sweep nor a webhook takes a scratch branch for a lost batch.
+pub const SCRATCH_ROOT: &str = "muster-trial/";
+const FIRST_PAUSE: Duration = Duration::from_millis(200);
+const LONGEST_PAUSE: Duration = Duration::from_secs(3);
+const TODO: &str = "check Muster's rights, and the project's rules for all branches. If they are right, report this to Muster's authors";
+
+/// Why a trial cannot go on.
+pub struct Stop(pub String);
+
+impl From<ForgeError> for Stop {
+    fn from(error: ForgeError) -> Self {
+        Self(error.to_string())
+    }
+}
+
+pub struct Trial<'t, F> {
+    pub forge: &'t F,
+    /// The partition's project. The trial only reads its target branch.
+    real: ProjectRef,
+    /// The same project, with a scratch branch as its target.
+    pub project: ProjectRef,
+    pub branch: String,
+    /// An allowed folder, and the partition's message: the project's rules for both apply to the trial, too.
+    pub folder: String,
+    pub text: String,
+    /// A call to open a merge request was sent.
+    pub has_proposed: bool,
+    has_committed: bool,
+    step: &'static str,
+    waits_for: String,
+    pause: Duration,
+    checks: Vec<Check>,
+}
+
+impl<'t, F: Forge> Trial<'t, F> {
+    pub fn new(forge: &'t F, partition: &Partition) -> Self {
+        let (settings, name) = (&partition.settings, ClaimToken::random().hex());
+        let real = ProjectRef { path: settings.project.clone(), id: settings.project_id, target_branch: settings.target_branch.clone() };
+        let allowed = settings.allowed_prefixes.iter().find(|prefix| prefix.ends_with('/')).map_or("", String::as_str);
+        let values = Values { count: 1, partition: partition.key.to_string(), batch_id: "trial".to_owned(), ..Values::default() };
+        Self {
+            forge,
+            project: ProjectRef { target_branch: format!("{SCRATCH_ROOT}{name}-target"), ..real.clone() },
+            real,
+            branch: format!("{SCRATCH_ROOT}{name}-batch"),
+            folder: format!("{allowed}muster-trial-{name}"),
+            text: message(settings.message_template.as_deref().unwrap_or("Muster: trial for {partition}"), &values),
+            has_proposed: false,
+            has_committed: false,
+            step: "",
+            waits_for: String::new(),
+            pause: FIRST_PAUSE,
+            checks: Vec::new(),
+        }
+    }
+
+    /// An error or the time limit is reported under the name of the step that has begun last.
+    pub fn begin(&mut self, step: &'static str) {
+        (self.step, self.waits_for, self.pause) = (step, "an answer of the forge".to_owned(), FIRST_PAUSE);
+    }
+
+    fn name(&self) -> String {
+        format!("trial.{}", self.step)
+    }
+
+    /// Ends the step. Each assumption comes with the sentence for the case that it does not hold.
+    pub fn judge<const N: usize>(&mut self, assumptions: [(bool, &str); N]) {
+        let problems = assumptions.into_iter().filter(|(holds, _)| !holds).map(|(_, problem)| problem.to_owned()).collect();
+        self.checks.extend(Check::all(&self.name(), problems, TODO));
+    }
+
+    pub async fn wait_for(&mut self, what: impl Into<String>) {
+        self.waits_for = what.into();
+        tokio::time::sleep(self.pause).await;
+        self.pause = LONGEST_PAUSE.min(self.pause * 2);
+    }
+
+    /// Makes the scratch target from the head of the real one, and returns its head.
+    pub async fn make_target(&mut self, actions: Vec<FileAction>) -> Result<String, Stop> {
+        let start_sha = self.forge.target_head(&self.real).await?;
+        let plan = self.plan(self.project.target_branch.clone(), start_sha, actions);
+        self.has_committed = true;
+        self.commit(&plan).await
+    }
+
+    pub fn plan(&self, branch: String, start_sha: String, actions: Vec<FileAction>) -> CommitPlan {
+        let token_hex = ClaimToken::random().hex();
+        CommitPlan { branch, start_sha, message: format!("{}\n\n{TRAILER}: {token_hex}\n", self.text), token_hex, actions }
+    }
+
+    pub async fn commit(&self, plan: &CommitPlan) -> Result<String, Stop> {
+        match self.forge.ensure_commit(&self.real, plan).await? {
+            CommitAnswer::Committed { head_sha } => Ok(head_sha),
+            CommitAnswer::Foreign { head_sha } => Err(Stop(format!("the commit {head_sha} is not the one that Muster ordered"))),
+            CommitAnswer::Refused { reason } => Err(Stop(format!("the forge refuses the commit: {reason}"))),
+            CommitAnswer::TooSlow => Err(Stop("the forge did not make a small commit in time".to_owned())),
+        }
+    }
+
+    /// Cleans up, and returns all results. `ended` is `None` if the time limit has ended the steps.
+    pub async fn end(mut self, ended: Option<Result<(), Stop>>) -> Vec<Check> {
+        match ended {
+            Some(Ok(())) => {}
+            Some(Err(Stop(problem))) => self.checks.push(Check::failed(self.name(), problem, TODO)),
+            None => {
+                let why = format!("the time limit passed while Muster waited for {}", self.waits_for);
+                self.checks.push(Check::unseen(self.name(), why, "run the trial again when the forge and its pipelines are faster"));
+            }
+        }
+        if self.has_committed {
+            self.begin("clean_up");
+            let (branch, target, word) = (&self.branch, &self.project.target_branch, self.forge.words().merge_request);
+            let todo = format!("close the {word} of {branch}, and delete that branch and {target}");
+            let problems = self.clean_up().await.err().map(|Stop(problem)| problem);
+            self.checks.extend(Check::all(&self.name(), problems.into_iter().collect(), &todo));
+        }
+        self.checks
+    }
+
+    async fn clean_up(&self) -> Result<(), Stop> {
+        let found = if self.has_proposed { self.forge.observe(&self.project, &self.branch, None).await? } else { None };
+        if let Some(open) = found.filter(|facts| facts.state == MrState::Opened)
+            && self.forge.withdraw(&self.project, open.iid).await?.state == MrState::Opened
+        {
+            return Err(Stop(format!("{} stays open", open.url)));
+        }
+        // The second deletion of the first branch must succeed, too.
+        for branch in [&self.branch, &self.project.target_branch, &self.branch] {
+            self.forge.delete_branch(&self.real, branch).await?;
+        }
+        match self.forge.target_head(&self.project).await {
+            Err(ForgeError::NotFound { .. }) => Ok(()),
+            Err(error) => Err(error.into()),
+            Ok(_) => Err(Stop("a deleted branch is still there".to_owned())),
+        }
+    }
+}

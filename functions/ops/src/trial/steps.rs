@@ -1,0 +1,173 @@
+//! The steps of a trial, with the assumptions of each.
+
+use adapters::forge::{
+    ArmAnswer, Carried, CommitPlan, Containment, Depth, FileAction, FileContent, Forge, ForgeError, MergeAnswer, MergeRequestPlan, MrFacts,
+    MrState, PathQuery, ProjectRef,
+};
+use shared::decide::message::title;
+use shared::request::blob_id;
+
+use super::scratch::{Stop, Trial};
+
+/// Valid as JSON and as YAML, with bytes that a forge could change.
+const OLD: &str = "{\"trial\": \"ö\"} \n";
+const NEW: &str = "{\"trial\": \"new\"}\n";
+
+/// The commit in the place of a batch, with its merge request.
+struct Proposal {
+    plan: CommitPlan,
+    request: MergeRequestPlan,
+    iid: u64,
+}
+
+impl<F: Forge> Trial<'_, F> {
+    fn path(&self, name: &str) -> String {
+        format!("{}/{name}.json", self.folder)
+    }
+
+    async fn propose(&mut self) -> Result<Proposal, Stop> {
+        let create = |path, content: &str| FileAction::Create { path, content: content.to_owned() };
+        let start_sha = self.make_target(vec![create(self.path("changed"), OLD), create(self.path("deleted"), OLD)]).await?;
+        let actions = vec![
+            FileAction::Update { path: self.path("changed"), content: NEW.to_owned() },
+            FileAction::Delete { path: self.path("deleted") },
+            create(self.path("ann%40example.com"), NEW),
+        ];
+        let plan = self.plan(self.branch.clone(), start_sha, actions);
+        let head_sha = self.commit(&plan).await?;
+        let description = "`muster doctor --trial` opened this between two scratch branches, and ends it within a minute.".to_owned();
+        let request = MergeRequestPlan { branch: plan.branch.clone(), head_sha, title: title(&self.text), description };
+        self.has_proposed = true;
+        loop {
+            match self.forge.ensure_merge_request(&self.project, &request).await {
+                Err(ForgeError::Busy { detail }) => self.wait_for(format!("the forge ({detail})")).await,
+                opened => return Ok(Proposal { iid: opened?.iid, plan, request }),
+            }
+        }
+    }
+
+    async fn facts(&self, iid: u64) -> Result<MrFacts, Stop> {
+        let found = self.forge.observe(&self.project, &self.branch, Some(iid)).await?;
+        found.ok_or_else(|| Stop(format!("the forge does not show the {} that it has opened", self.forge.words().merge_request)))
+    }
+
+    async fn contains(&self, Proposal { plan, request, .. }: &Proposal, landed_as: Vec<String>) -> Result<Containment, Stop> {
+        let after = |action: &FileAction| (action.path().to_owned(), (!matches!(action, FileAction::Delete { .. })).then(|| blob_id(NEW)));
+        let carried = Carried {
+            token_hex: plan.token_hex.clone(),
+            start_sha: plan.start_sha.clone(),
+            head_sha: Some(request.head_sha.clone()),
+            landed_as,
+            blobs: plan.actions.iter().map(after).collect(),
+        };
+        Ok(self.forge.target_contains(&self.project, &carried).await?)
+    }
+
+    pub async fn commit_and_close(&mut self) -> Result<(), Stop> {
+        let (forge, project) = (self.forge, &self.project.clone());
+        self.begin("commit_and_open");
+        let proposal = self.propose().await?;
+        let Proposal { plan, request, iid } = &proposal;
+        let (facts, listed) = (self.facts(*iid).await?, forge.open_with_prefix(project, &plan.branch).await?);
+        self.judge([
+            (facts.state == MrState::Opened, "it is not open after Muster has opened it"),
+            (facts.head_sha.is_none_or(|head| head == request.head_sha), "its head is not Muster's commit"),
+            (listed.iter().any(|one| one.iid == *iid), "the list of the open ones lacks it"),
+        ]);
+
+        self.begin("read_files");
+        let (path, start) = (self.path("changed"), &plan.start_sha);
+        let queries = [path.clone(), self.path("absent")].map(|path| PathQuery { path, hash: true });
+        let found = forge.existing_paths(project, start, &queries).await?;
+        let content = forge.read_file(project, start, &path, &blob_id(OLD)).await?;
+        let entries = forge.list_folder(project, start, &self.folder, Depth::All).await?;
+        self.judge([
+            (found.len() == 1, "the forge does not tell a file that exists from one that does not"),
+            (
+                found.get(&path).is_some_and(|file| file.blob_id == blob_id(OLD) && file.sha256.is_some()),
+                "a file has another id, or no hash",
+            ),
+            (content == FileContent::Text(OLD.to_owned()), "a file comes back with other content"),
+            (entries.len() == 2, "the list of a folder is not complete"),
+        ]);
+
+        self.begin("repeat");
+        let (head, again) = (self.commit(plan).await?, forge.ensure_merge_request(project, request).await?);
+        self.judge([
+            (head == request.head_sha, "a repeated call makes a second commit"),
+            (again.iid == *iid, "a repeated call opens a second one"),
+        ]);
+
+        self.begin("close");
+        let mut facts = forge.withdraw(project, *iid).await?;
+        while facts.state == MrState::Locked {
+            self.wait_for("the forge to confirm the close").await;
+            facts = self.facts(*iid).await?;
+        }
+        let (again, contained) = (forge.ensure_merge_request(project, request).await?, self.contains(&proposal, Vec::new()).await?);
+        self.judge([
+            (facts.state == MrState::Closed, "it is not closed after Muster has closed it"),
+            (facts.closed_by_us, "the forge does not show that Muster closed it, so Muster would reject the requests of such a batch"),
+            (again.iid == *iid, "Muster does not find the closed one, and opens a second one"),
+            (contained == Containment::No, "Git shows a commit as merged that was not merged"),
+        ]);
+        Ok(())
+    }
+
+    /// `None`: the forge has merged this head, or will merge it. Otherwise, why it does not.
+    async fn order_merge(&self, Proposal { plan, iid, .. }: &Proposal, head: &str) -> Result<Option<String>, Stop> {
+        if self.forge.has_auto_merge() {
+            return Ok(match self.forge.arm_or_merge(&self.project, *iid, head, &plan.message).await? {
+                ArmAnswer::Merged | ArmAnswer::Armed => None,
+                ArmAnswer::NotYet { reason } | ArmAnswer::Never { reason } => Some(reason),
+                other => Some(format!("{other:?}")),
+            });
+        }
+        // The scratch target has no required checks to wait for.
+        Ok(match self.forge.merge(&self.project, *iid, head, &plan.message).await? {
+            MergeAnswer::Merged | MergeAnswer::Queued => None,
+            MergeAnswer::NotYet { reason } | MergeAnswer::NeedsPeople { reason } | MergeAnswer::ContentRefused { reason } => Some(reason),
+            other => Some(format!("{other:?}")),
+        })
+    }
+
+    pub async fn merge(&mut self) -> Result<(), Stop> {
+        self.begin("merge");
+        let proposal = self.propose().await?;
+        let (start, head) = (&proposal.plan.start_sha, &proposal.request.head_sha);
+        let mut is_ordered = false;
+        let facts = loop {
+            let facts = self.facts(proposal.iid).await?;
+            if facts.state == MrState::Merged {
+                break facts;
+            }
+            if facts.target_branch != self.project.target_branch {
+                return Err(Stop(format!("its target branch has become {}, so the trial does not merge it", facts.target_branch)));
+            }
+            // The wrong head comes directly before each real attempt, so that its refusal cannot have another cause.
+            if !is_ordered && self.order_merge(&proposal, start).await?.is_none() {
+                return Err(Stop("the forge merges although the call names another head, so it could merge a foreign commit".to_owned()));
+            }
+            let refusal = if is_ordered { None } else { self.order_merge(&proposal, head).await? };
+            is_ordered = refusal.is_none();
+            self.wait_for(format!("the merge ({})", refusal.as_deref().unwrap_or("it is ordered, and may need a pipeline"))).await;
+        };
+        self.judge([]);
+
+        self.begin("find_merge");
+        let named = [facts.merge_commit_sha, facts.squash_commit_sha].into_iter().flatten().collect();
+        let (by_name, by_search) = (self.contains(&proposal, named).await?, self.contains(&proposal, Vec::new()).await?);
+        let has_start = self.forge.is_on_target(&self.project, start).await?;
+        let kept = match self.forge.target_head(&ProjectRef { target_branch: self.branch.clone(), ..self.project.clone() }).await {
+            Err(ForgeError::NotFound { .. }) => None,
+            found => Some(found?),
+        };
+        self.judge([
+            (matches!(by_name, Containment::Yes { .. }), "the commit that the forge names as the merge lacks Muster's content"),
+            (matches!(by_search, Containment::Yes { .. }), "Muster does not find the merge by its own commit or its trailer"),
+            (has_start, "the start commit is not in the history of the branch"),
+            (kept.as_ref() == Some(head), "the merge deletes or moves the batch's branch, so a delayed process can make it again"),
+        ]);
+        Ok(())
+    }
+}

@@ -1,0 +1,142 @@
+//! Answers the adapter's GraphQL operations by their names. The check of the record shows that each answer fits its query.
+
+use anyhow::{Result, bail};
+use serde_json::{Map, Value, json};
+
+use super::rest::index;
+use super::server::{Call, text};
+use super::world::{BOT, CHECK, PROJECT, PROJECT_ID, Pull, World};
+
+/// Fewer than a call asks for, so that tests meet several pages.
+const PAGE_SIZE: usize = 2;
+
+fn error(kind: &str, path: &[&str], message: &str) -> Value {
+    json!({ "type": kind, "path": path, "message": message })
+}
+
+fn page(all: &[Value], after: &Value) -> Value {
+    let start = text(after).parse().unwrap_or(0);
+    let (nodes, end): (Vec<&Value>, _) = (all.iter().skip(start).take(PAGE_SIZE).collect(), start + PAGE_SIZE);
+    json!({ "pageInfo": { "hasNextPage": end < all.len(), "endCursor": end.to_string() }, "nodes": nodes })
+}
+
+impl World {
+    pub(super) async fn graphql(&mut self, call: &Call) -> Result<Value> {
+        let (variables, mut errors) = (&call.body["variables"], Vec::new());
+        let name = format!("{}/{}", text(&variables["owner"]), text(&variables["name"]));
+        let (field, data) = if call.operation().starts_with("mutation") {
+            let field = text(&call.body["query"]).split(['{', '(']).nth(2).unwrap_or_default().trim();
+            let done = self.mutate(field, &variables["input"]).await?;
+            errors.extend(done.as_ref().err().map(|message| error("UNPROCESSABLE", &[field], message)));
+            (field, done.unwrap_or_default())
+        } else if self.is_hidden || ![self.name, PROJECT].contains(&name.as_str()) {
+            errors.push(error("NOT_FOUND", &["repository"], &format!("Could not resolve to a Repository with the name '{name}'.")));
+            ("repository", Value::Null)
+        } else {
+            ("repository", self.query(call, variables, &mut errors).await?)
+        };
+        Ok(if errors.is_empty() { json!({ "data": { field: data } }) } else { json!({ "data": { field: data }, "errors": errors }) })
+    }
+
+    async fn query(&self, call: &Call, variables: &Value, errors: &mut Vec<Value>) -> Result<Value> {
+        Ok(match call.operation() {
+            "query Settings" => {
+                let mut settings = self.settings.clone();
+                (settings["id"], settings["databaseId"], settings["nameWithOwner"]) =
+                    (json!("repository"), json!(PROJECT_ID), json!(self.name));
+                settings
+            }
+            "query Files" => json!({ "object": self.files(variables, text(&call.body["query"]).contains("{ text }"), errors).await? }),
+            "query Checks" => {
+                let of_commit = self.checks.iter().enumerate().filter(|(_, check)| variables["commit"] == check.commit);
+                let nodes: Vec<Value> = of_commit.map(|(at, _)| self.check_view(at)).collect();
+                let rollup = (!nodes.is_empty()).then(|| json!({ "contexts": page(&nodes, &variables["after"]) }));
+                json!({ "object": { "statusCheckRollup": rollup } })
+            }
+            "query Pulls" => {
+                let is_asked = |pull: &Pull| {
+                    (variables["states"].is_null() || pull.is_open()) && variables["head"].as_str().is_none_or(|head| head == pull.branch)
+                };
+                let nodes: Vec<Value> = (0..self.pulls.len()).filter(|at| is_asked(&self.pulls[*at])).map(|at| self.listed(at)).collect();
+                json!({ "pullRequests": page(&nodes, &variables["after"]) })
+            }
+            "query Pull" => match index(&variables["number"].to_string()) {
+                at if at < self.pulls.len() => json!({ "pullRequest": self.pull_view(at).await? }),
+                _ => {
+                    errors.push(error("NOT_FOUND", &["repository", "pullRequest"], "Could not resolve to a PullRequest with this number."));
+                    json!({ "pullRequest": null })
+                }
+            },
+            other => bail!("the stand-in has no {other}"),
+        })
+    }
+
+    fn check_view(&self, at: usize) -> Value {
+        let check = &self.checks[at];
+        if check.is_status {
+            return json!({ "__typename": "StatusContext", "context": CHECK, "state": check.result.unwrap_or("PENDING"), "targetUrl": null });
+        }
+        let status = if check.result.is_some() { "COMPLETED" } else { "IN_PROGRESS" };
+        json!({
+            "__typename": "CheckRun", "databaseId": at + 1, "name": CHECK, "status": status, "conclusion": check.result, "detailsUrl": self.url,
+            "checkSuite": { "workflowRun": { "databaseId": at + 1, "event": "pull_request", "workflow": { "id": "ci" } } },
+        })
+    }
+
+    /// The variables `p0`, `p1`, … are the paths.
+    async fn files(&self, variables: &Value, as_text: bool, errors: &mut Vec<Value>) -> Result<Value> {
+        let asked: Vec<(&String, &Value)> = variables.as_object().into_iter().flatten().filter(|(name, _)| name.starts_with('p')).collect();
+        let paths: Vec<&str> = asked.iter().map(|(_, path)| text(path)).collect();
+        let Ok(entries) = self.repo.entries_at(text(&variables["commit"]), &paths).await else { return Ok(Value::Null) };
+        let ids: Vec<String> = entries.iter().filter(|entry| entry.kind == "blob").map(|entry| entry.id.clone()).collect();
+        let (blobs, mut found) = (self.repo.blobs(&ids).await?, Map::new());
+        for (alias, path) in asked {
+            let file = match entries.iter().find(|entry| entry.path == text(path)) {
+                // GitHub cuts only much longer texts.
+                Some(entry) if as_text => {
+                    let start = blobs.get(&entry.id).map(|blob| String::from_utf8_lossy(&blob[..blob.len().min(1_000)]));
+                    json!({ "object": { "text": start } })
+                }
+                Some(entry) => {
+                    json!({ "oid": entry.id, "mode": u32::from_str_radix(&entry.mode, 8)?, "size": blobs.get(&entry.id).map_or(0, Vec::len) })
+                }
+                None => {
+                    errors.push(error("NOT_FOUND", &["repository", "object", alias], "Could not resolve file for this path."));
+                    Value::Null
+                }
+            };
+            found.insert(alias.clone(), file);
+        }
+        Ok(found.into())
+    }
+
+    /// The inner error is GitHub's refusal.
+    async fn mutate(&mut self, field: &str, input: &Value) -> Result<Result<Value, &'static str>> {
+        if field == "createPullRequest" {
+            let (branch, base) = (text(&input["headRefName"]).to_owned(), text(&input["baseRefName"]).to_owned());
+            let Some(head) = self.repo.branch(&branch).await? else { return Ok(Err("Head sha can't be blank")) };
+            if text(&input["body"]).chars().count() > 65_536 {
+                return Ok(Err("Body is too long (maximum is 65536 characters)"));
+            }
+            if self.pulls.iter().any(|pull| pull.is_open() && !pull.is_from_fork && pull.branch == branch) {
+                return Ok(Err("A pull request already exists for this branch."));
+            }
+            self.pulls.push(Pull { branch, base, head, ..Pull::default() });
+            return Ok(Ok(json!({ "pullRequest": self.listed(self.pulls.len() - 1) })));
+        }
+        let at = index(input["pullRequestId"].as_str().unwrap_or(text(&input["id"])));
+        let Some(before) = self.pulls.get(at).filter(|pull| pull.is_open()) else { return Ok(Err("The pull request is not open")) };
+        let is_clean = self.merge_state(before).await? == "CLEAN";
+        let pull = &mut self.pulls[at];
+        match field {
+            "closePullRequest" => pull.closed_by = Some(BOT.to_owned()),
+            "disablePullRequestAutoMerge" => pull.is_armed = false,
+            "dequeuePullRequest" => (pull.is_queued, pull.removal) = (false, Some((BOT, "manual"))),
+            "enqueuePullRequest" if input["expectedHeadOid"] != pull.head => return Ok(Err("The expected head is not the head")),
+            "enqueuePullRequest" if !is_clean => return Ok(Err("Required status checks have not passed")),
+            "enqueuePullRequest" => pull.is_queued = true,
+            other => bail!("the stand-in has no {other}"),
+        }
+        Ok(Ok(json!({ "clientMutationId": null })))
+    }
+}

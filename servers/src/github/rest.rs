@@ -1,0 +1,98 @@
+//! The routes below a repository.
+
+use anyhow::Result;
+use serde_json::{Value, json};
+
+use super::server::{Answer, Call, not_found, refused, text};
+use super::world::{BOT, CHECK, SOME_TIME, World};
+
+impl World {
+    pub(super) async fn rest(&mut self, call: &Call, route: &str) -> Result<Answer> {
+        let (parts, body): (Vec<&str>, _) = (route.split('/').collect(), &call.body);
+        Ok(match (call.method.as_str(), parts.as_slice()) {
+            ("GET", ["git", "ref", "heads", branch @ ..]) => self.reference(200, &branch.join("/")).await?,
+            ("POST", ["git", "refs"]) => self.make_reference(text(&body["ref"]), text(&body["sha"])).await?,
+            ("DELETE", ["git", "refs", "heads", branch @ ..]) => match self.repo.branch(&branch.join("/")).await? {
+                Some(_) => self.delete_branch(&branch.join("/"), BOT).await.map(|()| (204, Value::Null))?,
+                None => refused(422, "Reference does not exist"),
+            },
+            ("GET", ["git", "blobs", id]) => self.blob(id).await?,
+            ("POST", ["git", "blobs"]) => {
+                let ids = self.repo.write_blobs(&[text(&body["content"]).into()]).await?;
+                (201, json!({ "sha": ids[0], "url": self.url }))
+            }
+            ("GET", ["git", "trees", id]) => self.tree(200, id, call.query.contains_key("recursive")).await?,
+            ("POST", ["git", "trees"]) => self.make_tree(body).await?,
+            ("GET", ["git", "commits", id]) => self.git_commit(200, id).await?,
+            ("POST", ["git", "commits"]) => {
+                let parents: Vec<&str> = body["parents"].as_array().into_iter().flatten().map(text).collect();
+                self.git_commit(201, &self.commit(BOT, text(&body["tree"]), &parents, text(&body["message"])).await?).await?
+            }
+            ("GET", ["compare", range]) => self.compare(range, call).await?,
+            ("GET", ["branches", branch @ ..]) => self.branch(&branch.join("/")).await?,
+            ("GET", ["rules", "branches", branch @ ..]) => (200, json!(self.rules_of(&branch.join("/")))),
+            ("GET", ["rulesets", "1"]) => {
+                let bypass = if self.can_bypass { "always" } else { "never" };
+                (200, json!({ "id": 1, "name": "main", "source": self.name, "enforcement": "active", "current_user_can_bypass": bypass }))
+            }
+            ("GET", ["pulls", number]) => match self.pulls.get_mut(index(number)) {
+                Some(pull) => {
+                    pull.is_checked = true;
+                    (200, json!({ "number": index(number) + 1 }))
+                }
+                None => not_found(),
+            },
+            ("PUT", ["pulls", number, "merge"]) if index(number) < self.pulls.len() => self.merge(index(number), body).await?,
+            (method, ["actions", "runs", run, action]) if index(run) < self.checks.len() => self.run(index(run), method, action),
+            _ => not_found(),
+        })
+    }
+
+    async fn branch(&self, name: &str) -> Result<Answer> {
+        let Some(head) = self.repo.branch(name).await? else { return Ok(not_found()) };
+        let (url, contexts) = (&self.url, if name == "main" { self.protected_checks.clone() } else { Vec::new() });
+        let checks: Vec<Value> = contexts.iter().map(|name| json!({ "context": name, "app_id": null })).collect();
+        let level = if contexts.is_empty() { "off" } else { "non_admins" };
+        let required = json!({ "enforcement_level": level, "contexts": contexts, "checks": checks });
+        let branch = json!({
+            "name": name, "commit": self.commits(&["-1", &head]).await?.pop(), "_links": { "html": url, "self": url },
+            "protected": name == "main", "protection": { "enabled": !contexts.is_empty(), "required_status_checks": required },
+            "protection_url": url,
+        });
+        Ok((200, branch))
+    }
+
+    fn run(&mut self, at: usize, method: &str, action: &str) -> Answer {
+        let (url, check) = (&self.url, &mut self.checks[at]);
+        match (method, action, check.result) {
+            ("GET", "jobs", result) => {
+                let (status, conclusion) = (if result.is_some() { "completed" } else { "in_progress" }, result.map(str::to_lowercase));
+                let step = json!({ "name": "Run the tests", "number": 2, "status": status, "conclusion": conclusion });
+                let steps = if check.has_steps { vec![step] } else { Vec::new() };
+                let job = json!({
+                    "id": at + 1, "run_id": at + 1, "run_url": url, "run_attempt": check.attempt, "node_id": "job", "head_sha": check.commit,
+                    "url": url, "html_url": url, "status": status, "conclusion": conclusion, "created_at": SOME_TIME, "started_at": SOME_TIME,
+                    "completed_at": null, "name": CHECK, "steps": steps, "check_run_url": url, "labels": [], "runner_id": null,
+                    "runner_name": null, "runner_group_id": null, "runner_group_name": null, "workflow_name": "CI", "head_branch": null,
+                });
+                (200, json!({ "total_count": 1, "jobs": [job] }))
+            }
+            ("POST", "rerun-failed-jobs", None) => refused(403, "This workflow is already running"),
+            ("POST", "rerun-failed-jobs", Some(_)) => {
+                (check.result, check.attempt) = (None, check.attempt + 1);
+                (201, json!({}))
+            }
+            ("POST", "cancel", None) => {
+                check.result = Some("CANCELLED");
+                (202, json!({}))
+            }
+            ("POST", "cancel", Some(_)) => refused(409, "Cannot cancel a workflow run that is completed."),
+            _ => not_found(),
+        }
+    }
+}
+
+/// The place in a list of the object with this number. A wrong number gives a place that no list has.
+pub(super) fn index(number: &str) -> usize {
+    number.parse::<usize>().unwrap_or(0).wrapping_sub(1)
+}

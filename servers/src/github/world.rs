@@ -1,0 +1,196 @@
+//! The state of the stand-in outside Git, and what people and CI do there.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use anyhow::{Context, Result};
+use serde_json::{Value, json};
+
+use crate::gitlab::repo::{NewCommit, Repo, Signature};
+use crate::gitlab::tree::{Entry, Files};
+
+pub const PROJECT: &str = "acme/access";
+pub const PROJECT_ID: u64 = 42;
+/// The personal token.
+pub const TOKEN: &str = "personal-token";
+pub const APP_ID: u64 = 7;
+pub const PERSON: &str = "paula";
+pub const CHECK: &str = "test";
+pub(super) const BOT: &str = "muster";
+pub(super) const SOME_TIME: &str = "2027-01-31T09:00:00Z";
+
+#[derive(Debug, Clone, Default)]
+pub struct Pull {
+    pub branch: String,
+    pub base: String,
+    /// It follows the branch while the pull request is open.
+    pub head: String,
+    pub closed_by: Option<String>,
+    pub merged_as: Option<String>,
+    pub is_from_fork: bool,
+    pub is_armed: bool,
+    pub is_queued: bool,
+    /// Who took it out of the merge queue last, and GitHub's reason.
+    pub removal: Option<(&'static str, &'static str)>,
+    /// Such as `APPROVED`.
+    pub reviews: Vec<&'static str>,
+    /// A read over REST has started the check for conflicts.
+    pub is_checked: bool,
+}
+
+/// A job of GitHub Actions that is alone in its run, or a status.
+#[derive(Debug, Clone)]
+pub struct Check {
+    pub commit: String,
+    /// Such as `FAILURE`; `None` while it runs.
+    pub result: Option<&'static str>,
+    pub is_status: bool,
+    pub has_steps: bool,
+    pub attempt: u64,
+}
+
+/// The answer to the next call whose method, path and GraphQL operation contain `call`.
+#[derive(Debug, Clone)]
+pub struct Refusal {
+    pub call: &'static str,
+    pub status: u16,
+    pub message: &'static str,
+}
+
+pub struct World {
+    pub(super) repo: Repo,
+    pub(super) url: String,
+    pub(super) record: Option<PathBuf>,
+    pub(super) app_key: Vec<u8>,
+    /// The present name. [`PROJECT`] is then an earlier one.
+    pub name: &'static str,
+    /// Fields of GraphQL's `Repository`.
+    pub settings: Value,
+    /// The active rules, by the start of a branch's name.
+    pub rules: Vec<(&'static str, Value)>,
+    /// The checks that the classic protection of `main` requires.
+    pub protected_checks: Vec<&'static str>,
+    /// A rule that Muster does not know prevents each merge.
+    pub is_blocked: bool,
+    pub can_bypass: bool,
+    /// The server merges whatever head a call names.
+    pub ignores_sha: bool,
+    /// Muster has lost its access.
+    pub is_hidden: bool,
+    /// A recursive list with more entries is cut.
+    pub tree_entries_max: usize,
+    pub permissions: BTreeMap<&'static str, &'static str>,
+    /// The valid tokens of the App's installation.
+    pub tokens: Vec<String>,
+    pub token_lasts_s: i64,
+    /// What is left of 5,000 calls.
+    pub calls_left: u32,
+    pub refusals: Vec<Refusal>,
+    /// The first has the number 1.
+    pub pulls: Vec<Pull>,
+    pub checks: Vec<Check>,
+    /// Each call so far: `POST git/trees`, `query Pull`, `mutation Open`.
+    pub calls: Vec<String>,
+}
+
+pub(super) fn signature(name: &str) -> Signature {
+    Signature { name: name.to_owned(), email: format!("{name}@example.com") }
+}
+
+impl World {
+    pub(super) fn new(repo: Repo, url: String, record: Option<PathBuf>) -> Self {
+        let checks = json!({ "required_status_checks": [{ "context": CHECK }], "strict_required_status_checks_policy": false });
+        Self {
+            repo,
+            url,
+            record,
+            app_key: Vec::new(),
+            name: PROJECT,
+            settings: json!({
+                "isArchived": false, "viewerPermission": "WRITE", "mergeCommitAllowed": true, "squashMergeAllowed": true,
+                "rebaseMergeAllowed": false, "deleteBranchOnMerge": false, "ref": { "refUpdateRule": null },
+            }),
+            rules: vec![("main", json!({ "type": "required_status_checks", "parameters": checks, "ruleset_id": 1 }))],
+            protected_checks: Vec::new(),
+            is_blocked: false,
+            can_bypass: false,
+            ignores_sha: false,
+            is_hidden: false,
+            tree_entries_max: 100_000,
+            permissions: [
+                ("contents", "write"),
+                ("pull_requests", "write"),
+                ("actions", "write"),
+                ("checks", "read"),
+                ("statuses", "read"),
+            ]
+            .into(),
+            tokens: Vec::new(),
+            token_lasts_s: 3_600,
+            calls_left: 5_000,
+            refusals: Vec::new(),
+            pulls: Vec::new(),
+            checks: Vec::new(),
+            calls: Vec::new(),
+        }
+    }
+
+    pub(super) fn rules_of(&self, branch: &str) -> Vec<&Value> {
+        self.rules.iter().filter(|(start, _)| branch.starts_with(start)).map(|(_, rule)| rule).collect()
+    }
+
+    pub(super) fn has_rule(&self, branch: &str, kind: &str) -> bool {
+        self.rules_of(branch).iter().any(|rule| rule["type"] == kind)
+    }
+
+    /// Runs `git` in the repository.
+    ///
+    /// # Errors
+    /// With Git's message.
+    pub async fn git(&self, args: &[&str]) -> Result<String> {
+        self.repo.text(args).await
+    }
+
+    /// A person's commit. A file without content is deleted.
+    ///
+    /// # Errors
+    /// If there is no such branch.
+    pub async fn push(&self, branch: &str, files: &[(&str, Option<&str>)]) -> Result<String> {
+        let parent = self.repo.branch(branch).await?.with_context(|| format!("there is no branch {branch}"))?;
+        let removed: Vec<Vec<u8>> =
+            files.iter().filter(|(_, content)| content.is_none()).map(|(path, _)| path.as_bytes().to_vec()).collect();
+        let (paths, contents): (Vec<Vec<u8>>, Vec<Vec<u8>>) =
+            files.iter().filter_map(|(path, content)| Some((path.as_bytes().to_vec(), (*content)?.as_bytes().to_vec()))).unzip();
+        let added: Files = paths.into_iter().zip(self.repo.write_blobs(&contents).await?.into_iter().map(Entry::file)).collect();
+        let tree = self.repo.write_tree(Some(&parent), &removed, &added).await?;
+        let commit = self.commit(PERSON, &tree, &[&parent], "By hand\n").await?;
+        self.repo.force_ref(&format!("refs/heads/{branch}"), &commit).await?;
+        Ok(commit)
+    }
+
+    pub(super) async fn commit(&self, by: &str, tree: &str, parents: &[&str], message: &str) -> Result<String> {
+        let author = &signature(by);
+        self.repo.commit_tree(&NewCommit { tree, parents, message, author, committer: author }).await
+    }
+
+    /// Deletes a branch, which closes its pull request.
+    ///
+    /// # Errors
+    /// If Git fails.
+    pub async fn delete_branch(&mut self, branch: &str, by: &str) -> Result<()> {
+        for pull in self.pulls.iter_mut().filter(|pull| pull.is_open() && pull.branch == branch) {
+            pull.closed_by = Some(by.to_owned());
+        }
+        self.repo.delete_branch(branch).await
+    }
+
+    /// Sets the result of [`CHECK`] for a commit.
+    pub fn report(&mut self, commit: &str, result: Option<&'static str>) -> &mut Check {
+        let at = self.checks.iter().position(|check| check.commit == commit).unwrap_or_else(|| {
+            self.checks.push(Check { commit: commit.to_owned(), result, is_status: false, has_steps: true, attempt: 1 });
+            self.checks.len() - 1
+        });
+        self.checks[at].result = result;
+        &mut self.checks[at]
+    }
+}
