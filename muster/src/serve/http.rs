@@ -50,6 +50,7 @@ pub fn router(doors: Arc<Doors>) -> Router {
         .route("/problems/{name}", get(pages::problem))
         .route("/webhooks/gitlab", any(deliver))
         .route("/webhooks/gitea", any(deliver))
+        .route("/webhooks/github", any(deliver))
         .route("/ops", post(order))
         .fallback(ask)
         .layer(map_response_with_state(Arc::clone(&doors), counted))
