@@ -3,12 +3,16 @@
 mod any;
 mod git;
 pub mod gitea;
+pub mod github;
 pub mod gitlab;
 mod http;
+mod own_merge;
+mod remembered;
 pub mod webhook;
 
 pub use any::{AnyForge, ForgeKind};
 pub use http::ForgeOptions;
 pub use http::address::BadForgeOptions;
 pub use http::probe::{CallProbe, Moment};
+pub use http::rate_limit::retry_after_s;
 pub use pipeline::forge::*;

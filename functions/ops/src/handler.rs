@@ -26,6 +26,7 @@ mod reopen;
 mod retention;
 mod stalls;
 mod targets;
+mod trial;
 mod why;
 
 use std::time::{Duration, Instant};
@@ -74,6 +75,7 @@ actions! { |relay, fields, stop_at|
     Reads "why" => why::why(relay, fields),
     Reads "plan" => plan::show(relay, fields),
     Reads "doctor" => doctor::examine(relay, fields, stop_at),
+    Writes "trial" => trial::run(relay, fields, stop_at),
     Reads "list_partitions" => partitions::list(relay, fields),
     Reads "list_targets" => targets::list(relay, fields),
     Reads "log" => log::list(relay, fields),

@@ -14,6 +14,7 @@ mod operate;
 mod orders;
 mod paged;
 mod report;
+mod trial;
 mod trouble;
 mod watch;
 
@@ -139,7 +140,7 @@ pub enum ClientCommand {
     /// Operators: replace the name of a person who has left by a pseudonym, in all tables
     Forget(forget::Forget),
     /// Operators: check the database, the queues and the forge, and find stalled work
-    Doctor,
+    Doctor(trial::Trial),
     /// Operators: check the invariants in the database, on the forge and in Git
     Audit(orders::Audit),
     /// Operators: list or export the audit records, newest first
@@ -205,7 +206,8 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Drift(place) => branch::drift(&client, place, screen).await,
         ClientCommand::Offboard(offboard) => offboard::offboard(&client, offboard, screen).await,
         ClientCommand::Forget(forget) => forget::forget(&client, forget, screen).await,
-        ClientCommand::Doctor => operate::doctor(&client, screen).await,
+        ClientCommand::Doctor(trial::Trial { trial: Some(partition), yes }) => trial::trial(&client, &partition, yes, screen).await,
+        ClientCommand::Doctor(_) => operate::doctor(&client, screen).await,
         ClientCommand::Audit(audit) => operate::audit(&client, audit, screen).await,
         ClientCommand::Log(wanted) => log::log(&client, wanted, screen).await,
         ClientCommand::Partition(partition) => operate::partition(&client, partition, screen).await,

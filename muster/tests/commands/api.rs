@@ -118,12 +118,14 @@ async fn every_route_responds_as_the_api_description_says() {
     contract.call(&server, get.clone(), "/batches/{id}", "/batches/999999999", None, 404).await;
     contract.call(&server, get.clone(), "/status", "/status", None, 200).await;
     contract.call(&server, get.clone(), "/health", "/health", None, 200).await;
+    contract.call(&server, get.clone(), "/metrics", "/metrics", None, 200).await;
     let page = contract.call(&server, get.clone(), "/", "/", None, 200).await;
     assert!(page.as_str().is_some_and(|text| text.starts_with("<!doctype html>")), "{page}");
     let history = contract.call(&server, get.clone(), "/history", "/history?partition=default&days=2", None, 200).await;
     assert_eq!(history["days"].as_array().map(Vec::len), Some(2), "{history}");
     contract.call(&server, get.clone(), "/history", "/history?days=0", None, 400).await;
     contract.call(&server, post.clone(), "/webhooks/gitea", "/webhooks/gitea", Some(json!({})), 401).await;
+    contract.call(&server, post.clone(), "/webhooks/github", "/webhooks/github", Some(json!({})), 401).await;
     contract.call(&server, post, "/webhooks/gitlab", "/webhooks/gitlab", Some(json!({})), 401).await;
 
     let described = contract.document["paths"].as_object().expect("paths").iter();

@@ -1,8 +1,9 @@
-//! Muster on a real Gitea and a real MySQL: `make test-gitea`.
+//! Muster on a real Gitea and a real MySQL: `make test-gitea`. The tests of the stand-in for GitHub share this binary: `make test-github`.
 
 mod contract;
 mod day;
 mod gateway;
+mod github;
 mod held_push;
 mod journeys;
 mod killed;
