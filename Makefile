@@ -46,7 +46,7 @@ test-mariadb-short: ## The same without the slowest modules, in a third of the t
 	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^(changes|fault_sweep|interleavings|journeys|killed|neighbours|places|shared_files|side_by_side|verdicts)::/)'"
 
 # ARGS='--ignore-default-filter ops::' chooses other tests.
-test-oldest-mysql: ## Run the journeys and the main tests of the database against MySQL 8.0.19 from conda-forge; a minute
+test-oldest-mysql: ## Run the journeys and the main tests of the database against MySQL 8.0.19 from conda-forge
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-oldest-mysql -- cargo nextest run --workspace --test all --profile oldest-mysql --no-tests=fail $(ARGS)
 
