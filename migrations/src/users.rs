@@ -89,7 +89,8 @@ pub async fn grant_to_server(url: &str, authorities: &[u8], user: &str) -> Resul
     let of_functions = grants().filter(|(_, roles)| roles.iter().any(|role| *role != MIGRATOR));
     let mut statements = vec![SESSION.to_owned()];
     statements.extend(of_functions.map(|(what, _)| grant(&what, &database, &account)));
-    statements.extend(["INSERT", "UPDATE", "DELETE"].map(|right| format!("REVOKE {right} ON `{database}`.* FROM {account}")));
+    statements
+        .extend(["INSERT", "UPDATE", "DELETE", "DROP", "ALTER"].map(|right| format!("REVOKE {right} ON `{database}`.* FROM {account}")));
     let mut session = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
     for statement in statements {
         match session.query_drop(statement).await {

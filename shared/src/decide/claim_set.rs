@@ -278,7 +278,7 @@ mod tests {
         for (case, order) in (0..216_usize).flat_map(|case| [[0, 1, 2], [1, 2, 0], [2, 1, 0], [1, 0, 2]].map(|order| (case, order))) {
             let candidates = order.map(|at| {
                 let kind = case / 6_usize.pow(at as u32) % 6;
-                let suspect = (kind % 3 > 0).then_some(Suspect { of: kind as u64 % 3, peer_limit: 1 });
+                let suspect = (!kind.is_multiple_of(3)).then_some(Suspect { of: kind as u64 % 3, peer_limit: 1 });
                 Candidate { suspect, is_urgent: kind >= 3, ..same_path[at].clone() }
             });
             for last_was_suspects in [false, true] {

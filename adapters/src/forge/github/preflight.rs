@@ -30,6 +30,8 @@ const PATTERNS: [&str; 8] = [
     "max_file_path_length",
     "max_file_size",
 ];
+/// Rules whose results are no required checks.
+const UNREAD_RESULTS: [&str; 2] = ["workflows", "code_scanning"];
 const EXPIRES_SOON_DAYS: i64 = 30;
 
 impl Repository<'_> {
@@ -70,6 +72,13 @@ impl Repository<'_> {
         ]));
         let patterns: Vec<&str> = PATTERNS.into_iter().filter(|kind| rules.has(kind) || batches_have(kind)).collect();
         let is_strict = rules.rules.iter().any(|rule| rule.parameters["strict_required_status_checks_policy"] == true);
+        let protection = settings.protection();
+        let needs_owners =
+            protection.requires_code_owner_reviews || rules.rules.iter().any(|rule| rule.parameters["require_code_owner_review"] == true);
+        let unread: Vec<&str> = UNREAD_RESULTS.into_iter().filter(|kind| rules.has(kind)).collect();
+        let permissions = self.github.permissions(self.project).await?;
+        let cannot_queue =
+            rules.has("merge_queue") && permissions.is_some_and(|given| given.get("merge_queues").is_none_or(|level| level != "write"));
         let can_bypass = self.can_bypass(&rules).await?;
         let days_left = self.github.term().await?.days_left.filter(|days| *days <= EXPIRES_SOON_DAYS);
         let problems = found([
@@ -77,6 +86,25 @@ impl Repository<'_> {
                 rules.approvals > 0,
                 format!("The branch {branch} requires approvals, so each batch waits until people approve its pull request"),
             ),
+            (
+                needs_owners && rules.approvals == 0,
+                format!("The branch {branch} requires reviews by code owners, so a batch with their files waits until they approve"),
+            ),
+            (
+                protection.viewer_can_push == Some(false),
+                format!(
+                    "GitHub says that Muster may not push to {branch}; if the branch is locked or restricts who can push, no batch can merge"
+                ),
+            ),
+            (
+                !unread.is_empty(),
+                format!(
+                    "Muster does not read the results of these rules, so a batch that breaks one waits for people: {}; also name their \
+                     jobs as required checks",
+                    unread.join(", ")
+                ),
+            ),
+            (cannot_queue, format!("The branch {branch} has a merge queue, and the App lacks the permission \"Merge queues: write\"")),
             (
                 is_strict && !rules.has("merge_queue"),
                 format!("A pull request must be up to date, so each other push to {branch} makes Muster start its batch again"),

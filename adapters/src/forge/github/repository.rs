@@ -17,7 +17,8 @@ use crate::forge::{Answer, ForgeError, ProjectRef};
 /// GraphQL also finds a repository by an earlier name.
 const SETTINGS: &str = "query Settings($owner: String!, $name: String!, $ref: String!) { repository(owner: $owner, name: $name) { \
     id databaseId nameWithOwner isArchived viewerPermission mergeCommitAllowed squashMergeAllowed rebaseMergeAllowed deleteBranchOnMerge \
-    ref(qualifiedName: $ref) { refUpdateRule { requiredApprovingReviewCount requiresLinearHistory requiresSignatures } } } }";
+    ref(qualifiedName: $ref) { refUpdateRule { requiredApprovingReviewCount requiresLinearHistory requiresSignatures \
+    requiresCodeOwnerReviews viewerCanPush } } } }";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -49,6 +50,9 @@ pub(super) struct Protection {
     pub required_approving_review_count: Option<u64>,
     pub requires_linear_history: bool,
     pub requires_signatures: bool,
+    pub requires_code_owner_reviews: bool,
+    /// `None`: the branch has no such protection.
+    pub viewer_can_push: Option<bool>,
 }
 
 #[derive(Deserialize)]

@@ -114,7 +114,12 @@ impl GitHub {
             return Ok(token.clone());
         }
         let route = format!("app/installations/{}/access_tokens", self.installation(app, project).await?);
-        let reply = self.as_app(app, "renew the token", Method::POST, &route).await?;
+        // The App may be installed on a whole organization. The token is valid only for this repository.
+        let scope = match project.id {
+            Some(id) => json!({ "repository_ids": [id] }),
+            None => json!({ "repositories": [project.path.rsplit('/').next()] }),
+        };
+        let reply = self.as_app(app, "renew the token", &route, Some(&scope)).await?;
         let issued: Issued = if reply.is_success() { reply.parse()? } else { return Err(reply.unexpected()) };
         let expires_at = OffsetDateTime::parse(&issued.expires_at, &Rfc3339).ok();
         let now = reply.clock.map_or_else(OffsetDateTime::now_utc, OffsetDateTime::from);
@@ -130,11 +135,11 @@ impl GitHub {
 
     async fn installation(&self, app: &App, project: &ProjectRef) -> Answer<u64> {
         const CALL: &str = "find the App's installation";
-        let by_name = self.as_app(app, CALL, Method::GET, &format!("repos/{}/installation", encoded_path(&project.path))).await;
+        let by_name = self.as_app(app, CALL, &format!("repos/{}/installation", encoded_path(&project.path)), None).await;
         let reply = match (by_name, project.id) {
             // The client reports the redirect after a rename in this way.
             (Err(ForgeError::NotFound { .. }), Some(id)) => {
-                self.as_app(app, CALL, Method::GET, &format!("repositories/{id}/installation")).await?
+                self.as_app(app, CALL, &format!("repositories/{id}/installation"), None).await?
             }
             (reply, _) => reply?,
         };
@@ -145,11 +150,10 @@ impl GitHub {
         }
     }
 
-    async fn as_app(&self, app: &App, call: &'static str, method: Method, route: &str) -> Answer<Reply> {
+    /// A POST if there is a body, else a GET.
+    async fn as_app(&self, app: &App, call: &'static str, route: &str, body: Option<&serde_json::Value>) -> Answer<Reply> {
         let jwt = app.jwt().ok_or_else(|| ForgeError::Refused { detail: "the App's private key cannot sign".to_owned() })?;
-        // Without a body, a POST has no Content-Length, which some proxies refuse.
-        let body = (method == Method::POST).then(|| json!({}));
-        let order = self.order(call, method, route, body.as_ref());
+        let order = self.order(call, if body.is_some() { Method::POST } else { Method::GET }, route, body);
         self.send(&order, jwt, |received| self.reply(call, false, received)).await?.ok_or_else(|| too_large(call))
     }
 

@@ -9,6 +9,16 @@ use crate::contract::forges::Tested;
 
 type Case = (fn(&mut World), &'static str);
 
+/// Gives the target branch a classic protection that differs from a harmless one by this setting.
+fn protect(world: &mut World, setting: &str, value: bool) {
+    let mut protection = json!({
+        "requiredApprovingReviewCount": null, "requiresLinearHistory": false, "requiresSignatures": false,
+        "requiresCodeOwnerReviews": false, "viewerCanPush": true,
+    });
+    protection[setting] = json!(value);
+    world.settings["ref"]["refUpdateRule"] = protection;
+}
+
 /// Each change alone must give one sentence, which has this part.
 async fn assert_named(tested: &Tested, are_refusals: bool, cases: &[Case]) {
     for (change, part) in cases {
@@ -36,14 +46,7 @@ async fn each_setting_that_prevents_a_merge_is_refused() {
         (|world| world.rules.push(("muster/", rule("required_signatures"))), "signed commits"),
         (|world| world.rules.push(("main", reviews_rule(0, &["rebase"]))), "no merge method"),
         (|world| world.rules.extend([("main", reviews_rule(0, &["merge"])), ("main", rule("required_linear_history"))]), "no merge method"),
-        (
-            |world| {
-                let protection =
-                    json!({ "requiredApprovingReviewCount": null, "requiresLinearHistory": false, "requiresSignatures": true });
-                world.settings["ref"]["refUpdateRule"] = protection;
-            },
-            "signed commits",
-        ),
+        (|world| protect(world, "requiresSignatures", true), "signed commits"),
         (|world| world.refusals.push(local::github::Refusal { call: "query Checks", status: 403, message: "No" }), "cannot read checks"),
     ];
     assert_named(&as_user().await, true, cases).await;
@@ -71,10 +74,14 @@ async fn each_setting_that_hinders_a_merge_is_a_problem() {
         (|world| world.rules.push(("main", reviews_rule(1, &["merge"]))), "requires approvals"),
         (|world| world.rules[0].1["parameters"]["strict_required_status_checks_policy"] = json!(true), "up to date"),
         (|world| world.rules.push(("main", rule("required_deployments"))), "requires deployments"),
+        (|world| protect(world, "requiresCodeOwnerReviews", true), "code owners"),
+        (|world| protect(world, "viewerCanPush", false), "restricts who can push"),
+        (|world| world.rules.push(("main", rule("workflows"))), "waits for people: workflows"),
         (|world| world.can_bypass = true, "may bypass"),
         (|world| world.settings["deleteBranchOnMerge"] = json!(true), "deletes head branches"),
         (|world| world.rules.push(("", rule("deletion"))), "forbids the deletion"),
         (|world| world.rules.push(("", rule("commit_message_pattern"))), "commit_message_pattern"),
     ];
     assert_named(&as_user().await, false, cases).await;
+    assert_named(&as_app().await, false, &[(|world| world.rules.push(("main", rule("merge_queue"))), "Merge queues: write")]).await;
 }
