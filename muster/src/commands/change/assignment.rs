@@ -131,10 +131,7 @@ mod tests {
             let read = Assignment::parse(typed).expect(typed);
             assert_eq!((json!(read.at), serde_json::to_string(&edits::AsWritten(&read.value)).expect("JSON")), (at, value.to_owned()));
             // Muster's messages name places in a form that can be typed again.
-            assert_eq!(
-                Assignment::parse(&format!("{}=x", edits::place(&read.at).replace("ü=", r"ü\="))).map(|again| again.at),
-                Ok(read.at)
-            );
+            assert_eq!(Assignment::parse(&format!("{}=x", edits::place(&read.at))).map(|again| again.at), Ok(read.at));
         }
     }
 
