@@ -22,13 +22,10 @@ const VERSIONED: [(&str, &str); 9] = [
 async fn rows(world: &World) -> BTreeMap<String, (u64, String)> {
     let mut all = BTreeMap::new();
     for (table, key) in VERSIONED {
-        let columns: String = world
-            .scalar(
-                "SELECT GROUP_CONCAT('IFNULL(HEX(', column_name, '), ''-'')' ORDER BY ordinal_position) FROM information_schema.columns \
-                 WHERE table_schema = DATABASE() AND table_name = ? AND column_name <> 'version'",
-                (table,),
-            )
-            .await;
+        let names = "SELECT CONCAT(column_name) FROM information_schema.columns \
+                     WHERE table_schema = DATABASE() AND table_name = ? AND column_name <> 'version' ORDER BY ordinal_position";
+        let names: Vec<String> = world.rows(names, (table,)).await;
+        let columns = names.iter().map(|name| format!("IFNULL(HEX({name}), '-')")).collect::<Vec<_>>().join(", ");
         let sql = format!("SELECT CONCAT('{table} ', {key}), version, CONCAT_WS(' ', {columns}) FROM {table}");
         all.extend(world.rows::<(String, u64, String)>(&sql, ()).await.into_iter().map(|(key, version, rest)| (key, (version, rest))));
     }
