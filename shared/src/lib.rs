@@ -25,6 +25,8 @@ pub mod request;
 pub mod rules;
 pub mod server_version;
 pub mod settings;
+#[doc(hidden)]
+pub mod sql;
 pub mod state;
 pub mod store;
 pub mod transactions;

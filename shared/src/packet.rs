@@ -8,6 +8,7 @@ use mysql_async::{Conn, Error as MysqlError, Params, Row, Value};
 
 use crate::error::StoreError;
 use crate::json_rows::without_nulls;
+use crate::sql::{has_requirement, require, sql};
 
 /// A statement with its parameters.
 pub type Statement = (&'static str, Params);
@@ -19,8 +20,8 @@ pub const CHUNK: usize = 500;
 const ROWS_MAX: usize = 1_000;
 const BYTES_MAX: usize = 1024 * 1024;
 
-/// Fails unless the statement before it changed this many rows. EXP(1000) is out of range on every server.
-pub(crate) const EXPECT_CHANGED: &str = "/* packet.expect_changed */ SELECT EXP(IF(ROW_COUNT() = ?, 0, 1000))";
+/// Fails unless the statement before it changed this many rows.
+pub(crate) const EXPECT_CHANGED: &str = sql!("/* packet.expect_changed */ SELECT ", require!("ROW_COUNT() = ?"));
 
 /// Fails unless the statement before it changed this many rows, as [`EXPECT_CHANGED`] does. It is for rows that no other transaction can
 /// change: another number is corruption, not a lost race.
@@ -29,12 +30,9 @@ pub(crate) const EXPECT_KEPT: &str = "/* packet.expect_kept */ SELECT EXP(1000 *
 /// Returns how many rows the statement before it changed.
 pub(crate) const COUNT_CHANGED: &str = "/* packet.count_changed */ SELECT ROW_COUNT()";
 
-/// Start of a guard's condition: `EXP(IF(condition, 0, 1000))`.
-const GUARD: &str = "EXP(IF(";
-
 /// Whether this error means that the condition of a guard did not hold.
 pub(crate) fn is_guard_lost(sql: &str, error: &MysqlError) -> bool {
-    is_out_of_range(error) && sql.contains(GUARD)
+    is_out_of_range(error) && has_requirement(sql)
 }
 
 /// Whether a value was out of range: that of a guard, that of [`EXPECT_KEPT`], or a count below 0.

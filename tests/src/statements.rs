@@ -1,6 +1,6 @@
 //! Every SQL text of `shared`, read from its sources and concatenated as the compiler does it.
 //!
-//! A text begins with its name, `/* claim.take_free_slot */`. It is one literal, or a `concat!` of literals and of
+//! A text begins with its name, `/* claim.take_free_slot */`. It is one literal, or a `concat!` or `sql!` of literals and of
 //! macros that are such a `concat!` themselves.
 
 mod reader;

@@ -17,6 +17,7 @@ use super::merger::{Merger, Merging};
 use crate::error::StoreError;
 use crate::ids::{CounterKey, OperationId};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::sql::sql;
 use crate::store::Store;
 use crate::tx::{Decision, Ended, Guarded, Inserted, Tx, commit, refuse, typed};
 
@@ -47,10 +48,12 @@ const ADD_WITHIN_BOUNDS: &str = "/* counters.add_within_bounds */ \
 const READ_VERDICT: &str =
     "/* counters.read_verdict */ SELECT verdict, sequence, after_value FROM hot_log WHERE operation_id = ? AND counter_key = ?";
 
-const READ_KNOWN_OPERATIONS: &str = "/* counters.read_known_operations */ \
+const READ_KNOWN_OPERATIONS: &str = sql!(
+    "/* counters.read_known_operations */ \
     SELECT l.operation_id, l.counter_key, l.delta, l.verdict, l.sequence, l.after_value \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
-    STRAIGHT_JOIN hot_log l FORCE INDEX (PRIMARY) ON l.operation_id = j.operation_id";
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
+    STRAIGHT_JOIN hot_log l FORCE INDEX (PRIMARY) ON l.operation_id = j.operation_id"
+);
 
 const SET_READ_COUNTER: &str = "/* counters.set_read_counter */ \
     UPDATE hot_counter SET value = ?, sequence = ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \

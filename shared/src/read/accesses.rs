@@ -8,6 +8,7 @@ use serde_json::json;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::request::Change;
+use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::store::Store;
 
@@ -47,13 +48,15 @@ const LIST_ACTIVE: &str = "/* accesses.list_active */ \
     STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id";
 
 /// Accesses of these targets after the given one, by target and subject.
-const LIST_ACTIVE_OF_TARGETS: &str = "/* accesses.list_active_of_targets */ \
+const LIST_ACTIVE_OF_TARGETS: &str = sql!(
+    "/* accesses.list_active_of_targets */ \
     SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, c.content \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS j \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (idx_target_status) ON b.target_key = j.target_key AND b.status = 2 \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.granted_by_operation_id \
     STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id \
-    WHERE b.target_key > ? OR (b.target_key = ? AND b.subject_id > ?) ORDER BY b.target_key, b.subject_id LIMIT ?";
+    WHERE b.target_key > ? OR (b.target_key = ? AND b.subject_id > ?) ORDER BY b.target_key, b.subject_id LIMIT ?"
+);
 
 /// Accesses of one person that have not ended, each with its last request.
 const LIST_UNENDED_OF_SUBJECT: &str = "/* accesses.list_unended_of_subject */ \
@@ -69,11 +72,13 @@ const READ_STILL_ACTIVE: &str = "/* accesses.read_still_active */ \
     SELECT 1 FROM binding FORCE INDEX (PRIMARY) WHERE subject_id = ? AND target_key = ? AND status = 2 AND granted_by_operation_id = ? \
       AND NOT EXISTS (SELECT 1 FROM operation o WHERE o.operation_id = binding.operation_id AND o.changes = 1 AND o.status IN (1, 2))";
 
-const READ_ACCESSES: &str = "/* accesses.read_accesses */ \
+const READ_ACCESSES: &str = sql!(
+    "/* accesses.read_accesses */ \
     SELECT b.subject_id, b.target_key, b.status, b.version \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.s', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t')) AS j \
-    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key";
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
+        target_key {NAME} PATH '$.t')) AS j \
+    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key"
+);
 
 /// States of accesses, by subject and target.
 pub type AccessStates = BTreeMap<(SubjectId, TargetKey), AccessState>;

@@ -4,21 +4,24 @@ use serde_json::json;
 
 use crate::error::StoreError;
 use crate::ids::PartitionKey;
+use crate::sql::sql;
 use crate::store::Store;
 
 /// The words of a breach's id are keys of partitions, batches, requests or targets. A target's key may have several words. `REGEXP`
 /// prevents that a subject that begins with a number is read as a batch.
-const READ_PARTITIONS_OF: &str = "/* breaches.read_partitions_of */ \
+const READ_PARTITIONS_OF: &str = sql!(
+    "/* breaches.read_partitions_of */ \
     SELECT DISTINCT CAST(partition_key AS CHAR) FROM ( \
-        SELECT p.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+        SELECT p.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS j \
             JOIN merge_partition p ON p.partition_key = j.word \
-        UNION ALL SELECT o.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+        UNION ALL SELECT o.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS j \
             JOIN operation o ON o.operation_id = j.word \
         UNION ALL SELECT t.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word VARCHAR(255) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS j \
             JOIN target t ON t.target_key = j.word \
-        UNION ALL SELECT b.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+        UNION ALL SELECT b.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS j \
             JOIN merge_batch b ON b.id = CAST(IF(j.word REGEXP '^[0-9]{1,19}$', j.word, '0') AS UNSIGNED) \
-    ) AS found ORDER BY 1";
+    ) AS found ORDER BY 1"
+);
 
 /// Partitions of the rows in the id of a breach; empty if there are no such rows.
 pub async fn partitions_of(store: &Store, id: &str) -> Result<Vec<PartitionKey>, StoreError> {

@@ -11,6 +11,7 @@ use crate::decide::render::Members;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::request::{Change, FileEdit, Purpose, PurposeKind, undo};
+use crate::sql::sql;
 use crate::state::Action;
 use crate::store::Store;
 
@@ -18,28 +19,32 @@ use crate::store::Store;
 const CONTENT_CHUNK: usize = 50;
 
 /// Each request with its content. A revoke also has the grant of its access.
-const READ_CONTENTS: &str = "/* changes.read_contents */ \
+const READ_CONTENTS: &str = sql!(
+    "/* changes.read_contents */ \
     SELECT request.operation_id, content.content, request.partition_key, request.subject_id, request.target_key, request.action, \
         request.requested_by, granted.operation_id AS granted_by, granted_content.content AS granted, \
         COALESCE(granted.status = 3, 0) AS is_granted, target.closed_at IS NOT NULL AS is_target_closed \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
     STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = j.operation_id \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = j.operation_id \
     LEFT JOIN binding FORCE INDEX (PRIMARY) \
         ON request.action = 2 AND binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = binding.target_key \
     LEFT JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
-    LEFT JOIN operation_content granted_content FORCE INDEX (PRIMARY) ON granted_content.operation_id = granted.operation_id";
+    LEFT JOIN operation_content granted_content FORCE INDEX (PRIMARY) ON granted_content.operation_id = granted.operation_id"
+);
 
 /// The merged grants of these persons' accesses in force.
-const READ_GRANTS_IN_FORCE: &str = "/* changes.read_grants_in_force */ \
+const READ_GRANTS_IN_FORCE: &str = sql!(
+    "/* changes.read_grants_in_force */ \
     SELECT binding.subject_id, binding.target_key, IF(binding.status = 3, binding.operation_id, NULL) AS revoked_by, \
         granted.partition_key, content.content \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS j \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$')) AS j \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = j.subject_id \
     STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
     STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
-    WHERE binding.status IN (2, 3, 5) AND granted.status = 3";
+    WHERE binding.status IN (2, 3, 5) AND granted.status = 3"
+);
 
 #[derive(FromRow)]
 struct Row {

@@ -10,6 +10,7 @@ use crate::codes;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::read::view::MergeRequestView;
+use crate::sql::sql;
 use crate::state::{BatchStatus, OperationStatus};
 use crate::store::Store;
 pub use proposals::{ProposalNow, proposals};
@@ -40,10 +41,12 @@ pub struct BatchNow {
     pub merge_request: Option<MergeRequestView>,
 }
 
-const READ_REQUESTS_OF_EVENTS: &str = "/* events.read_requests */ \
+const READ_REQUESTS_OF_EVENTS: &str = sql!(
+    "/* events.read_requests */ \
     SELECT o.operation_id, o.status, o.requested_by, o.requester, o.approval_ref, COALESCE(o.message, o.code), o.code \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
-    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id";
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
+    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id"
+);
 
 const READ_BATCHES_OF_EVENTS: &str = "/* events.read_batches */ \
     SELECT b.id, b.status, b.requested_by, COALESCE(b.message, b.code), b.code, b.mr_iid, b.mr_url \

@@ -7,6 +7,7 @@ use crate::error::StoreError;
 use crate::ids::{PartitionKey, TargetKey};
 use crate::read::view::{Listed, Page, SCAN_MAX};
 use crate::read::{spellings, targets};
+use crate::sql::sql;
 use crate::store::Store;
 
 const SCAN_OPEN_TARGETS: &str = "/* offers.scan_open_targets */ \
@@ -14,11 +15,13 @@ const SCAN_OPEN_TARGETS: &str = "/* offers.scan_open_targets */ \
     WHERE target_key > ? AND closed_at IS NULL AND INSTR(LOWER(target_key), LOWER(?)) > 0 ORDER BY target_key LIMIT ?";
 
 /// The names for which no target is stored, in any spelling.
-const FIND_UNSTORED: &str = "/* offers.find_unstored */ \
-    SELECT j.name FROM JSON_TABLE(?, '$[*]' COLUMNS (name VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.n', \
-        folded VARCHAR(384) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.f')) AS j \
+const FIND_UNSTORED: &str = sql!(
+    "/* offers.find_unstored */ \
+    SELECT j.name FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$.n', \
+        folded {FOLDED_NAME} PATH '$.f')) AS j \
     LEFT JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = ? AND spelling.folded = j.folded AND spelling.twin = 0 \
-    LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = COALESCE(spelling.spelled, j.name) WHERE target.target_key IS NULL";
+    LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = COALESCE(spelling.spelled, j.name) WHERE target.target_key IS NULL"
+);
 
 #[derive(Debug, Clone, FromRow)]
 pub struct Candidate {

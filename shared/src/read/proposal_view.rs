@@ -8,6 +8,7 @@ use crate::error::StoreError;
 use crate::ids::{OperationId, ProposalId, SubjectId, TargetKey};
 use crate::read::view::{Listed, from_json, from_optional_json};
 use crate::rules::Clearance;
+use crate::sql::sql;
 use crate::state::{Action, ProposalStatus, Verdict};
 use crate::store::Store;
 use crate::transactions::proposals::Content;
@@ -17,17 +18,17 @@ const PAGE_BYTES_MAX: u64 = 1024 * 1024;
 
 macro_rules! proposal_ids {
     () => {
-        concat!(" FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j")
+        concat!(" FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS j")
     };
 }
 
-const READ_SIZES: &str = concat!(
+const READ_SIZES: &str = sql!(
     "/* proposal_view.read_sizes */ SELECT proposal.proposal_id, LENGTH(proposal.content)",
     proposal_ids!(),
     " STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = j.proposal_id ORDER BY proposal.proposal_id DESC"
 );
 
-const READ_PROPOSALS: &str = concat!(
+const READ_PROPOSALS: &str = sql!(
     "/* proposal_view.read */ SELECT proposal.proposal_id, proposal.status, proposal.action, proposal.subject_id, proposal.target_key, \
         proposal.partition_key, proposal.rule_name, proposal.principal, proposal.requester, proposal.content_hash, proposal.needed, \
         proposal.given, proposal.code, proposal.message, proposal.operation_id, proposal.content, request.clearance, \
@@ -39,7 +40,7 @@ const READ_PROPOSALS: &str = concat!(
       LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id"
 );
 
-const READ_DECISIONS: &str = concat!(
+const READ_DECISIONS: &str = sql!(
     "/* proposal_view.read_decisions */ SELECT decision.proposal_id, decision.person, decision.verdict, decision.comment, \
         DATE_FORMAT(decision.decided_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS decided_at",
     proposal_ids!(),

@@ -6,6 +6,7 @@ use serde_json::json;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey};
 use crate::rules::{Clearance, Rules, UNCONFIRMED_MAX_S};
+use crate::sql::sql;
 use crate::store::Store;
 
 /// The columns of a [`RuleSetRow`], from the table `rule_set`.
@@ -22,10 +23,12 @@ pub(crate) use rule_set_columns;
 
 const READ_RULE_SETS: &str = concat!("/* rules.read_all */ SELECT ", rule_set_columns!(), " FROM rule_set ORDER BY partition_key");
 
-const READ_CLEARANCES: &str = "/* rules.read_clearances */ \
+const READ_CLEARANCES: &str = sql!(
+    "/* rules.read_clearances */ \
     SELECT request.operation_id, request.clearance \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
-    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = j.operation_id WHERE request.clearance IS NOT NULL";
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = j.operation_id WHERE request.clearance IS NOT NULL"
+);
 
 #[derive(Debug, Clone)]
 pub struct RuleSet {

@@ -7,6 +7,7 @@ use serde_json::json;
 
 use crate::error::StoreError;
 use crate::ids::{SubjectId, TargetKey};
+use crate::sql::sql;
 use crate::store::Store;
 
 const NAMES_A_READ: usize = 1_000;
@@ -23,10 +24,12 @@ pub(crate) const READ_TARGET: &str = "/* spellings.read_target */ \
     SELECT COALESCE((SELECT t.target_key FROM target t WHERE t.target_key = ?), z.spelled, ?), z.spelled IS NOT NULL \
     FROM (SELECT 1 AS one) o LEFT JOIN spelling z ON z.kind = 2 AND z.folded = ? AND z.twin = 0";
 
-const READ_STORED: &str = "/* spellings.read_stored */ \
+const READ_STORED: &str = sql!(
+    "/* spellings.read_stored */ \
     SELECT z.kind, z.folded, z.twin, z.spelled \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (kind TINYINT PATH '$.k', folded VARCHAR(384) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.f')) AS j \
-    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = j.kind AND z.folded = j.folded";
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (kind TINYINT PATH '$.k', folded {FOLDED_NAME} PATH '$.f')) AS j \
+    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = j.kind AND z.folded = j.folded"
+);
 
 /// Pairs of accesses in force that differ only by the subject's spelling: both subjects, and the target. Then pairs of targets that differ
 /// only by spelling: NULL, and both targets.

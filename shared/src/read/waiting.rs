@@ -13,6 +13,7 @@ use crate::ids::{BatchId, OperationId, PartitionKey};
 use crate::outbox::LeaseToken;
 use crate::packet::CHUNK;
 use crate::request::Touched;
+use crate::sql::sql;
 use crate::store::Store;
 use crate::tx::Tx;
 
@@ -71,10 +72,12 @@ pub(crate) enum Claimable {
 }
 
 /// Leaves out the row `EDITED`, which is only for versions of Muster that do not support edits.
-const READ_PATHS_OF_WAITING: &str = "/* claim.read_paths_of_waiting */ \
+const READ_PATHS_OF_WAITING: &str = sql!(
+    "/* claim.read_paths_of_waiting */ \
     SELECT p.operation_id, p.path, p.places FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
-    STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id WHERE p.path NOT LIKE '/%'";
+        operation_id {UUID} PATH '$')) AS j \
+    STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id WHERE p.path NOT LIKE '/%'"
+);
 
 /// Whether the partition's last batch consisted of suspects: the next one then takes fresh requests.
 /// What earlier batches mean for this one: whether the last one had suspects, and the lower limit after a commit that was too slow.

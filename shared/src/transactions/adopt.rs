@@ -15,6 +15,7 @@ use crate::outbox::{self, Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
 pub use crate::read::accesses::AccessState;
 use crate::request::{Change, PathRow};
+use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
 use crate::transactions::admit::spelled::{READ_SPELLINGS, Stored, names, spell_first};
 use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, typed};
@@ -95,8 +96,12 @@ const TAKE_SEATS: &str = "/* adopt.take_seats */ \
     WHERE target_key = ? AND partition_key = ? AND capacity IS NOT NULL";
 
 /// A lock that prevents a change of capacity and partition until this transaction ends.
-const PIN_UNCOUNTED_TARGET: &str = "/* adopt.pin_uncounted_target */ \
-    SELECT EXP(IF(partition_key = ? AND capacity IS NULL, 0, 1000)) FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE";
+const PIN_UNCOUNTED_TARGET: &str = sql!(
+    "/* adopt.pin_uncounted_target */ \
+    SELECT ",
+    require!("partition_key = ? AND capacity IS NULL"),
+    " FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE"
+);
 
 /// By target: whether its seats are counted.
 type Targets = BTreeMap<TargetKey, bool>;

@@ -14,6 +14,7 @@ use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
 use crate::outbox::{self, CausingBatch, Effect, kind};
 use crate::packet::{EXPECT_CHANGED, Statement};
 use crate::read::waiting::{Claimable, look};
+use crate::sql::sql;
 use crate::state::{BatchStatus, Trigger};
 use crate::transactions::members::CHUNK;
 use crate::tx::{Decision, Ended, Guarded, Inserted, Tx, commit, refuse, rerun};
@@ -103,10 +104,12 @@ const CLAIM_WAITING_ROWS: &str = "/* claim.claim_waiting_rows */ \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id \
     SET r.batch_id = ?, r.version = r.version + 1 WHERE r.batch_id IS NULL";
 
-const MOVE_WAITING_OPERATIONS: &str = "/* claim.move_waiting_operations */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+const MOVE_WAITING_OPERATIONS: &str = sql!(
+    "/* claim.move_waiting_operations */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
-    SET o.status = 2, o.batch_id = ?, o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 WHERE o.status = 1";
+    SET o.status = 2, o.batch_id = ?, o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 WHERE o.status = 1"
+);
 
 const RECORD_MEMBERS: &str = "/* claim.record_members */ \
     INSERT INTO merge_batch_member (batch_id, operation_id, position) \

@@ -14,6 +14,7 @@ use crate::ids::{BatchId, OperationId, PartitionKey};
 use crate::outbox::LEASE_S;
 pub use crate::outbox::LeaseToken;
 use crate::packet::EXPECT_KEPT;
+use crate::sql::sql;
 use crate::tx::{Decision, Guarded, Tx, commit, refuse, typed};
 
 pub(crate) use record::DELIVER_LEASED_ROW;
@@ -108,11 +109,13 @@ const READ_LEASED_ROWS: &str = "/* deliveries.read_leased_rows */ \
            DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, attempts \
     FROM outbox FORCE INDEX (idx_due) WHERE delivered_at IS NULL AND given_up_at IS NULL AND lease_token = ? ORDER BY dedup_key";
 
-const LEASE_LOCKED_ROWS: &str = "/* deliveries.lease_locked_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key VARCHAR(191) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+const LEASE_LOCKED_ROWS: &str = sql!(
+    "/* deliveries.lease_locked_rows */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.lease_token = ?, o.leased_until = CURRENT_TIMESTAMP(6) + INTERVAL ? SECOND, o.attempts = o.attempts + 1, o.version = o.version + 1 \
-    WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL";
+    WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL"
+);
 
 impl Guarded for LeaseDeliveries {
     const NAME: &'static str = "lease_deliveries";

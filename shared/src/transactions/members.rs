@@ -18,6 +18,7 @@ use crate::ids::{BatchId, OperationId, Principal};
 use crate::outbox::{self, CausingBatch, Effect, PublishedRequest, request_event};
 pub use crate::packet::CHUNK;
 use crate::packet::{EXPECT_CHANGED, EXPECT_KEPT, Statement};
+use crate::sql::sql;
 use crate::state::{AccessStatus, Action, MemberOutcome, OperationStatus};
 use crate::transactions::deliveries::clip;
 use crate::transactions::fail::COMMIT_TOO_SLOW;
@@ -101,28 +102,34 @@ const DELETE_CLAIMED_ROWS: &str = "/* members.delete_claimed_rows */ \
     DELETE r FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id WHERE r.batch_id = ?";
 
-const MOVE_BATCHED_OPERATIONS: &str = "/* members.move_batched_operations */ \
+const MOVE_BATCHED_OPERATIONS: &str = sql!(
+    "/* members.move_batched_operations */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', version BIGINT UNSIGNED PATH '$.v', \
+        operation_id {UUID} PATH '$.o', version BIGINT UNSIGNED PATH '$.v', \
         to_status TINYINT PATH '$.s', code VARCHAR(64) PATH '$.c', message VARCHAR(1024) PATH '$.m')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
     SET o.status = j.to_status, o.code = j.code, o.message = j.message, \
         o.settled_at = IF(j.to_status IN (3, 4, 6, 7), CURRENT_TIMESTAMP(6), NULL), \
         o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
-    WHERE o.status = 2 AND o.batch_id = ? AND o.version = j.version";
+    WHERE o.status = 2 AND o.batch_id = ? AND o.version = j.version"
+);
 
-const RECORD_OPEN_OUTCOMES: &str = "/* members.record_open_outcomes */ \
+const RECORD_OPEN_OUTCOMES: &str = sql!(
+    "/* members.record_open_outcomes */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', \
+        operation_id {UUID} PATH '$.o', \
         outcome TINYINT PATH '$.x', evidence VARCHAR(1024) PATH '$.m')) AS j \
     STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = ? AND m.operation_id = j.operation_id \
-    SET m.outcome = j.outcome, m.evidence = j.evidence WHERE m.outcome IS NULL";
+    SET m.outcome = j.outcome, m.evidence = j.evidence WHERE m.outcome IS NULL"
+);
 
-const NOTE_IDLE_OPEN_MEMBERS: &str = "/* members.note_idle_open_members */ \
+const NOTE_IDLE_OPEN_MEMBERS: &str = sql!(
+    "/* members.note_idle_open_members */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', evidence VARCHAR(1024) PATH '$.m')) AS j \
+        operation_id {UUID} PATH '$.o', evidence VARCHAR(1024) PATH '$.m')) AS j \
     STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = ? AND m.operation_id = j.operation_id \
-    SET m.evidence = j.evidence WHERE m.outcome IS NULL";
+    SET m.evidence = j.evidence WHERE m.outcome IS NULL"
+);
 
 /// Reads the members that are still in the batch, ordered by their rows.
 pub fn read(batch: BatchId) -> Statement {

@@ -11,6 +11,7 @@ use serde_json::json;
 
 use crate::error::StoreError;
 use crate::ids::OperationId;
+use crate::sql::sql;
 use crate::tx::{Decision, Guarded, Tx, commit, refuse};
 
 /// Rows of one kind in one transaction; a transaction removes at most 500 rows, and more only for one request with many files.
@@ -79,42 +80,50 @@ const FIND_EXPIRED_KEYS: &str = "/* purge.find_expired_keys */ \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = i.operation_id \
     WHERE i.expires_at <= CURRENT_TIMESTAMP(6) AND o.status IN (3, 4, 6, 7) ORDER BY i.expires_at LIMIT ?";
 
-const DELETE_EXPIRED_KEYS: &str = "/* purge.delete_expired_keys */ \
+const DELETE_EXPIRED_KEYS: &str = sql!(
+    "/* purge.delete_expired_keys */ \
     DELETE i FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
-        principal VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin PATH '$.p', \
-        request_key VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin PATH '$.k')) AS j \
+        principal {ASCII_TEXT} PATH '$.p', \
+        request_key {ASCII_TEXT} PATH '$.k')) AS j \
     STRAIGHT_JOIN idempotency_record i FORCE INDEX (PRIMARY) ON i.principal = j.principal AND i.request_key = j.request_key \
-    WHERE i.expires_at <= CURRENT_TIMESTAMP(6)";
+    WHERE i.expires_at <= CURRENT_TIMESTAMP(6)"
+);
 
 const FIND_OLD_DELIVERIES: &str = "/* purge.find_old_deliveries */ \
     SELECT dedup_key FROM outbox FORCE INDEX (idx_due) \
     WHERE delivered_at < CURRENT_TIMESTAMP(6) - INTERVAL 7 DAY ORDER BY delivered_at LIMIT ?";
 
-const DELETE_OLD_DELIVERIES: &str = "/* purge.delete_old_deliveries */ \
-    DELETE x FROM JSON_TABLE(?, '$[*]' COLUMNS (dedup_key VARCHAR(191) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+const DELETE_OLD_DELIVERIES: &str = sql!(
+    "/* purge.delete_old_deliveries */ \
+    DELETE x FROM JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$')) AS j \
     STRAIGHT_JOIN outbox x FORCE INDEX (PRIMARY) ON x.dedup_key = j.dedup_key \
-    WHERE x.delivered_at < CURRENT_TIMESTAMP(6) - INTERVAL 7 DAY";
+    WHERE x.delivered_at < CURRENT_TIMESTAMP(6) - INTERVAL 7 DAY"
+);
 
 /// Only older versions write intents and verdicts. The purge removes the rows that they left.
 const FIND_EXPIRED_INTENTS: &str = "/* purge.find_expired_intents */ \
     SELECT i.row_key, i.intent_id FROM hot_row r STRAIGHT_JOIN hot_intent i FORCE INDEX (PRIMARY) ON i.row_key = r.row_key \
     WHERE i.expires_at <= CURRENT_TIMESTAMP(6) LIMIT ?";
 
-const DELETE_EXPIRED_INTENTS: &str = "/* purge.delete_expired_intents */ \
+const DELETE_EXPIRED_INTENTS: &str = sql!(
+    "/* purge.delete_expired_intents */ \
     DELETE i FROM JSON_TABLE(?, '$[*]' COLUMNS (row_key VARCHAR(191) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.r', \
-        intent_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o')) AS j \
+        intent_id {UUID} PATH '$.o')) AS j \
     STRAIGHT_JOIN hot_intent i FORCE INDEX (PRIMARY) ON i.row_key = j.row_key AND i.intent_id = j.intent_id \
-    WHERE i.expires_at <= CURRENT_TIMESTAMP(6)";
+    WHERE i.expires_at <= CURRENT_TIMESTAMP(6)"
+);
 
 /// Ids begin with their time of creation, so the oldest verdicts come first.
 const FIND_OLD_VERDICTS: &str = "/* purge.find_old_verdicts */ \
     SELECT v.intent_id FROM (SELECT intent_id, at FROM hot_verdict WHERE intent_id > '' ORDER BY intent_id LIMIT ?) AS v \
     WHERE v.at < CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR";
 
-const DELETE_OLD_VERDICTS: &str = "/* purge.delete_old_verdicts */ \
-    DELETE v FROM JSON_TABLE(?, '$[*]' COLUMNS (intent_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+const DELETE_OLD_VERDICTS: &str = sql!(
+    "/* purge.delete_old_verdicts */ \
+    DELETE v FROM JSON_TABLE(?, '$[*]' COLUMNS (intent_id {UUID} PATH '$')) AS j \
     STRAIGHT_JOIN hot_verdict v FORCE INDEX (PRIMARY) ON v.intent_id = j.intent_id \
-    WHERE v.at < CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR";
+    WHERE v.at < CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR"
+);
 
 /// Contents of ended requests. A MERGED request has ended if its access has ended or belongs to other requests. A change, and a request in
 /// another final state, count after 30 days. A content stays while an effect of its batch is not performed, because the forge may be asked about its
@@ -142,13 +151,17 @@ pub(super) const DELETE_KEPT_ROWS: &str = "/* purge.delete_kept_rows */ \
     DELETE r FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id WHERE r.batch_id IS NOT NULL";
 
-pub(super) const DELETE_CONTENTS: &str = "/* purge.delete_contents */ \
-    DELETE c FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
-    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = j.operation_id";
+pub(super) const DELETE_CONTENTS: &str = sql!(
+    "/* purge.delete_contents */ \
+    DELETE c FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
+    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = j.operation_id"
+);
 
-pub(super) const DELETE_PATHS: &str = "/* purge.delete_paths */ \
-    DELETE p FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
-    STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id";
+pub(super) const DELETE_PATHS: &str = sql!(
+    "/* purge.delete_paths */ \
+    DELETE p FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
+    STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id"
+);
 
 impl Guarded for Purge {
     const NAME: &'static str = "purge";

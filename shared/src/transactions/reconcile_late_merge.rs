@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::outbox::{CausingBatch, Effect, PublishedRequest};
+use crate::sql::sql;
 use crate::state::{AccessStatus, Action, BatchStatus, OperationStatus};
 use crate::transactions::batch_row::lock_gate_of;
 use crate::transactions::members::{CHUNK, record_history, renew};
@@ -62,20 +63,23 @@ const DELETE_WAITING_ROWS: &str = "/* reconcile_late_merge.delete_waiting_rows *
     DELETE r FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id WHERE r.batch_id IS NULL";
 
-const MERGE_READ_OPERATIONS: &str = "/* reconcile_late_merge.merge_read_operations */ \
+const MERGE_READ_OPERATIONS: &str = sql!(
+    "/* reconcile_late_merge.merge_read_operations */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', version BIGINT UNSIGNED PATH '$.v', \
+        operation_id {UUID} PATH '$.o', version BIGINT UNSIGNED PATH '$.v', \
         from_status TINYINT PATH '$.f')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
     SET o.status = 3, o.batch_id = ?, o.code = 'late_merge', o.message = NULL, o.superseded_by = NULL, o.settled_at = CURRENT_TIMESTAMP(6), \
         o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
-    WHERE o.status = j.from_status AND o.version = j.version";
+    WHERE o.status = j.from_status AND o.version = j.version"
+);
 
-const MOVE_READ_BINDINGS: &str = "/* reconcile_late_merge.move_read_bindings */ \
+const MOVE_READ_BINDINGS: &str = sql!(
+    "/* reconcile_late_merge.move_read_bindings */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', \
-        subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.u', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t', \
+        operation_id {UUID} PATH '$.o', \
+        subject_id {NAME} PATH '$.u', \
+        target_key {NAME} PATH '$.t', \
         from_status TINYINT PATH '$.f', to_status TINYINT PATH '$.s', version BIGINT UNSIGNED PATH '$.v', \
         changes TINYINT PATH '$.c', expires_at VARCHAR(26) PATH '$.x')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
@@ -83,7 +87,8 @@ const MOVE_READ_BINDINGS: &str = "/* reconcile_late_merge.move_read_bindings */ 
         b.granted_by_operation_id = IF(j.to_status = 2, j.operation_id, b.granted_by_operation_id), \
         b.expires_at = IF(j.changes = 1, CAST(j.expires_at AS DATETIME(6)), b.expires_at), \
         b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status = j.from_status AND b.version = j.version AND b.operation_id = j.operation_id";
+    WHERE b.status = j.from_status AND b.version = j.version AND b.operation_id = j.operation_id"
+);
 
 const INSERT_AUDIT: &str = "/* reconcile_late_merge.insert_audit */ \
     INSERT INTO audit_record (dedup_key, action, actor, partition_key, batch_id, after_state) VALUES (?, 'late_merge', ?, ?, ?, ?)";

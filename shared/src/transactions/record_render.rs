@@ -12,6 +12,7 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::outbox::{CausingBatch, Effect};
 use crate::packet::{EXPECT_KEPT, Statement};
+use crate::sql::sql;
 use crate::state::{BatchStatus, MemberOutcome};
 use crate::transactions::batch_row::lock_and_write;
 use crate::transactions::members::{self, MemberEnd, OfBatch};
@@ -50,10 +51,12 @@ const STORE_START_OF_UNRENDERED_BATCH: &str = "/* record_render.start_running_un
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status = 1 AND fail_code IS NULL AND start_sha IS NULL";
 
-const STORE_LEARNT: &str = "/* record_render.store_learnt */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', \
+const STORE_LEARNT: &str = sql!(
+    "/* record_render.store_learnt */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.o', \
         content LONGTEXT CHARACTER SET utf8mb4 PATH '$.c')) AS j \
-    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = j.operation_id SET c.content = j.content";
+    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = j.operation_id SET c.content = j.content"
+);
 
 /// Contents in one statement.
 const LEARNT_AT_ONCE: usize = 50;

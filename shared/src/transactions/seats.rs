@@ -6,17 +6,24 @@ use serde_json::json;
 
 use crate::error::StoreError;
 use crate::packet::{EXPECT_CHANGED, Statement};
+use crate::sql::{require, sql};
 use crate::state::AccessStatus;
 use crate::tx::{Ended, Tx};
 
-const READ_COUNTED: &str = "/* seats.read_counted */ \
+const READ_COUNTED: &str = sql!(
+    "/* seats.read_counted */ \
     SELECT t.target_key, t.capacity IS NOT NULL FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t')) AS j \
-    STRAIGHT_JOIN target t FORCE INDEX (PRIMARY) ON t.target_key = j.target_key";
+        target_key {NAME} PATH '$.t')) AS j \
+    STRAIGHT_JOIN target t FORCE INDEX (PRIMARY) ON t.target_key = j.target_key"
+);
 
 /// A shared lock on an uncounted target, so that no capacity is set while this transaction changes its seats.
-const PIN_UNCOUNTED: &str = "/* seats.pin_uncounted_target */ \
-    SELECT EXP(IF(capacity IS NULL, 0, 1000)) FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE";
+const PIN_UNCOUNTED: &str = sql!(
+    "/* seats.pin_uncounted_target */ \
+    SELECT ",
+    require!("capacity IS NULL"),
+    " FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE"
+);
 
 /// There is no upper limit, because an access that is already on the target branch always gets its seat. `used` is unsigned, so the server
 /// refuses to give back more seats than are taken.

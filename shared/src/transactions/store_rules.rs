@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use crate::error::StoreError;
 use crate::ids::PartitionKey;
 use crate::rules::Rules;
+use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::tx::{Decision, Guarded, Tx, commit, refuse};
 
@@ -64,11 +65,13 @@ const DELETE_READ_RULES: &str = "/* store_rules.delete_read_rules */ DELETE FROM
 
 const DELETE_OWNERS: &str = "/* store_rules.delete_owners */ DELETE FROM owner WHERE partition_key = ?";
 
-const INSERT_OWNERS: &str = "/* store_rules.insert_owners */ \
+const INSERT_OWNERS: &str = sql!(
+    "/* store_rules.insert_owners */ \
     INSERT INTO owner (partition_key, rule_name, person) \
     SELECT ?, listed.rule_name, listed.person FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
-        rule_name VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin PATH '$.rule', \
-        person VARCHAR(384) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.person')) AS listed";
+        rule_name {KEY} PATH '$.rule', \
+        person {FOLDED_NAME} PATH '$.person')) AS listed"
+);
 
 impl Guarded for StoreRules {
     const NAME: &'static str = "store_rules";

@@ -1,4 +1,4 @@
-//! Parses the part of Rust in which SQL texts are written: string literals, `concat!`, and macros of literals that concatenate.
+//! Parses the part of Rust in which SQL texts are written: string literals, `concat!`, `sql!`, and macros of literals that concatenate.
 
 use std::collections::BTreeMap;
 
@@ -38,13 +38,14 @@ pub fn texts(file: &str, source: &str, macros: &Macros) -> Vec<String> {
     // The rest are unit tests, which may contain other texts.
     let source = source.split("#[cfg(test)]").next().unwrap_or(source);
     // The first text of a `concat!` is read together with its other texts.
-    let plain = source.match_indices("\"/* ").map(|(at, _)| at).filter(|at| !source[..*at].trim_end().ends_with("concat!("));
+    let is_joined = |at: &usize| ["concat!(", "sql!("].iter().any(|call| source[..*at].trim_end().ends_with(call));
+    let plain = source.match_indices("\"/* ").map(|(at, _)| at).filter(|at| !is_joined(at));
     let joined = source.match_indices("!(").filter_map(|(at, _)| {
         let from = source[..at].rfind(|c: char| !c.is_alphanumeric() && c != '_').map_or(0, |before| before + 1);
         let name = &source[from..at];
         // The value of a constant, not a part of another text.
         let is_value = source[..from].trim_end().ends_with('=');
-        (is_value && (name == "concat" || macros.find(file, name).is_some())).then_some(from)
+        (is_value && (name == "concat" || name == "sql" || macros.find(file, name).is_some())).then_some(from)
     });
     let mut found = Vec::new();
     for at in plain.chain(joined) {
@@ -84,6 +85,9 @@ impl Reader<'_> {
         let arguments = self.arguments()?;
         if name == "concat" {
             return Some(arguments.concat());
+        }
+        if name == "sql" {
+            return Some(shared::sql::NAMES.iter().fold(arguments.concat(), |text, (name, sql)| text.replace(name, sql)));
         }
         let known = self.macros.find(self.file, name)?;
         let given: BTreeMap<String, String> = known.parameters.iter().cloned().zip(arguments).collect();
@@ -147,7 +151,7 @@ macro_rules! select_target {
 const A: &str = select_target!("targets.read", "WHERE x = '\\%'");
 const B: &str = "/* claim.take */ \
     INSERT 1";
-const C: &str = concat!("/* c.c */ ", time!("x"), " z");
+const C: &str = sql!("/* c.c */ ", time!("x"), " {Action::Grant}");
 macro_rules! time {
     ($e:literal) => {
         concat!("DATE(", $e, ")")
@@ -158,6 +162,6 @@ macro_rules! time {
         macros.learn("a.rs", source);
         let mut found = texts("a.rs", source, &macros);
         found.sort();
-        assert_eq!(found, ["/* c.c */ DATE(x) z", "/* claim.take */ INSERT 1", "/* targets.read */ SELECT 1 FROM target WHERE x = '\\%'"]);
+        assert_eq!(found, ["/* c.c */ DATE(x) 1", "/* claim.take */ INSERT 1", "/* targets.read */ SELECT 1 FROM target WHERE x = '\\%'"]);
     }
 }

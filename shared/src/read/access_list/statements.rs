@@ -1,5 +1,7 @@
 //! The SQL of the lists: one statement for each index by which a list can be read, for now and for an earlier moment.
 
+use crate::sql::sql;
+
 /// For each chosen access, the joins read one row by a unique key. A content of more than 16 KiB is not read, because it contains more than
 /// attributes.
 macro_rules! shown {
@@ -78,13 +80,13 @@ pub const OF_TARGET: &str =
     in_force!("access_list.of_target", "binding b FORCE INDEX (idx_target_subject)", "b.target_key = ? AND b.subject_id > ?");
 pub const OF_ALL: &str =
     in_force!("access_list.of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
-pub const OF_KEYS: &str = in_force!(
+pub const OF_KEYS: &str = sql!(in_force!(
     "access_list.of_keys",
-    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.s', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t')) AS j \
+    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
+        target_key {NAME} PATH '$.t')) AS j \
      STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key",
     "TRUE"
-);
+));
 
 pub const AT_OF_SUBJECT: &str = in_force_at!(
     "access_list.at_of_subject",
@@ -95,13 +97,13 @@ pub const AT_OF_TARGET: &str =
     in_force_at!("access_list.at_of_target", "binding b FORCE INDEX (idx_target_subject)", "b.target_key = ? AND b.subject_id > ?");
 pub const AT_OF_ALL: &str =
     in_force_at!("access_list.at_of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
-pub const AT_OF_KEYS: &str = in_force_at!(
+pub const AT_OF_KEYS: &str = sql!(in_force_at!(
     "access_list.at_of_keys",
-    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.s', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t')) AS j \
+    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
+        target_key {NAME} PATH '$.t')) AS j \
      STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key",
     "TRUE"
-);
+));
 
 /// The end of the present day is allowed.
 pub const READ_IS_TO_COME: &str = "/* access_list.read_is_to_come */ SELECT CAST(? AS DATETIME(6)) > CURRENT_TIMESTAMP(6) + INTERVAL 1 DAY";

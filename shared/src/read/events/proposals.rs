@@ -7,18 +7,21 @@ use serde_json::json;
 
 use crate::error::StoreError;
 use crate::ids::ProposalId;
+use crate::sql::sql;
 use crate::state::Verdict;
 use crate::store::Store;
 use crate::transactions::proposals::Content;
 
 /// One denial ends a proposal, so the join finds at most one.
-const READ_PROPOSALS_OF_EVENTS: &str = "/* events.read_proposals */ \
+const READ_PROPOSALS_OF_EVENTS: &str = sql!(
+    "/* events.read_proposals */ \
     SELECT proposal.proposal_id, proposal.principal, proposal.requester, proposal.rule_name, proposal.needed, proposal.content, \
            DATE_FORMAT(proposal.deadline, '%Y-%m-%dT%H:%i:%s.%fZ') AS deadline, proposal.code, proposal.message, \
            denial.person AS denied_by, denial.comment AS denial_comment \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS j \
     STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = j.proposal_id \
-    LEFT JOIN decision denial FORCE INDEX (PRIMARY) ON denial.proposal_id = proposal.proposal_id AND denial.verdict = ?";
+    LEFT JOIN decision denial FORCE INDEX (PRIMARY) ON denial.proposal_id = proposal.proposal_id AND denial.verdict = ?"
+);
 
 /// Data of a proposal.
 #[derive(Debug, Clone, FromRow)]

@@ -7,6 +7,7 @@ use super::decide::Admitted;
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
 
 const INSERT_ADOPTED_OPERATIONS: &str = "/* admit.insert_adopted_operations */ \
@@ -18,15 +19,17 @@ const INSERT_ADOPTED_BINDINGS: &str = "/* admit.insert_adopted_bindings */ \
     INSERT INTO binding (subject_id, target_key, status, operation_id, granted_by_operation_id) VALUES (?, ?, 3, ?, ?)";
 
 /// Guard: status, operation and version of the access are as read.
-const ADOPT_READ_BINDINGS: &str = "/* admit.adopt_read_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.s', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
+const ADOPT_READ_BINDINGS: &str = sql!(
+    "/* admit.adopt_read_bindings */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
+        target_key {NAME} PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
         granted_by VARCHAR(36) PATH '$.g', old_status TINYINT PATH '$.f', \
-        old_operation VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
+        old_operation {UUID} PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.status = 3, b.operation_id = j.operation_id, b.granted_by_operation_id = j.granted_by, b.expires_at = NULL, \
         b.expiry_rejections = 0, b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status = j.old_status AND b.operation_id = j.old_operation AND b.version = j.old_version";
+    WHERE b.status = j.old_status AND b.operation_id = j.old_operation AND b.version = j.old_version"
+);
 
 /// The audit gets the same record as for an operator's statement that the access is on the target branch.
 const INSERT_ADOPTIONS: &str = "/* admit.insert_adoptions */ \

@@ -11,6 +11,7 @@ use crate::error::StoreError;
 use crate::ids::PartitionKey;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
 
 /// A FAILED grant as it was read.
@@ -36,12 +37,14 @@ const DELETE_KEPT_ROWS: &str = "/* admit.delete_kept_rows */ \
     DELETE r FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id WHERE r.batch_id IS NOT NULL";
 
-const CLOSE_FAILED_OPERATIONS: &str = "/* admit.close_failed_operations */ \
+const CLOSE_FAILED_OPERATIONS: &str = sql!(
+    "/* admit.close_failed_operations */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', version BIGINT UNSIGNED PATH '$.v')) AS j \
+        operation_id {UUID} PATH '$.o', version BIGINT UNSIGNED PATH '$.v')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
     SET o.status = 7, o.settled_at = CURRENT_TIMESTAMP(6), o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
-    WHERE o.status = 5 AND o.version = j.version";
+    WHERE o.status = 5 AND o.version = j.version"
+);
 
 const INSERT_CLOSINGS: &str = "/* admit.insert_closings */ \
     INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id, before_state, after_state) \

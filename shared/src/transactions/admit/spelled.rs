@@ -13,12 +13,15 @@ use crate::ids::{SubjectId, TargetKey};
 use crate::packet::{Statement, insert};
 pub(crate) use crate::read::spellings::names;
 use crate::read::spellings::{SUBJECT, TARGET};
+use crate::sql::{require, sql};
 
-pub(crate) const READ_SPELLINGS: &str = "/* admit.read_spellings */ \
+pub(crate) const READ_SPELLINGS: &str = sql!(
+    "/* admit.read_spellings */ \
     SELECT z.kind, z.folded, z.spelled \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (kind TINYINT PATH '$.k', \
-        folded VARCHAR(384) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.f')) AS j \
-    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = j.kind AND z.folded = j.folded AND z.twin = 0";
+        folded {FOLDED_NAME} PATH '$.f')) AS j \
+    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = j.kind AND z.folded = j.folded AND z.twin = 0"
+);
 
 /// A duplicate means that another request has stored its spelling first.
 const INSERT_FIRST_SPELLINGS: &str = "/* admit.insert_first_spellings */ INSERT INTO spelling (kind, folded, spelled) VALUES (?, ?, ?)";
@@ -27,10 +30,14 @@ const INSERT_FIRST_SPELLINGS: &str = "/* admit.insert_first_spellings */ INSERT 
 const HOLD_SPELLINGS: &str = "/* admit.hold_spellings */ INSERT IGNORE INTO spelling (kind, folded, spelled) VALUES (1, ?, ?)";
 
 /// Fails if a person is being forgotten. The rows are locked by `HOLD_SPELLINGS`, so a plain read is enough.
-const EXPECT_REMEMBERED: &str = "/* admit.expect_remembered_subjects */ \
-    SELECT EXP(IF(COUNT(*) = 0, 0, 1000)) \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (folded VARCHAR(384) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS j \
-    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = 1 AND z.folded = j.folded AND z.twin = 0 AND z.forgotten_as IS NOT NULL";
+const EXPECT_REMEMBERED: &str = sql!(
+    "/* admit.expect_remembered_subjects */ \
+    SELECT ",
+    require!("COUNT(*) = 0"),
+    " \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (folded {FOLDED_NAME} PATH '$')) AS j \
+    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = 1 AND z.folded = j.folded AND z.twin = 0 AND z.forgotten_as IS NOT NULL"
+);
 
 /// A name without its spelling: its kind, and its folded text.
 type Name = (u8, String);

@@ -10,6 +10,7 @@ use super::pairs::OpenChange;
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
 
 /// It needs no guard of its own: a transaction that changes such a row also raises the version of its operation.
@@ -17,13 +18,15 @@ const DELETE_SUPERSEDED_ROWS: &str = "/* admit.delete_superseded_rows */ \
     DELETE r FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id";
 
-const CLOSE_READ_CHANGES: &str = "/* admit.close_read_changes */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.operation', \
+const CLOSE_READ_CHANGES: &str = sql!(
+    "/* admit.close_read_changes */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.operation', \
         version BIGINT UNSIGNED PATH '$.version', successor VARCHAR(36) PATH '$.by')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
     SET o.status = 7, o.code = 'superseded', o.superseded_by = j.successor, o.message = CONCAT('the newer request ', j.successor, ' sets the same places'), \
         o.settled_at = CURRENT_TIMESTAMP(6), o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
-    WHERE o.version = j.version";
+    WHERE o.version = j.version"
+);
 
 const INSERT_SUPERSESSIONS: &str = "/* admit.insert_supersessions */ \
     INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id, before_state, after_state) \

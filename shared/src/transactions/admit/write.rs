@@ -18,6 +18,7 @@ use crate::moment::Moment;
 use crate::outbox::{self, Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
 use crate::request::PathRow;
+use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
 
 const INSERT_WAITING_ROWS: &str = "/* admit.insert_waiting_rows */ \
@@ -38,42 +39,50 @@ const INSERT_ABSENT_BINDINGS: &str = "/* admit.insert_absent_bindings */ \
     INSERT INTO binding (subject_id, target_key, status, operation_id, expires_at) VALUES (?, ?, 1, ?, ?)";
 
 /// Guard: status, operation and version of the access are as read.
-const RESET_READ_BINDINGS: &str = "/* admit.reset_read_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.s', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
+const RESET_READ_BINDINGS: &str = sql!(
+    "/* admit.reset_read_bindings */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
+        target_key {NAME} PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
         expires_at VARCHAR(26) PATH '$.e' ERROR ON ERROR, old_status TINYINT PATH '$.f', \
-        old_operation VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
+        old_operation {UUID} PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.status = 1, b.operation_id = j.operation_id, b.granted_by_operation_id = NULL, b.expires_at = CAST(j.expires_at AS DATETIME(6)), \
         b.expiry_rejections = 0, b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status = j.old_status AND b.operation_id = j.old_operation AND b.version = j.old_version";
+    WHERE b.status = j.old_status AND b.operation_id = j.old_operation AND b.version = j.old_version"
+);
 
 /// The access stays ACTIVE and keeps its grant until this request merges.
-const CHANGE_ACTIVE_BINDINGS: &str = "/* admit.change_active_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.s', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
-        old_operation VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
+const CHANGE_ACTIVE_BINDINGS: &str = sql!(
+    "/* admit.change_active_bindings */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
+        target_key {NAME} PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
+        old_operation {UUID} PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.status = 2, b.operation_id = j.operation_id, b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status = 2 AND b.operation_id = j.old_operation AND b.version = j.old_version";
+    WHERE b.status = 2 AND b.operation_id = j.old_operation AND b.version = j.old_version"
+);
 
-const REVOKE_ACTIVE_BINDINGS: &str = "/* admit.revoke_active_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.s', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
-        old_operation VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
+const REVOKE_ACTIVE_BINDINGS: &str = sql!(
+    "/* admit.revoke_active_bindings */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
+        target_key {NAME} PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
+        old_operation {UUID} PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.status = 3, b.operation_id = j.operation_id, b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status = 2 AND b.operation_id = j.old_operation AND b.version = j.old_version";
+    WHERE b.status = 2 AND b.operation_id = j.old_operation AND b.version = j.old_version"
+);
 
 /// The access expires at once. So if this revoke does not merge, the sweep revokes the access again, and it never counts as granted.
-const REVOKE_UNFINISHED_BINDINGS: &str = "/* admit.revoke_unfinished_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.s', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
-        old_operation VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
+const REVOKE_UNFINISHED_BINDINGS: &str = sql!(
+    "/* admit.revoke_unfinished_bindings */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
+        target_key {NAME} PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
+        old_operation {UUID} PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.status = 3, b.operation_id = j.operation_id, b.granted_by_operation_id = j.old_operation, b.expires_at = CURRENT_TIMESTAMP(6), \
         b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status IN (1, 5) AND b.operation_id = j.old_operation AND b.version = j.old_version";
+    WHERE b.status IN (1, 5) AND b.operation_id = j.old_operation AND b.version = j.old_version"
+);
 
 const INSERT_BINDING_HISTORY: &str = "/* admit.insert_binding_history */ \
     INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) VALUES (?, ?, ?, ?, ?, ?)";
@@ -93,13 +102,21 @@ const TAKE_FREE_SEATS: &str = "/* admit.take_free_seats */ \
     WHERE target_key = ? AND partition_key = ? AND capacity IS NOT NULL AND used + ? <= capacity AND closed_at IS NULL";
 
 /// A lock that prevents a change of capacity and partition until this admission ends.
-const PIN_READ_TARGET: &str = "/* admit.pin_read_target */ \
-    SELECT EXP(IF(partition_key = ? AND (capacity IS NOT NULL) = ? AND (closed_at IS NOT NULL) = ?, 0, 1000)) \
-    FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE";
+const PIN_READ_TARGET: &str = sql!(
+    "/* admit.pin_read_target */ \
+    SELECT ",
+    require!("partition_key = ? AND (capacity IS NOT NULL) = ? AND (closed_at IS NOT NULL) = ?"),
+    " \
+    FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE"
+);
 
 /// The transaction that closes a partition locks its targets first. They are locked here, so a plain read is enough.
-pub(crate) const EXPECT_READ_PARTITION: &str = "/* admit.expect_read_partition */ \
-    SELECT EXP(IF(COUNT(*) = 1, 0, 1000)) FROM merge_partition WHERE partition_key = ? AND version = ?";
+pub(crate) const EXPECT_READ_PARTITION: &str = sql!(
+    "/* admit.expect_read_partition */ \
+    SELECT ",
+    require!("COUNT(*) = 1"),
+    " FROM merge_partition WHERE partition_key = ? AND version = ?"
+);
 
 /// The writes for the admitted requests, in the house order of locks. Rows that may exist already are written in ascending order.
 pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Statement>, StoreError> {

@@ -7,38 +7,47 @@ use serde_json::json;
 
 use super::{LeaseToken, clip};
 use crate::error::StoreError;
+use crate::sql::sql;
 use crate::tx::{Decision, Guarded, Tx, commit, refuse};
 
 pub(crate) const DELIVER_LEASED_ROW: &str = "/* deliveries.deliver_leased_row */ \
     UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6), lease_token = NULL, leased_until = NULL, last_error = NULL, version = version + 1 \
     WHERE dedup_key = ? AND delivered_at IS NULL AND given_up_at IS NULL AND lease_token = ?";
 
-const DELIVER_LEASED_ROWS: &str = "/* deliveries.deliver_leased_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key VARCHAR(191) CHARACTER SET ascii COLLATE ascii_bin PATH '$.k')) AS j \
+const DELIVER_LEASED_ROWS: &str = sql!(
+    "/* deliveries.deliver_leased_rows */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.k')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.delivered_at = CURRENT_TIMESTAMP(6), o.lease_token = NULL, o.leased_until = NULL, o.last_error = NULL, o.version = o.version + 1 \
-    WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?";
+    WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?"
+);
 
-const POSTPONE_LEASED_ROWS: &str = "/* deliveries.postpone_leased_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key VARCHAR(191) CHARACTER SET ascii COLLATE ascii_bin PATH '$.k', \
+const POSTPONE_LEASED_ROWS: &str = sql!(
+    "/* deliveries.postpone_leased_rows */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.k', \
         delay_s INT UNSIGNED PATH '$.d', error VARCHAR(1024) PATH '$.e')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.due_at = CURRENT_TIMESTAMP(6) + INTERVAL j.delay_s SECOND, o.last_error = j.error, o.lease_token = NULL, o.leased_until = NULL, \
         o.version = o.version + 1 \
-    WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?";
+    WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?"
+);
 
-const RETURN_LEASED_ROWS: &str = "/* deliveries.return_leased_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key VARCHAR(191) CHARACTER SET ascii COLLATE ascii_bin PATH '$.k')) AS j \
+const RETURN_LEASED_ROWS: &str = sql!(
+    "/* deliveries.return_leased_rows */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.k')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.attempts = o.attempts - 1, o.lease_token = NULL, o.leased_until = NULL, o.version = o.version + 1 \
-    WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?";
+    WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?"
+);
 
-const GIVE_UP_LEASED_ROWS: &str = "/* deliveries.give_up_leased_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key VARCHAR(191) CHARACTER SET ascii COLLATE ascii_bin PATH '$.k', \
+const GIVE_UP_LEASED_ROWS: &str = sql!(
+    "/* deliveries.give_up_leased_rows */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.k', \
         error VARCHAR(1024) PATH '$.e')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.given_up_at = CURRENT_TIMESTAMP(6), o.last_error = j.error, o.lease_token = NULL, o.leased_until = NULL, o.version = o.version + 1 \
-    WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?";
+    WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?"
+);
 
 /// Result of a leased effect.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -12,6 +12,7 @@ use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::pair_key;
 use crate::packet::Statement;
+use crate::sql::sql;
 use crate::transactions::purge::{DELETE_CONTENTS, DELETE_KEPT_ROWS, DELETE_PATHS};
 use crate::tx::{Tx, typed};
 
@@ -27,9 +28,11 @@ const FIND_ACCESSES: &str = "/* forget.find_accesses */ \
         UNION ALL SELECT target_key, 0 FROM operation FORCE INDEX (idx_subject_target) WHERE subject_id = ? AND target_key > ? AND action = 3) AS named \
     GROUP BY target_key ORDER BY target_key LIMIT ?";
 
-const DELETE_PAIRS: &str = "/* forget.delete_pairs */ \
-    DELETE pair FROM JSON_TABLE(?, '$[*]' COLUMNS (pair_key VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
-    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = j.pair_key";
+const DELETE_PAIRS: &str = sql!(
+    "/* forget.delete_pairs */ \
+    DELETE pair FROM JSON_TABLE(?, '$[*]' COLUMNS (pair_key {KEY} PATH '$')) AS j \
+    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = j.pair_key"
+);
 
 const FIND_REQUESTS: &str = "/* forget.find_requests */ \
     SELECT o.operation_id, r.id, (SELECT COUNT(*) FROM operation_content c WHERE c.operation_id = o.operation_id), \
@@ -41,9 +44,11 @@ const FIND_REQUESTS: &str = "/* forget.find_requests */ \
 const FIND_HISTORY: &str = "/* forget.find_history */ \
     SELECT id FROM binding_history FORCE INDEX (idx_relationship) WHERE subject_id = ? AND target_key > ? AND target_key <= ? ORDER BY id";
 
-const RENAME_REQUESTS: &str = "/* forget.rename_requests */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
-    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id SET o.subject_id = ?, o.version = o.version + 1";
+const RENAME_REQUESTS: &str = sql!(
+    "/* forget.rename_requests */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
+    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id SET o.subject_id = ?, o.version = o.version + 1"
+);
 
 const RENAME_ACCESSES: &str = "/* forget.rename_accesses */ \
     UPDATE binding SET subject_id = ?, version = version + 1 WHERE subject_id = ? AND target_key > ? AND target_key <= ?";

@@ -15,6 +15,7 @@ use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::{OperationId, ProposalId};
 use crate::packet::Statement;
+use crate::sql::{require, sql};
 use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun};
 
 /// Parts before those of [`TABLES`], in their order. Proposals come first, so that no approval adds a request after its table is done.
@@ -103,9 +104,13 @@ const READ_MARK: &str = "/* forget.read_mark */ \
     SELECT 1 FROM spelling FORCE INDEX (PRIMARY) WHERE kind = 1 AND folded = ? AND twin = 0 AND forgotten_as = ?";
 
 /// Locks the name. A call that ends the forgetting waits for this lock, so no row of a new person with this name is changed.
-const EXPECT_MARK: &str = "/* forget.expect_mark */ \
-    SELECT EXP(IF(COUNT(*) = 1, 0, 1000)) FROM spelling FORCE INDEX (PRIMARY) \
-    WHERE kind = 1 AND folded = ? AND twin = 0 AND forgotten_as = ? LOCK IN SHARE MODE";
+const EXPECT_MARK: &str = sql!(
+    "/* forget.expect_mark */ \
+    SELECT ",
+    require!("COUNT(*) = 1"),
+    " FROM spelling FORCE INDEX (PRIMARY) \
+    WHERE kind = 1 AND folded = ? AND twin = 0 AND forgotten_as = ? LOCK IN SHARE MODE"
+);
 
 impl Guarded for ForgetRows {
     const NAME: &'static str = "forget_rows";

@@ -6,14 +6,16 @@ use super::{CHUNK, MemberEnd, json_rows, transition};
 use crate::ids::{BatchId, OperationId};
 use crate::outbox::CausingBatch;
 use crate::packet::{EXPECT_KEPT, Statement};
+use crate::sql::sql;
 use crate::state::{AccessStatus, Action, MemberOutcome};
 
 /// A changed access gets the `expires_at` of its change. If the change was not merged, the access belongs to its earlier grant again.
-const MOVE_APPLIED_BINDINGS: &str = "/* members.move_applied_bindings */ \
+const MOVE_APPLIED_BINDINGS: &str = sql!(
+    "/* members.move_applied_bindings */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', \
-        subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.u', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t', \
+        operation_id {UUID} PATH '$.o', \
+        subject_id {NAME} PATH '$.u', \
+        target_key {NAME} PATH '$.t', \
         from_status TINYINT PATH '$.f', to_status TINYINT PATH '$.s', \
         is_granted TINYINT PATH '$.g', ends_now TINYINT PATH '$.e', rejections INT UNSIGNED PATH '$.r', \
         changes TINYINT PATH '$.c', expires_at VARCHAR(26) PATH '$.x')) AS j \
@@ -24,19 +26,22 @@ const MOVE_APPLIED_BINDINGS: &str = "/* members.move_applied_bindings */ \
         b.expires_at = IF(j.ends_now = 1, CURRENT_TIMESTAMP(6), \
             IF(j.changes = 1 AND j.is_granted = 1, CAST(j.expires_at AS DATETIME(6)), b.expires_at)), \
         b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status = j.from_status AND b.operation_id = j.operation_id";
+    WHERE b.status = j.from_status AND b.operation_id = j.operation_id"
+);
 
 /// A change that was merged although its access has a newer request: the access now belongs to the change. An access whose grant was merged
 /// later stays.
-const RENEW_OLDER_GRANTS: &str = "/* members.renew_older_grants */ \
+const RENEW_OLDER_GRANTS: &str = sql!(
+    "/* members.renew_older_grants */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$.o', \
-        subject_id VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.u', \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.t', expires_at VARCHAR(26) PATH '$.x')) AS j \
+        operation_id {UUID} PATH '$.o', \
+        subject_id {NAME} PATH '$.u', \
+        target_key {NAME} PATH '$.t', expires_at VARCHAR(26) PATH '$.x')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.granted_by_operation_id = j.operation_id, b.expires_at = CAST(j.expires_at AS DATETIME(6)), \
         b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status IN (2, 3, 5) AND b.granted_by_operation_id < j.operation_id";
+    WHERE b.status IN (2, 3, 5) AND b.granted_by_operation_id < j.operation_id"
+);
 
 const RECORD_BINDING_HISTORY: &str = "/* members.record_binding_history */ \
     INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, batch_id, actor) \

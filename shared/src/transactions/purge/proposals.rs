@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use crate::error::StoreError;
+use crate::sql::sql;
 use crate::tx::Tx;
 
 /// Proposals in one transaction. Each has a few decisions.
@@ -13,13 +14,17 @@ const FIND_OLD_PROPOSALS: &str = "/* purge.find_old_proposals */ \
     WHERE ended_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY ORDER BY ended_at LIMIT ?";
 
 /// An ended proposal never opens again, so this needs no guard.
-pub(in crate::transactions) const DELETE_PROPOSALS: &str = "/* purge.delete_proposals */ \
-    DELETE proposal FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS listed \
-    STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = listed.proposal_id";
+pub(in crate::transactions) const DELETE_PROPOSALS: &str = sql!(
+    "/* purge.delete_proposals */ \
+    DELETE proposal FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS listed \
+    STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = listed.proposal_id"
+);
 
-pub(in crate::transactions) const DELETE_DECISIONS: &str = "/* purge.delete_decisions */ \
-    DELETE decision FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS listed \
-    STRAIGHT_JOIN decision FORCE INDEX (PRIMARY) ON decision.proposal_id = listed.proposal_id";
+pub(in crate::transactions) const DELETE_DECISIONS: &str = sql!(
+    "/* purge.delete_decisions */ \
+    DELETE decision FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS listed \
+    STRAIGHT_JOIN decision FORCE INDEX (PRIMARY) ON decision.proposal_id = listed.proposal_id"
+);
 
 /// Returns the number of removed proposals.
 pub(super) async fn remove_old(tx: &mut Tx<'_>) -> Result<u64, StoreError> {

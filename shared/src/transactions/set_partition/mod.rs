@@ -14,6 +14,7 @@ use crate::ids::{BatchId, PartitionKey};
 use crate::layout::Listing;
 use crate::read::partitions::{self, Partition, partition_from, select_partition};
 use crate::settings::{PartitionWish, Settings};
+use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::transactions::members::CHUNK;
 use crate::tx::{Decision, Guarded, Inserted, Tx, refuse, rerun};
@@ -108,11 +109,13 @@ const READ_TARGETS: &str = "/* set_partition.read_targets */ SELECT target_key F
 
 /// Locks these targets: it waits for running admissions, and later admissions wait until they can read `closed_at`.
 /// A locking read cannot be joined to JSON_TABLE (error 3569), so it is a write that changes nothing but versions.
-const HOLD_READ_TARGETS: &str = "/* set_partition.hold_read_targets */ \
+const HOLD_READ_TARGETS: &str = sql!(
+    "/* set_partition.hold_read_targets */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        target_key VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS j \
+        target_key {NAME} PATH '$')) AS j \
     STRAIGHT_JOIN target t FORCE INDEX (PRIMARY) ON t.target_key = j.target_key \
-    SET t.version = t.version + 1 WHERE t.partition_key = ?";
+    SET t.version = t.version + 1 WHERE t.partition_key = ?"
+);
 
 const COUNT_USES: &str = "/* set_partition.count_uses */ SELECT \
     (SELECT COUNT(*) FROM merge_batch_request WHERE partition_key = ? AND batch_id IS NULL), \

@@ -9,31 +9,36 @@ use super::statements::READ_RULES;
 use crate::error::StoreError;
 use crate::packet::Statement;
 use crate::read::rules::RuleSetRow;
+use crate::sql::sql;
 use crate::transactions::admit::Member;
 use crate::transactions::admit::ground::Ground;
 use crate::transactions::admit::proposing::{Keyed, key_of};
 use crate::transactions::proposals::{Heading, access_key, proposal_heading_columns};
 use crate::tx::{Tx, typed};
 
-const READ_OPEN_PROPOSALS: &str = concat!(
+const READ_OPEN_PROPOSALS: &str = sql!(
     "/* admit.read_open_proposals */ SELECT ",
     proposal_heading_columns!(),
-    " FROM JSON_TABLE(?, '$[*]' COLUMNS (access_key VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j \
+    " FROM JSON_TABLE(?, '$[*]' COLUMNS (access_key {KEY} PATH '$')) AS j \
     STRAIGHT_JOIN proposal FORCE INDEX (uk_open_access) ON proposal.access_key = j.access_key AND proposal.open_slot = 1"
 );
 
-const COUNT_OPEN_PROPOSALS: &str = "/* admit.count_open_proposals */ \
+const COUNT_OPEN_PROPOSALS: &str = sql!(
+    "/* admit.count_open_proposals */ \
     SELECT j.principal, (SELECT COUNT(*) FROM proposal FORCE INDEX (idx_proposal_caller) WHERE proposal.principal = j.principal AND proposal.status = 1) \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (principal VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin PATH '$')) AS j";
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$')) AS j"
+);
 
-const READ_PROPOSED_KEYS: &str = "/* admit.read_proposed_keys */ \
+const READ_PROPOSED_KEYS: &str = sql!(
+    "/* admit.read_proposed_keys */ \
     SELECT proposal.principal, proposal.request_key, proposal.payload_hash, proposal.proposal_id, proposal.status, proposal.rule_name, \
         proposal.needed, DATE_FORMAT(proposal.deadline, '%Y-%m-%dT%H:%i:%s.%fZ') AS deadline, request.operation_id, \
         request.status AS operation_status, DATE_FORMAT(request.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS admitted_at \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (principal VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin PATH '$.p', \
-        request_key VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin PATH '$.k')) AS j \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$.p', \
+        request_key {ASCII_TEXT} PATH '$.k')) AS j \
     STRAIGHT_JOIN proposal FORCE INDEX (uk_proposal_key) ON proposal.principal = j.principal AND proposal.request_key = j.request_key \
-    LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id";
+    LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id"
+);
 
 /// The rows of each statement.
 type Answers = Vec<Vec<Row>>;

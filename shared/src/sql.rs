@@ -1,0 +1,127 @@
+//! Names in SQL texts: states, the column types of `JSON_TABLE`, and the guard that ends a packet.
+//!
+//! `sql!` replaces the names at compile time, so the server gets a constant text.
+
+use crate::state::{AccessStatus, Action, OperationStatus, ProposalStatus};
+
+/// A constant text of these parts, with each name of [`NAMES`] replaced. An unknown name does not compile.
+macro_rules! sql {
+    ($($part:expr),+ $(,)?) => {{
+        const WRITTEN: &str = concat!($($part),+);
+        const BYTES: [u8; $crate::sql::replace_names(WRITTEN, &mut [])] = {
+            let mut bytes = [0; _];
+            $crate::sql::replace_names(WRITTEN, &mut bytes);
+            bytes
+        };
+        match str::from_utf8(&BYTES) {
+            Ok(text) => text,
+            Err(_) => panic!("an SQL text is not UTF-8"),
+        }
+    }};
+}
+
+/// An expression that makes its statement fail unless the condition is true.
+///
+/// The server runs the rest of a packet, with its COMMIT, unless a statement fails. SQL has no conditional error outside stored programs.
+/// So a false or NULL condition computes EXP(1000), which is out of range on every server (error 1690).
+macro_rules! require {
+    ($condition:literal) => {
+        concat!("EXP(IF(", $condition, ", 0, 1000))")
+    };
+}
+
+pub(crate) use {require, sql};
+
+/// Whether the statement contains a `require!`.
+pub(crate) fn has_requirement(sql: &str) -> bool {
+    sql.contains("EXP(IF(")
+}
+
+/// `("{Action::Grant}", "1")`
+macro_rules! state {
+    ($kind:ident::$state:ident) => {
+        (concat!("{", stringify!($kind), "::", stringify!($state), "}"), digit($kind::$state.code()))
+    };
+}
+
+const fn digit(code: i64) -> &'static str {
+    ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"][code as usize]
+}
+
+/// Each name, and its SQL. A column of a list must have the character set and the collation of the stored column that it is compared with.
+/// Otherwise the server does not use the index, or ignores letter case.
+pub const NAMES: &[(&str, &str)] = &[
+    // A subject or a target, and its folded form.
+    ("{NAME}", "VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"),
+    ("{FOLDED_NAME}", "VARCHAR(384) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"),
+    ("{UUID}", "VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin"),
+    // The key of a pair, an access or a rule.
+    ("{KEY}", "VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin"),
+    ("{DEDUP_KEY}", "VARCHAR(191) CHARACTER SET ascii COLLATE ascii_bin"),
+    // A principal, an idempotency key, or a word of a search.
+    ("{ASCII_TEXT}", "VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin"),
+    ("{FILE_PATH}", "VARCHAR(1024) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"),
+    ("{Spelling::Subject}", digit(crate::read::spellings::SUBJECT as i64)),
+    ("{Spelling::Target}", digit(crate::read::spellings::TARGET as i64)),
+    state!(Action::Grant),
+    state!(AccessStatus::Applying),
+    state!(AccessStatus::Active),
+    state!(AccessStatus::Revoking),
+    state!(AccessStatus::Rejected),
+    state!(AccessStatus::Failed),
+    state!(AccessStatus::Closed),
+    state!(OperationStatus::Waiting),
+    state!(OperationStatus::InBatch),
+    state!(OperationStatus::Merged),
+    state!(OperationStatus::Failed),
+    state!(OperationStatus::Withdrawn),
+    state!(OperationStatus::Closed),
+    state!(ProposalStatus::Open),
+];
+
+/// Writes the text with its names replaced, as far as it fits, and returns its whole length.
+///
+/// # Panics
+/// If a brace and a capital letter begin an unknown name.
+pub(crate) const fn replace_names(written: &str, into: &mut [u8]) -> usize {
+    let (mut rest, mut length) = (written.as_bytes(), 0);
+    while !rest.is_empty() {
+        let (read, mut sql) = match rest {
+            [b'{', b'A'..=b'Z', ..] => name_at(rest),
+            _ => (1, rest.split_at(1).0),
+        };
+        rest = rest.split_at(read).1;
+        while let [byte, others @ ..] = sql {
+            if length < into.len() {
+                into[length] = *byte;
+            }
+            (sql, length) = (others, length + 1);
+        }
+    }
+    length
+}
+
+/// The length of the name with which the text begins, and its SQL.
+const fn name_at(text: &[u8]) -> (usize, &'static [u8]) {
+    let mut names = NAMES;
+    while let [(name, sql), others @ ..] = names {
+        let (name, mut same) = (name.as_bytes(), 0);
+        while same < name.len() && same < text.len() && name[same] == text[same] {
+            same += 1;
+        }
+        if same == name.len() {
+            return (same, sql.as_bytes());
+        }
+        names = others;
+    }
+    panic!("an SQL text has a name that is not in NAMES")
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn names_are_replaced_and_other_braces_stay() {
+        let text = sql!("SELECT ", require!("status = {AccessStatus::Failed}"), r#", '{}', '{"é": {Action::Grant}}', {UUID}"#);
+        assert_eq!(text, r#"SELECT EXP(IF(status = 5, 0, 1000)), '{}', '{"é": 1}', VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin"#);
+    }
+}
