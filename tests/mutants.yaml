@@ -410,19 +410,82 @@
   replacement: "INSERT IGNORE INTO"
   killers: [names::two_simultaneous_first_spellings_store_one]
 
-- id: S-admit-stored-target
+- id: R-admit-stored-target
   what: "the first spelling of a target counts"
-  statement: admit.read_targets
-  text: "COALESCE(e.target_key, z.spelled, j.target_key)"
-  replacement: "j.target_key"
+  file: shared/src/transactions/admit/read/names.rs
+  text: "!is_exact"
+  replacement: "{ let _ = is_exact; false }"
   killers: [names::two_spellings_of_a_person_share_one_access_and_one_seat]
 
-- id: S-admit-other-subjects
+- id: R-admit-other-subjects
   what: "accesses of other spellings are read"
-  statement: admit.read_bindings
-  text: "IF(j.folded_subject IS NULL, j.subject_id, y.spelled)"
-  replacement: "j.subject_id"
+  file: shared/src/transactions/admit/read/names.rs
+  text: "*other != request.subject.as_str()"
+  replacement: "other.is_empty()"
   killers: [names::two_spellings_of_a_person_share_one_access_and_one_seat]
+
+- id: R-admit-twin-order
+  what: "the order of a group does not choose between two spellings"
+  file: shared/src/transactions/admit/read/accesses.rs
+  text: "sorted.sort_by_key(|(request, _)| (&request.subject, &request.target))"
+  replacement: "()"
+  killers: [admit_reads::two_spellings_in_a_group_revoke_both_accesses_of_a_person]
+
+- id: R-admit-one-version
+  what: "an access and its grant are read in one version"
+  file: shared/src/transactions/admit/read/accesses.rs
+  text: "grant.version == row.version"
+  replacement: "true"
+  killers: [admit_reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
+
+- id: R-admit-changed-while-read
+  what: "nothing is decided about an access without its grant"
+  file: shared/src/transactions/admit/checks.rs
+  text: "ground.changed_while_read.contains(&access)"
+  replacement: "false"
+  killers: [admit_reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
+
+- id: S-short-read-access
+  what: "a stored access needs the full read"
+  statement: admit.find_access_or_key
+  text: "WHERE subject_id"
+  replacement: "WHERE FALSE AND subject_id"
+  killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
+
+- id: S-short-read-key
+  what: "a stored key needs the full read"
+  statement: admit.find_access_or_key
+  text: "WHERE principal"
+  replacement: "WHERE FALSE AND principal"
+  killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
+
+- id: R-short-read-spelling
+  what: "another spelling needs the full read"
+  file: shared/src/transactions/admit/read/new_grant.rs
+  text: "spelled != subject.as_str()"
+  replacement: "spelled.is_empty()"
+  killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
+
+- id: R-short-read-limit
+  what: "near the limit the waiting requests are counted"
+  file: shared/src/transactions/admit/read/new_grant.rs
+  text: "waiting + MEMBERS_MAX as u64 >= partition.waiting_max"
+  replacement: "false"
+  killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
+
+- id: R-short-read-own-change
+  what: "the files of an own change are checked"
+  file: shared/src/transactions/admit/read/new_grant.rs
+  text: "request.change.is_some()"
+  replacement: "false"
+  killers: [neighbours::a_file_belongs_to_its_access_until_the_revoke]
+
+- id: R-short-read-rules
+  what: "the short read does not pass over rules"
+  file: shared/src/transactions/admit/read/new_grant.rs
+  text: "rules::are_missing(tx, &ground)"
+  replacement: "false"
+  killers: [approvals::asking::a_grant_of_muster_ends_the_open_proposal_in_a_process_that_has_met_no_rules]
 
 - id: S-set-target-first-spelling
   what: "an operator's new target has its spelling"
@@ -434,105 +497,105 @@
 - id: S-admit-key-principal
   what: "a key is its principal's own"
   statement: admit.read_known_keys
-  text: "i.principal = j.principal AND "
+  text: "known.principal = asked.principal AND "
   replacement: ""
-  killers: [admit::two_principals_can_use_the_same_key]
+  killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
 
 - id: S-admit-reset-state
   what: "the access is in the state read"
   statement: admit.reset_read_bindings
-  text: "b.status = j.old_status AND "
+  text: "binding.status = asked.read_status AND "
   replacement: ""
   killers: [guards_one_by_one::a_changed_access_stops_a_new_grant]
 
 - id: S-admit-reset-holder
   what: "the access is by the operation read"
   statement: admit.reset_read_bindings
-  text: " AND b.operation_id = j.old_operation"
+  text: " AND binding.operation_id = asked.read_operation"
   replacement: ""
   killers: [guards_one_by_one::a_changed_access_stops_a_new_grant]
 
 - id: S-admit-reset-version
   what: "the access is in the version read"
   statement: admit.reset_read_bindings
-  text: " AND b.version = j.old_version"
+  text: " AND binding.version = asked.read_version"
   replacement: ""
   killers: [guards_one_by_one::a_changed_access_stops_a_new_grant]
 
 - id: S-admit-reset-all
   what: "the access is as it was read"
   statement: admit.reset_read_bindings
-  text: " WHERE b.status = j.old_status AND b.operation_id = j.old_operation AND b.version = j.old_version"
+  text: " WHERE binding.status = asked.read_status AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
   replacement: ""
   killers: [admit_refusals::a_grant_is_refused_if_another_one_comes_after_its_read]
 
 - id: S-admit-replaced-state
   what: "the request whose place a new grant takes is FAILED"
   statement: admit.close_failed_operations
-  text: "o.status = 5 AND "
+  text: "request.status = 5 AND "
   replacement: ""
   killers: [guards_one_by_one::a_changed_failed_grant_stops_its_replacement]
 
 - id: S-admit-replaced-version
   what: "the request whose place a new grant takes is in the version read"
   statement: admit.close_failed_operations
-  text: " AND o.version = j.version"
+  text: " AND request.version = asked.version"
   replacement: ""
   killers: [guards_one_by_one::a_changed_failed_grant_stops_its_replacement]
 
 - id: S-admit-replaced-row
   what: "the row of the request whose place a new grant takes is kept with its batch"
   statement: admit.delete_kept_rows
-  text: " WHERE r.batch_id IS NOT NULL"
+  text: " WHERE waiting.batch_id IS NOT NULL"
   replacement: ""
   killers: [guards_one_by_one::a_changed_failed_grant_stops_its_replacement]
 
-- id: S-admit-replaced-grant
+- id: R-admit-replaced-grant
   what: "a new grant takes the place of a failed grant, and of no failed revoke"
-  statement: admit.read_bindings
-  text: " AND o.action = 1"
-  replacement: ""
+  file: shared/src/transactions/admit/read/accesses.rs
+  text: "self.action == Some(Action::Grant)"
+  replacement: "true"
   killers: [admit_refusals::a_grant_of_an_existing_access_is_refused]
 
 - id: S-admit-revoke-active
   what: "the access is ACTIVE"
   statement: admit.revoke_active_bindings
-  text: "b.status = 2 AND "
+  text: "binding.status = 2 AND "
   replacement: ""
   killers: [guards_one_by_one::a_changed_active_access_stops_its_revoke]
 
 - id: S-admit-revoke-holder
   what: "the access is by the operation read"
   statement: admit.revoke_active_bindings
-  text: " AND b.operation_id = j.old_operation"
+  text: " AND binding.operation_id = asked.read_operation"
   replacement: ""
   killers: [guards_one_by_one::a_changed_active_access_stops_its_revoke]
 
 - id: S-admit-revoke-version
   what: "the access is in the version read"
   statement: admit.revoke_active_bindings
-  text: " AND b.version = j.old_version"
+  text: " AND binding.version = asked.read_version"
   replacement: ""
   killers: [guards_one_by_one::a_changed_active_access_stops_its_revoke]
 
 - id: S-admit-unfinished-status
   what: "the grant of the access has not ended"
   statement: admit.revoke_unfinished_bindings
-  text: "b.status IN (1, 5) AND "
+  text: "binding.status IN (1, 5) AND "
   replacement: ""
   killers: [guards_one_by_one::a_changed_access_with_a_failed_grant_stops_its_revoke]
 
 - id: S-admit-unfinished-version
   what: "the access is in the version read"
   statement: admit.revoke_unfinished_bindings
-  text: " AND b.version = j.old_version"
+  text: " AND binding.version = asked.read_version"
   replacement: ""
   killers: [guards_one_by_one::a_changed_access_with_a_failed_grant_stops_its_revoke]
 
 - id: S-admit-revoke-all
   what: "the access is as it was read"
   statement: admit.revoke_active_bindings
-  text: " WHERE b.status = 2 AND b.operation_id = j.old_operation AND b.version = j.old_version"
+  text: " WHERE binding.status = 2 AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
   replacement: ""
   killers: [target_races::two_simultaneous_revokes_revoke_an_access_once]
 
@@ -658,21 +721,21 @@
 - id: S-admit-adopt-state
   what: "the access is in the state read"
   statement: admit.adopt_read_bindings
-  text: "b.status = j.old_status AND "
+  text: "binding.status = asked.read_status AND "
   replacement: ""
   killers: [guards_one_by_one::a_changed_closed_access_stops_its_revoke]
 
 - id: S-admit-adopt-holder
   what: "the access is by the operation read"
   statement: admit.adopt_read_bindings
-  text: " AND b.operation_id = j.old_operation"
+  text: " AND binding.operation_id = asked.read_operation"
   replacement: ""
   killers: [guards_one_by_one::a_changed_closed_access_stops_its_revoke]
 
 - id: S-admit-adopt-version
   what: "the access is in the version read"
   statement: admit.adopt_read_bindings
-  text: " AND b.version = j.old_version"
+  text: " AND binding.version = asked.read_version"
   replacement: ""
   killers: [guards_one_by_one::a_changed_closed_access_stops_its_revoke]
 
@@ -686,14 +749,14 @@
 - id: S-admit-creator-lives
   what: "a file belongs to an access for as long as that lives"
   statement: admit.read_creators
-  text: "b.status NOT IN (4, 6) AND "
+  text: "binding.status NOT IN (4, 6) AND "
   replacement: ""
   killers: [neighbours::a_file_belongs_to_its_access_until_the_revoke]
 
 - id: S-admit-creator-made
   what: "a file belongs to the access that made it, and to none that replaced it"
   statement: admit.read_creators
-  text: " AND p.creates = 1"
+  text: " AND created.creates = 1"
   replacement: ""
   killers: [neighbours::a_file_belongs_to_its_access_until_the_revoke]
 
@@ -945,14 +1008,14 @@
 - id: S-values-pair-version
   what: "the pair is in the version read"
   statement: admit.advance_read_pairs
-  text: " WHERE pair.version = j.version"
+  text: " WHERE pair.version = asked.version"
   replacement: ""
   killers: [values::admitting::a_late_sequence_is_refused_if_the_newer_one_arrives_after_the_read]
 
 - id: S-values-replaced-version
   what: "the replaced change is in the version read"
   statement: admit.close_read_changes
-  text: " WHERE o.version = j.version"
+  text: " WHERE request.version = asked.version"
   replacement: ""
   killers: [values::admitting::a_change_that_a_round_claims_after_the_read_is_not_replaced]
 
@@ -1029,7 +1092,7 @@
 - id: S-admit-unfinished-expires
   what: "the access of an ended grant expires at once"
   statement: admit.revoke_unfinished_bindings
-  text: "b.expires_at = CURRENT_TIMESTAMP(6), "
+  text: "binding.expires_at = CURRENT_TIMESTAMP(6), "
   replacement: ""
   killers: [places::revoking::a_grant_stays_ended_if_its_revoke_is_withdrawn]
 
@@ -1131,11 +1194,11 @@
   replacement: "binding.status = 0,"
   killers: [places::revoking::a_shared_entry_goes_if_all_its_accesses_are_revoked_in_one_batch]
 
-- id: S-entries-unmerged
+- id: R-entries-unmerged
   what: "a grant that never merged is not undone"
-  statement: admit.read_bindings
-  text: "g.status <> 3"
-  replacement: "g.status = 0"
+  file: shared/src/transactions/admit/read/accesses.rs
+  text: "self.status != Some(OperationStatus::Merged)"
+  replacement: "false"
   killers: [places::revoking::the_sweep_does_not_undo_a_grant_that_never_merged]
 
 - id: R-render-twins
@@ -1253,21 +1316,21 @@
 - id: S-change-holder
   what: "an access is changed only where it rests on the operation read"
   statement: admit.change_active_bindings
-  text: " AND b.operation_id = j.old_operation"
+  text: " AND binding.operation_id = asked.read_operation"
   replacement: ""
   killers: [guards_one_by_one::a_changed_active_access_stops_a_change_request]
 
 - id: S-change-version
   what: "an access is changed only in the version read"
   statement: admit.change_active_bindings
-  text: " AND b.version = j.old_version"
+  text: " AND binding.version = asked.read_version"
   replacement: ""
   killers: [guards_one_by_one::a_changed_active_access_stops_a_change_request]
 
 - id: S-change-active
   what: "only an ACTIVE access is changed in place"
   statement: admit.change_active_bindings
-  text: "b.status = 2 AND "
+  text: "binding.status = 2 AND "
   replacement: ""
   killers: [guards_one_by_one::a_changed_active_access_stops_a_change_request]
 
@@ -2547,9 +2610,16 @@
 - id: S-counter-bounds
   what: "an operation alone is applied only within the bounds"
   statement: counters.add_within_bounds
-  text: " AND CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high"
-  replacement: " AND ? IS NOT NULL"
+  text: "CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high"
+  replacement: "? IS NOT NULL"
   killers: [hot_row_library::a_counter_keeps_its_bounds_and_a_record_of_each_operation]
+
+- id: S-counter-logged
+  what: "an operation alone is applied only if it is logged"
+  statement: counters.add_within_bounds
+  text: "ROW_COUNT() = 1"
+  replacement: "TRUE"
+  killers: [hot_row_library::an_operation_is_logged_if_its_counter_is_created_during_it]
 
 - id: R-refused-is-halved
   what: "what the database refuses is found by halving"
@@ -2864,14 +2934,14 @@
 - id: S-admit-count-limited
   what: "the waiting requests of a caller with a limit are counted"
   statement: admit.read_backlogs
-  text: "w.is_limited = 0 OR"
+  text: "turns.is_limited = 0 OR"
   replacement: "TRUE OR"
   killers: [neighbours::turns::a_withdrawn_request_does_not_count_for_the_limit]
 
 - id: S-admit-count-unlimited
   what: "the waiting requests of a caller without a limit are not counted"
   statement: admit.read_backlogs
-  text: "w.is_limited = 0 OR "
+  text: "turns.is_limited = 0 OR "
   replacement: ""
   killers: [growth::waiting_requests_are_counted_only_for_a_caller_with_a_limit]
 

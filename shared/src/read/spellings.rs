@@ -24,12 +24,16 @@ pub(crate) const READ_TARGET: &str = "/* spellings.read_target */ \
     SELECT COALESCE((SELECT t.target_key FROM target t WHERE t.target_key = ?), z.spelled, ?), z.spelled IS NOT NULL \
     FROM (SELECT 1 AS one) o LEFT JOIN spelling z ON z.kind = 2 AND z.folded = ? AND z.twin = 0";
 
-const READ_STORED: &str = sql!(
+/// All spellings of the [`names`] in a list.
+pub(crate) const READ_STORED: &str = sql!(
     "/* spellings.read_stored */ \
-    SELECT z.kind, z.folded, z.twin, z.spelled \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (kind TINYINT PATH '$.k', folded {FOLDED_NAME} PATH '$.f')) AS j \
-    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = j.kind AND z.folded = j.folded"
+    SELECT spelling.kind, spelling.folded, spelling.twin, spelling.spelled \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (kind TINYINT PATH '$.kind', folded {FOLDED_NAME} PATH '$.folded')) AS asked \
+    STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = asked.kind AND spelling.folded = asked.folded"
 );
+
+/// The kind of a name, its folded form, the number of the spelling from 0, and the spelling.
+pub(crate) type SpellingRow = (u8, String, u32, String);
 
 /// Pairs of accesses in force that differ only by the subject's spelling: both subjects, and the target. Then pairs of targets that differ
 /// only by spelling: NULL, and both targets.
@@ -52,7 +56,7 @@ const READ_FORGOTTEN: &str = "/* spellings.read_forgotten */ \
 pub(crate) fn names<'i>(ids: impl Iterator<Item = (&'i SubjectId, &'i TargetKey)>) -> String {
     let names: BTreeSet<(u8, String)> =
         ids.flat_map(|(subject, target)| [(SUBJECT, subject.folded()), (TARGET, target.folded())]).collect();
-    json!(names.into_iter().map(|(kind, folded)| json!({ "k": kind, "f": folded })).collect::<Vec<_>>()).to_string()
+    json!(names.into_iter().map(|(kind, folded)| json!({ "kind": kind, "folded": folded })).collect::<Vec<_>>()).to_string()
 }
 
 /// Two stored names that differ only by spelling. An earlier version of Muster distinguished letter case, and stored both.
@@ -112,7 +116,7 @@ pub async fn as_stored<T>(
     let keys: Vec<&(SubjectId, TargetKey)> = accesses.keys().collect();
     for chunk in keys.chunks(NAMES_A_READ) {
         let list = names(chunk.iter().map(|(subject, target)| (subject, target)));
-        for (kind, folded, twin, spelled) in store.rows::<(u8, String, u32, String)>(READ_STORED, (list,)).await? {
+        for (kind, folded, twin, spelled) in store.rows::<SpellingRow>(READ_STORED, (list,)).await? {
             stored.entry((kind, folded)).or_default().insert(twin, spelled);
         }
     }

@@ -14,10 +14,11 @@ use crate::moment::Moment;
 use crate::outbox::{self, Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
 pub use crate::read::accesses::AccessState;
+use crate::read::spellings::{READ_STORED, names};
 use crate::request::{Change, PathRow};
 use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
-use crate::transactions::admit::spelled::{READ_SPELLINGS, Stored, names, spell_first};
+use crate::transactions::admit::spelled::{Stored, first_of, spell_first};
 use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, typed};
 
 /// Accesses of one transaction, at most.
@@ -97,8 +98,7 @@ const TAKE_SEATS: &str = "/* adopt.take_seats */ \
 
 /// A lock that prevents a change of capacity and partition until this transaction ends.
 const PIN_UNCOUNTED_TARGET: &str = sql!(
-    "/* adopt.pin_uncounted_target */ \
-    SELECT ",
+    "/* adopt.pin_uncounted_target */ SELECT ",
     require!("partition_key = ? AND capacity IS NULL"),
     " FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE"
 );
@@ -122,11 +122,10 @@ impl Guarded for Adopt {
             return refuse(AdoptOutcome::Adopted);
         }
         let keys: BTreeSet<&TargetKey> = self.accesses.iter().map(|one| &one.target).collect();
-        let spelled = (READ_SPELLINGS, (names(self.names()),).into());
+        let spelled = (READ_STORED, (names(self.names()),).into());
         let reads = std::iter::once(spelled).chain(keys.iter().map(|key| (READ_TARGET, (key,).into()))).collect();
         let mut answers = tx.look(reads).await?.into_iter();
-        let stored = typed::<(u8, String, String)>(READ_SPELLINGS, answers.next().unwrap_or_default())?;
-        let stored: Stored = stored.into_iter().map(|(kind, folded, spelled)| ((kind, folded), spelled)).collect();
+        let stored = first_of(&typed(READ_STORED, answers.next().unwrap_or_default())?);
         let mut targets = Targets::new();
         for rows in answers {
             for (key, partition, is_counted) in typed::<(TargetKey, PartitionKey, bool)>(READ_TARGET, rows)? {

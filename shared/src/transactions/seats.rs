@@ -19,8 +19,7 @@ const READ_COUNTED: &str = sql!(
 
 /// A shared lock on an uncounted target, so that no capacity is set while this transaction changes its seats.
 const PIN_UNCOUNTED: &str = sql!(
-    "/* seats.pin_uncounted_target */ \
-    SELECT ",
+    "/* seats.pin_uncounted_target */ SELECT ",
     require!("capacity IS NULL"),
     " FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE"
 );

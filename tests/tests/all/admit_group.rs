@@ -207,10 +207,7 @@ async fn corrupt_rows_fail_the_whole_group_after_one_run() {
     let transaction = admit_group((0..8).map(|number| grant(&format!("subject-{number}"), "db")));
     let answers = admit_all(&world.store_probed(count.clone()), &transaction).await;
     assert!(answers.iter().all(|answer| answer.as_ref().is_err_and(|error| matches!(**error, StoreError::Corrupt(_)))), "{answers:?}");
-    let alone = Count::new();
-    let single = AdmitGroup { members: transaction.members[..1].to_vec(), ..transaction };
-    let _ = admit_all(&world.store_probed(alone.clone()), &single).await;
-    assert_eq!(count.statements(), alone.statements(), "the statements of one run");
+    assert_eq!(count.of("admit.read_targets"), 1);
     assert_eq!(world.snapshot().await, before);
 }
 

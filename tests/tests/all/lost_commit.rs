@@ -62,7 +62,7 @@ async fn a_refusal_after_a_lost_commit_is_reported_as_unknown() {
     let world = World::new().await.with_target("db", "default", Some(2)).await;
     // A seat is taken before each read. Before the second read, the COMMIT was lost.
     let taking = "UPDATE target SET used = used + 1, version = version + 1";
-    let meddler = probes::Meddle::new("admit", probes::At::Named("admit.read_targets"), world.session().await, taking);
+    let meddler = probes::Meddle::new("admit", probes::At::Named("admit.read_target"), world.session().await, taking);
     let (store, _proxy) = world.store_behind_with(Cut::BeforeServer, 1, |options| options.probe = Some(meddler.clone())).await;
     assert_eq!(store.run(&admit(grant("alice", "db"))).await.expect("an outcome"), AdmitOutcome::Unknown);
     assert_eq!(meddler.met(), 2);

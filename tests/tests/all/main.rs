@@ -5,6 +5,7 @@ mod admissions;
 mod admit;
 mod admit_group;
 mod admit_races;
+mod admit_reads;
 mod admit_refusals;
 mod adoption;
 mod already_recorded;

@@ -1,35 +1,34 @@
 //! Revokes an access that was given without Muster. A grant for it is stored as MERGED first, so that the access has the same
 //! records as any other.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::decide::Admitted;
+use super::write::{read_binding, update_read_bindings};
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
 use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
 
-const INSERT_ADOPTED_OPERATIONS: &str = "/* admit.insert_adopted_operations */ \
+const INSERT_ADOPTED_OPERATIONS: &str = sql!(
+    "/* admit.insert_adopted_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, code, created_at, updated_at, \
         settled_at) \
-    VALUES (?, ?, ?, ?, 1, 3, ?, 'adopted', ?, ?, ?)";
-
-const INSERT_ADOPTED_BINDINGS: &str = "/* admit.insert_adopted_bindings */ \
-    INSERT INTO binding (subject_id, target_key, status, operation_id, granted_by_operation_id) VALUES (?, ?, 3, ?, ?)";
-
-/// Guard: status, operation and version of the access are as read.
-const ADOPT_READ_BINDINGS: &str = sql!(
-    "/* admit.adopt_read_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
-        target_key {NAME} PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
-        granted_by VARCHAR(36) PATH '$.g', old_status TINYINT PATH '$.f', \
-        old_operation {UUID} PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
-    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
-    SET b.status = 3, b.operation_id = j.operation_id, b.granted_by_operation_id = j.granted_by, b.expires_at = NULL, \
-        b.expiry_rejections = 0, b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status = j.old_status AND b.operation_id = j.old_operation AND b.version = j.old_version"
+    VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, 'adopted', ?, ?, ?)"
 );
+
+const INSERT_ADOPTED_BINDINGS: &str = sql!(
+    "/* admit.insert_adopted_bindings */ \
+    INSERT INTO binding (subject_id, target_key, status, operation_id, granted_by_operation_id) VALUES (?, ?, {AccessStatus::Revoking}, ?, ?)"
+);
+
+const ADOPT_READ_BINDINGS: &str = sql!(update_read_bindings!(
+    "admit.adopt_read_bindings",
+    "binding.status = {AccessStatus::Revoking}, binding.granted_by_operation_id = asked.adopted, binding.expires_at = NULL, \
+        binding.expiry_rejections = 0",
+    "binding.status = asked.read_status"
+));
 
 /// The audit gets the same record as for an operator's statement that the access is on the target branch.
 const INSERT_ADOPTIONS: &str = "/* admit.insert_adoptions */ \
@@ -60,8 +59,7 @@ pub(super) fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
         let (request, operation) = (&one.member.request, &one.member.operation);
         match &one.from {
             None => absent.push((&request.subject, &request.target, operation, grant).into()),
-            Some(old) => known.push(json!({ "s": request.subject, "t": request.target, "o": operation, "g": grant,
-                                            "f": old.status.code(), "b": old.operation, "v": old.version })),
+            Some(old) => known.push(read_binding(one, old)),
         }
     }
     let mut rows = insert(INSERT_ADOPTED_BINDINGS, absent);

@@ -17,7 +17,11 @@ pub(super) fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: boo
     if target.is_new && strict_targets && partition.is_some() {
         return Err(AdmitOutcome::UnknownTarget);
     }
-    let from = ground.accesses.get(&(request.subject.clone(), request.target.clone())).cloned();
+    let access = (request.subject.clone(), request.target.clone());
+    if ground.changed_while_read.contains(&access) {
+        return Err(AdmitOutcome::Preempted);
+    }
+    let from = ground.accesses.get(&access).cloned();
     // A closed target accepts only revokes, and only a grant takes a seat.
     if request.action != Action::Revoke && target.is_closed {
         return Err(AdmitOutcome::TargetClosed);

@@ -26,12 +26,16 @@ pub(super) struct Ground {
     /// The partitions of these targets, if they exist.
     pub partitions: BTreeMap<PartitionKey, Partition>,
     pub accesses: BTreeMap<(SubjectId, TargetKey), Access>,
+    /// Accesses that changed between two statements of the read, so the facts of their grants are missing.
+    pub changed_while_read: Vec<(SubjectId, TargetKey)>,
     /// Waiting requests of the callers that have any.
     pub backlogs: BTreeMap<(Principal, PartitionKey), Backlog>,
     /// Owners of the files that the members' own changes name.
     pub neighbours: Neighbours,
     pub spellings: Spellings,
     pub pairs: Pairs,
+    /// `false`: `rules` and `proposals` were not read, because the store has not met a partition with rules.
+    pub has_read_rules: bool,
     /// The rules of these partitions, if they have any.
     pub rules: BTreeMap<PartitionKey, RuleSet>,
     pub proposals: Proposals,

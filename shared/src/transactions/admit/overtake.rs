@@ -6,17 +6,24 @@ use super::ground::Underway;
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
 
 const DELETE_WAITING_CHANGE: &str = "/* admit.delete_waiting_change */ DELETE FROM merge_batch_request WHERE id = ? AND batch_id IS NULL";
 
-const WITHDRAW_WAITING_CHANGE: &str = "/* admit.withdraw_waiting_change */ \
-    UPDATE operation SET status = 6, code = 'revoked', message = 'the access is revoked', settled_at = CURRENT_TIMESTAMP(6), \
-        updated_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE operation_id = ? AND status = 1 AND version = ?";
+const WITHDRAW_WAITING_CHANGE: &str = sql!(
+    "/* admit.withdraw_waiting_change */ \
+    UPDATE operation SET status = {OperationStatus::Withdrawn}, code = 'revoked', message = 'the access is revoked', \
+        settled_at = CURRENT_TIMESTAMP(6), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE operation_id = ? AND status = {OperationStatus::Waiting} AND version = ?"
+);
 
-const STOP_BATCHED_CHANGE: &str = "/* admit.stop_batched_change */ \
+const STOP_BATCHED_CHANGE: &str = sql!(
+    "/* admit.stop_batched_change */ \
     UPDATE operation SET withdraw_requested_at = COALESCE(withdraw_requested_at, CURRENT_TIMESTAMP(6)), \
-        updated_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE operation_id = ? AND status = 2 AND version = ?";
+        updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE operation_id = ? AND status = {OperationStatus::InBatch} AND version = ?"
+);
 
 const INSERT_OVERTAKEN: &str = "/* admit.insert_overtaken */ \
     INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id) VALUES (?, 'withdraw', ?, ?, ?, ?)";

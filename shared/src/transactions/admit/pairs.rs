@@ -29,8 +29,8 @@ const READ_PAIRS: &str = sql!(
     "/* admit.read_pairs */ \
     SELECT pair.pair_key, pair.version, pair.sequence, pair.sequence_operation_id, pair.open_changes, \
         DATE_FORMAT(pair.last_admitted_at, '%Y-%m-%d %H:%i:%s.%f') AS last_admitted_at \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (pair_key {KEY} PATH '$')) AS j \
-    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = j.pair_key"
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (pair_key {KEY} PATH '$')) AS asked \
+    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = asked.pair_key"
 );
 
 /// The present state of the changes that these pairs list.
@@ -38,8 +38,8 @@ const READ_LISTED_CHANGES: &str = sql!(
     "/* admit.read_listed_changes */ \
     SELECT request.operation_id, request.status, request.version, waiting.id AS row_id, \
         DATE_FORMAT(waiting.created_at, '%Y-%m-%d %H:%i:%s.%f') AS waits_since, DATE_FORMAT(waiting.rank_at, '%Y-%m-%d %H:%i:%s.%f') AS rank_at \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (pair_key {KEY} PATH '$')) AS j \
-    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = j.pair_key \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (pair_key {KEY} PATH '$')) AS asked \
+    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = asked.pair_key \
     STRAIGHT_JOIN JSON_TABLE(CONVERT(pair.open_changes USING utf8mb4), '$[*]' COLUMNS ( \
         operation_id {UUID} PATH '$.operation')) AS listed \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = listed.operation_id \
@@ -53,11 +53,11 @@ const ADVANCE_READ_PAIRS: &str = sql!(
     "/* admit.advance_read_pairs */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (pair_key {KEY} PATH '$.pair', \
         version BIGINT UNSIGNED PATH '$.version', last_admitted_at VARCHAR(26) PATH '$.at', sequence BIGINT UNSIGNED PATH '$.sequence', \
-        sequence_operation_id VARCHAR(36) PATH '$.sequence_of', open_changes LONGTEXT PATH '$.open')) AS j \
-    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = j.pair_key \
-    SET pair.last_admitted_at = CAST(j.last_admitted_at AS DATETIME(6)), pair.sequence = j.sequence, \
-        pair.sequence_operation_id = j.sequence_operation_id, pair.open_changes = j.open_changes, pair.version = pair.version + 1 \
-    WHERE pair.version = j.version"
+        sequence_operation_id VARCHAR(36) PATH '$.sequence_of', open_changes LONGTEXT PATH '$.open')) AS asked \
+    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = asked.pair_key \
+    SET pair.last_admitted_at = CAST(asked.last_admitted_at AS DATETIME(6)), pair.sequence = asked.sequence, \
+        pair.sequence_operation_id = asked.sequence_operation_id, pair.open_changes = asked.open_changes, pair.version = pair.version + 1 \
+    WHERE pair.version = asked.version"
 );
 
 /// The pairs of the members, by their keys.

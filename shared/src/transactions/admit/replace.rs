@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 
 use super::decide::Admitted;
 use super::ground::Access;
-use crate::error::StoreError;
 use crate::ids::PartitionKey;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
@@ -17,33 +16,24 @@ use crate::state::{Action, OperationStatus};
 /// A FAILED grant as it was read.
 #[derive(Debug, Clone)]
 pub(super) struct FailedGrant {
-    version: u64,
+    pub version: u64,
     /// Its row in the waiting set, which is kept with its batch.
-    row: u64,
-    partition: PartitionKey,
-}
-
-impl FailedGrant {
-    /// From one column, because one subquery reads all three values.
-    pub fn stored(columns: &str) -> Result<Self, StoreError> {
-        let corrupt = || StoreError::corrupt(format!("a failed grant that reads {columns:?}"));
-        let [version, row, partition] = columns.split(' ').collect::<Vec<_>>()[..] else { return Err(corrupt()) };
-        let number = |text: &str| text.parse().map_err(|_| corrupt());
-        Ok(Self { version: number(version)?, row: number(row)?, partition: PartitionKey::parse(partition).map_err(|_| corrupt())? })
-    }
+    pub row: u64,
+    pub partition: PartitionKey,
 }
 
 const DELETE_KEPT_ROWS: &str = "/* admit.delete_kept_rows */ \
-    DELETE r FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
-    STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id WHERE r.batch_id IS NOT NULL";
+    DELETE waiting FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
+    STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (PRIMARY) ON waiting.id = asked.id WHERE waiting.batch_id IS NOT NULL";
 
 const CLOSE_FAILED_OPERATIONS: &str = sql!(
     "/* admit.close_failed_operations */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id {UUID} PATH '$.o', version BIGINT UNSIGNED PATH '$.v')) AS j \
-    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
-    SET o.status = 7, o.settled_at = CURRENT_TIMESTAMP(6), o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
-    WHERE o.status = 5 AND o.version = j.version"
+        operation_id {UUID} PATH '$.operation', version BIGINT UNSIGNED PATH '$.version')) AS asked \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
+    SET request.status = {OperationStatus::Closed}, request.settled_at = CURRENT_TIMESTAMP(6), \
+        request.updated_at = CURRENT_TIMESTAMP(6), request.version = request.version + 1 \
+    WHERE request.status = {OperationStatus::Failed} AND request.version = asked.version"
 );
 
 const INSERT_CLOSINGS: &str = "/* admit.insert_closings */ \
@@ -68,7 +58,7 @@ pub(super) fn operations(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     sorted.sort_by_key(|(_, old, _)| &old.operation);
     guarded(
         CLOSE_FAILED_OPERATIONS,
-        sorted.into_iter().map(|(_, old, failed)| json!({ "o": old.operation, "v": failed.version })).collect(),
+        sorted.into_iter().map(|(_, old, failed)| json!({ "operation": old.operation, "version": failed.version })).collect(),
     )
 }
 

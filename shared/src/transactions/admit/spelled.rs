@@ -11,32 +11,23 @@ use super::ground::Ground;
 use crate::error::StoreError;
 use crate::ids::{SubjectId, TargetKey};
 use crate::packet::{Statement, insert};
-pub(crate) use crate::read::spellings::names;
-use crate::read::spellings::{SUBJECT, TARGET};
+use crate::read::spellings::{SUBJECT, SpellingRow, TARGET};
 use crate::sql::{require, sql};
-
-pub(crate) const READ_SPELLINGS: &str = sql!(
-    "/* admit.read_spellings */ \
-    SELECT z.kind, z.folded, z.spelled \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (kind TINYINT PATH '$.k', \
-        folded {FOLDED_NAME} PATH '$.f')) AS j \
-    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = j.kind AND z.folded = j.folded AND z.twin = 0"
-);
 
 /// A duplicate means that another request has stored its spelling first.
 const INSERT_FIRST_SPELLINGS: &str = "/* admit.insert_first_spellings */ INSERT INTO spelling (kind, folded, spelled) VALUES (?, ?, ?)";
 
 /// Takes a shared lock on the rows of stored names, because MySQL locks each duplicate. `forget` waits until this transaction ends.
-const HOLD_SPELLINGS: &str = "/* admit.hold_spellings */ INSERT IGNORE INTO spelling (kind, folded, spelled) VALUES (1, ?, ?)";
+const HOLD_SPELLINGS: &str =
+    sql!("/* admit.hold_spellings */ INSERT IGNORE INTO spelling (kind, folded, spelled) VALUES ({Spelling::Subject}, ?, ?)");
 
 /// Fails if a person is being forgotten. The rows are locked by `HOLD_SPELLINGS`, so a plain read is enough.
 const EXPECT_REMEMBERED: &str = sql!(
-    "/* admit.expect_remembered_subjects */ \
-    SELECT ",
+    "/* admit.expect_remembered_subjects */ SELECT ",
     require!("COUNT(*) = 0"),
-    " \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (folded {FOLDED_NAME} PATH '$')) AS j \
-    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = 1 AND z.folded = j.folded AND z.twin = 0 AND z.forgotten_as IS NOT NULL"
+    " FROM JSON_TABLE(?, '$[*]' COLUMNS (folded {FOLDED_NAME} PATH '$')) AS asked \
+    STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = asked.folded AND spelling.twin = 0 \
+    WHERE spelling.forgotten_as IS NOT NULL"
 );
 
 /// A name without its spelling: its kind, and its folded text.
@@ -45,18 +36,32 @@ type Name = (u8, String);
 /// The first spellings that are stored.
 pub(crate) type Stored = BTreeMap<Name, String>;
 
+pub(crate) fn first_of(rows: &[SpellingRow]) -> Stored {
+    rows.iter().filter(|(_, _, twin, _)| *twin == 0).map(|(kind, folded, _, spelled)| ((*kind, folded.clone()), spelled.clone())).collect()
+}
+
 /// Stored spellings of the names that the members give.
 #[derive(Debug, Default)]
 pub(super) struct Spellings {
     stored: Stored,
+    /// By the name and the number of the spelling.
+    all: BTreeMap<(Name, u32), String>,
     /// Subjects with an access in force, by their folded text and its target. Of two spellings of a name, only the first
     /// that was read is kept.
     live: BTreeMap<(String, TargetKey), SubjectId>,
 }
 
 impl Spellings {
-    pub fn add(&mut self, (kind, folded, spelled): (u8, String, String)) {
-        self.stored.insert((kind, folded), spelled);
+    pub fn of(rows: Vec<SpellingRow>) -> Self {
+        let stored = first_of(&rows);
+        let all = rows.into_iter().map(|(kind, folded, twin, spelled)| (((kind, folded), twin), spelled)).collect();
+        Self { stored, all, live: BTreeMap::new() }
+    }
+
+    /// All stored spellings of a name, oldest first.
+    pub fn of_name(&self, kind: u8, folded: String) -> impl Iterator<Item = &str> {
+        let name = (kind, folded);
+        self.all.range((name.clone(), 0)..=(name, u32::MAX)).map(|(_, spelled)| spelled.as_str())
     }
 
     pub fn add_live(&mut self, subject: &SubjectId, target: &TargetKey) {

@@ -15,17 +15,18 @@ use crate::state::{Action, OperationStatus};
 
 /// It needs no guard of its own: a transaction that changes such a row also raises the version of its operation.
 const DELETE_SUPERSEDED_ROWS: &str = "/* admit.delete_superseded_rows */ \
-    DELETE r FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
-    STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id";
+    DELETE waiting FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
+    STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (PRIMARY) ON waiting.id = asked.id";
 
 const CLOSE_READ_CHANGES: &str = sql!(
     "/* admit.close_read_changes */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.operation', \
-        version BIGINT UNSIGNED PATH '$.version', successor VARCHAR(36) PATH '$.by')) AS j \
-    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
-    SET o.status = 7, o.code = 'superseded', o.superseded_by = j.successor, o.message = CONCAT('the newer request ', j.successor, ' sets the same places'), \
-        o.settled_at = CURRENT_TIMESTAMP(6), o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
-    WHERE o.version = j.version"
+        version BIGINT UNSIGNED PATH '$.version', successor VARCHAR(36) PATH '$.by')) AS asked \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
+    SET request.status = {OperationStatus::Closed}, request.code = 'superseded', request.superseded_by = asked.successor, \
+        request.message = CONCAT('the newer request ', asked.successor, ' sets the same places'), \
+        request.settled_at = CURRENT_TIMESTAMP(6), request.updated_at = CURRENT_TIMESTAMP(6), request.version = request.version + 1 \
+    WHERE request.version = asked.version"
 );
 
 const INSERT_SUPERSESSIONS: &str = "/* admit.insert_supersessions */ \

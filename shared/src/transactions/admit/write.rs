@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::adopt::{self, TAKE_ADOPTED_SEATS};
 use super::decide::{Admitted, Cleared};
-use super::ground::Ground;
+use super::ground::{Access, Ground};
 use super::spelled::first_spellings;
 use super::supersede::Superseded;
 use super::{overtake, replace};
@@ -30,59 +30,67 @@ const INSERT_CONTENTS: &str = "/* admit.insert_contents */ INSERT INTO operation
 const INSERT_PATHS: &str = "/* admit.insert_paths */ INSERT INTO request_path (operation_id, path, partition_key, deletes, places, creates) \
     VALUES (?, ?, ?, ?, ?, ?)";
 
-const INSERT_OPERATIONS: &str = "/* admit.insert_operations */ \
+const INSERT_OPERATIONS: &str = sql!(
+    "/* admit.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, approval_ref, priority, \
         expires_at, created_at, updated_at, changes, sequence, requester, reason, clearance) \
-    VALUES (?, ?, ?, ?, ?, 1, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
-
-const INSERT_ABSENT_BINDINGS: &str = "/* admit.insert_absent_bindings */ \
-    INSERT INTO binding (subject_id, target_key, status, operation_id, expires_at) VALUES (?, ?, 1, ?, ?)";
-
-/// Guard: status, operation and version of the access are as read.
-const RESET_READ_BINDINGS: &str = sql!(
-    "/* admit.reset_read_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
-        target_key {NAME} PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
-        expires_at VARCHAR(26) PATH '$.e' ERROR ON ERROR, old_status TINYINT PATH '$.f', \
-        old_operation {UUID} PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
-    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
-    SET b.status = 1, b.operation_id = j.operation_id, b.granted_by_operation_id = NULL, b.expires_at = CAST(j.expires_at AS DATETIME(6)), \
-        b.expiry_rejections = 0, b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status = j.old_status AND b.operation_id = j.old_operation AND b.version = j.old_version"
+    VALUES (?, ?, ?, ?, ?, {OperationStatus::Waiting}, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
 );
+
+const INSERT_ABSENT_BINDINGS: &str = sql!(
+    "/* admit.insert_absent_bindings */ \
+    INSERT INTO binding (subject_id, target_key, status, operation_id, expires_at) VALUES (?, ?, {AccessStatus::Applying}, ?, ?)"
+);
+
+/// An UPDATE of the accesses in a list, each for a new request. Guard: the access has a status that allows the request, and the last request
+/// and the version that were read.
+macro_rules! update_read_bindings {
+    ($name:literal, $assignments:literal, $status:literal) => {
+        concat!(
+            "/* ",
+            $name,
+            " */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target', \
+                operation_id {UUID} PATH '$.operation', expires_at VARCHAR(26) PATH '$.expires_at' ERROR ON ERROR, \
+                adopted {UUID} PATH '$.adopted', read_status TINYINT PATH '$.read_status', read_operation {UUID} PATH '$.read_operation', \
+                read_version BIGINT UNSIGNED PATH '$.read_version')) AS asked \
+            STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key \
+            SET ",
+            $assignments,
+            ", binding.operation_id = asked.operation_id, binding.updated_at = CURRENT_TIMESTAMP(6), binding.version = binding.version + 1 \
+            WHERE ",
+            $status,
+            " AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
+        )
+    };
+}
+pub(super) use update_read_bindings;
+
+const RESET_READ_BINDINGS: &str = sql!(update_read_bindings!(
+    "admit.reset_read_bindings",
+    "binding.status = {AccessStatus::Applying}, binding.granted_by_operation_id = NULL, \
+        binding.expires_at = CAST(asked.expires_at AS DATETIME(6)), binding.expiry_rejections = 0",
+    "binding.status = asked.read_status"
+));
 
 /// The access stays ACTIVE and keeps its grant until this request merges.
-const CHANGE_ACTIVE_BINDINGS: &str = sql!(
-    "/* admit.change_active_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
-        target_key {NAME} PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
-        old_operation {UUID} PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
-    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
-    SET b.status = 2, b.operation_id = j.operation_id, b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status = 2 AND b.operation_id = j.old_operation AND b.version = j.old_version"
-);
+const CHANGE_ACTIVE_BINDINGS: &str = sql!(update_read_bindings!(
+    "admit.change_active_bindings",
+    "binding.status = {AccessStatus::Active}",
+    "binding.status = {AccessStatus::Active}"
+));
 
-const REVOKE_ACTIVE_BINDINGS: &str = sql!(
-    "/* admit.revoke_active_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
-        target_key {NAME} PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
-        old_operation {UUID} PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
-    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
-    SET b.status = 3, b.operation_id = j.operation_id, b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status = 2 AND b.operation_id = j.old_operation AND b.version = j.old_version"
-);
+const REVOKE_ACTIVE_BINDINGS: &str = sql!(update_read_bindings!(
+    "admit.revoke_active_bindings",
+    "binding.status = {AccessStatus::Revoking}",
+    "binding.status = {AccessStatus::Active}"
+));
 
 /// The access expires at once. So if this revoke does not merge, the sweep revokes the access again, and it never counts as granted.
-const REVOKE_UNFINISHED_BINDINGS: &str = sql!(
-    "/* admit.revoke_unfinished_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
-        target_key {NAME} PATH '$.t', operation_id VARCHAR(36) PATH '$.o', \
-        old_operation {UUID} PATH '$.b', old_version BIGINT UNSIGNED PATH '$.v')) AS j \
-    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
-    SET b.status = 3, b.operation_id = j.operation_id, b.granted_by_operation_id = j.old_operation, b.expires_at = CURRENT_TIMESTAMP(6), \
-        b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status IN (1, 5) AND b.operation_id = j.old_operation AND b.version = j.old_version"
-);
+const REVOKE_UNFINISHED_BINDINGS: &str = sql!(update_read_bindings!(
+    "admit.revoke_unfinished_bindings",
+    "binding.status = {AccessStatus::Revoking}, binding.expires_at = CURRENT_TIMESTAMP(6), binding.granted_by_operation_id = asked.read_operation",
+    "binding.status IN ({AccessStatus::Applying}, {AccessStatus::Failed})"
+));
 
 const INSERT_BINDING_HISTORY: &str = "/* admit.insert_binding_history */ \
     INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) VALUES (?, ?, ?, ?, ?, ?)";
@@ -103,17 +111,14 @@ const TAKE_FREE_SEATS: &str = "/* admit.take_free_seats */ \
 
 /// A lock that prevents a change of capacity and partition until this admission ends.
 const PIN_READ_TARGET: &str = sql!(
-    "/* admit.pin_read_target */ \
-    SELECT ",
+    "/* admit.pin_read_target */ SELECT ",
     require!("partition_key = ? AND (capacity IS NOT NULL) = ? AND (closed_at IS NOT NULL) = ?"),
-    " \
-    FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE"
+    " FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE"
 );
 
 /// The transaction that closes a partition locks its targets first. They are locked here, so a plain read is enough.
 pub(crate) const EXPECT_READ_PARTITION: &str = sql!(
-    "/* admit.expect_read_partition */ \
-    SELECT ",
+    "/* admit.expect_read_partition */ SELECT ",
     require!("COUNT(*) = 1"),
     " FROM merge_partition WHERE partition_key = ? AND version = ?"
 );
@@ -193,13 +198,11 @@ fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let mut unfinished = Vec::new();
     for one @ Admitted { member, from, .. } in sorted {
         let (operation, request) = (&member.operation, &member.request);
-        let expires_at = request.expires_at.map(Moment::to_sql);
         let Some(old) = from else {
-            absent.push((&request.subject, &request.target, operation, expires_at).into());
+            absent.push((&request.subject, &request.target, operation, request.expires_at.map(Moment::to_sql)).into());
             continue;
         };
-        let row = json!({ "s": request.subject, "t": request.target, "o": operation, "e": expires_at,
-                          "f": old.status.code(), "b": old.operation, "v": old.version });
+        let row = read_binding(one, old);
         match request.action {
             Action::Grant if one.changes() => changed.push(row),
             Action::Grant => reset.push(row),
@@ -220,6 +223,16 @@ fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
         rows.extend([(sql, (Value::from(list).to_string(),).into()), (EXPECT_CHANGED, (count,).into())]);
     }
     rows
+}
+
+/// A row of the list in `update_read_bindings!`.
+pub(super) fn read_binding(one: &Admitted<'_>, read: &Access) -> Value {
+    let request = &one.member.request;
+    json!({
+        "subject": request.subject, "target": request.target, "operation": one.member.operation,
+        "expires_at": request.expires_at.map(Moment::to_sql), "adopted": one.adopted,
+        "read_status": read.status.code(), "read_operation": read.operation, "read_version": read.version,
+    })
 }
 
 fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {

@@ -195,6 +195,14 @@ async fn an_access_has_one_open_proposal_which_no_automatic_approval_passes() {
 }
 
 #[tokio::test]
+async fn a_grant_of_muster_ends_the_open_proposal_in_a_process_that_has_met_no_rules() {
+    let world = with_rules().await;
+    let open = asked(&world).await;
+    operation(admit_one(&world.store_patient(1), admit(role(ANN, "guest", 1)).member(), false).await.expect("an outcome"));
+    assert_eq!(state(&world, &open).await, "REFUSED access_changed");
+}
+
+#[tokio::test]
 async fn a_key_answers_with_its_proposal_and_later_with_its_request() {
     let world = with_rules().await;
     let first = asking(&person(ANN), role(ANN, "reader", 1));

@@ -56,7 +56,7 @@ async fn an_approval_follows_rules_that_change_after_its_read() {
     let proposal = asked(&world).await;
     let (approval, stricter) = (world.decision(&proposal, BOB, Verdict::Approve).await, RULES.replace("longest: 30d", "longest: 2h"));
     // The admission inside the decision reads the new version of the partition, but the decision has read the old rules.
-    let _ = around(&world, &approval, "admit.read_spellings", world.set_rules(&stricter)).await;
+    let _ = around(&world, &approval, "admit.read_target", world.set_rules(&stricter)).await;
     assert_eq!(state(&world, &proposal).await, "REFUSED rule_changed");
 }
 

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 
 use mysql_async::Row;
-use serde_json::{Value, json};
+use serde_json::json;
 
+use super::of_list;
 use super::statements::READ_RULES;
 use crate::error::StoreError;
+use crate::ids::TargetKey;
 use crate::packet::Statement;
 use crate::read::rules::RuleSetRow;
 use crate::sql::sql;
@@ -19,14 +21,15 @@ use crate::tx::{Tx, typed};
 const READ_OPEN_PROPOSALS: &str = sql!(
     "/* admit.read_open_proposals */ SELECT ",
     proposal_heading_columns!(),
-    " FROM JSON_TABLE(?, '$[*]' COLUMNS (access_key {KEY} PATH '$')) AS j \
-    STRAIGHT_JOIN proposal FORCE INDEX (uk_open_access) ON proposal.access_key = j.access_key AND proposal.open_slot = 1"
+    " FROM JSON_TABLE(?, '$[*]' COLUMNS (access_key {KEY} PATH '$')) AS asked \
+    STRAIGHT_JOIN proposal FORCE INDEX (uk_open_access) ON proposal.access_key = asked.access_key AND proposal.open_slot = 1"
 );
 
 const COUNT_OPEN_PROPOSALS: &str = sql!(
     "/* admit.count_open_proposals */ \
-    SELECT j.principal, (SELECT COUNT(*) FROM proposal FORCE INDEX (idx_proposal_caller) WHERE proposal.principal = j.principal AND proposal.status = 1) \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$')) AS j"
+    SELECT asked.principal, (SELECT COUNT(*) FROM proposal FORCE INDEX (idx_proposal_caller) \
+        WHERE proposal.principal = asked.principal AND proposal.status = {ProposalStatus::Open}) \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$')) AS asked"
 );
 
 const READ_PROPOSED_KEYS: &str = sql!(
@@ -34,35 +37,51 @@ const READ_PROPOSED_KEYS: &str = sql!(
     SELECT proposal.principal, proposal.request_key, proposal.payload_hash, proposal.proposal_id, proposal.status, proposal.rule_name, \
         proposal.needed, DATE_FORMAT(proposal.deadline, '%Y-%m-%dT%H:%i:%s.%fZ') AS deadline, request.operation_id, \
         request.status AS operation_status, DATE_FORMAT(request.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS admitted_at \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$.p', \
-        request_key {ASCII_TEXT} PATH '$.k')) AS j \
-    STRAIGHT_JOIN proposal FORCE INDEX (uk_proposal_key) ON proposal.principal = j.principal AND proposal.request_key = j.request_key \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$.principal', request_key {ASCII_TEXT} PATH '$.key')) AS asked \
+    STRAIGHT_JOIN proposal FORCE INDEX (uk_proposal_key) ON proposal.principal = asked.principal AND proposal.request_key = asked.request_key \
     LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id"
 );
 
-/// The rows of each statement.
-type Answers = Vec<Vec<Row>>;
-
-/// Sends the reads of every admission together with those for rules, and returns the answers of both.
+/// Sends the other reads, and returns the rows of each. If this store has met a partition with rules, the same packet also reads the rules
+/// and the proposals into `ground`.
 ///
 /// The open proposals are read before the accesses, so a revoke finds either the proposal or the request that its approval has admitted. The
 /// rules are read after the partitions, so the guard of a partition's version also covers its rules.
-pub(super) async fn look_around(tx: &mut Tx<'_>, members: &[Member], others: Vec<Statement>) -> Result<(Answers, Answers), StoreError> {
-    let targets: BTreeSet<_> = members.iter().map(|one| &one.request.target).collect();
-    let lists: [(&'static str, Value); 4] = [
-        (READ_OPEN_PROPOSALS, json!(members.iter().map(|one| key_of(&one.request)).collect::<BTreeSet<_>>())),
-        (READ_RULES, targets.into_iter().map(|target| json!({ "t": target, "f": target.folded() })).collect()),
-        (COUNT_OPEN_PROPOSALS, json!(members.iter().map(|one| &one.principal).collect::<BTreeSet<_>>())),
-        (READ_PROPOSED_KEYS, members.iter().map(|one| json!({ "p": one.principal, "k": one.key })).collect()),
+pub(super) async fn look_around(
+    tx: &mut Tx<'_>,
+    members: &[Member],
+    targets: &BTreeSet<&TargetKey>,
+    others: Vec<Statement>,
+    ground: &mut Ground,
+) -> Result<Vec<Vec<Row>>, StoreError> {
+    ground.has_read_rules = tx.has_seen_rules();
+    if !ground.has_read_rules {
+        return tx.look(others).await;
+    }
+    let mut reads = vec![
+        of_list(READ_OPEN_PROPOSALS, json!(members.iter().map(|one| key_of(&one.request)).collect::<BTreeSet<_>>())),
+        of_list(READ_RULES, json!(targets)),
+        of_list(COUNT_OPEN_PROPOSALS, json!(members.iter().map(|one| &one.principal).collect::<BTreeSet<_>>())),
+        of_list(READ_PROPOSED_KEYS, members.iter().map(|one| json!({ "principal": one.principal, "key": one.key })).collect()),
     ];
-    let mut reads: Vec<Statement> = lists.into_iter().map(|(sql, list)| (sql, (list.to_string(),).into())).collect();
     let inner = 1..1 + others.len();
     reads.splice(1..1, others);
     let mut answers = tx.look(reads).await?;
-    Ok((answers.drain(inner).collect(), answers))
+    let of_others = answers.drain(inner).collect();
+    add(answers, ground)?;
+    Ok(of_others)
 }
 
-pub(super) fn add(answers: Answers, ground: &mut Ground) -> Result<(), StoreError> {
+/// Whether a partition has rules that were not read. All later admissions of this store then read the rules.
+pub(super) fn are_missing(tx: &Tx<'_>, ground: &Ground) -> bool {
+    let are_missing = !ground.has_read_rules && ground.partitions.values().any(|partition| partition.has_rules);
+    if are_missing {
+        tx.note_rules();
+    }
+    are_missing
+}
+
+fn add(answers: Vec<Vec<Row>>, ground: &mut Ground) -> Result<(), StoreError> {
     let mut answers = answers.into_iter();
     let mut next = || answers.next().unwrap_or_default();
     for open in typed::<Heading>(READ_OPEN_PROPOSALS, next())? {

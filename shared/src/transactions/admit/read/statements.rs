@@ -3,140 +3,172 @@
 use crate::read::rules::rule_set_columns;
 use crate::sql::sql;
 
-/// Joins two spellings of a target to a row `j`, which has the key and its folded form: the exact one `e`, and the first stored one `z`.
-macro_rules! join_target_spellings {
+/// The time, and the facts of a `target` and of the `settings` of its partition.
+macro_rules! target_columns {
     () => {
         concat!(
-            "LEFT JOIN target e FORCE INDEX (PRIMARY) ON e.target_key = j.target_key \
-             LEFT JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = 2 AND z.folded = j.folded AND z.twin = 0"
+            "DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d %H:%i:%s.%f') AS now, \
+            target.partition_key, target.capacity, target.used, target.closed_at IS NOT NULL AS is_closed, \
+            settings.version AS partition_version, settings.closed_at IS NOT NULL AS partition_is_closed, settings.path_template, \
+            settings.entry_template, settings.priority_max, settings.waiting_max, settings.allowed_prefixes, \
+            rule_set.partition_key IS NOT NULL AS has_rules, \
+            settings.pause_reason IS NULL AND active_batch.id IS NULL AND asked_round.dedup_key IS NULL AS is_idle"
         )
     };
 }
 
-/// Also joins the target `t`. The exact spelling is preferred.
-macro_rules! join_target {
+/// Joins the rules of the partition, its active batch, and the rounds that requests have asked for. Each of these rounds repeats the row.
+macro_rules! join_partition_state {
     () => {
         concat!(
-            join_target_spellings!(),
-            " LEFT JOIN target t FORCE INDEX (PRIMARY) ON t.target_key = COALESCE(e.target_key, z.spelled, j.target_key)"
+            " LEFT JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = settings.partition_key \
+            LEFT JOIN merge_batch active_batch FORCE INDEX (uk_active_slot) \
+                ON active_batch.partition_key = settings.partition_key AND active_batch.active_slot = 1 \
+            LEFT JOIN outbox asked_round FORCE INDEX (idx_undelivered) ON asked_round.delivered_at IS NULL AND asked_round.given_up_at IS NULL \
+                AND asked_round.effect_of = settings.partition_key AND asked_round.kind = 'start_round'"
         )
     };
 }
 
 /// Targets with their partitions. The partition of an unknown target is `default`.
 pub(super) const READ_TARGETS: &str = sql!(
-    "/* admit.read_targets */ \
-    SELECT DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d %H:%i:%s.%f') AS now, COALESCE(t.target_key, z.spelled, j.target_key) AS target_key, \
-        t.partition_key, t.capacity, t.used, t.closed_at IS NOT NULL AS is_closed, \
-        p.version, p.closed_at IS NOT NULL AS partition_is_closed, p.path_template, p.entry_template, \
-        p.priority_max, p.waiting_max, p.allowed_prefixes, \
-        p.pause_reason IS NULL \
-            AND NOT EXISTS (SELECT 1 FROM merge_batch b WHERE b.partition_key = p.partition_key AND b.active_slot = 1) \
-            AND NOT EXISTS (SELECT 1 FROM outbox x FORCE INDEX (idx_undelivered) WHERE x.delivered_at IS NULL AND x.given_up_at IS NULL \
-                                AND x.effect_of = p.partition_key AND x.kind = 'start_round') AS is_idle, \
-        EXISTS (SELECT 1 FROM rule_set WHERE rule_set.partition_key = p.partition_key) AS has_rules \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.t', \
-        folded {FOLDED_NAME} PATH '$.f')) AS j ",
-    join_target!(),
-    " \
-    LEFT JOIN merge_partition p FORCE INDEX (PRIMARY) ON p.partition_key = COALESCE(t.partition_key, 'default')"
+    "/* admit.read_targets */ SELECT asked.target_key, ",
+    target_columns!(),
+    " FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS asked \
+    LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key \
+    LEFT JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = COALESCE(target.partition_key, 'default')",
+    join_partition_state!()
+);
+
+/// One known target with its partition.
+pub(super) const READ_TARGET: &str = sql!(
+    "/* admit.read_target */ SELECT target.target_key, ",
+    target_columns!(),
+    " FROM target STRAIGHT_JOIN merge_partition settings ON settings.partition_key = target.partition_key",
+    join_partition_state!(),
+    " WHERE target.target_key = ?"
 );
 
 /// The rules of the targets' partitions.
 pub(super) const READ_RULES: &str = sql!(
     "/* admit.read_rules */ SELECT ",
     rule_set_columns!(),
-    " FROM (SELECT DISTINCT COALESCE(t.partition_key, 'default') AS partition_key \
-        FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.t', \
-            folded {FOLDED_NAME} PATH '$.f')) AS j ",
-    join_target!(),
-    ") AS named \
+    " FROM (SELECT DISTINCT COALESCE(target.partition_key, 'default') AS partition_key \
+        FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS asked \
+        LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key) AS named \
     STRAIGHT_JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = named.partition_key"
 );
 
-/// Accesses, each with: the content of its grant (for a revoke, and if it is in force); whether the audit found its change missing on the
-/// branch; its grant that waits or is in a batch; and its last request with the content, if that is a grant that failed. A request that prolongs an
-/// expired access prevents its revoke for a day at most. A row of the list without `folded_subject` selects the given spelling of the
-/// subject. A row with `folded_subject` selects all other spellings.
+/// The stored spellings of one subject and one target.
+pub(super) const READ_SPELLINGS: &str = sql!(
+    "/* admit.read_spellings */ SELECT kind, folded, twin, spelled FROM spelling FORCE INDEX (PRIMARY) \
+    WHERE (kind = {Spelling::Subject} AND folded = ?) OR (kind = {Spelling::Target} AND folded = ?)"
+);
+
+/// No row means that the access and the idempotency key are both new.
+pub(super) const FIND_ACCESS_OR_KEY: &str = "/* admit.find_access_or_key */ \
+    SELECT 1 FROM binding WHERE subject_id = ? AND target_key = ? \
+    UNION ALL SELECT 1 FROM idempotency_record WHERE principal = ? AND request_key = ?";
+
+/// Accesses, each with its last request. That request has a row in the waiting set if it waits, is in a batch or has failed.
 pub(super) const READ_BINDINGS: &str = sql!(
     "/* admit.read_bindings */ \
-    SELECT b.subject_id, b.target_key, b.status, b.operation_id, b.version, c.content, \
-        EXISTS (SELECT 1 FROM audit_record a WHERE a.dedup_key \
-            = CONVERT(CONCAT('vanished:', REPLACE(b.granted_by_operation_id, '-', '')) USING ascii) COLLATE ascii_bin) AS is_gone, \
-        IF(b.status = 5, (SELECT CONCAT_WS(' ', o.version, r.id, o.partition_key) FROM operation o FORCE INDEX (PRIMARY) \
-            STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = o.operation_id \
-            WHERE o.operation_id = b.operation_id AND o.action = 1), NULL) AS failed_grant, \
-        DATE_FORMAT(b.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at, l.version AS change_version, w.id AS waiting_row, \
-        IF(j.wants_content = 1 AND b.status = 2, (SELECT g.operation_id FROM operation g FORCE INDEX (PRIMARY) \
-            WHERE g.operation_id = b.granted_by_operation_id AND g.status <> 3), NULL) AS unmerged_grant, \
-        IF(l.requested_by = 'muster:expiry', l.created_at, b.expires_at) > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY \
-            AND (l.expires_at IS NULL OR l.expires_at > CURRENT_TIMESTAMP(6)) AS is_prolonging \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
-        target_key {NAME} PATH '$.t', folded {FOLDED_NAME} PATH '$.f', \
-        folded_subject {FOLDED_NAME} PATH '$.g', wants_content TINYINT PATH '$.c')) AS j ",
-    join_target_spellings!(),
-    " \
-    LEFT JOIN spelling y FORCE INDEX (PRIMARY) ON y.kind = 1 AND y.folded = j.folded_subject AND y.spelled <> j.subject_id \
-    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) \
-        ON b.subject_id = IF(j.folded_subject IS NULL, j.subject_id, y.spelled) AND b.target_key = COALESCE(e.target_key, z.spelled, j.target_key) \
-    LEFT JOIN operation l FORCE INDEX (PRIMARY) ON l.operation_id = b.operation_id AND l.action = 1 AND l.status IN (1, 2) \
-    LEFT JOIN merge_batch_request w FORCE INDEX (uk_operation_id) ON w.operation_id = l.operation_id AND w.batch_id IS NULL \
-    LEFT JOIN operation_content c FORCE INDEX (PRIMARY) \
-        ON c.operation_id = IF(b.status IN (1, 5), b.operation_id, IF(j.wants_content = 1 OR b.status = 2, b.granted_by_operation_id, NULL))"
+    SELECT binding.subject_id, binding.target_key, binding.status, binding.operation_id, binding.version, \
+        DATE_FORMAT(binding.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at, \
+        request.action, request.status AS request_status, request.version AS request_version, request.partition_key, request.requested_by, \
+        DATE_FORMAT(request.created_at, '%Y-%m-%d %H:%i:%s.%f') AS requested_at, \
+        DATE_FORMAT(request.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS requested_until, \
+        waiting.id AS row_id, waiting.batch_id IS NOT NULL AS is_claimed \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target')) AS asked \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key \
+    LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = binding.operation_id \
+    LEFT JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = request.operation_id"
+);
+
+/// The grants that gave these accesses. `is_gone`: the audit found the change of the grant missing on the branch. If the access is APPLYING
+/// or FAILED, the content is that of the last request.
+pub(super) const READ_GRANTS: &str = sql!(
+    "/* admit.read_grants */ \
+    SELECT binding.subject_id, binding.target_key, binding.version, granted.operation_id, granted.status, operation_content.content, \
+        vanished.dedup_key IS NOT NULL AS is_gone \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target')) AS asked \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key \
+    LEFT JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
+    LEFT JOIN operation_content FORCE INDEX (PRIMARY) ON operation_content.operation_id \
+        = IF(binding.status IN ({AccessStatus::Applying}, {AccessStatus::Failed}), binding.operation_id, binding.granted_by_operation_id) \
+    LEFT JOIN audit_record vanished FORCE INDEX (PRIMARY) ON vanished.dedup_key \
+        = CONVERT(CONCAT('vanished:', REPLACE(binding.granted_by_operation_id, '-', '')) USING ascii) COLLATE ascii_bin"
 );
 
 pub(super) const READ_KNOWN_KEYS: &str = sql!(
     "/* admit.read_known_keys */ \
-    SELECT j.n, i.payload_hash, i.operation_id, o.status, DATE_FORMAT(o.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (n INT UNSIGNED PATH '$.n', \
-        principal {ASCII_TEXT} PATH '$.p', \
-        request_key {ASCII_TEXT} PATH '$.k')) AS j \
-    STRAIGHT_JOIN idempotency_record i FORCE INDEX (PRIMARY) ON i.principal = j.principal AND i.request_key = j.request_key \
-    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = i.operation_id"
+    SELECT asked.position, known.payload_hash, known.operation_id, request.status, \
+        DATE_FORMAT(request.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (position INT UNSIGNED PATH '$.position', principal {ASCII_TEXT} PATH '$.principal', \
+        request_key {ASCII_TEXT} PATH '$.key')) AS asked \
+    STRAIGHT_JOIN idempotency_record known FORCE INDEX (PRIMARY) ON known.principal = asked.principal AND known.request_key = asked.request_key \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = known.operation_id"
 );
 
-/// Each caller's waiting requests in the partitions of these targets: the last turn, and an upper bound of their number. The turns give
-/// the bound; the rows are counted only if the limit applies and may be near. ORDER BY names every column of the index, because MySQL
-/// otherwise reads and sorts all waiting requests of the caller.
+/// The first and the last turn of one caller's waiting requests in the partition of a target.
+pub(super) const READ_TURNS: &str = "/* admit.read_turns */ \
+    SELECT MIN(turn), MAX(turn) FROM merge_batch_request FORCE INDEX (idx_caller_turn) \
+    WHERE partition_key = (SELECT target.partition_key FROM target WHERE target.target_key = ?) AND batch_id IS NULL AND requested_by = ?";
+
+/// The waiting requests of a caller. `$caller` is the alias of a row with `principal` and `partition_key`.
+macro_rules! from_waiting_of {
+    ($caller:literal) => {
+        concat!(
+            " FROM merge_batch_request waiting FORCE INDEX (idx_caller_turn) WHERE waiting.partition_key = ",
+            $caller,
+            ".partition_key AND waiting.batch_id IS NULL AND waiting.requested_by = ",
+            $caller,
+            ".principal"
+        )
+    };
+}
+
+/// Each caller's waiting requests in the partitions of these targets: the last turn, and their number. The turns give an estimate of the
+/// number. The rows are counted only if the limit applies, and the estimate is within 1,000 of the limit or above it. ORDER BY names every
+/// column of the index but `batch_id`. With fewer MySQL sorts all waiting requests of the caller, and with all of them MariaDB does.
 pub(super) const READ_BACKLOGS: &str = sql!(
     "/* admit.read_backlogs */ \
-    SELECT w.principal, w.partition_key, w.last_turn, \
-        IF(w.is_limited = 0 OR w.last_turn - w.first_turn + 1001 < p.waiting_max, w.last_turn - w.first_turn + 1, \
-        (SELECT COUNT(*) FROM merge_batch_request r FORCE INDEX (idx_caller_turn) WHERE r.partition_key = w.partition_key AND r.batch_id IS NULL AND r.requested_by = w.principal)) \
-    FROM (SELECT d.principal, d.is_limited, d.partition_key, \
-            (SELECT r.turn FROM merge_batch_request r FORCE INDEX (idx_caller_turn) WHERE r.partition_key = d.partition_key AND r.batch_id IS NULL \
-                AND r.requested_by = d.principal \
-                ORDER BY r.partition_key DESC, r.batch_id DESC, r.requested_by DESC, r.turn DESC LIMIT 1) AS last_turn, \
-            (SELECT r.turn FROM merge_batch_request r FORCE INDEX (idx_caller_turn) WHERE r.partition_key = d.partition_key AND r.batch_id IS NULL \
-                AND r.requested_by = d.principal \
-                ORDER BY r.partition_key, r.batch_id, r.requested_by, r.turn LIMIT 1) AS first_turn \
-        FROM (SELECT DISTINCT j.principal, j.is_limited, COALESCE(t.partition_key, 'default') AS partition_key \
-            FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$.p', is_limited TINYINT PATH '$.l', \
-                target_key {NAME} PATH '$.t', \
-                folded {FOLDED_NAME} PATH '$.f')) AS j ",
-    join_target!(),
-    ") AS d) AS w \
-    STRAIGHT_JOIN merge_partition p FORCE INDEX (PRIMARY) ON p.partition_key = w.partition_key WHERE w.last_turn IS NOT NULL"
+    SELECT turns.principal, turns.partition_key, turns.last_turn, \
+        IF(turns.is_limited = 0 OR turns.last_turn - turns.first_turn + 1001 < settings.waiting_max, \
+            turns.last_turn - turns.first_turn + 1, (SELECT COUNT(*)",
+    from_waiting_of!("turns"),
+    ")) FROM (SELECT caller.principal, caller.is_limited, caller.partition_key, (SELECT waiting.turn",
+    from_waiting_of!("caller"),
+    " ORDER BY waiting.partition_key DESC, waiting.requested_by DESC, waiting.turn DESC LIMIT 1) AS last_turn, \
+        (SELECT waiting.turn",
+    from_waiting_of!("caller"),
+    " ORDER BY waiting.partition_key, waiting.requested_by, waiting.turn LIMIT 1) AS first_turn \
+        FROM (SELECT DISTINCT asked.principal, asked.is_limited, COALESCE(target.partition_key, 'default') AS partition_key \
+            FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$.principal', is_limited TINYINT PATH '$.is_limited', \
+                target_key {NAME} PATH '$.target')) AS asked \
+            LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key) AS caller) AS turns \
+    STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = turns.partition_key \
+    WHERE turns.last_turn IS NOT NULL"
 );
 
 /// The accesses in force that created the files which the members' own changes name.
 pub(super) const READ_CREATORS: &str = sql!(
     "/* admit.read_creators */ \
-    SELECT p.path, o.subject_id, o.target_key \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.t', \
-        folded {FOLDED_NAME} PATH '$.f', path {FILE_PATH} PATH '$.p')) AS j ",
-    join_target!(),
-    " \
-    STRAIGHT_JOIN request_path p FORCE INDEX (idx_created_path) \
-        ON p.partition_key = COALESCE(t.partition_key, 'default') AND p.path = j.path AND p.creates = 1 \
-    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = p.operation_id \
-    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = o.subject_id AND b.target_key = o.target_key \
-    WHERE b.status NOT IN (4, 6) AND (b.operation_id = p.operation_id OR b.granted_by_operation_id = p.operation_id)"
+    SELECT created.path, request.subject_id, request.target_key \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', path {FILE_PATH} PATH '$.path')) AS asked \
+    LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key \
+    STRAIGHT_JOIN request_path created FORCE INDEX (idx_created_path) \
+        ON created.partition_key = COALESCE(target.partition_key, 'default') AND created.path = asked.path AND created.creates = 1 \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = created.operation_id \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
+    WHERE binding.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
+        AND (binding.operation_id = created.operation_id OR binding.granted_by_operation_id = created.operation_id)"
 );
 
 /// Names in paths that belong to a target, or to a subject with an access.
 pub(super) const READ_NAMED: &str = sql!(
     "/* admit.read_named */ \
-    SELECT j.id, EXISTS (SELECT 1 FROM target t WHERE t.target_key = j.id), EXISTS (SELECT 1 FROM binding b WHERE b.subject_id = j.id) \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (id {NAME} PATH '$')) AS j"
+    SELECT asked.name, EXISTS (SELECT 1 FROM target WHERE target.target_key = asked.name), \
+        EXISTS (SELECT 1 FROM binding WHERE binding.subject_id = asked.name) \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$')) AS asked"
 );

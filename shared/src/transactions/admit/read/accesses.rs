@@ -1,0 +1,160 @@
+//! The stored accesses of the members, with their last requests and their grants.
+
+use std::collections::BTreeMap;
+
+use mysql_async::Row;
+use mysql_async::prelude::FromRow;
+use serde_json::json;
+
+use super::names::Names;
+use super::of_list;
+use super::statements::{READ_BINDINGS, READ_GRANTS};
+use crate::error::StoreError;
+use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
+use crate::packet::Statement;
+use crate::request::Change;
+use crate::state::{AccessStatus, Action, OperationStatus};
+use crate::transactions::admit::Member;
+use crate::transactions::admit::ground::{Access, Ground, Underway};
+use crate::transactions::admit::pairs::moment;
+use crate::transactions::admit::replace::FailedGrant;
+use crate::tx::typed;
+
+/// A request that prolongs an expired access prevents its revoke for this time at most.
+const PROLONGING_US: i64 = 24 * 3_600 * 1_000_000;
+
+type Key<'n> = (&'n SubjectId, &'n TargetKey);
+
+/// The accesses to read.
+pub(super) struct Asked<'n> {
+    /// In the order of the names that the members give, each followed by its other spellings.
+    keys: Vec<Key<'n>>,
+    /// The accesses of grants and revokes, and whether a member revokes them. A change has no access, and needs only the spelling of one.
+    is_revoked: BTreeMap<Key<'n>, bool>,
+}
+
+/// An access, its last request, and the row of that request in the waiting set.
+#[derive(FromRow)]
+struct AccessRow {
+    subject_id: SubjectId,
+    target_key: TargetKey,
+    status: AccessStatus,
+    operation_id: OperationId,
+    version: u64,
+    expires_at: Option<String>,
+    action: Option<Action>,
+    request_status: Option<OperationStatus>,
+    request_version: Option<u64>,
+    partition_key: Option<PartitionKey>,
+    requested_by: Option<String>,
+    requested_at: Option<String>,
+    requested_until: Option<String>,
+    row_id: Option<u64>,
+    is_claimed: bool,
+}
+
+#[derive(FromRow)]
+struct GrantRow {
+    /// The version of the access.
+    version: u64,
+    content: Option<String>,
+    operation_id: Option<OperationId>,
+    status: Option<OperationStatus>,
+    is_gone: bool,
+    subject_id: String,
+    target_key: String,
+}
+
+impl<'n> Asked<'n> {
+    pub fn by(members: &[Member], names: &'n [Names]) -> Self {
+        let mut asked = Self { keys: Vec::new(), is_revoked: BTreeMap::new() };
+        let mut sorted: Vec<_> = members.iter().map(|member| &member.request).zip(names).collect();
+        sorted.sort_by_key(|(request, _)| (&request.subject, &request.target));
+        for (request, Names { target, subjects }) in sorted {
+            for subject in subjects {
+                asked.keys.push((subject, target));
+                if request.action != Action::Change {
+                    *asked.is_revoked.entry((subject, target)).or_default() |= request.action == Action::Revoke;
+                }
+            }
+        }
+        asked
+    }
+
+    pub fn reads(&self) -> Vec<Statement> {
+        let row = |(subject, target): &Key<'_>| json!({ "subject": subject, "target": target });
+        let grants = (!self.is_revoked.is_empty()).then(|| of_list(READ_GRANTS, self.is_revoked.keys().map(row).collect()));
+        std::iter::once(of_list(READ_BINDINGS, self.keys.iter().map(row).collect())).chain(grants).collect()
+    }
+
+    /// Takes the answers to [`Self::reads`].
+    pub fn add(&self, mut next: impl FnMut() -> Vec<Row>, ground: &mut Ground) -> Result<(), StoreError> {
+        let accesses: Vec<AccessRow> = typed(READ_BINDINGS, next())?;
+        let grants: Vec<GrantRow> = if self.is_revoked.is_empty() { Vec::new() } else { typed(READ_GRANTS, next())? };
+        let grants: BTreeMap<(&str, &str), &GrantRow> = grants.iter().map(|row| ((&*row.subject_id, &*row.target_key), row)).collect();
+        for row in accesses {
+            let mut access = row.access(&ground.now)?;
+            if let Some(is_revoked) = self.is_revoked.get(&(&row.subject_id, &row.target_key)) {
+                let grant = grants.get(&(row.subject_id.as_str(), row.target_key.as_str()));
+                match grant.filter(|grant| grant.version == row.version) {
+                    Some(grant) => grant.complete(&mut access, row.status, *is_revoked)?,
+                    None => ground.changed_while_read.push((row.subject_id.clone(), row.target_key.clone())),
+                }
+            }
+            if !access.status.is_reappliable() {
+                ground.spellings.add_live(&row.subject_id, &row.target_key);
+            }
+            ground.accesses.insert((row.subject_id, row.target_key), access);
+        }
+        Ok(())
+    }
+}
+
+impl AccessRow {
+    /// The access without the facts of its grant.
+    fn access(&self, now: &str) -> Result<Access, StoreError> {
+        // The version of the last request, if that is a grant.
+        let grant = self.request_version.filter(|_| self.action == Some(Action::Grant));
+        let is_open = matches!(self.request_status, Some(OperationStatus::Waiting | OperationStatus::InBatch));
+        let (waiting_row, is_prolonging) = (self.row_id.filter(|_| !self.is_claimed), self.is_prolonging(now)?);
+        let underway = grant.filter(|_| is_open).map(|version| Underway { version, waiting_row, is_prolonging });
+        let failed_grant = match (self.status, grant, self.row_id, self.partition_key.clone()) {
+            (AccessStatus::Failed, Some(version), Some(row), Some(partition)) => Some(FailedGrant { version, row, partition }),
+            _ => None,
+        };
+        Ok(Access {
+            status: if self.status == AccessStatus::Active && underway.is_some() { AccessStatus::Changing } else { self.status },
+            operation: self.operation_id.clone(),
+            version: self.version,
+            expires_at: self.expires_at.clone(),
+            underway,
+            failed_grant,
+            granted: Change::default(),
+            is_gone: false,
+            unmerged_grant: None,
+        })
+    }
+
+    /// If Muster itself restores an earlier state, the time counts from that request, and otherwise from the end of the access.
+    fn is_prolonging(&self, now: &str) -> Result<bool, StoreError> {
+        let is_restore = self.requested_by.as_deref() == Some(Principal::expiry().as_str());
+        let since = if is_restore { &self.requested_at } else { &self.expires_at };
+        let Some(since) = since else { return Ok(false) };
+        let is_recent = moment(since)?.plus_us(PROLONGING_US) > moment(now)?;
+        Ok(is_recent && self.requested_until.as_deref().is_none_or(|until| until > now))
+    }
+}
+
+impl GrantRow {
+    /// `stored`: the status in the row of the access. A grant after an ended access does not depend on the old content.
+    fn complete(&self, access: &mut Access, stored: AccessStatus, is_revoked: bool) -> Result<(), StoreError> {
+        let needs_content = is_revoked || matches!(stored, AccessStatus::Applying | AccessStatus::Active | AccessStatus::Failed);
+        if let Some(content) = self.content.as_deref().filter(|_| needs_content) {
+            access.granted = serde_json::from_str(content).map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?;
+        }
+        let is_unmerged = is_revoked && stored == AccessStatus::Active && self.status != Some(OperationStatus::Merged);
+        access.unmerged_grant = self.operation_id.clone().filter(|_| is_unmerged);
+        access.is_gone = self.is_gone;
+        Ok(())
+    }
+}

@@ -1,0 +1,33 @@
+//! The names under which the rows of a request may be stored.
+
+use crate::error::StoreError;
+use crate::ids::{SubjectId, TargetKey};
+use crate::read::spellings::{SUBJECT, TARGET};
+use crate::request::Request;
+use crate::transactions::admit::ground::Ground;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Names {
+    pub target: TargetKey,
+    /// The request's spelling, then the other stored ones, oldest first.
+    pub subjects: Vec<SubjectId>,
+}
+
+impl Names {
+    pub fn given(request: &Request) -> Self {
+        Self { target: request.target.clone(), subjects: vec![request.subject.clone()] }
+    }
+
+    /// The target has the request's spelling if such a target exists, and otherwise the spelling that was stored first.
+    pub fn stored(request: &Request, ground: &Ground) -> Result<Self, StoreError> {
+        let mut names = Self::given(request);
+        let is_exact = ground.targets.get(&request.target).is_some_and(|target| !target.is_new);
+        if !is_exact && let Some(first) = ground.spellings.of_name(TARGET, request.target.folded()).next() {
+            names.target = TargetKey::parse(first)?;
+        }
+        for other in ground.spellings.of_name(SUBJECT, request.subject.folded()).filter(|other| *other != request.subject.as_str()) {
+            names.subjects.push(SubjectId::parse(other)?);
+        }
+        Ok(names)
+    }
+}

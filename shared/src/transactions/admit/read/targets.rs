@@ -1,0 +1,53 @@
+//! The members' targets, and their partitions.
+
+use mysql_async::prelude::FromRow;
+
+use crate::error::StoreError;
+use crate::ids::{PartitionKey, TargetKey};
+use crate::layout::Layout;
+use crate::transactions::admit::ground::{Ground, Partition, Seats, Target};
+
+/// The columns of the target are NULL if it is unknown, and those of the partition if that is not set up.
+#[derive(FromRow)]
+pub(super) struct TargetRow {
+    now: String,
+    target_key: TargetKey,
+    partition_key: Option<PartitionKey>,
+    capacity: Option<u64>,
+    used: Option<u64>,
+    is_closed: bool,
+    partition_version: Option<u64>,
+    partition_is_closed: bool,
+    path_template: Option<String>,
+    entry_template: Option<String>,
+    priority_max: Option<u64>,
+    waiting_max: Option<u64>,
+    allowed_prefixes: Option<String>,
+    is_idle: bool,
+    has_rules: bool,
+}
+
+pub(super) fn add(rows: Vec<TargetRow>, ground: &mut Ground) -> Result<(), StoreError> {
+    for row in rows {
+        let target = Target {
+            is_new: row.partition_key.is_none(),
+            partition: row.partition_key.unwrap_or_else(PartitionKey::default_partition),
+            seats: row.capacity.zip(row.used).map(|(capacity, used)| Seats { capacity, used }),
+            is_closed: row.is_closed,
+        };
+        if let (Some(version), Some(path_template), Some(prefixes), Some(priority_max), Some(waiting_max)) =
+            (row.partition_version, row.path_template, row.allowed_prefixes, row.priority_max, row.waiting_max)
+            && !ground.partitions.contains_key(&target.partition)
+        {
+            let corrupt = |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of {}: {why}", target.partition));
+            let allowed_prefixes = serde_json::from_str(&prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
+            let layout = Layout::stored(&path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
+            let (is_closed, is_idle, has_rules) = (row.partition_is_closed, row.is_idle, row.has_rules);
+            let partition = Partition { version, is_closed, is_idle, has_rules, layout, allowed_prefixes, priority_max, waiting_max };
+            ground.partitions.insert(target.partition.clone(), partition);
+        }
+        ground.targets.insert(row.target_key, target);
+        ground.now = row.now;
+    }
+    Ok(())
+}
