@@ -41,15 +41,25 @@ pub(crate) fn is_out_of_range(error: &MysqlError) -> bool {
     matches!(error, MysqlError::Server(server) if server.code == OUT_OF_RANGE)
 }
 
-/// Runs the statements and returns the rows of each. An error comes with the number of the failed statement, from 0.
+/// The server's answer to one statement: the rows of a read, or the numbers of a write.
+pub(crate) struct Answer {
+    pub rows: Vec<Row>,
+    pub changed: u64,
+    /// The argument of `LAST_INSERT_ID(…)` in the write, or its first AUTO_INCREMENT id, or 0.
+    pub insert_id: u64,
+}
+
+/// Runs the statements and returns the answer to each. An error comes with the number of the failed statement, from 0.
 /// If the connection broke, that statement and any later one may have run.
-pub(crate) async fn run(conn: &mut Conn, statements: &[String]) -> Result<Vec<Vec<Row>>, (usize, MysqlError)> {
+pub(crate) async fn run(conn: &mut Conn, statements: &[String]) -> Result<Vec<Answer>, (usize, MysqlError)> {
     let mut result = conn.query_iter(statements.join("; ")).await.map_err(|error| (0, error))?;
-    let mut rows = Vec::with_capacity(statements.len());
+    let mut answers = Vec::with_capacity(statements.len());
     for at in 0..statements.len() {
-        rows.push(result.collect::<Row>().await.map_err(|error| (at, error))?);
+        // `collect` goes on to the next statement, which replaces the numbers.
+        let (changed, insert_id) = (result.affected_rows(), result.last_insert_id().unwrap_or(0));
+        answers.push(Answer { rows: result.collect::<Row>().await.map_err(|error| (at, error))?, changed, insert_id });
     }
-    Ok(rows)
+    Ok(answers)
 }
 
 /// The INSERT of these rows, in as few statements as their size allows. Its text ends with one row: `VALUES (?, ?)`.

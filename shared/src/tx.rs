@@ -227,7 +227,7 @@ impl<'c> Tx<'c> {
             let first = packet::text((sql, params))?;
             packet::run(self.conn, &[BEGIN.to_owned(), first])
                 .await
-                .map(|mut rows| rows.pop().unwrap_or_default())
+                .map(|mut answers| answers.pop().map(|answer| answer.rows).unwrap_or_default())
                 .map_err(|(_, error)| error)
         };
         answer.map_err(|error| self.fail(sql, error))

@@ -17,9 +17,9 @@ use super::merger::{Merger, Merging};
 use crate::error::StoreError;
 use crate::ids::{CounterKey, OperationId};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
-use crate::sql::sql;
+use crate::sql::{require, sql};
 use crate::store::Store;
-use crate::tx::{Decision, Ended, Guarded, Inserted, Tx, commit, refuse, typed};
+use crate::tx::{Decision, Ended, Guarded, Inserted, Tx, commit, refuse};
 
 const LOCK_COUNTER: &str = "/* counters.lock_counter */ \
     SELECT value, low, high, sequence FROM hot_counter FORCE INDEX (PRIMARY) WHERE counter_key = ? FOR UPDATE";
@@ -33,26 +33,29 @@ const INSERT_NEW_OPERATIONS: &str = "/* counters.insert_new_operations */ \
     INSERT INTO hot_log (operation_id, counter_key, delta, verdict, sequence, after_value) VALUES (?, ?, ?, ?, ?, ?)";
 
 /// Decides about a single operation by the row that this statement locks. The bounds are compared as DECIMAL, which can hold every sum of
-/// two BIGINT. `ROW_COUNT()` after the change is not reliable: it is -1 after the client has disconnected.
+/// two BIGINT. `LAST_INSERT_ID` puts the new value, as an unsigned number, into the server's answer, so no SELECT must read it.
 const LOG_LONE_OPERATION: &str = "/* counters.log_lone_operation */ \
     INSERT INTO hot_log (operation_id, counter_key, delta, verdict, sequence, after_value) \
-    SELECT ?, counter_key, ?, IF(CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high, 1, ?), \
+    SELECT ?, counter_key, ?, IF(CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high, ?, ?), \
         IF(CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high, sequence + 1, NULL), \
-        IF(CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high, value + ?, NULL) \
+        IF(CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high, CAST(LAST_INSERT_ID(value + ?) AS SIGNED), NULL) \
     FROM hot_counter WHERE counter_key = ? FOR UPDATE";
 
-const ADD_WITHIN_BOUNDS: &str = "/* counters.add_within_bounds */ \
-    UPDATE hot_counter SET value = value + ?, sequence = sequence + 1, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE counter_key = ? AND CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high";
-
-const READ_VERDICT: &str =
-    "/* counters.read_verdict */ SELECT verdict, sequence, after_value FROM hot_log WHERE operation_id = ? AND counter_key = ?";
+/// Fails unless the statement before it logged the operation: the counter may have been created after that statement. The server's answer
+/// has the new sequence.
+const ADD_WITHIN_BOUNDS: &str = sql!(
+    "/* counters.add_within_bounds */ \
+    UPDATE hot_counter SET value = value + ?, sequence = LAST_INSERT_ID(sequence + 1), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE counter_key = ? AND IF(CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high, ",
+    require!("ROW_COUNT() = 1"),
+    ", FALSE)"
+);
 
 const READ_KNOWN_OPERATIONS: &str = sql!(
     "/* counters.read_known_operations */ \
-    SELECT l.operation_id, l.counter_key, l.delta, l.verdict, l.sequence, l.after_value \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
-    STRAIGHT_JOIN hot_log l FORCE INDEX (PRIMARY) ON l.operation_id = j.operation_id"
+    SELECT logged.operation_id, logged.counter_key, logged.delta, logged.verdict, logged.sequence, logged.after_value \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
+    STRAIGHT_JOIN hot_log logged FORCE INDEX (PRIMARY) ON logged.operation_id = asked.operation_id"
 );
 
 const SET_READ_COUNTER: &str = "/* counters.set_read_counter */ \
@@ -158,16 +161,18 @@ impl HotRow for CounterRow {
     }
 
     async fn apply_alone(&self, tx: &mut Tx<'_>, Addition { operation, delta }: &Addition) -> Result<Option<Verdict>, StoreError> {
-        let refused = if *delta < 0 { TOO_LOW } else { TOO_HIGH };
-        let statements = vec![
-            (LOG_LONE_OPERATION, (operation, delta, delta, refused, delta, delta, delta, &self.0).into()),
+        let (refusal, refused) = if *delta < 0 { (Verdict::TooLow, TOO_LOW) } else { (Verdict::TooHigh, TOO_HIGH) };
+        let writes = vec![
+            (LOG_LONE_OPERATION, (operation, delta, delta, APPLIED, refused, delta, delta, delta, &self.0).into()),
             (ADD_WITHIN_BOUNDS, (delta, &self.0, delta).into()),
-            (READ_VERDICT, (operation, &self.0).into()),
         ];
-        let (Ended::Committed, rows) = tx.end_with_rows(statements).await? else { return Ok(None) };
-        match typed::<Logs>(READ_VERDICT, rows)?.pop() {
-            Some(logged) => verdict_of(logged).map(Some),
-            None => Ok(Some(Verdict::NoCounter)),
+        let (Ended::Committed, answers) = tx.end_with_answers(writes).await? else { return Ok(None) };
+        // The first answer is that of BEGIN.
+        match &answers[..] {
+            [_, logged, ..] if logged.changed == 0 => Ok(Some(Verdict::NoCounter)),
+            [_, _, added, ..] if added.changed == 0 => Ok(Some(refusal)),
+            [_, logged, added, ..] => Ok(Some(Verdict::Applied { sequence: added.insert_id, after: logged.insert_id.cast_signed() })),
+            _ => Err(StoreError::corrupt("the packet of a counter's operation has too few answers")),
         }
     }
 }
@@ -201,13 +206,14 @@ fn decide(counter: Counter, additions: &[Addition], known: &BTreeMap<OperationId
 /// Stored form of a verdict: its number, sequence and value.
 type Logs = (i64, Option<u64>, Option<i64>);
 
+const APPLIED: i64 = 1;
 const TOO_LOW: i64 = 2;
 const TOO_HIGH: i64 = 3;
 
 /// `None`: the verdict is not stored.
 fn logs(verdict: Verdict) -> Option<Logs> {
     match verdict {
-        Verdict::Applied { sequence, after } => Some((1, Some(sequence), Some(after))),
+        Verdict::Applied { sequence, after } => Some((APPLIED, Some(sequence), Some(after))),
         Verdict::TooLow => Some((TOO_LOW, None, None)),
         Verdict::TooHigh => Some((TOO_HIGH, None, None)),
         Verdict::IdReused | Verdict::NoCounter => None,
@@ -216,7 +222,7 @@ fn logs(verdict: Verdict) -> Option<Logs> {
 
 fn verdict_of(logged: Logs) -> Result<Verdict, StoreError> {
     match logged {
-        (1, Some(sequence), Some(after)) => Ok(Verdict::Applied { sequence, after }),
+        (APPLIED, Some(sequence), Some(after)) => Ok(Verdict::Applied { sequence, after }),
         (TOO_LOW, ..) => Ok(Verdict::TooLow),
         (TOO_HIGH, ..) => Ok(Verdict::TooHigh),
         (code, ..) => Err(StoreError::corrupt(format!("the log of a counter has the verdict {code}"))),

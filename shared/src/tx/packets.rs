@@ -4,7 +4,7 @@ use mysql_async::{Error as MysqlError, Row};
 
 use super::{BEGIN, COMMIT, Ended, Point, Statement, Tx};
 use crate::error::{StoreError, code, duplicate_key_name};
-use crate::packet::{self, statement_name};
+use crate::packet::{self, Answer, statement_name};
 
 /// A packet is sent before it gets larger than this, which is well below the server's default limit of 16 MiB.
 const BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -51,7 +51,9 @@ impl Tx<'_> {
 
     async fn answers(&mut self, mut packet: Packet, statements: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
         let rows = match self.send(statements, &mut packet).await? {
-            Ok(mut rows) => self.flush(&mut packet, &mut rows).await.map(|()| rows),
+            Ok(mut answers) => {
+                self.flush(&mut packet, &mut answers).await.map(|()| answers.into_iter().map(|answer| answer.rows).collect())
+            }
             Err(refusal) => Err(refusal),
         };
         rows.map_err(|(sql, error)| self.fail(sql, error))
@@ -62,30 +64,29 @@ impl Tx<'_> {
     /// changed rows are not read before COMMIT, so [`packet::EXPECT_CHANGED`] follows each write with a guard that may be false. After this
     /// the transaction decides to commit.
     pub async fn end(&mut self, last: Vec<Statement>) -> Result<Ended, StoreError> {
-        Ok(self.end_with_rows(last).await?.0)
+        Ok(self.end_with_answers(last).await?.0)
     }
 
-    /// As [`Tx::end`], with the rows of the last statement that returned any.
-    pub(crate) async fn end_with_rows(&mut self, last: Vec<Statement>) -> Result<(Ended, Vec<Row>), StoreError> {
+    /// As [`Tx::end`], with the answer to each statement of the packet.
+    pub(crate) async fn end_with_answers(&mut self, last: Vec<Statement>) -> Result<(Ended, Vec<Answer>), StoreError> {
         let mut packet = Packet::default();
         if !std::mem::replace(&mut self.is_begun, true) {
             packet.push(BEGIN.to_owned(), BEGIN);
         }
         let sent = self.send(last, &mut packet).await?;
         let ended = match sent {
-            Ok(mut rows) => {
+            Ok(mut answers) => {
                 if !self.goes_on {
                     self.add_commit(&mut packet).await?;
                 }
-                let flushed = self.flush(&mut packet, &mut rows).await;
-                flushed.map(|()| rows.into_iter().rfind(|rows| !rows.is_empty()).unwrap_or_default())
+                self.flush(&mut packet, &mut answers).await.map(|()| answers)
             }
             Err(refusal) => Err(refusal),
         };
         match ended {
-            Ok(rows) => {
+            Ok(answers) => {
                 self.is_committed = !self.goes_on;
-                Ok((Ended::Committed, rows))
+                Ok((Ended::Committed, answers))
             }
             Err((_, MysqlError::Server(server))) if server.code == code::DUPLICATE_KEY => {
                 self.is_ending = false;
@@ -115,34 +116,34 @@ impl Tx<'_> {
     }
 
     /// Fills the packet, and sends it whenever it is full, or after each statement if a test watches them.
-    async fn send(&mut self, statements: Vec<Statement>, packet: &mut Packet) -> Result<Result<Vec<Vec<Row>>, Refusal>, StoreError> {
+    async fn send(&mut self, statements: Vec<Statement>, packet: &mut Packet) -> Result<Result<Vec<Answer>, Refusal>, StoreError> {
         self.check_open()?;
         let is_stepwise = self.probe.is_some_and(|probe| probe.is_stepwise());
-        let (mut rows, mut write) = (Vec::new(), "");
+        let (mut answers, mut write) = (Vec::new(), "");
         for (sql, params) in statements {
             let sql = self.reach(sql).await?;
             // The error names the write that changed another number of rows.
             let named = if sql == packet::EXPECT_KEPT { write } else { sql };
             let text = packet::text((sql, params)).inspect_err(|_| self.failed = true)?;
             if packet.bytes() + text.len() > BYTES_MAX
-                && let Err(refusal) = self.flush(packet, &mut rows).await
+                && let Err(refusal) = self.flush(packet, &mut answers).await
             {
                 return Ok(Err(refusal));
             }
             packet.push(text, named);
             write = sql;
-            if is_stepwise && let Err(refusal) = self.flush(packet, &mut rows).await {
+            if is_stepwise && let Err(refusal) = self.flush(packet, &mut answers).await {
                 return Ok(Err(refusal));
             }
         }
-        Ok(Ok(rows))
+        Ok(Ok(answers))
     }
 
-    /// Sends the packet, and adds the rows of each of its statements.
-    async fn flush(&mut self, packet: &mut Packet, rows: &mut Vec<Vec<Row>>) -> Result<(), Refusal> {
+    /// Sends the packet, and adds the answer to each of its statements.
+    async fn flush(&mut self, packet: &mut Packet, answers: &mut Vec<Answer>) -> Result<(), Refusal> {
         let Packet { texts, of } = std::mem::take(packet);
         if !texts.is_empty() {
-            rows.extend(packet::run(self.conn, &texts).await.map_err(|(at, error)| (of[at], error))?);
+            answers.extend(packet::run(self.conn, &texts).await.map_err(|(at, error)| (of[at], error))?);
         }
         Ok(())
     }

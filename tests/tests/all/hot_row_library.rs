@@ -50,6 +50,35 @@ async fn a_single_counter_operation_takes_one_round_trip() {
 }
 
 #[tokio::test]
+async fn a_single_operation_returns_every_value_of_a_counter() {
+    let world = World::empty().await;
+    let (counters, widest) = (Counters::new(world.store(), Merging::default()), CounterKey::parse("widest").expect("a key"));
+    counters.create(&widest, Counter { value: 1, low: i64::MIN, high: i64::MAX, sequence: 0 }).await.expect("created");
+    let steps = [(-1, 0), (-1, -1), (i64::MIN + 1, i64::MIN), (0, i64::MIN), (i64::MAX, -1), (1, 0), (i64::MAX, i64::MAX)];
+    for (sequence, (delta, after)) in (1..).zip(steps) {
+        let verdict = counters.add(&widest, OperationId::new(), delta, deadline()).await.expect("a verdict");
+        assert_eq!(verdict, Verdict::Applied { sequence, after });
+    }
+    assert_eq!(world.rows::<i64>("SELECT after_value FROM hot_log ORDER BY sequence", ()).await, steps.map(|(_, after)| after));
+}
+
+#[tokio::test]
+async fn an_operation_is_logged_if_its_counter_is_created_during_it() {
+    let world = World::empty().await;
+    let pause = Pause::new("merge_additions", At::Named("counters.add_within_bounds"));
+    let counters = Counters::new(world.store_probed(pause.clone()), Merging::default());
+    let stock = CounterKey::parse("stock").expect("a key");
+    let creating = async {
+        pause.reached().await;
+        world.sql("INSERT INTO hot_counter (counter_key, value, low, high) VALUES ('stock', 5, 0, 9)", ()).await;
+        pause.release();
+    };
+    let (verdict, ()) = tokio::join!(counters.add(&stock, OperationId::new(), -1, deadline()), creating);
+    assert_eq!(verdict.expect("a verdict"), Verdict::Applied { sequence: 1, after: 4 });
+    assert_eq!((world.count("hot_log").await, world.count("hot_counter WHERE value = 4").await), (1, 1));
+}
+
+#[tokio::test]
 async fn a_group_locks_its_counter_from_the_read_to_the_write() {
     let world = World::empty().await;
     let pause = Pause::new("merge_additions", At::Named("counters.set_read_counter"));
