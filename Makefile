@@ -110,7 +110,7 @@ close-races: ## Close a merge request while the forge merges it, 500 times, in e
 	@RACES=$${RACES:-500} $(MUSTER) with-mysql -- cargo test --quiet --workspace --test crashes -- --exact --nocapture close_races::no_merge_is_lost_in_any_order_of_close_and_merge
 
 # The build comes first, so that no compiler runs during the measurement. ARGS='--quick' takes a minute and writes nothing.
-bench-hot-row: ## Measure operations on a popular row, merged and plain, with a replica; writes docs/benchmarks (half an hour)
+bench-hot-row: ## Measure operations on a popular row, merged and plain, with a replica; writes docs/benchmarks (15 minutes)
 	@cargo build --quiet --profile bench-run --package muster-bench
 	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin hot-row -- $(ARGS)
 

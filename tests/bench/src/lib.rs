@@ -2,6 +2,7 @@
 
 pub mod machine;
 pub mod numbers;
+pub mod profile;
 pub mod report;
 pub mod server;
 pub mod settings;

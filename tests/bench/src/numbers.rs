@@ -34,6 +34,12 @@ impl Spread {
     }
 }
 
+/// With two digits after the point, for JSON.
+#[must_use]
+pub fn rounded(value: f64) -> f64 {
+    (value * 100.0).round() / 100.0
+}
+
 /// Three significant digits, or all digits before the point, with separators: `0.94`, `7.21`, `80.1`, `23,561`.
 #[must_use]
 pub fn short(value: f64) -> String {

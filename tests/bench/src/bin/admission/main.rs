@@ -5,6 +5,7 @@
 
 mod caller;
 mod crowd;
+mod figures;
 mod mode;
 mod network;
 mod page;
@@ -16,6 +17,7 @@ use crowd::Cell;
 use mode::Mode;
 use muster_bench::machine;
 use muster_bench::numbers::Spread;
+use muster_bench::profile::Profiling;
 use muster_bench::report;
 use muster_bench::server::{Servers, by_network};
 use muster_bench::settings::{Addresses, Flags};
@@ -23,8 +25,8 @@ use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Opts};
 
 /// Added to each trip, in ms.
-const DELAYS: [u64; 3] = [0, 1, 3];
-const CALLERS: [usize; 6] = [1, 2, 8, 20, 32, 128];
+const DELAYS: [u64; 2] = [0, 1];
+const CALLERS: [usize; 5] = [1, 2, 8, 20, 128];
 
 /// The results, by delay, callers and mode.
 #[derive(Default)]
@@ -54,11 +56,11 @@ fn main() -> Result<()> {
 async fn measure() -> Result<()> {
     let mut flags = Flags::read();
     let is_quick = flags.has("--quick");
-    let rounds: usize = flags.value("--rounds", if is_quick { 1 } else { 3 })?;
+    let rounds: usize = flags.value("--rounds", if is_quick { 1 } else { 5 })?;
     let seconds: f64 = flags.value("--seconds", if is_quick { 0.5 } else { 1.0 })?;
     let landing: String = flags.value("--landing", String::new())?;
     flags.end()?;
-    let landings: Vec<page::Landing> = match landing.as_str() {
+    let landings: Vec<figures::Landing> = match landing.as_str() {
         "" => Vec::new(),
         file => serde_json::from_slice(&std::fs::read(file).with_context(|| format!("{file} cannot be read"))?)?,
     };
@@ -88,6 +90,12 @@ async fn measure() -> Result<()> {
             }
         }
     }
+    let mut profiles = Vec::new();
+    for (head, callers) in [("one grant", 1), ("a group of 128", 128)] {
+        let profiling = Profiling::start(&mut servers.source).await?;
+        crowd::measure(&mut servers, &addresses.source, Mode::One, callers, 3.0 * seconds).await?;
+        profiles.push((head.to_owned(), profiling.end(&mut servers.source).await?));
+    }
     let trips = networks.iter().map(|(delay, trip, _)| format!("{delay} ms: {trip:.2} ms")).collect::<Vec<_>>().join("; ");
     let around = [
         servers.today().await?,
@@ -99,7 +107,8 @@ async fn measure() -> Result<()> {
         servers.description().await?,
         format!("{rounds} rounds of {seconds} s a cell; a trip with what is added to it, as measured: {trips}"),
     ];
-    let (text, json) = page::page(&results, &landings, &around, delays, callers);
+    let (figures, json) = figures::of(&results, &landings);
+    let text = page::page(&results, &figures, &profiles, &around, delays, callers);
     println!("{text}");
     if !is_quick {
         report::write("admission.md", &text)?;

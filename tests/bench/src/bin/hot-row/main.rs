@@ -19,10 +19,12 @@ mod worker;
 use anyhow::Result;
 use markdown::Surroundings;
 use mode::Mode;
+use muster_bench::profile::Profiling;
 use muster_bench::server::Servers;
 use muster_bench::settings::{Addresses, Flags};
 use muster_bench::{machine, report};
 use results::Results;
+use serde_json::json;
 
 /// Initial value of every counter: more than is ever taken.
 const START: i64 = 1_000_000_000_000;
@@ -43,8 +45,8 @@ fn main() -> Result<()> {
 async fn benchmark() -> Result<()> {
     let mut flags = Flags::read();
     let is_quick = flags.has("--quick");
-    let rounds: usize = flags.value("--rounds", if is_quick { 1 } else { 3 })?;
-    let seconds: f64 = flags.value("--seconds", if is_quick { 1.0 } else { 4.0 })?;
+    let rounds: usize = flags.value("--rounds", if is_quick { 1 } else { 5 })?;
+    let seconds: f64 = flags.value("--seconds", if is_quick { 1.0 } else { 2.0 })?;
     let clients = flags.some_of("--clients", if is_quick { &CLIENTS_QUICK } else { &CLIENTS }, usize::to_string)?;
     let modes = flags.some_of("--modes", &Mode::ALL, |mode| mode.word().to_owned())?;
     let is_whole = clients.len() == CLIENTS.len() && modes.len() == Mode::ALL.len();
@@ -80,6 +82,13 @@ async fn benchmark() -> Result<()> {
         }
         open_loop = Some((peak, steps));
     }
+    let mut profiles = Vec::new();
+    for (head, clients) in [("one operation", 1), ("a group of 128", PEAK_CLIENTS)] {
+        number += 1;
+        let profiling = Profiling::start(&mut servers.source).await?;
+        cell::measure(&mut servers, &addresses.source, number, (Mode::OneProcess, clients), seconds, None).await?;
+        profiles.push((head.to_owned(), profiling.end(&mut servers.source).await?));
+    }
     let (commit_after, load_after) = (idle::commit_ms(&mut servers).await?, machine::load());
     let after = servers.counts().await?;
 
@@ -100,6 +109,7 @@ async fn benchmark() -> Result<()> {
             "commits acknowledged by the replica: {} before, {} after; not acknowledged: {} before, {} after",
             before.acknowledged, after.acknowledged, before.unacknowledged, after.unacknowledged
         ),
+        profiles,
         open_loop,
     };
     let page = markdown::page(&results, &around);
@@ -107,7 +117,7 @@ async fn benchmark() -> Result<()> {
     if is_whole {
         report::write("hot-row.md", &page)?;
         report::write("hot-row.svg", &chart::svg(&results))?;
-        report::write("hot-row.json", &format!("{:#}\n", results.json()))?;
+        report::write("hot-row.json", &format!("{:#}\n", json!({ "goals": figures::goals(&results), "cells": results.json() })))?;
     }
     Ok(())
 }

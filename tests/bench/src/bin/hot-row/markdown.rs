@@ -1,6 +1,7 @@
 //! The run as a page: first the document's two tables, then everything that explains them.
 
 use muster_bench::numbers::{Spread, count, short};
+use muster_bench::profile::{self, Profile};
 use muster_bench::report::Table;
 
 use crate::cell::Cell;
@@ -15,6 +16,7 @@ pub struct Surroundings {
     pub database: String,
     pub commits: String,
     pub acknowledgements: String,
+    pub profiles: Vec<(String, Profile)>,
     pub open_loop: Option<(f64, Vec<(u32, Cell)>)>,
 }
 
@@ -39,6 +41,10 @@ For each number of clients, the modes are measured one after the other, in sever
 the number of answered operations. A cell is void if they do not agree, or if a commit did not wait for the replica.
 ";
 
+const LIMITS: &str = "\
+The factors grow with the time of a commit, because a group needs only one. [HOT_ROW.md](../HOT_ROW.md) explains the limits.
+";
+
 pub fn page(results: &Results, around: &Surroundings) -> String {
     let mut page = INTRODUCTION.to_owned();
     let mut section = |title: &str, text: &str| page += &format!("\n## {title}\n\n{text}");
@@ -46,7 +52,7 @@ pub fn page(results: &Results, around: &Surroundings) -> String {
     let mut facts: String = facts.into_iter().map(|fact| format!("- {fact}\n")).collect();
     facts += &format!("- {} rounds, {} cells void\n", results.rounds.len(), results.void);
     section("This run", &facts);
-    section("Figures to reach", &figures::table(results).text());
+    section("Results", &format!("{}\n{LIMITS}", figures::table(results).text()));
     section("Operations per second", &side_by_side(results, |cell| cell.tps, more_tps, |(_, tps, _)| tps).text());
     let p95 = side_by_side(results, |cell| cell.p95_ms, less_waiting, |(_, _, p95)| p95).text();
     section(
@@ -54,6 +60,7 @@ pub fn page(results: &Results, around: &Surroundings) -> String {
         &format!("{p95}\nThe factor says how many times shorter it is.\n\n![Both as a chart](hot-row.svg)\n"),
     );
     section("Each cell", &details(results).text());
+    section("Processor time of the source for each statement, in µs", &profile::table(&around.profiles).text());
     section(
         "Delay of the replica",
         &format!("{}\nMilliseconds after the end of a cell until the replica has applied all of it.\n", delays(results).text()),

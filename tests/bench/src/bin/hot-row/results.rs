@@ -1,6 +1,6 @@
 //! All rounds together: medians, ranges, and ratios of cells that were measured next to each other.
 
-use muster_bench::numbers::Spread;
+use muster_bench::numbers::{Spread, rounded};
 use serde_json::{Value, json};
 
 use crate::cell::Cell;
@@ -72,8 +72,4 @@ pub fn more_tps(cell: &Cell, base: &Cell) -> f64 {
 /// Ratio of the 95th percentile of `base` to this one.
 pub fn less_waiting(cell: &Cell, base: &Cell) -> f64 {
     base.p95_ms / cell.p95_ms
-}
-
-fn rounded(value: f64) -> f64 {
-    (value * 100.0).round() / 100.0
 }

@@ -1,0 +1,152 @@
+//! The comparisons of a run. The page shows their results, and the JSON file also has their goals.
+
+use muster_bench::numbers::{Spread, rounded, short};
+use muster_bench::report::Table;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::crowd::Cell;
+use crate::mode::Mode::{self, Batch, Each, Four, One, Plain, Release};
+use crate::{CALLERS, DELAYS, Results};
+
+/// The time from a POST to MERGED, as `make bench-landing` writes it.
+#[derive(Deserialize)]
+pub struct Landing {
+    name: String,
+    median_s: f64,
+    pipeline_s: f64,
+    goal_s: f64,
+}
+
+/// A value of a cell, and how it is compared with that of the baseline.
+#[derive(Clone, Copy)]
+pub struct Measure {
+    pub value: fn(&Cell) -> Option<f64>,
+    ratio: fn(f64, f64) -> f64,
+    /// The goal is an upper limit of the ratio.
+    is_cost: bool,
+}
+
+pub const RATE: Measure = Measure { value: |cell| Some(cell.rate), ratio: |value, base| value / base, is_cost: false };
+pub const P95: Measure = Measure { value: |cell| Some(cell.p95_ms), ratio: |value, base| base / value, is_cost: false };
+pub const SERVER: Measure = Measure { value: |cell| cell.server_ms, ratio: |value, base| value / base, is_cost: true };
+
+/// The cell with the worst ratio counts.
+struct Figure {
+    name: &'static str,
+    measure: Measure,
+    /// Modes, delays and numbers of callers.
+    cells: (&'static [Mode], &'static [u64], &'static [usize]),
+    baseline: Mode,
+    goals: &'static [f64],
+}
+
+const FIGURES: [Figure; 9] = [
+    Figure {
+        name: "processor time of the source for a single grant in ms, against plain",
+        measure: SERVER,
+        cells: (&[One], &[0], &[1]),
+        baseline: Plain,
+        goals: &[1.1],
+    },
+    Figure {
+        name: "grants/s at 1 ms a trip, one request a process, 1 to 20 callers, against the release",
+        measure: RATE,
+        cells: (&[Each], &[1], &[1, 2, 8, 20]),
+        baseline: Release,
+        goals: &[5.0],
+    },
+    Figure {
+        name: "grants/s, one request a process, any number of callers, against plain",
+        measure: RATE,
+        cells: (&[Each], &DELAYS, &CALLERS),
+        baseline: Plain,
+        goals: &[0.95],
+    },
+    Figure {
+        name: "grants/s, shared processes or one call, any number of callers, against plain",
+        measure: RATE,
+        cells: (&[One, Four, Batch], &DELAYS, &CALLERS),
+        baseline: Plain,
+        goals: &[0.95],
+    },
+    Figure {
+        name: "grants/s, one process, 128 callers, against plain",
+        measure: RATE,
+        cells: (&[One], &[0], &[128]),
+        baseline: Plain,
+        goals: &[30.0, 60.0],
+    },
+    Figure {
+        name: "P95 in ms, one process, 128 callers, against plain",
+        measure: P95,
+        cells: (&[One], &[0], &[128]),
+        baseline: Plain,
+        goals: &[25.0, 40.0],
+    },
+    Figure {
+        name: "grants/s, four processes, 128 callers, against plain",
+        measure: RATE,
+        cells: (&[Four], &[0], &[128]),
+        baseline: Plain,
+        goals: &[30.0],
+    },
+    Figure {
+        name: "grants/s, one process, 128 callers, against one request a process",
+        measure: RATE,
+        cells: (&[One], &[0], &[128]),
+        baseline: Each,
+        goals: &[10.0],
+    },
+    Figure {
+        name: "grants/s, one process, 128 callers at 1 ms a trip, against plain",
+        measure: RATE,
+        cells: (&[One], &[1], &[128]),
+        baseline: Plain,
+        goals: &[60.0],
+    },
+];
+
+impl Measure {
+    pub fn spread(self, cells: &[Cell]) -> Option<Spread> {
+        Spread::of(cells.iter().filter_map(self.value))
+    }
+}
+
+impl Figure {
+    /// The value, the baseline's value and the ratios of the worst cell.
+    fn worst(&self, results: &Results) -> Option<(f64, f64, Spread)> {
+        let (Measure { value, ratio, is_cost }, (modes, delays, callers)) = (self.measure, self.cells);
+        let all =
+            modes.iter().flat_map(|mode| delays.iter().flat_map(move |delay| callers.iter().map(move |callers| (*mode, *delay, *callers))));
+        let measured = all.filter_map(|(mode, delay, callers)| {
+            let (cells, base) = (results.cells(delay, callers, mode), results.cells(delay, callers, self.baseline));
+            let ratios = Spread::of(cells.iter().zip(base).filter_map(|(cell, base)| Some(ratio(value(cell)?, value(base)?))))?;
+            Some((self.measure.spread(cells)?.median, self.measure.spread(base)?.median, ratios))
+        });
+        let rank = |ratios: &Spread| if is_cost { -ratios.median } else { ratios.median };
+        measured.min_by(|one, other| rank(&one.2).total_cmp(&rank(&other.2)))
+    }
+}
+
+/// The table for the page, and one JSON entry for each goal.
+pub fn of(results: &Results, landings: &[Landing]) -> (Table, Value) {
+    let (mut table, mut list) = (Table::new(["figure", "factor", "value", "baseline"]), Vec::new());
+    let mut entry = |name: &str, (value, baseline, ratio): (f64, f64, f64), goal: f64, is_cost: bool| {
+        let (value, baseline, ratio) = (rounded(value), rounded(baseline), rounded(ratio));
+        let met = if is_cost { ratio <= goal } else { ratio >= goal };
+        list.push(json!({ "name": name, "value": value, "baseline": baseline, "ratio": ratio, "goal": goal, "met": met }));
+    };
+    for figure in &FIGURES {
+        let Some((value, baseline, ratios)) = figure.worst(results) else { continue };
+        table.row([figure.name, &ratios.text(), &short(value), &short(baseline)]);
+        for goal in figure.goals {
+            entry(figure.name, (value, baseline, ratios.median), *goal, figure.measure.is_cost);
+        }
+    }
+    for Landing { name, median_s, pipeline_s, goal_s } in landings {
+        table.row([name, &short(median_s / pipeline_s), &short(*median_s), &short(*pipeline_s)]);
+        entry(name, (*median_s, *pipeline_s, median_s / pipeline_s), goal_s / pipeline_s, true);
+    }
+    (table, Value::from(list))
+}
