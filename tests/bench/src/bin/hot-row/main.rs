@@ -1,6 +1,6 @@
 //! One hot row, with and without merging: `make bench-hot-row`. The introduction in [`markdown`] says what is measured and how.
 //!
-//! `--quick`: three numbers of clients, one second a cell, one round. `--rounds N`, `--seconds S`. `--clients
+//! `--quick`: three numbers of clients, one round. `--rounds N`, `--seconds S`. `--clients
 //! 128,512` and `--modes trips,each` measure a part. A partial run is printed, but not written to a file.
 
 mod books;
@@ -46,7 +46,7 @@ async fn benchmark() -> Result<()> {
     let mut flags = Flags::read();
     let is_quick = flags.has("--quick");
     let rounds: usize = flags.value("--rounds", if is_quick { 1 } else { 5 })?;
-    let seconds: f64 = flags.value("--seconds", if is_quick { 1.0 } else { 2.0 })?;
+    let seconds: f64 = flags.value("--seconds", 1.0)?;
     let clients = flags.some_of("--clients", if is_quick { &CLIENTS_QUICK } else { &CLIENTS }, usize::to_string)?;
     let modes = flags.some_of("--modes", &Mode::ALL, |mode| mode.word().to_owned())?;
     let is_whole = clients.len() == CLIENTS.len() && modes.len() == Mode::ALL.len();

@@ -36,7 +36,7 @@ Written by `make bench-hot-row`. Each client decreases the same counter by one, 
 - *merged, one operation per process*: as with sandboxes that serve one request at a time. Up to 128 clients have a process each. More clients share
   128 processes, and each client has its own `Counters` with one connection.
 
-For each number of clients, the modes are measured one after the other, in several rounds. The tables show medians. A ratio compares a mode with
+For each number of clients, the modes are measured one after the other, for one second each, in several rounds. The tables show medians. A ratio compares a mode with
 `naive, 4 trips` of the same round. After each cell, SQL statements compare the value of the counter, the sum of its log, the sequence numbers and
 the number of answered operations. A cell is void if they do not agree, or if a commit did not wait for the replica.
 ";

@@ -147,15 +147,20 @@ async fn connected(url: &str, counter: &str, connections: usize) -> Result<Arc<M
 }
 
 /// Lets each client take one, all at the same time. A connection's first use of a statement costs as much as a hundred later ones.
+/// With a thousand clients, a wait for the row's lock may time out. That counts as an error of the cell.
 async fn warmed(clients: Vec<Client>, tally: &mut Tally) -> Result<Vec<Client>> {
     let mut running = JoinSet::new();
     for mut client in clients {
-        running.spawn(async move { client.take_one().await.map(|_| client) });
+        running.spawn(async move { (client.take_one().await, client) });
     }
     let mut clients = Vec::new();
-    while let Some(client) = running.join_next().await {
-        clients.push(client?.map_err(anyhow::Error::msg)?);
-        tally.applied += 1;
+    while let Some(done) = running.join_next().await {
+        let (answer, client) = done?;
+        match answer {
+            Ok(_) => tally.applied += 1,
+            Err(error) => *tally.errors.entry(error).or_default() += 1,
+        }
+        clients.push(client);
     }
     Ok(clients)
 }
