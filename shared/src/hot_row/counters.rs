@@ -45,7 +45,8 @@ const LOG_LONE_OPERATION: &str = "/* counters.log_lone_operation */ \
 /// has the new sequence.
 const ADD_WITHIN_BOUNDS: &str = sql!(
     "/* counters.add_within_bounds */ \
-    UPDATE hot_counter SET value = value + ?, sequence = LAST_INSERT_ID(sequence + 1), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    UPDATE hot_counter SET value = value + ?, sequence = LAST_INSERT_ID(sequence + 1), \
+        updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE counter_key = ? AND IF(CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high, ",
     require!("ROW_COUNT() = 1"),
     ", FALSE)"

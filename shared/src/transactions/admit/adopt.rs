@@ -3,8 +3,8 @@
 
 use serde_json::Value;
 
+use super::bindings::{read_binding, update_read_bindings};
 use super::decide::Admitted;
-use super::write::{read_binding, update_read_bindings};
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};

@@ -10,6 +10,7 @@
 
 mod adopt;
 mod approved;
+mod bindings;
 mod checks;
 mod clearing;
 mod course;

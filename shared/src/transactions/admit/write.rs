@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use mysql_async::Params;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::adopt::{self, TAKE_ADOPTED_SEATS};
 use super::decide::{Admitted, Cleared};
-use super::ground::{Access, Ground};
+use super::ground::Ground;
 use super::spelled::first_spellings;
 use super::supersede::Superseded;
-use super::{overtake, replace};
+use super::{bindings, overtake, replace};
 use crate::error::StoreError;
 use crate::hot_row::note_group;
 use crate::ids::TargetKey;
@@ -36,61 +36,6 @@ const INSERT_OPERATIONS: &str = sql!(
         expires_at, created_at, updated_at, changes, sequence, requester, reason, clearance) \
     VALUES (?, ?, ?, ?, ?, {OperationStatus::Waiting}, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
 );
-
-const INSERT_ABSENT_BINDINGS: &str = sql!(
-    "/* admit.insert_absent_bindings */ \
-    INSERT INTO binding (subject_id, target_key, status, operation_id, expires_at) VALUES (?, ?, {AccessStatus::Applying}, ?, ?)"
-);
-
-/// An UPDATE of the accesses in a list, each for a new request. Guard: the access has a status that allows the request, and the last request
-/// and the version that were read.
-macro_rules! update_read_bindings {
-    ($name:literal, $assignments:literal, $status:literal) => {
-        concat!(
-            "/* ",
-            $name,
-            " */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target', \
-                operation_id {UUID} PATH '$.operation', expires_at VARCHAR(26) PATH '$.expires_at' ERROR ON ERROR, \
-                adopted {UUID} PATH '$.adopted', read_status TINYINT PATH '$.read_status', read_operation {UUID} PATH '$.read_operation', \
-                read_version BIGINT UNSIGNED PATH '$.read_version')) AS asked \
-            STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key \
-            SET ",
-            $assignments,
-            ", binding.operation_id = asked.operation_id, binding.updated_at = CURRENT_TIMESTAMP(6), binding.version = binding.version + 1 \
-            WHERE ",
-            $status,
-            " AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
-        )
-    };
-}
-pub(super) use update_read_bindings;
-
-const RESET_READ_BINDINGS: &str = sql!(update_read_bindings!(
-    "admit.reset_read_bindings",
-    "binding.status = {AccessStatus::Applying}, binding.granted_by_operation_id = NULL, \
-        binding.expires_at = CAST(asked.expires_at AS DATETIME(6)), binding.expiry_rejections = 0",
-    "binding.status = asked.read_status"
-));
-
-/// The access stays ACTIVE and keeps its grant until this request merges.
-const CHANGE_ACTIVE_BINDINGS: &str = sql!(update_read_bindings!(
-    "admit.change_active_bindings",
-    "binding.status = {AccessStatus::Active}",
-    "binding.status = {AccessStatus::Active}"
-));
-
-const REVOKE_ACTIVE_BINDINGS: &str = sql!(update_read_bindings!(
-    "admit.revoke_active_bindings",
-    "binding.status = {AccessStatus::Revoking}",
-    "binding.status = {AccessStatus::Active}"
-));
-
-/// The access expires at once. So if this revoke does not merge, the sweep revokes the access again, and it never counts as granted.
-const REVOKE_UNFINISHED_BINDINGS: &str = sql!(update_read_bindings!(
-    "admit.revoke_unfinished_bindings",
-    "binding.status = {AccessStatus::Revoking}, binding.expires_at = CURRENT_TIMESTAMP(6), binding.granted_by_operation_id = asked.read_operation",
-    "binding.status IN ({AccessStatus::Applying}, {AccessStatus::Failed})"
-));
 
 const INSERT_BINDING_HISTORY: &str = "/* admit.insert_binding_history */ \
     INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) VALUES (?, ?, ?, ?, ?, ?)";
@@ -137,7 +82,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Sta
     rows.extend(adopt::operations(admitted, &ground.now));
     rows.extend(overtake::operations(admitted));
     rows.extend(first_spellings(admitted, ground));
-    rows.extend(bindings(admitted));
+    rows.extend(bindings::rows(admitted));
     rows.extend(adopt::bindings(admitted));
     rows.extend(records(admitted));
     rows.extend(adopt::records(admitted));
@@ -188,51 +133,6 @@ fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_, '_>, now: &st
     }
     let tables = [(INSERT_WAITING_ROWS, waiting), (INSERT_CONTENTS, contents), (INSERT_PATHS, paths), (INSERT_OPERATIONS, operations)];
     Ok(tables.into_iter().flat_map(|(sql, rows)| insert(sql, rows)).collect())
-}
-
-fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
-    let mut sorted: Vec<&Admitted<'_>> = admitted.iter().filter(|one| one.adopted.is_none() && one.to().is_some()).collect();
-    let key = |one: &Admitted<'_>| (one.member.request.subject.clone(), one.member.request.target.clone());
-    sorted.sort_by_cached_key(|one| key(one));
-    let (mut absent, mut reset, mut changed, mut revoked) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    let mut unfinished = Vec::new();
-    for one @ Admitted { member, from, .. } in sorted {
-        let (operation, request) = (&member.operation, &member.request);
-        let Some(old) = from else {
-            absent.push((&request.subject, &request.target, operation, request.expires_at.map(Moment::to_sql)).into());
-            continue;
-        };
-        let row = read_binding(one, old);
-        match request.action {
-            Action::Grant if one.changes() => changed.push(row),
-            Action::Grant => reset.push(row),
-            Action::Revoke if old.has_unfinished_grant() => unfinished.push(row),
-            Action::Revoke => revoked.push(row),
-            Action::Change => {}
-        }
-    }
-    let mut rows = insert(INSERT_ABSENT_BINDINGS, absent);
-    let lists = [
-        (RESET_READ_BINDINGS, reset),
-        (CHANGE_ACTIVE_BINDINGS, changed),
-        (REVOKE_ACTIVE_BINDINGS, revoked),
-        (REVOKE_UNFINISHED_BINDINGS, unfinished),
-    ];
-    for (sql, list) in lists.into_iter().filter(|(_, list)| !list.is_empty()) {
-        let count = list.len();
-        rows.extend([(sql, (Value::from(list).to_string(),).into()), (EXPECT_CHANGED, (count,).into())]);
-    }
-    rows
-}
-
-/// A row of the list in `update_read_bindings!`.
-pub(super) fn read_binding(one: &Admitted<'_>, read: &Access) -> Value {
-    let request = &one.member.request;
-    json!({
-        "subject": request.subject, "target": request.target, "operation": one.member.operation,
-        "expires_at": request.expires_at.map(Moment::to_sql), "adopted": one.adopted,
-        "read_status": read.status.code(), "read_operation": read.operation, "read_version": read.version,
-    })
 }
 
 fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {

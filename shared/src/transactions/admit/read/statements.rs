@@ -24,7 +24,8 @@ macro_rules! join_partition_state {
             " LEFT JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = settings.partition_key \
             LEFT JOIN merge_batch active_batch FORCE INDEX (uk_active_slot) \
                 ON active_batch.partition_key = settings.partition_key AND active_batch.active_slot = 1 \
-            LEFT JOIN outbox asked_round FORCE INDEX (idx_undelivered) ON asked_round.delivered_at IS NULL AND asked_round.given_up_at IS NULL \
+            LEFT JOIN outbox asked_round FORCE INDEX (idx_undelivered) \
+                ON asked_round.delivered_at IS NULL AND asked_round.given_up_at IS NULL \
                 AND asked_round.effect_of = settings.partition_key AND asked_round.kind = 'start_round'"
         )
     };
@@ -106,7 +107,8 @@ pub(super) const READ_KNOWN_KEYS: &str = sql!(
         DATE_FORMAT(request.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (position INT UNSIGNED PATH '$.position', principal {ASCII_TEXT} PATH '$.principal', \
         request_key {ASCII_TEXT} PATH '$.key')) AS asked \
-    STRAIGHT_JOIN idempotency_record known FORCE INDEX (PRIMARY) ON known.principal = asked.principal AND known.request_key = asked.request_key \
+    STRAIGHT_JOIN idempotency_record known FORCE INDEX (PRIMARY) \
+        ON known.principal = asked.principal AND known.request_key = asked.request_key \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = known.operation_id"
 );
 
