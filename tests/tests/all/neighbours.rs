@@ -75,7 +75,7 @@ async fn a_file_belongs_to_its_access_until_the_revoke() {
     landed(&journey).await;
     journey.world.admitted(changing("eve", "t1", "grant", &json!([{ "path": "access/team.txt", "delete": true }]))).await;
     let delete = json!([{ "path": "access/ann.txt", "delete": true }]);
-    assert!(refusal(&journey, changing("eve", "t2", "grant", &delete)).await.contains("created by another access"));
+    assert!(refusal(&journey, changing("fay", "t1", "grant", &delete)).await.contains("created by another access"));
     journey.world.admitted(revoke("ann", "db")).await;
     landed(&journey).await;
     journey.world.admitted(changing("eve", "t2", "grant", &delete)).await;
