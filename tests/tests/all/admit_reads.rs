@@ -46,7 +46,7 @@ async fn a_single_grant_gives_the_same_result_as_one_in_a_group() {
         ("", ("used", "Bob", "db"), "replayed"),
         ("", ("used", "Cy", "db"), "key_reused"),
         ("UPDATE target SET capacity = 2 WHERE target_key = 'db'", ("used", "Cy", "db"), "key_reused"),
-        ("UPDATE idempotency_record SET principal = 'somebody'", ("used", "Cy", "db"), "admitted"),
+        ("UPDATE idempotency_record SET principal = 'other-caller'", ("used", "Cy", "db"), "admitted"),
         ("UPDATE merge_batch_request SET turn = 7; UPDATE merge_partition SET waiting_max = 2", ("new", "Cy", "db"), "too_many_waiting"),
         ("DELETE FROM spelling", ("new", "Ann", "db"), "binding_held"),
         ("DELETE FROM spelling", ("new", "Cy", "db"), "admitted"),

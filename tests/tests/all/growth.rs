@@ -56,6 +56,20 @@ async fn the_audit_reads_each_event_of_a_batch_once() {
 }
 
 #[tokio::test]
+async fn an_admission_reads_as_many_rows_behind_more_requests_of_its_caller() {
+    let statement = statements::all().into_iter().find(|one| one.name == "admit.read_backlogs").expect("a statement of ours");
+    let mut counts = [0; 2];
+    for (count, requests) in counts.iter_mut().zip([20, 60]) {
+        let world = World::with_waiting(requests).await;
+        let caller: String = world.scalar("SELECT requested_by FROM merge_batch_request LIMIT 1", ()).await;
+        world.analyze().await;
+        let callers = serde_json::json!([{ "principal": caller, "is_limited": 1, "target": "db" }]).to_string();
+        *count = reads(&world, &statement.sql, (callers,)).await;
+    }
+    assert_eq!(counts[0], counts[1]);
+}
+
+#[tokio::test]
 async fn a_page_of_accesses_reads_as_many_rows_in_a_larger_table() {
     let mut counts = [[0; 4]; 2];
     for (counts, accesses) in counts.iter_mut().zip([1_000, 2_000]) {
@@ -106,7 +120,7 @@ async fn waiting_requests_are_counted_only_for_a_caller_with_a_limit() {
         let row = store.first::<(String, u64)>("SHOW SESSION STATUS LIKE 'Handler_read_next'", ()).await;
         row.expect("a status").expect("one row").1
     };
-    for (request, is_operator) in [(grant("ann", "new"), true), (revoke("bob", "db"), false)] {
+    for (request, is_operator) in [(grant("ann", "db"), true), (grant("ann", "new"), true), (revoke("bob", "db"), false)] {
         let before = read().await;
         let _ = admit_one(&store, Member { is_operator, ..admit(request).member() }, false).await.expect("an outcome");
         let rows = read().await.saturating_sub(before);
