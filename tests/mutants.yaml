@@ -469,15 +469,15 @@
 - id: R-short-read-limit
   what: "near the limit the waiting requests are counted"
   file: shared/src/transactions/admit/read/new_grant.rs
-  text: "waiting + MEMBERS_MAX as u64 >= partition.waiting_max"
+  text: "waiting >= uncounted_max(member, partition)"
   replacement: "false"
   killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
 
 - id: R-short-read-own-change
   what: "the files of an own change are checked"
   file: shared/src/transactions/admit/read/new_grant.rs
-  text: "request.change.is_some()"
-  replacement: "false"
+  text: "request.change.is_none()"
+  replacement: "true"
   killers: [neighbours::a_file_belongs_to_its_access_until_the_revoke]
 
 - id: R-short-read-rules
@@ -486,6 +486,125 @@
   text: "rules::are_missing(tx, &ground)"
   replacement: "false"
   killers: [approvals::asking::a_grant_of_muster_ends_the_open_proposal_in_a_process_that_has_met_no_rules]
+
+- id: R-read-again
+  what: "an access that changed during the read is read again"
+  file: shared/src/transactions/admit/read.rs
+  text: "reads >= READS_MAX"
+  replacement: "reads > 0"
+  killers: [admit_reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
+
+- id: S-at-once-end
+  what: "a decision without a read is still valid"
+  statement: admit.take_time_and_turn
+  text: "> CURRENT_TIMESTAMP(6)"
+  replacement: "IS NULL OR TRUE"
+  killers: [admit_at_once::remembered_settings_and_the_end_of_a_grant_follow_the_clock_of_the_database]
+
+- id: S-at-once-limit
+  what: "a caller near the limit needs the read"
+  statement: admit.take_time_and_turn
+  text: "+ 1 < ?"
+  replacement: "+ 1 <= ?"
+  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
+
+- id: S-at-once-turn
+  what: "a grant without a read has its caller's next turn"
+  statement: admit.take_time_and_turn
+  text: "COALESCE(MAX(turn), 0)"
+  replacement: "0"
+  killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
+
+- id: S-at-once-version
+  what: "the partition is as remembered"
+  statement: admit.expect_remembered_partition
+  text: "settings.version = ?"
+  replacement: "settings.version >= ?"
+  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
+
+- id: S-at-once-idle
+  what: "an idle partition gets its round"
+  statement: admit.expect_remembered_partition
+  text: "NOT (? AND"
+  replacement: "NOT (? AND FALSE AND"
+  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
+
+- id: S-at-once-spelling
+  what: "the subject of a grant without a read has one spelling"
+  statement: admit.expect_new_access
+  text: "spelling.spelled <> ?"
+  replacement: "? IS NULL"
+  killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
+
+- id: S-at-once-forgotten
+  what: "no grant without a read is for a person who is being forgotten"
+  statement: admit.expect_new_access
+  text: " OR spelling.forgotten_as IS NOT NULL"
+  replacement: ""
+  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
+
+- id: R-at-once-duration
+  what: "a duration needs the read"
+  file: shared/src/transactions/admit/at_once.rs
+  text: "request.duration_s.is_none()"
+  replacement: "true"
+  killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
+
+- id: R-at-once-own-change
+  what: "an own change needs the read"
+  file: shared/src/transactions/admit/at_once.rs
+  text: "read::is_plain_grant(request)"
+  replacement: "true"
+  killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
+
+- id: R-at-once-rules
+  what: "rules and proposals need the read"
+  file: shared/src/transactions/admit/at_once.rs
+  text: "!tx.has_seen_rules()"
+  replacement: "true"
+  killers: [admit_at_once::a_process_that_has_met_rules_finds_the_key_of_a_proposal]
+
+- id: R-at-once-roll-back
+  what: "the rows of a wrong assumption are rolled back"
+  file: shared/src/transactions/admit/at_once.rs
+  text: "tx.roll_back().await"
+  replacement: "Ok::<(), StoreError>(())"
+  killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
+
+- id: R-at-once-caller
+  what: "the turns are those of one caller"
+  file: shared/src/transactions/admit/at_once.rs
+  text: "(principal, is_operator) == (&first.principal, &first.is_operator)"
+  replacement: "is_operator == &first.is_operator"
+  killers: [admit_at_once::a_group_is_written_at_once_only_with_one_caller_one_target_and_different_accesses]
+
+- id: R-at-once-refusal
+  what: "a refusal needs the read"
+  file: shared/src/transactions/admit/at_once.rs
+  text: "admitted.len() == self.members.len()"
+  replacement: "true"
+  killers: [admit_at_once::a_group_is_written_at_once_only_with_one_caller_one_target_and_different_accesses]
+
+- id: R-at-once-ends
+  what: "a grant without a read has not ended"
+  file: shared/src/transactions/admit/at_once.rs
+  text: "member.request.expires_at"
+  replacement: "member.request.expires_at.filter(|_| false)"
+  killers: [admit_at_once::remembered_settings_and_the_end_of_a_grant_follow_the_clock_of_the_database]
+
+- id: S-at-once-locked-access
+  what: "a stored access is found without a lock"
+  statement: admit.expect_new_access
+  text: " OR binding.subject_id IS NOT NULL"
+  replacement: ""
+  killers: [admit_at_once::a_replay_does_not_wait_for_a_settlement_of_its_access]
+
+- id: S-admit-pin-exists
+  what: "the pinned target exists"
+  statement: admit.pin_read_target
+  text: "COUNT(*) = 1"
+  replacement: "COUNT(*) <= 1"
+  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
 
 - id: S-set-target-first-spelling
   what: "an operator's new target has its spelling"

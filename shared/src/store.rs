@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use crate::dialect::statement_limit;
 use crate::error::{Failure, StoreError, classify};
 use crate::json_rows::without_nulls;
-use crate::tx::{BEGIN, Probe};
+use crate::tx::{BEGIN, Probe, ROLLBACK};
 
 use address::Address;
 pub use address::{AddressSource, Looking, Tls};
@@ -112,7 +112,7 @@ impl Store {
 
     /// Waits for the ROLLBACK on every path: a transaction that is only dropped keeps its locks while the process is frozen.
     async fn roll_back(&self, mut held: Held<'_>) {
-        match timeout(ROLL_BACK_LIMIT, held.conn.query_drop("ROLLBACK")).await {
+        match timeout(ROLL_BACK_LIMIT, held.conn.query_drop(ROLLBACK)).await {
             Ok(Ok(())) => self.keep(held),
             Ok(Err(_)) | Err(_) => close(held.conn).await,
         }

@@ -17,6 +17,7 @@ pub use probe::{Point, Probe};
 
 pub(crate) const BEGIN: &str = "START TRANSACTION";
 pub(crate) const COMMIT: &str = "COMMIT";
+pub(crate) const ROLLBACK: &str = "ROLLBACK";
 
 /// A transaction as a value: its input, and the code that applies it.
 pub trait Guarded: Sync {

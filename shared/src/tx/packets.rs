@@ -1,8 +1,9 @@
 //! Statements of a transaction that travel together: its reads, and its last writes.
 
+use mysql_async::prelude::Queryable;
 use mysql_async::{Error as MysqlError, Row};
 
-use super::{BEGIN, COMMIT, Ended, Point, Statement, Tx};
+use super::{BEGIN, COMMIT, Ended, Point, ROLLBACK, Statement, Tx};
 use crate::error::{StoreError, code, duplicate_key_name};
 use crate::packet::{self, Answer, statement_name};
 
@@ -103,6 +104,13 @@ impl Tx<'_> {
             }
             Err((sql, error)) => Err(self.fail(sql, error)),
         }
+    }
+
+    /// Undoes all writes, after [`Tx::end`] met a duplicate or lost a guard. The transaction can then begin again.
+    pub(crate) async fn roll_back(&mut self) -> Result<(), StoreError> {
+        self.conn.query_drop(ROLLBACK).await.map_err(|error| self.fail(ROLLBACK, error))?;
+        self.is_begun = false;
+        Ok(())
     }
 
     async fn add_commit(&mut self, packet: &mut Packet) -> Result<(), StoreError> {

@@ -39,6 +39,8 @@ macro_rules! commands {
 
 commands! {
     Admit: "admit",
+    /// With remembered settings, and without a read.
+    AdmitAtOnce: "admit",
     /// For an access that has ended.
     AdmitAgain: "admit",
     AdmitRevoke: "admit",

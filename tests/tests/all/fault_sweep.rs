@@ -154,6 +154,7 @@ async fn at_every_point() {
 each_command!(
     sweep;
     an_admission_is_done_once_or_not_at_all: Admit,
+    an_admission_without_a_read_is_done_once_or_not_at_all: AdmitAtOnce,
     an_admission_of_an_ended_access_is_done_once_or_not_at_all: AdmitAgain,
     a_revoke_is_admitted_once_or_not_at_all: AdmitRevoke,
     a_change_is_admitted_once_or_not_at_all: AdmitChange,

@@ -65,6 +65,7 @@ async fn with_every_other(first: Command) {
 each_command!(
     with_every_other;
     an_admission_and_every_other: Admit,
+    an_admission_without_a_read_and_every_other: AdmitAtOnce,
     an_admission_of_an_ended_access_and_every_other: AdmitAgain,
     an_admission_of_a_revoke_and_every_other: AdmitRevoke,
     an_admission_of_a_change_and_every_other: AdmitChange,

@@ -84,6 +84,7 @@ async fn at_every_point() {
 each_command!(
     sweep;
     a_killed_admission_is_there_whole_or_not_at_all: Admit,
+    a_killed_admission_without_a_read_is_there_whole_or_not_at_all: AdmitAtOnce,
     a_killed_admission_of_an_ended_access_is_there_whole_or_not_at_all: AdmitAgain,
     a_killed_admission_of_a_revoke_is_there_whole_or_not_at_all: AdmitRevoke,
     a_killed_admission_of_a_change_is_there_whole_or_not_at_all: AdmitChange,

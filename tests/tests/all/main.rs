@@ -3,6 +3,7 @@
 mod accesses;
 mod admissions;
 mod admit;
+mod admit_at_once;
 mod admit_group;
 mod admit_races;
 mod admit_reads;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
 
-use super::{Admit, AdmitOutcome, MEMBERS_MAX, Member, Terms};
+use super::{Admit, AdmitAtOnce, AdmitOutcome, MEMBERS_MAX, Member, Remembered, Terms};
 use crate::error::StoreError;
 use crate::hot_row::{Drawn, Groups, Limits, Rows, Unanswered, Work};
 use crate::ids::TargetKey;
@@ -31,14 +31,17 @@ pub async fn admit_one(store: &Store, member: Member, terms: impl Into<Terms>) -
 /// wins a race, the cause may be one member: the group is halved until that member is alone. Corruption is also the result of all members
 /// that are left, because each half would read the same corrupt data.
 pub async fn admit_all(store: &Store, members: &[Member], terms: impl Into<Terms>) -> Vec<MemberAnswer> {
-    let terms = terms.into();
+    admit_parts(store, members, terms.into(), &Remembered::default()).await
+}
+
+async fn admit_parts(store: &Store, members: &[Member], terms: Terms, remembered: &Remembered) -> Vec<MemberAnswer> {
     let mut answers: Vec<MemberAnswer> = members.iter().map(|_| Ok(AdmitOutcome::Preempted)).collect();
     // A stack: the earliest part lies last, so that it is admitted first.
     let mut parts = parts_of(members);
     parts.reverse();
     while let Some(part) = parts.pop() {
         let transaction: Vec<Member> = part.iter().map(|at| members[*at].clone()).collect();
-        let left = match store.run(&Admit { members: &transaction, terms }).await {
+        let left = match store.run(&AdmitAtOnce { members: transaction, terms, remembered: remembered.clone() }).await {
             Ok(outcomes) => {
                 let is_alone = part.len() == 1;
                 let (lost, decided): (Vec<_>, Vec<_>) =
@@ -90,6 +93,7 @@ fn parts_of(members: &[Member]) -> Vec<Vec<usize>> {
 pub struct Admissions {
     store: Store,
     terms: Terms,
+    remembered: Remembered,
     /// `None`: each request has its own transaction.
     targets: Option<Rows<OfTarget>>,
 }
@@ -98,6 +102,7 @@ pub struct Admissions {
 struct OfTarget {
     store: Store,
     terms: Terms,
+    remembered: Remembered,
 }
 
 impl Work for OfTarget {
@@ -110,14 +115,14 @@ impl Work for OfTarget {
         if members.len() > 1 {
             tracing::info!(event = "group_merged", unit = Admit::NAME, operations = members.len(), others = 0);
         }
-        Ok(admit_all(&self.store, members, self.terms).await)
+        Ok(admit_parts(&self.store, members, self.terms, &self.remembered).await)
     }
 }
 
 impl Admissions {
     /// `limits`: limits of the groups; `None`: no groups are made.
     pub fn new(store: Store, terms: impl Into<Terms>, limits: Option<Limits>) -> Self {
-        Self { store, terms: terms.into(), targets: limits.map(Rows::new) }
+        Self { store, terms: terms.into(), remembered: Remembered::default(), targets: limits.map(Rows::new) }
     }
 
     pub fn terms(&self) -> Terms {
@@ -132,13 +137,13 @@ impl Admissions {
     pub async fn admit(&self, member: Member, deadline: Instant) -> Result<AdmitOutcome, Unanswered<StoreError>> {
         match self.groups(&member.request.target) {
             Some(groups) => groups.submit(member, deadline).await?.map_err(Unanswered::Failed),
-            None => admit_one(&self.store, member, self.terms).await.map_err(|error| Unanswered::Failed(Arc::new(error))),
+            None => self.admit_all(&[member]).await.pop().ok_or(Unanswered::Unknown)?.map_err(Unanswered::Failed),
         }
     }
 
     /// Admits many requests at once, as [`admit_all`].
     pub async fn admit_all(&self, members: &[Member]) -> Vec<MemberAnswer> {
-        admit_all(&self.store, members, self.terms).await
+        admit_parts(&self.store, members, self.terms, &self.remembered).await
     }
 
     /// Waits until no group of the target is open, because a frozen sandbox must not hold a row lock.
@@ -149,7 +154,7 @@ impl Admissions {
     }
 
     fn groups(&self, target: &TargetKey) -> Option<Groups<OfTarget>> {
-        let work = || OfTarget { store: self.store.clone(), terms: self.terms };
+        let work = || OfTarget { store: self.store.clone(), terms: self.terms, remembered: self.remembered.clone() };
         self.targets.as_ref().map(|targets| targets.of(target.to_string(), work))
     }
 }

@@ -17,6 +17,8 @@ use crate::state::{AccessStatus, Action};
 /// The rows that were read for the members of one transaction.
 #[derive(Debug, Default)]
 pub(super) struct Ground {
+    /// Nothing was read, and `now` is the time of an earlier read: see [`super::at_once`].
+    pub is_assumed: bool,
     /// Time of the database, as DATETIME text: `created_at` of the admitted requests.
     pub now: String,
     /// By the member's position: the earlier request with the same idempotency key.

@@ -2,7 +2,8 @@
 //!
 //! The first trip reads the stored state without a lock ([`read`]). [`decide`] decides about each request from these rows alone. The second
 //! trip writes all rows of the admitted requests, and commits ([`write`]). Its guards cover every row that the decision depends on. If one
-//! of these rows has changed, nothing is written, and the transaction reads and decides again.
+//! of these rows has changed, nothing is written, and the transaction reads and decides again. New grants can save the first trip
+//! ([`at_once`]).
 //!
 //! Guards: the idempotency keys and new names are new, the accesses are as read, the targets have seats, targets and partitions are as
 //! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: proposals, pairs, new rows, the
@@ -10,6 +11,7 @@
 
 mod adopt;
 mod approved;
+mod at_once;
 mod bindings;
 mod checks;
 mod clearing;
@@ -21,6 +23,7 @@ mod overtake;
 mod pairs;
 mod proposing;
 mod read;
+mod remembered;
 mod replace;
 pub(crate) mod spelled;
 mod supersede;
@@ -39,7 +42,9 @@ use crate::state::{AccessStatus, OperationStatus, ProposalStatus};
 use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun};
 
 pub(crate) use approved::Approved;
+pub use at_once::AdmitAtOnce;
 pub use course::{Admissions, MemberAnswer, admit_all, admit_one};
+pub use remembered::{Remembered, Settings};
 pub(crate) use write::EXPECT_READ_PARTITION;
 
 /// Members of one transaction, at most.
@@ -195,22 +200,7 @@ impl Guarded for Admit<'_> {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Vec<AdmitOutcome>>, StoreError> {
         let mut ground = read::ground(tx, self.members).await?;
-        let members = completed(self.members, &ground)?;
-        let decide::Decided { mut answers, admitted } = decide::decide(&members, &mut ground, self.terms)?;
-        if tx.is_resumed() {
-            // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
-            answers.iter_mut().filter(|answer| !answer.is_recorded()).for_each(|answer| *answer = AdmitOutcome::Unknown);
-        }
-        if admitted.is_empty() && !ground.proposals.has_writes() {
-            return refuse(answers);
-        }
-        match tx.end(write::rows(&admitted, &ground)?).await? {
-            Ended::Committed => commit(answers),
-            Ended::Duplicate(_) | Ended::GuardLost => {
-                let preempted = |(at, answer)| if ground.known.contains_key(&at) { answer } else { AdmitOutcome::Preempted };
-                rerun(answers.into_iter().enumerate().map(preempted).collect())
-            }
-        }
+        self.decide_and_write(tx, &mut ground).await
     }
 
     fn outcome_name(answers: &Vec<AdmitOutcome>) -> &'static str {
@@ -218,6 +208,27 @@ impl Guarded for Admit<'_> {
             [one] => one.name(),
             _ if answers.iter().any(|one| matches!(one, AdmitOutcome::Admitted(_))) => "admitted",
             _ => "none_admitted",
+        }
+    }
+}
+
+impl Admit<'_> {
+    async fn decide_and_write(&self, tx: &mut Tx<'_>, ground: &mut ground::Ground) -> Result<Decision<Vec<AdmitOutcome>>, StoreError> {
+        let members = completed(self.members, ground)?;
+        let decide::Decided { mut answers, admitted } = decide::decide(&members, ground, self.terms)?;
+        if tx.is_resumed() {
+            // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
+            answers.iter_mut().filter(|answer| !answer.is_recorded()).for_each(|answer| *answer = AdmitOutcome::Unknown);
+        }
+        if admitted.is_empty() && !ground.proposals.has_writes() {
+            return refuse(answers);
+        }
+        match tx.end(write::rows(&admitted, ground)?).await? {
+            Ended::Committed => commit(answers),
+            Ended::Duplicate(_) | Ended::GuardLost => {
+                let preempted = |(at, answer)| if ground.known.contains_key(&at) { answer } else { AdmitOutcome::Preempted };
+                rerun(answers.into_iter().enumerate().map(preempted).collect())
+            }
         }
     }
 }

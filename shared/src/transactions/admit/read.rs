@@ -4,7 +4,7 @@ mod accesses;
 mod names;
 mod new_grant;
 mod rules;
-mod statements;
+pub(super) mod statements;
 mod targets;
 
 use std::collections::BTreeSet;
@@ -13,6 +13,7 @@ use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
 use self::names::Names;
+pub(super) use self::new_grant::{is_plain_grant, uncounted_max};
 use self::statements::{READ_BACKLOGS, READ_CREATORS, READ_KNOWN_KEYS, READ_NAMED, READ_TARGETS};
 use super::ground::{Backlog, Ground, Known};
 use super::pairs::{self, Pairs};
@@ -38,12 +39,17 @@ struct KeyRow {
     created_at: String,
 }
 
-/// Tries the short read first. The full read begins with the names as the members spell them. It is repeated if a name is stored in another
-/// spelling, if this store meets its first partition with rules, or if an access changed between two statements.
+/// Tries the short read first.
 pub(super) async fn ground(tx: &mut Tx<'_>, members: &[Member]) -> Result<Ground, StoreError> {
-    if let Some(ground) = new_grant::read(tx, members).await? {
-        return Ok(ground);
+    match new_grant::read(tx, members).await? {
+        Some(ground) => Ok(ground),
+        None => full(tx, members).await,
     }
+}
+
+/// The full read begins with the names as the members spell them. It is repeated if a name is stored in another spelling, if this store
+/// meets its first partition with rules, or if an access changed between two statements.
+pub(super) async fn full(tx: &mut Tx<'_>, members: &[Member]) -> Result<Ground, StoreError> {
     let mut names: Vec<Names> = members.iter().map(|member| Names::given(&member.request)).collect();
     let mut reads = 0;
     loop {

@@ -17,7 +17,8 @@ use crate::sql::{require, sql};
 /// A duplicate means that another request has stored its spelling first.
 const INSERT_FIRST_SPELLINGS: &str = "/* admit.insert_first_spellings */ INSERT INTO spelling (kind, folded, spelled) VALUES (?, ?, ?)";
 
-/// Takes a shared lock on the rows of stored names, because MySQL locks each duplicate. `forget` waits until this transaction ends.
+/// Takes a shared lock on the rows of stored names, because MySQL locks each duplicate. `forget` waits until this transaction ends. A name
+/// that is not stored gets its row.
 const HOLD_SPELLINGS: &str =
     sql!("/* admit.hold_spellings */ INSERT IGNORE INTO spelling (kind, folded, spelled) VALUES ({Spelling::Subject}, ?, ?)");
 
@@ -28,6 +29,17 @@ const EXPECT_REMEMBERED: &str = sql!(
     " FROM JSON_TABLE(?, '$[*]' COLUMNS (folded {FOLDED_NAME} PATH '$')) AS asked \
     STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = asked.folded AND spelling.twin = 0 \
     WHERE spelling.forgotten_as IS NOT NULL"
+);
+
+/// Fails if a person has another spelling, is being forgotten, or has had this access. It also follows `HOLD_SPELLINGS`. The INSERT of the
+/// access would find a stored one too, but it would wait for a settlement that has locked the row.
+const EXPECT_NEW_ACCESS: &str = sql!(
+    "/* admit.expect_new_access */ SELECT ",
+    require!("COUNT(*) = 0"),
+    " FROM spelling FORCE INDEX (PRIMARY) \
+    LEFT JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = spelling.spelled AND binding.target_key = ? \
+    WHERE spelling.kind = {Spelling::Subject} AND spelling.folded = ? \
+        AND (spelling.spelled <> ? OR spelling.forgotten_as IS NOT NULL OR binding.subject_id IS NOT NULL)"
 );
 
 /// A name without its spelling: its kind, and its folded text.
@@ -98,9 +110,17 @@ pub(super) fn as_stored<'m>(members: &'m [Member], ground: &Ground) -> Result<Co
     Ok(spelled)
 }
 
-/// The writes of [`spell_first`] for the admitted requests.
+/// The writes of [`spell_first`] for the admitted requests. If nothing was read, a subject may be new or known, and all have the same known target.
 pub(super) fn first_spellings(admitted: &[Admitted<'_>], ground: &Ground) -> Vec<Statement> {
-    spell_first(admitted.iter().map(|one| (&one.member.request.subject, &one.member.request.target)), &ground.spellings.stored)
+    let names = admitted.iter().map(|one| (&one.member.request.subject, &one.member.request.target));
+    if !ground.is_assumed {
+        return spell_first(names, &ground.spellings.stored);
+    }
+    let mut accesses: Vec<_> = names.map(|(subject, target)| (target, subject.folded(), subject)).collect();
+    accesses.sort();
+    let mut rows = insert(HOLD_SPELLINGS, accesses.iter().map(|(_, folded, subject)| (folded, *subject).into()));
+    rows.extend(accesses.into_iter().map(|access| (EXPECT_NEW_ACCESS, access.into())));
+    rows
 }
 
 /// Stores the spellings of new names. Also takes shared locks on the known names of persons, so that no access of a person who is being

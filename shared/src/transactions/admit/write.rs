@@ -21,20 +21,22 @@ use crate::request::PathRow;
 use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
 
+/// If nothing was read, the time and the caller's last turn are those that [`super::at_once`] has stored in the session.
 const INSERT_WAITING_ROWS: &str = "/* admit.insert_waiting_rows */ \
     INSERT INTO merge_batch_request (operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn, admitted_at, cleared) \
-    VALUES (?, ?, ?, CAST(? AS DATETIME(6)) - INTERVAL ? MINUTE, ?, ?, ?, ?, ?, 1)";
+    VALUES (?, ?, COALESCE(?, @now), CAST(COALESCE(?, @now) AS DATETIME(6)) - INTERVAL ? MINUTE, ?, ?, ?, COALESCE(?, @last_turn) + ?, ?, 1)";
 
 const INSERT_CONTENTS: &str = "/* admit.insert_contents */ INSERT INTO operation_content (operation_id, content) VALUES (?, ?)";
 
 const INSERT_PATHS: &str = "/* admit.insert_paths */ INSERT INTO request_path (operation_id, path, partition_key, deletes, places, creates) \
     VALUES (?, ?, ?, ?, ?, ?)";
 
+/// The time is that of `INSERT_WAITING_ROWS`.
 const INSERT_OPERATIONS: &str = sql!(
     "/* admit.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, approval_ref, priority, \
         expires_at, created_at, updated_at, changes, sequence, requester, reason, clearance) \
-    VALUES (?, ?, ?, ?, ?, {OperationStatus::Waiting}, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
+    VALUES (?, ?, ?, ?, ?, {OperationStatus::Waiting}, ?, ?, ?, ?, COALESCE(?, @now), COALESCE(?, @now), ?, ?, ?, ?, ?)"
 );
 
 const INSERT_BINDING_HISTORY: &str = "/* admit.insert_binding_history */ \
@@ -57,8 +59,9 @@ const TAKE_FREE_SEATS: &str = "/* admit.take_free_seats */ \
 /// A lock that prevents a change of capacity and partition until this admission ends.
 const PIN_READ_TARGET: &str = sql!(
     "/* admit.pin_read_target */ SELECT ",
-    require!("partition_key = ? AND (capacity IS NOT NULL) = ? AND (closed_at IS NOT NULL) = ?"),
-    " FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE"
+    require!("COUNT(*) = 1"),
+    " FROM target FORCE INDEX (PRIMARY) \
+    WHERE target_key = ? AND partition_key = ? AND (capacity IS NOT NULL) = ? AND (closed_at IS NOT NULL) = ? LOCK IN SHARE MODE"
 );
 
 /// The transaction that closes a partition locks its targets first. They are locked here, so a plain read is enough.
@@ -76,7 +79,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Sta
     rows.extend(superseded.waiting_rows());
     rows.extend(replace::waiting_rows(admitted));
     rows.extend(overtake::waiting_rows(admitted));
-    rows.extend(requests(admitted, &superseded, &ground.now)?);
+    rows.extend(requests(admitted, &superseded, ground)?);
     rows.extend(superseded.operations());
     rows.extend(replace::operations(admitted));
     rows.extend(adopt::operations(admitted, &ground.now));
@@ -100,7 +103,9 @@ pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Sta
 }
 
 /// The rows that a round reads. A round claims them in the order of this list.
-fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_, '_>, now: &str) -> Result<Vec<Statement>, StoreError> {
+fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_, '_>, ground: &Ground) -> Result<Vec<Statement>, StoreError> {
+    // A turn that was read includes the caller's last turn.
+    let (now, last_turn) = if ground.is_assumed { (None, None) } else { (Some(ground.now.as_str()), Some(0)) };
     let (mut waiting, mut contents, mut paths, mut operations) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for one @ Admitted { member, partition, change, turn, position, .. } in admitted {
         let (operation, request) = (&member.operation, &member.request);
@@ -109,19 +114,20 @@ fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_, '_>, now: &st
         let grant_expires_at = expires_at.as_ref().filter(|_| request.action == Action::Grant);
         let admitted_at = position.as_ref().map(|position| position.admitted_at.to_sql());
         let rank = match position {
-            Some(position) => (position.waits_since.to_sql(), position.rank_at.to_sql(), 0),
-            None => (now.to_owned(), now.to_owned(), u32::from(request.priority) * 5),
+            Some(position) => (Some(position.waits_since.to_sql()), Some(position.rank_at.to_sql()), 0),
+            None => (now.map(str::to_owned), now.map(str::to_owned), u32::from(request.priority) * 5),
         };
         if !superseded.contains(operation) {
             waiting.push(
-                (operation, partition, rank.0, rank.1, rank.2, bytes, grant_expires_at, &member.principal, turn, &admitted_at).into(),
+                (operation, partition, rank.0, rank.1, rank.2, bytes, grant_expires_at, &member.principal, last_turn, turn, &admitted_at)
+                    .into(),
             );
         }
         contents.push((operation, serde_json::to_string(change)?).into());
         let row = |row: PathRow| Params::from((operation, row.path, partition, row.deletes, row.places, row.creates));
         paths.extend(one.paths.iter().cloned().map(row));
         let asked = (&request.subject, &request.target, request.action, &member.principal, request.approval(), request.priority);
-        let at = admitted_at.as_deref().unwrap_or(now);
+        let at = admitted_at.as_deref().or(now);
         // The driver converts tuples of at most twelve values.
         let mut row =
             Params::from((operation, partition, asked.0, asked.1, asked.2, asked.3, asked.4, asked.5, expires_at, at, at, one.changes()));
@@ -213,10 +219,13 @@ fn guards(admitted: &[Admitted<'_>], ground: &Ground) -> Vec<Statement> {
                     guards.extend([(TAKE_ADOPTED_SEATS, (adopted, key, partition).into()), (EXPECT_CHANGED, (1,).into())]);
                 }
             }
-            counted => guards.push((PIN_READ_TARGET, (partition, counted.is_some(), target.is_closed, key).into())),
+            counted => guards.push((PIN_READ_TARGET, (key, partition, counted.is_some(), target.is_closed).into())),
         }
     }
     let version = |key| Some((EXPECT_READ_PARTITION, (key, ground.partitions.get(key)?.version).into()));
-    guards.extend(partitions.into_iter().filter_map(version));
+    // An assumed partition has the guard `EXPECT_REMEMBERED_PARTITION`.
+    if !ground.is_assumed {
+        guards.extend(partitions.into_iter().filter_map(version));
+    }
     merged.into_iter().chain(guards).collect()
 }

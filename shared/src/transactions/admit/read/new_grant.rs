@@ -6,17 +6,27 @@ use super::statements::{FIND_ACCESS_OR_KEY, READ_SPELLINGS, READ_TARGET, READ_TU
 use super::{rules, targets};
 use crate::error::StoreError;
 use crate::read::spellings::SUBJECT;
+use crate::request::Request;
 use crate::state::Action;
-use crate::transactions::admit::ground::{Backlog, Ground};
+use crate::transactions::admit::ground::{Backlog, Ground, Partition};
 use crate::transactions::admit::spelled::Spellings;
 use crate::transactions::admit::{MEMBERS_MAX, Member};
 use crate::tx::{Tx, typed};
 
+/// A grant without its own change. The files of such a change may belong to other accesses.
+pub(in crate::transactions::admit) fn is_plain_grant(request: &Request) -> bool {
+    request.action == Action::Grant && request.change.is_none()
+}
+
+/// The turns give an estimate of a caller's waiting requests. From this estimate on, the full read must count them.
+pub(in crate::transactions::admit) fn uncounted_max(member: &Member, partition: &Partition) -> u64 {
+    if member.is_operator { u64::MAX } else { partition.waiting_max.saturating_sub(MEMBERS_MAX as u64) }
+}
+
 /// `None`: the members need the full read.
 pub(super) async fn read(tx: &mut Tx<'_>, members: &[Member]) -> Result<Option<Ground>, StoreError> {
     let [member @ Member { request, principal, .. }] = members else { return Ok(None) };
-    // The files of a caller's own change may belong to other accesses.
-    if request.action != Action::Grant || request.change.is_some() {
+    if !is_plain_grant(request) {
         return Ok(None);
     }
     let (subject, target) = (&request.subject, &request.target);
@@ -37,9 +47,8 @@ pub(super) async fn read(tx: &mut Tx<'_>, members: &[Member]) -> Result<Option<G
         return Ok(None);
     }
     if let Some((Some(first_turn), Some(last_turn))) = typed::<(Option<u64>, Option<u64>)>(READ_TURNS, next())?.pop() {
-        // Near the limit, the full read counts the requests.
         let waiting = last_turn - first_turn + 1;
-        if !member.is_operator && waiting + MEMBERS_MAX as u64 >= partition.waiting_max {
+        if waiting >= uncounted_max(member, partition) {
             return Ok(None);
         }
         ground.backlogs.insert((principal.clone(), key.clone()), Backlog { last_turn, waiting });

@@ -8,7 +8,9 @@ use muster_bench::server::by_network;
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Params, params};
 use serde_json::{Value, json};
+use shared::hot_row::Limits;
 use shared::ids::{OperationId, Principal};
+use shared::transactions::admit::{Admissions, Terms};
 use shared::{Store, StoreOptions};
 
 use crate::mode::Mode;
@@ -127,7 +129,9 @@ fn grant() -> Value {
 impl Api {
     fn new(url: &str, connections: usize) -> Result<Self> {
         let store = Store::new(StoreOptions { connections, ..StoreOptions::new(url) }).map_err(|why| anyhow!(why))?;
-        Ok(Self(AdmitState { dev_principal: Some(Principal::parse("bench")?), ..AdmitState::on(store) }))
+        // As in a deployment, each request checks whether it must ask for a round. No round starts here, so only the first one asks.
+        let admissions = Admissions::new(store.clone(), Terms { strict_targets: false, asks_rounds: true }, Some(Limits::default()));
+        Ok(Self(AdmitState { admissions, dev_principal: Some(Principal::parse("bench")?), ..AdmitState::on(store) }))
     }
 
     /// The answer's body.
