@@ -532,14 +532,14 @@
 - id: S-at-once-spelling
   what: "the subject of a grant without a read has one spelling"
   statement: admit.expect_new_access
-  text: "spelling.spelled <> ?"
-  replacement: "? IS NULL"
+  text: "spelling.spelled = ?"
+  replacement: "? IS NOT NULL"
   killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
 
 - id: S-at-once-forgotten
   what: "no grant without a read is for a person who is being forgotten"
   statement: admit.expect_new_access
-  text: " OR spelling.forgotten_as IS NOT NULL"
+  text: " AND spelling.forgotten_as IS NULL"
   replacement: ""
   killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
 
@@ -567,9 +567,9 @@
 - id: R-at-once-roll-back
   what: "the rows of a wrong assumption are rolled back"
   file: shared/src/transactions/admit/at_once.rs
-  text: "tx.roll_back().await"
-  replacement: "Ok::<(), StoreError>(())"
-  killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
+  text: "tx.abandon()"
+  replacement: "()"
+  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
 
 - id: R-at-once-caller
   what: "the turns are those of one caller"
@@ -595,15 +595,15 @@
 - id: S-at-once-locked-access
   what: "a stored access is found without a lock"
   statement: admit.expect_new_access
-  text: " OR binding.subject_id IS NOT NULL"
+  text: " AND binding.subject_id IS NULL"
   replacement: ""
   killers: [admit_at_once::a_replay_does_not_wait_for_a_settlement_of_its_access]
 
 - id: S-admit-pin-exists
   what: "the pinned target exists"
   statement: admit.pin_read_target
-  text: "COUNT(*) = 1"
-  replacement: "COUNT(*) <= 1"
+  text: ") = 1"
+  replacement: ") IS NOT FALSE"
   killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
 
 - id: S-set-target-first-spelling
@@ -2312,7 +2312,7 @@
 - id: R-poisoned
   what: "a transaction takes no further statement after a failed one"
   file: shared/src/tx.rs
-  within: "if self.failed || self.is_committed {"
+  within: "if self.failed || self.is_committed || self.is_abandoned {"
   text: "self.failed"
   replacement: "false"
   killers: [runner::a_transaction_cannot_continue_after_an_ignored_error]
@@ -2327,7 +2327,7 @@
 - id: R-after-commit
   what: "a transaction takes no further statement after its COMMIT"
   file: shared/src/tx.rs
-  within: "if self.failed || self.is_committed {"
+  within: "if self.failed || self.is_committed || self.is_abandoned {"
   text: "self.is_committed"
   replacement: "false"
   killers: [runner::the_last_statements_stop_at_the_first_failure]

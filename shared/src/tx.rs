@@ -98,6 +98,8 @@ pub struct Tx<'c> {
     failed: bool,
     is_begun: bool,
     is_committed: bool,
+    /// The next packet must begin with ROLLBACK.
+    is_abandoned: bool,
     /// More statements follow the transaction's last ones, so these do not commit.
     goes_on: bool,
     /// A statement that commits may have been sent: if the connection breaks now, it is unknown whether the transaction was committed.
@@ -123,6 +125,7 @@ impl<'c> Tx<'c> {
             failed: false,
             is_begun: true,
             is_committed: false,
+            is_abandoned: false,
             goes_on: false,
             is_ending: false,
             probe,
@@ -174,7 +177,7 @@ impl<'c> Tx<'c> {
     }
 
     fn check_open(&self) -> Result<(), StoreError> {
-        if self.failed || self.is_committed {
+        if self.failed || self.is_committed || self.is_abandoned {
             return Err(StoreError::corrupt(format!(
                 "the transaction {} went on after a failed statement or its COMMIT",
                 self.transaction

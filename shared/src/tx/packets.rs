@@ -1,6 +1,5 @@
 //! Statements of a transaction that travel together: its reads, and its last writes.
 
-use mysql_async::prelude::Queryable;
 use mysql_async::{Error as MysqlError, Row};
 
 use super::{BEGIN, COMMIT, Ended, Point, ROLLBACK, Statement, Tx};
@@ -35,7 +34,15 @@ impl Tx<'_> {
     /// Sends plain reads in one round trip, before BEGIN, and returns the rows of each. Each read sees the commits before it, so the reads
     /// may see different states.
     pub async fn look(&mut self, reads: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
-        self.answers(Packet::default(), reads).await
+        let mut packet = Packet::default();
+        if !std::mem::take(&mut self.is_abandoned) {
+            return self.answers(packet, reads).await;
+        }
+        packet.push(ROLLBACK.to_owned(), ROLLBACK);
+        let mut rows = self.answers(packet, reads).await?;
+        self.is_begun = false;
+        rows.remove(0);
+        Ok(rows)
     }
 
     /// Runs statements in one trip, with BEGIN if the transaction has not begun. Returns the rows of each.
@@ -106,11 +113,10 @@ impl Tx<'_> {
         }
     }
 
-    /// Undoes all writes, after [`Tx::end`] met a duplicate or lost a guard. The transaction can then begin again.
-    pub(crate) async fn roll_back(&mut self) -> Result<(), StoreError> {
-        self.conn.query_drop(ROLLBACK).await.map_err(|error| self.fail(ROLLBACK, error))?;
-        self.is_begun = false;
-        Ok(())
+    /// Gives up all writes, after [`Tx::end`] met a duplicate or lost a guard. Only [`Tx::look`] may follow: it sends the ROLLBACK with its
+    /// reads. The transaction can then begin again.
+    pub(crate) fn abandon(&mut self) {
+        self.is_abandoned = true;
     }
 
     async fn add_commit(&mut self, packet: &mut Packet) -> Result<(), StoreError> {

@@ -119,8 +119,8 @@ async fn a_group_is_written_at_once_only_with_one_caller_one_target_and_differen
     for (target, count, expected, way) in [
         ("db", 7, "admitted", AT_ONCE),
         ("db", 8, "seats_exhausted", AFTER_READ),
-        ("free", 16, "admitted", AT_ONCE),
-        ("free", 17, "admitted", AFTER_READ),
+        ("free", 8, "admitted", AT_ONCE),
+        ("free", 9, "admitted", AFTER_READ),
     ] {
         let members: Vec<Member> = (0..count).map(|number| admit(grant(&format!("person-{number}"), target)).member()).collect();
         assert_same("", &members, expected, way).await;
@@ -198,9 +198,9 @@ async fn only_a_series_of_new_grants_in_a_busy_partition_takes_one_trip_each() {
         (ask(&process, &member(subject, subject, "db", json!({}))).await.name(), network.trips() - before)
     };
     assert_eq!([trips("Cy").await, trips("Dan").await], [("admitted", 1); 2]);
-    assert_eq!([trips("Cy").await, trips("Dan").await], [("replayed", 3), ("replayed", 2)]);
+    assert_eq!([trips("Cy").await, trips("Dan").await], [("replayed", 2); 2]);
     assert_eq!([trips("Fay").await, trips("Gus").await], [("admitted", 2), ("admitted", 1)]);
-    for (subject, expected) in [("Hal", 4), ("Ida", 2), ("Jo", 2)] {
+    for (subject, expected) in [("Hal", 3), ("Ida", 2), ("Jo", 2)] {
         world.sql(ROUND_HAS_ENDED, ()).await;
         assert_eq!(trips(subject).await, ("admitted", expected), "{subject}");
     }

@@ -17,8 +17,8 @@ use crate::moment::{Moment, Span};
 use crate::sql::{require, sql};
 use crate::tx::{Decision, Ended, Guarded, Tx, commit, typed};
 
-/// One known access or key wastes the writes of all members. For a larger group this is too probable, and its read costs little.
-const AT_ONCE_MAX: usize = 16;
+/// Each member has its own guard. For a larger group these guards cost as much as the read.
+const AT_ONCE_MAX: usize = 8;
 
 /// Settings are read again after this time. After a restore, the database may give the version of a partition to other settings.
 const REMEMBERED_FOR: Span = Span(60);
@@ -92,7 +92,7 @@ impl Guarded for AdmitAtOnce {
 }
 
 impl AdmitAtOnce {
-    /// Whether the members are few plain grants, with the caller and the target of the first. A duration needs the time before the decision.
+    /// Whether the members are a few plain grants, with the caller and the target of the first. A duration needs the real time.
     fn are_alike(&self, first: &Member) -> bool {
         let is_alike = |Member { request, principal, is_operator, .. }: &Member| {
             let has_same_caller = (principal, is_operator) == (&first.principal, &first.is_operator);
@@ -109,7 +109,7 @@ impl AdmitAtOnce {
         ground.accesses.is_empty() && has_same_spellings && ground.partitions.values().all(is_far)
     }
 
-    /// `None`: nothing is written, and no transaction is open. Only the stored state can justify a refusal.
+    /// `None`: nothing is committed, and a read must follow. Only the stored state can justify a refusal.
     async fn write(&self, tx: &mut Tx<'_>, first: &Member, assumed: &mut Ground) -> Result<Option<Vec<AdmitOutcome>>, StoreError> {
         let Decided { mut answers, admitted } = decide(&self.members, assumed, self.terms)?;
         let Some((key, partition)) = assumed.partitions.first_key_value().filter(|_| admitted.len() == self.members.len()) else {
@@ -121,7 +121,7 @@ impl AdmitAtOnce {
         writes.extend(write::rows(&admitted, assumed)?);
         writes.push((EXPECT_REMEMBERED_PARTITION, (key, partition.version, self.terms.asks_rounds).into()));
         let (Ended::Committed, results) = tx.end_with_answers(writes).await? else {
-            tx.roll_back().await?;
+            tx.abandon();
             return Ok(None);
         };
         let last_rows = results.into_iter().map(|result| result.rows).rfind(|rows| !rows.is_empty()).unwrap_or_default();

@@ -31,15 +31,14 @@ const EXPECT_REMEMBERED: &str = sql!(
     WHERE spelling.forgotten_as IS NOT NULL"
 );
 
-/// Fails if a person has another spelling, is being forgotten, or has had this access. It also follows `HOLD_SPELLINGS`. The INSERT of the
-/// access would find a stored one too, but it would wait for a settlement that has locked the row.
+/// Fails if a person has another spelling, is being forgotten, or has had this access. After `HOLD_SPELLINGS` the name has a row. The
+/// INSERT of the access would find a stored one too, but it would wait for a settlement that has locked the row.
 const EXPECT_NEW_ACCESS: &str = sql!(
     "/* admit.expect_new_access */ SELECT ",
-    require!("COUNT(*) = 0"),
+    require!("spelling.spelled = ? AND spelling.forgotten_as IS NULL AND binding.subject_id IS NULL"),
     " FROM spelling FORCE INDEX (PRIMARY) \
     LEFT JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = spelling.spelled AND binding.target_key = ? \
-    WHERE spelling.kind = {Spelling::Subject} AND spelling.folded = ? \
-        AND (spelling.spelled <> ? OR spelling.forgotten_as IS NOT NULL OR binding.subject_id IS NOT NULL)"
+    WHERE spelling.kind = {Spelling::Subject} AND spelling.folded = ?"
 );
 
 /// A name without its spelling: its kind, and its folded text.
@@ -110,16 +109,17 @@ pub(super) fn as_stored<'m>(members: &'m [Member], ground: &Ground) -> Result<Co
     Ok(spelled)
 }
 
-/// The writes of [`spell_first`] for the admitted requests. If nothing was read, a subject may be new or known, and all have the same known target.
+/// The writes of [`spell_first`] for the admitted requests. If nothing was read, a subject may be new or known, and the target is
+/// known.
 pub(super) fn first_spellings(admitted: &[Admitted<'_>], ground: &Ground) -> Vec<Statement> {
     let names = admitted.iter().map(|one| (&one.member.request.subject, &one.member.request.target));
     if !ground.is_assumed {
         return spell_first(names, &ground.spellings.stored);
     }
-    let mut accesses: Vec<_> = names.map(|(subject, target)| (target, subject.folded(), subject)).collect();
+    let mut accesses: Vec<_> = names.map(|(subject, target)| (subject.folded(), subject, target)).collect();
     accesses.sort();
-    let mut rows = insert(HOLD_SPELLINGS, accesses.iter().map(|(_, folded, subject)| (folded, *subject).into()));
-    rows.extend(accesses.into_iter().map(|access| (EXPECT_NEW_ACCESS, access.into())));
+    let mut rows = insert(HOLD_SPELLINGS, accesses.iter().map(|(folded, subject, _)| (folded, *subject).into()));
+    rows.extend(accesses.into_iter().map(|(folded, subject, target)| (EXPECT_NEW_ACCESS, (subject, target, folded).into())));
     rows
 }
 

@@ -24,7 +24,8 @@ use crate::state::{Action, OperationStatus};
 /// If nothing was read, the time and the caller's last turn are those that [`super::at_once`] has stored in the session.
 const INSERT_WAITING_ROWS: &str = "/* admit.insert_waiting_rows */ \
     INSERT INTO merge_batch_request (operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn, admitted_at, cleared) \
-    VALUES (?, ?, COALESCE(?, @now), CAST(COALESCE(?, @now) AS DATETIME(6)) - INTERVAL ? MINUTE, ?, ?, ?, COALESCE(?, @last_turn) + ?, ?, 1)";
+    VALUES (?, ?, COALESCE(?, @now), CAST(COALESCE(?, @now) AS DATETIME(6)) - INTERVAL ? MINUTE, ?, ?, ?, \
+        COALESCE(?, @last_turn) + ?, ?, 1)";
 
 const INSERT_CONTENTS: &str = "/* admit.insert_contents */ INSERT INTO operation_content (operation_id, content) VALUES (?, ?)";
 
@@ -56,12 +57,11 @@ const TAKE_FREE_SEATS: &str = "/* admit.take_free_seats */ \
     UPDATE target SET used = used + ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE target_key = ? AND partition_key = ? AND capacity IS NOT NULL AND used + ? <= capacity AND closed_at IS NULL";
 
-/// A lock that prevents a change of capacity and partition until this admission ends.
+/// A lock that prevents a change of capacity and partition until this admission ends. Without SUM, a missing target would pass.
 const PIN_READ_TARGET: &str = sql!(
     "/* admit.pin_read_target */ SELECT ",
-    require!("COUNT(*) = 1"),
-    " FROM target FORCE INDEX (PRIMARY) \
-    WHERE target_key = ? AND partition_key = ? AND (capacity IS NOT NULL) = ? AND (closed_at IS NOT NULL) = ? LOCK IN SHARE MODE"
+    require!("SUM(partition_key = ? AND (capacity IS NOT NULL) = ? AND (closed_at IS NOT NULL) = ?) = 1"),
+    " FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE"
 );
 
 /// The transaction that closes a partition locks its targets first. They are locked here, so a plain read is enough.
@@ -219,7 +219,7 @@ fn guards(admitted: &[Admitted<'_>], ground: &Ground) -> Vec<Statement> {
                     guards.extend([(TAKE_ADOPTED_SEATS, (adopted, key, partition).into()), (EXPECT_CHANGED, (1,).into())]);
                 }
             }
-            counted => guards.push((PIN_READ_TARGET, (key, partition, counted.is_some(), target.is_closed).into())),
+            counted => guards.push((PIN_READ_TARGET, (partition, counted.is_some(), target.is_closed, key).into())),
         }
     }
     let version = |key| Some((EXPECT_READ_PARTITION, (key, ground.partitions.get(key)?.version).into()));
