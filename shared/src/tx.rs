@@ -179,7 +179,7 @@ impl<'c> Tx<'c> {
     fn check_open(&self) -> Result<(), StoreError> {
         if self.failed || self.is_committed || self.is_abandoned {
             return Err(StoreError::corrupt(format!(
-                "the transaction {} went on after a failed statement or its COMMIT",
+                "the transaction {} went on after a failed statement or its COMMIT, or after abandoned writes",
                 self.transaction
             )));
         }

@@ -99,8 +99,9 @@ async fn each_request_gets_the_same_result_with_remembered_settings() {
         let other = member("other", "Zoe", target, json!({ "expires_at": "2098-01-01T00:00:00Z" }));
         assert_same("", &[other, asked], expected, way).await;
     }
-    let of_another = grant_of_file("Cy", "db", "access/db/Ann.json", "{}");
-    assert_same("", &[admit(of_another).member()], "path_refused", AFTER_READ).await;
+    for (path, expected) in [("access/db/Ann.json", "path_refused"), ("access/notes.txt", "admitted")] {
+        assert_same("", &[admit(grant_of_file("Cy", "db", path, "{}")).member()], expected, AFTER_READ).await;
+    }
 }
 
 #[tokio::test]

@@ -3,8 +3,8 @@
 //! The decision then assumes these settings, new accesses and new idempotency keys. The database checks each assumption in the packet that
 //! writes the rows, and sets the time and the turns itself. If an assumption is wrong, the transaction rolls back, and reads first.
 //!
-//! Guards: those of every admission; the settings are recent, no grant has ended, the caller is far from its limit, no subject has another
-//! spelling, and the partition needs no round.
+//! Guards: those of every admission; the settings are recent, no `expires_at` has passed, the caller is far from its limit, no subject has
+//! another spelling, and the partition needs no round.
 
 use std::borrow::Cow;
 
@@ -34,7 +34,7 @@ const TAKE_TIME_AND_TURN: &str = sql!(
     FROM merge_batch_request FORCE INDEX (idx_caller_turn) WHERE partition_key = ? AND batch_id IS NULL AND requested_by = ?"
 );
 
-/// Fails unless the partition has the remembered version, and no request must ask for a round. Returns the time of the requests. The
+/// Fails unless the partition has the remembered version, and the requests need no round. Returns the time of the requests. The
 /// transaction that closes a partition locks its targets first. The target is locked here, so a plain read is enough.
 const EXPECT_REMEMBERED_PARTITION: &str = sql!(
     "/* admit.expect_remembered_partition */ SELECT ",

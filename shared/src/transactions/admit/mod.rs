@@ -1,4 +1,4 @@
-//! Adds up to a thousand requests to the waiting set, each once, by one transaction in two round trips.
+//! Adds up to a thousand requests to the waiting set, each once, by one transaction, usually in two round trips.
 //!
 //! The first trip reads the stored state without a lock ([`read`]). [`decide`] decides about each request from these rows alone. The second
 //! trip writes all rows of the admitted requests, and commits ([`write`]). Its guards cover every row that the decision depends on. If one

@@ -7,7 +7,7 @@ use super::ground::{Ground, Partition, Seats, Target};
 use crate::ids::{PartitionKey, TargetKey};
 use crate::layout::Layout;
 
-/// With one more target, the process forgets all others.
+/// When this many targets are remembered, the process forgets them all.
 const TARGETS_MAX: usize = 100;
 
 /// Its clones share the settings.

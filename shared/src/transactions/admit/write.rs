@@ -104,7 +104,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Sta
 
 /// The rows that a round reads. A round claims them in the order of this list.
 fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_, '_>, ground: &Ground) -> Result<Vec<Statement>, StoreError> {
-    // A turn that was read includes the caller's last turn.
+    // After a read, `turn` is absolute. Otherwise it is added to `@last_turn`.
     let (now, last_turn) = if ground.is_assumed { (None, None) } else { (Some(ground.now.as_str()), Some(0)) };
     let (mut waiting, mut contents, mut paths, mut operations) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for one @ Admitted { member, partition, change, turn, position, .. } in admitted {
