@@ -28,7 +28,7 @@ watch: ## Start everything with hot reload of the functions (cargo lambda watch)
 test: ## Run all tests against a real MySQL (DATABASE_URL is used if set)
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --no-tests=fail $(ARGS)
-	@if grep -rqsE '^\s*//[/!] ```(rust)?$$' --include='*.rs' shared pipeline adapters functions servers local; then cargo test --quiet --workspace --doc; fi
+	@if grep -rqsE '^\s*//[/!] ```(rust)?$$' --include='*.rs' shared crates functions local; then cargo test --quiet --workspace --doc; fi
 
 # The second run writes the guarantees from the points that the first run writes.
 accept: ## Write the reviewed output that tests compare with the code (plans, locks, tables in docs); ARGS=plans: only one

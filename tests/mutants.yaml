@@ -1119,7 +1119,7 @@
 
 - id: R-approvals-requires
   what: "a rule lists the targets that a grant adds"
-  file: pipeline/src/relay/requirements.rs
+  file: crates/pipeline/src/relay/requirements.rs
   text: "Pattern::any_name(&cleared.requires, target.as_str())"
   replacement: "(Pattern::any_name(&cleared.requires, target.as_str()) || true)"
   killers: [approvals::asking::a_grant_adds_a_required_access_only_if_its_rule_lists_the_target]
@@ -1266,7 +1266,7 @@
 
 - id: R-entries-after-merge
   what: "the layout checks each result after the merge"
-  file: pipeline/src/contents.rs
+  file: crates/pipeline/src/contents.rs
   text: "landed::unheld_wishes(places, members, &now)"
   replacement: "Vec::<Expelled>::new()"
   killers: [places::revoking::a_revoke_fails_if_the_merge_has_another_entry_of_its_access]
@@ -1322,7 +1322,7 @@
 
 - id: R-render-twins
   what: "a path that differs from another by letter case only is refused"
-  file: pipeline/src/contents.rs
+  file: crates/pipeline/src/contents.rs
   text: "twins(&left, &base, &names)"
   replacement: "Vec::<Expelled>::new()"
   killers: [obstructions::a_path_that_differs_by_case_rejects_only_its_own_request]
@@ -2600,14 +2600,14 @@
 
 - id: R-arm-after-rewrite
   what: "auto-merge is not set after a force-push"
-  file: pipeline/src/relay/merge.rs
+  file: crates/pipeline/src/relay/merge.rs
   text: "self.forge.has_auto_merge() && self.refuses_rewritten_target(&batch).await?"
   replacement: "false"
   killers: [rewrites::auto_merge_is_not_set_after_a_force_push]
 
 - id: R-other-target
   what: "a merge request with another target branch ends its batch"
-  file: pipeline/src/settlement/look.rs
+  file: crates/pipeline/src/settlement/look.rs
   text: "facts.target_branch != batch.target_branch"
   replacement: "false"
   killers: [rewrites::a_batch_is_made_again_if_its_merge_request_gets_another_target]
@@ -2827,49 +2827,49 @@
 
 - id: R-edits-undo-create
   what: "a revoke makes the TOML tables again that went with what its grant took away"
-  file: edits/src/change.rs
+  file: crates/edits/src/change.rs
   text: "around.may_vanish && matches!(edit.action, Action::Remove { .. } | Action::Unset)"
   replacement: "false"
   killers: [shared_files::undoing::a_revoke_restores_a_toml_table_that_the_grant_removed]
 
 - id: R-edits-was
   what: "an edit changes only the value that it expects"
-  file: edits/src/change.rs
+  file: crates/edits/src/change.rs
   text: "read(found.and_then(some).as_ref()) == read(was.as_ref())"
   replacement: "true"
   killers: [shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value]
 
 - id: R-places-hidden
   what: "a revoke is refused if something that cannot be read may hide an entry"
-  file: places/src/revoke.rs
+  file: crates/places/src/revoke.rs
   text: "self.obstacle(access, true).or_else(|| self.dependent_obstacle(access))"
   replacement: "self.obstacle(access, true).filter(|_| false)"
   killers: [refusals::what_cannot_be_read_is_named_and_stops_only_a_revoke_that_it_may_hide]
 
 - id: R-places-read-back
   what: "a change whose result the reader does not find is refused"
-  file: places/src/write.rs
+  file: crates/places/src/write.rs
   text: "!outcome.edits.is_empty()"
   replacement: "false"
   killers: [refusals::a_change_that_the_reader_would_not_find_is_refused]
 
 - id: R-places-depends
   what: "a wish waits for an earlier wish that it depends on"
-  file: places/src/write.rs
+  file: crates/places/src/write.rs
   text: "person.allows(&plan)"
   replacement: "true"
   killers: [language::requirements_are_transitive_and_end_on_cycles]
 
 - id: R-places-own-entry
   what: "an edit of a caller changes only the caller's entry"
-  file: places/src/guard.rs
+  file: crates/places/src/guard.rs
   text: "!self.is_own_entry(edit, steps, marks)"
   replacement: "false"
   killers: [refusals::an_edit_of_a_caller_may_change_only_the_own_entry]
 
 - id: R-edits-read-back
   what: "a file that would say something else is not committed"
-  file: edits/src/syntax.rs
+  file: crates/edits/src/syntax.rs
   text: "say_the_same(tree, &reads_back)"
   replacement: "true"
   killers: [shared_files::refused::a_file_that_cannot_be_edited_rejects_only_its_own_request]
@@ -3066,14 +3066,14 @@
 
 - id: R-gitea-hook-signed
   what: "a delivery of Gitea must be signed"
-  file: adapters/src/forge/webhook.rs
+  file: crates/adapters/src/forge/webhook.rs
   text: "gitea::webhook::is_signed(headers, body, secrets)"
   replacement: "true"
   killers: [hints::gitea::only_a_body_signed_with_one_of_the_secrets_is_accepted]
 
 - id: R-gitea-hook-fork
   what: "a pull request from a fork causes no hint"
-  file: adapters/src/forge/gitea/webhook.rs
+  file: crates/adapters/src/forge/gitea/webhook.rs
   text: "head[\"repo_id\"] != project_id"
   replacement: "false"
   killers: [hints::gitea::an_event_that_is_not_about_a_batch_causes_no_hint]
@@ -3087,7 +3087,7 @@
 
 - id: R-github-signature
   what: "a delivery of GitHub counts only with its signature"
-  file: adapters/src/forge/webhook.rs
+  file: crates/adapters/src/forge/webhook.rs
   text: "github::webhook::is_signed(headers, body, secrets)"
   replacement: "true"
   killers: [hints::gitea::a_delivery_of_the_other_forge_is_refused]

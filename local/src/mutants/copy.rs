@@ -15,10 +15,10 @@ const LEFT_OUT: [&str; 4] = [".git", ".muster", ".aws-sam", "target"];
 /// Crate roots that get the function `mutated`, which the mutants call. Mutants of Rust are only in these crates.
 const CRATE_ROOTS: [&str; 8] = [
     "shared/src/lib.rs",
-    "edits/src/lib.rs",
-    "places/src/lib.rs",
-    "pipeline/src/lib.rs",
-    "adapters/src/lib.rs",
+    "crates/edits/src/lib.rs",
+    "crates/places/src/lib.rs",
+    "crates/pipeline/src/lib.rs",
+    "crates/adapters/src/lib.rs",
     "functions/admit/src/handler.rs",
     "functions/ops/src/handler.rs",
     "functions/settle/src/handler.rs",

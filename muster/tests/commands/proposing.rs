@@ -31,7 +31,7 @@ fn written(folder: &Path) -> Option<Value> {
 
 #[tokio::test]
 async fn the_proposed_places_find_the_accesses_of_every_layout() {
-    let cases = std::fs::read_to_string(local::places::checkout().join("places/tests/cases.json")).expect("the cases");
+    let cases = std::fs::read_to_string(local::places::checkout().join("crates/places/tests/cases.json")).expect("the cases");
     let cases: Value = serde_json::from_str(&cases).expect("JSON");
     let cases = cases.get("cases").unwrap_or(&cases).as_array().expect("a list");
     assert!(cases.len() >= 21);

@@ -62,7 +62,7 @@ pub fn list(value: &Value) -> Vec<&Value> {
 
 /// Every Rust file of the deployed code.
 pub fn sources() -> Vec<String> {
-    let mut folders: Vec<PathBuf> = ["shared/src", "pipeline/src", "adapters/src", "functions", "migrations/src", "muster/src"]
+    let mut folders: Vec<PathBuf> = ["shared/src", "crates/pipeline/src", "crates/adapters/src", "functions", "migrations/src", "muster/src"]
         .map(|folder| checkout().join(folder))
         .into();
     let mut texts = Vec::new();

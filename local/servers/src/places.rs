@@ -10,7 +10,7 @@ use tokio::net::TcpListener;
 /// The checkout.
 #[must_use]
 pub fn checkout() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new("."))
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap_or(Path::new("."))
 }
 
 static INSTEAD: OnceLock<PathBuf> = OnceLock::new();
