@@ -56,7 +56,7 @@ failover: ## Stop and kill the primary of three MySQL servers behind MySQL Route
 test-gitea: ## Run the forge's contract and the journeys against a real Gitea and MySQL; some minutes
 	@$(MUSTER) tools nextest
 	@cargo build --quiet --bin muster
-	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo nextest run --workspace --test gitea --profile gitea --no-tests=fail $(ARGS)
+	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo nextest run --workspace --test forges --profile gitea --no-tests=fail $(ARGS)
 
 # It needs Node.js 20 and npm. GitHub's published schemas and examples take 430 MB in .muster/github.
 test-github: ## Run the forge's contract and the journeys against the stand-in for GitHub, and validate each call by GitHub's schemas
@@ -64,11 +64,11 @@ test-github: ## Run the forge's contract and the journeys against the stand-in f
 	@$(MUSTER) tools nextest
 	@rm -rf .muster/github/calls && mkdir -p .muster/github/calls
 	@cd .muster/github && { cmp -s ../../local/node/package.json installed || { cp ../../local/node/package.json . && npm install --loglevel=error --ignore-scripts --no-audit --no-fund && cp package.json installed; }; }
-	@GITHUB_CALLS='$(CURDIR)/.muster/github/calls' $(MUSTER) with-mysql -- cargo nextest run --workspace --test gitea --profile github --no-tests=fail $(ARGS)
+	@GITHUB_CALLS='$(CURDIR)/.muster/github/calls' $(MUSTER) with-mysql -- cargo nextest run --workspace --test forges --profile github --no-tests=fail $(ARGS)
 	@node local/node/check_github.mjs .muster/github
 
 gitea-races: ## Race closes and hang-ups against merges on a real Gitea, RACES times (200); a quarter of an hour
-	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test gitea -- --ignored --exact --nocapture races::no_request_differs_from_git_after_a_race
+	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture races::no_request_differs_from_git_after_a_race
 
 storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once; some minutes
 	@$(MUSTER) tools nextest
@@ -129,12 +129,12 @@ bench-kernel: ## Compare admissions and claims with the least work of the databa
 # ARGS=--quick is a trial of a minute, which writes only into .muster. ARGS=--report writes the page and the plot again from day.json.
 bench-day: ## Replay a busy day of deploy jobs on a real Gitea, with and without Muster; writes docs/benchmarks (15 to 20 minutes)
 	@cargo build --quiet --bin muster
-	@DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test gitea -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
+	@DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
 
 # FILES='250 2500' chooses other sizes.
 bench-adopt: ## Time adopt, drift and a grant on a real Gitea with 2,500 and 25,000 files, and measure the server's memory
 	@cargo build --quiet --bin muster
-	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test gitea -- --ignored --exact --nocapture large::adopt_by_size
+	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture large::adopt_by_size
 
 bench-edits: ## Time 1,000 edits of a 2 MB file, by format
 	@cargo test --quiet --profile bench-run --package edits --test editor -- --ignored --nocapture

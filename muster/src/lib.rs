@@ -27,7 +27,8 @@ use commands::{Cli, Command};
 use screen::Screen;
 
 /// Runs one command line, and returns the exit code.
-pub async fn run(words: impl IntoIterator<Item = OsString>) -> ExitCode {
+#[tokio::main]
+pub async fn run(words: Vec<OsString>) -> ExitCode {
     let cli = match typed::parse::<Cli>(words) {
         Ok(cli) => cli,
         Err(error) => {

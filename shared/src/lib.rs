@@ -35,3 +35,7 @@ pub mod tx;
 pub use error::StoreError;
 pub use store::{AddressSource, Looking, STATEMENTS_OF_ADMISSION, Store, StoreOptions, Tls};
 pub use tx::{Decision, Guarded, Tx, commit, refuse, rerun};
+
+/// The result of a large asynchronous function that other crates call. The body of an `async fn` is compiled again in each crate that
+/// awaits it. A plain function that returns this type is compiled once.
+pub type BoxFuture<'a, T> = std::pin::Pin<Box<dyn Future<Output = T> + Send + 'a>>;

@@ -6,7 +6,7 @@ use mysql_async::Conn;
 use mysql_async::prelude::Queryable;
 use serde_json::{Map, Value, json};
 
-use crate::course::Cast;
+use crate::catalog::Cast;
 
 /// The first form of EXPLAIN's JSON, independent of the server's default, and the isolation level of our transactions.
 pub const SESSION: &str = "SET SESSION explain_json_format_version = 1, transaction_isolation = 'READ-COMMITTED', time_zone = '+00:00'";

@@ -1,24 +1,22 @@
 //! A database, a forge and the real handlers in one process.
 
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use adapters::forge::gitlab::{GitLab, GitLabOptions};
 use adapters::outbound::Outbound;
-use adapters::relay::Relay;
-use adapters::settlement::Progress;
-use local::gitlab::{MrState, Options, PipelinePlan, StandIn};
+use async_trait::async_trait;
+use local::gitlab::{MrState, PipelinePlan};
+use pipeline::relay::Relay;
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
+use shared::StoreOptions;
 use shared::ids::{BatchId, OperationId, PartitionKey};
-use shared::{Store, StoreOptions};
 
 use crate::World;
 use crate::deadline::until;
+use crate::forge::{GitLabServer, PROJECT_ID};
 
-/// The token that the stand-in accepts.
-pub const TOKEN: &str = "journey-token";
-const PROJECT_ID: u64 = 7;
 /// Limit for a single step of a journey, even on a loaded machine.
 const STEP_LIMIT: Duration = Duration::from_secs(60);
 
@@ -45,6 +43,7 @@ impl Published {
     }
 }
 
+#[async_trait]
 impl Outbound for Published {
     /// Recorded only: a test runs the round itself.
     async fn start_round(&self, partition: &PartitionKey) -> Result<(), String> {
@@ -76,9 +75,10 @@ impl Outbound for Published {
 /// The world with a forge: partition `default` lands on `main` of `acme/access`.
 pub struct Journey {
     pub world: World,
-    pub forge: StandIn,
-    pub relay: Relay<GitLab, Published>,
-    _repository: tempfile::TempDir,
+    pub forge: GitLabServer,
+    pub relay: Relay,
+    /// What `relay` has published.
+    pub published: Arc<Published>,
 }
 
 impl Journey {
@@ -88,31 +88,20 @@ impl Journey {
 
     pub async fn with_world(world: World) -> Self {
         world.sql("UPDATE merge_partition SET project_id = ?", (PROJECT_ID,)).await;
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let options = Options {
-            repository: folder.path().join("access.git"),
-            project: "acme/access".into(),
-            project_id: PROJECT_ID,
-            target_branch: "main".into(),
-            token: TOKEN.into(),
-            webhook: None,
-            pipeline: PipelinePlan::pass(Duration::from_millis(50)),
-            bind: "127.0.0.1:0".parse().expect("an address"),
-        };
-        let forge = StandIn::start(options).await.expect("the stand-in starts");
-        let relay = relay(&world, &forge, |_| {});
-        Self { world, forge, relay, _repository: folder }
+        let forge = GitLabServer::start(PipelinePlan::pass(Duration::from_millis(50))).await;
+        let published = Arc::new(Published::default());
+        let relay = Relay { store: world.store(), forge: forge.client(), outbound: published.clone() };
+        Self { world, forge, relay, published }
     }
 
     /// Another runner on the same world, for example with another clock.
-    pub fn runner(&self, change: impl FnOnce(&mut StoreOptions)) -> Relay<GitLab, Published> {
-        relay(&self.world, &self.forge, change)
+    pub fn runner(&self, change: impl FnOnce(&mut StoreOptions)) -> Relay {
+        Relay { store: self.world.store_with(change), forge: self.forge.client(), outbound: Arc::new(Published::default()) }
     }
 
     /// A runner with a clock that is this many seconds ahead.
-    pub async fn runner_in(&self, seconds: i64) -> Relay<GitLab, Published> {
-        let store: Store = self.world.store_in(seconds).await;
-        Relay { store, ..relay(&self.world, &self.forge, |_| {}) }
+    pub async fn runner_in(&self, seconds: i64) -> Relay {
+        Relay { store: self.world.store_in(seconds).await, ..self.runner(|_| {}) }
     }
 
     /// Invokes claim-round and returns its only round.
@@ -148,7 +137,7 @@ impl Journey {
 
     /// Settles a batch once.
     pub async fn settle(&self, batch: BatchId) -> Progress {
-        adapters::settlement::settle(&self.relay, batch, adapters::settlement::PATIENCE, stop_at()).await.expect("the database answers")
+        pipeline::settlement::settle(&self.relay, batch, pipeline::settlement::PATIENCE, stop_at()).await.expect("the database answers")
     }
 
     /// Settles a batch until it has this progress.
@@ -191,15 +180,4 @@ impl Journey {
 
 pub fn stop_at() -> Instant {
     Instant::now() + STEP_LIMIT
-}
-
-fn relay(world: &World, forge: &StandIn, change: impl FnOnce(&mut StoreOptions)) -> Relay<GitLab, Published> {
-    let options = GitLabOptions {
-        base_url: forge.url(),
-        token: TOKEN.into(),
-        connect_timeout: Duration::from_secs(3),
-        call_timeout: Duration::from_secs(15),
-    };
-    let gitlab = GitLab::new(options).expect("the stand-in's address is well-formed");
-    Relay { store: world.store_with(change), forge: gitlab, outbound: Published::default() }
 }

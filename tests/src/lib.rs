@@ -2,14 +2,14 @@
 //!
 //! Tests report errors by panics: each says what was expected and what was found.
 
+pub mod catalog;
 pub mod codes;
 pub mod commands;
-pub mod course;
 pub mod crash;
 pub mod deadline;
-pub mod errand;
 pub mod existing;
 pub mod explain;
+pub mod forge;
 pub mod history;
 pub mod journey;
 pub mod lease;
@@ -17,6 +17,7 @@ pub mod logged;
 pub mod looks;
 pub mod mutated;
 pub mod points;
+pub mod prepared;
 pub mod probes;
 pub mod process;
 pub mod proxy;

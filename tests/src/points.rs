@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use crate::course::Command;
+use crate::catalog::Command;
 use crate::reviewed::{assert_reviewed, reviewed};
 
 const REVIEWED: &str = "tests/points.txt";

@@ -9,7 +9,7 @@ use shared::{Store, StoreOptions};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command as Program};
 
-use crate::course::{Cast, Command};
+use crate::catalog::{Cast, Command};
 use crate::deadline::within;
 use crate::probes::{At, Pause};
 use crate::world::patient;

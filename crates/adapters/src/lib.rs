@@ -13,4 +13,6 @@ pub mod runner;
 pub mod secret;
 pub mod telemetry;
 
+// Released paths. Our own code names `pipeline`.
+#[doc(hidden)]
 pub use pipeline::{contents, deadline, proposals, relay, rules_file, settlement, side_by_side, survey};

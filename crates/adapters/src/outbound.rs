@@ -1,5 +1,6 @@
 //! What Muster sends to AWS: domain events, follow-up rounds, and reminders to look at a batch later.
 
+use async_trait::async_trait;
 pub use pipeline::outbound::*;
 use shared::ids::PartitionKey;
 
@@ -53,6 +54,7 @@ impl Cloud {
     }
 }
 
+#[async_trait]
 impl Outbound for Cloud {
     async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String> {
         let results = self.events.send_batch(events).await;

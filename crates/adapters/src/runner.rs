@@ -1,53 +1,52 @@
 //! Builds the parts of the functions that perform effects.
 
 use std::sync::Arc;
-use std::time::Duration;
 
+use pipeline::relay::Relay;
 use shared::{AddressSource, STATEMENTS_OF_ADMISSION, Store, StoreOptions};
 
 use crate::config::{DatabaseConfig, OpsConfig, RunnerConfig};
 use crate::forge::github::GitHub;
-use crate::forge::{AnyForge, ForgeOptions};
+use crate::forge::{Forge, ForgeOptions};
 use crate::outbound::Cloud;
 use crate::queue::Queue;
-use crate::relay::Relay;
 use crate::secret::DatabaseSecret;
 
-/// The relay of `claim-round`, `settle`, `sweep` and `ops`.
-pub type Runner = Relay<AnyForge, Cloud>;
-
-/// Builds a runner; nothing is connected yet.
+/// The relay of `claim-round`, `settle` and `sweep`; nothing is connected yet.
 ///
 /// # Errors
 /// A sentence naming the setting that is wrong.
-pub fn runner(config: &RunnerConfig) -> Result<Runner, String> {
-    let store = store(&config.database)?;
-    let options = ForgeOptions {
-        base_url: config.forge_url.clone(),
-        token: config.forge_token.expose().to_owned(),
-        connect_timeout: Duration::from_secs(3),
-        call_timeout: Duration::from_secs(15),
-    };
-    let forge = match &config.forge_app_id {
-        Some(app_id) => GitHub::of_app(app_id, options).map(AnyForge::GitHub),
-        None => AnyForge::new(config.forge, options),
-    };
-    let forge = forge.map_err(|why| format!("the forge's address or token is not usable: {why}"))?;
-    let reminders = config.reminders_queue_url.as_ref().map(Queue::connect);
-    let outbound = Cloud::new(Queue::connect(&config.events_queue_url), &config.claim_round_function).reminding(reminders);
-    let outbound = outbound.telling(config.notices_queue_url.as_ref().map(Queue::connect));
-    Ok(Relay { store, forge, outbound })
+pub fn runner(config: &RunnerConfig) -> Result<Relay, String> {
+    Ok(Relay { store: store(&config.database)?, forge: forge(config)?, outbound: Arc::new(cloud(config)) })
 }
 
-/// The runner of `ops`, whose action `doctor` examines one more queue.
+/// The relay of `ops`. Its action `doctor` examines the queue `mr-status`, and it may send nothing there.
 ///
 /// # Errors
 /// A sentence naming the setting that is wrong.
-pub fn ops_runner(config: &OpsConfig) -> Result<Runner, String> {
-    let Relay { store, forge, outbound } = runner(&config.runner)?;
-    // `ops` examines the queue, and may send nothing there.
-    let outbound = outbound.reminding(None).examining(Queue::connect(&config.mr_status_queue_url));
-    Ok(Relay { store, forge, outbound })
+pub fn ops_runner(config: &OpsConfig) -> Result<Relay, String> {
+    let outbound = cloud(&config.runner).reminding(None).examining(Queue::connect(&config.mr_status_queue_url));
+    Ok(Relay { store: store(&config.runner.database)?, forge: forge(&config.runner)?, outbound: Arc::new(outbound) })
+}
+
+/// The configured queues, and the function `claim-round`; nothing is connected yet.
+pub fn cloud(config: &RunnerConfig) -> Cloud {
+    Cloud::new(Queue::connect(&config.events_queue_url), &config.claim_round_function)
+        .reminding(config.reminders_queue_url.as_ref().map(Queue::connect))
+        .telling(config.notices_queue_url.as_ref().map(Queue::connect))
+}
+
+/// The client of the configured forge; it makes no call yet.
+///
+/// # Errors
+/// A sentence naming the setting that is wrong.
+pub fn forge(config: &RunnerConfig) -> Result<Arc<dyn Forge>, String> {
+    let options = ForgeOptions::new(&config.forge_url, config.forge_token.expose());
+    let forge = match &config.forge_app_id {
+        Some(app_id) => GitHub::of_app(app_id, options).map(|app| Arc::new(app) as Arc<dyn Forge>),
+        None => config.forge.client(options),
+    };
+    forge.map_err(|why| format!("the forge's address or token is not usable: {why}"))
 }
 
 /// Connections of one process, at most. Its concurrent requests share them and wait briefly.

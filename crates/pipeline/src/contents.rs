@@ -22,8 +22,8 @@ use crate::sources;
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn base<F: Forge>(
-    forge: &F,
+pub async fn base(
+    forge: &dyn Forge,
     project: &ProjectRef,
     commit: &str,
     places: &Places,
@@ -57,7 +57,7 @@ pub async fn base<F: Forge>(
     Ok(found)
 }
 
-async fn exist<F: Forge>(forge: &F, project: &ProjectRef, commit: &str, queries: &[PathQuery]) -> Result<BaseFiles, ForgeError> {
+async fn exist(forge: &dyn Forge, project: &ProjectRef, commit: &str, queries: &[PathQuery]) -> Result<BaseFiles, ForgeError> {
     if queries.is_empty() {
         return Ok(BaseFiles::new());
     }
@@ -67,8 +67,8 @@ async fn exist<F: Forge>(forge: &F, project: &ProjectRef, commit: &str, queries:
 }
 
 /// Reads the texts of the paths that are files.
-async fn read_texts<F: Forge>(
-    forge: &F,
+async fn read_texts(
+    forge: &dyn Forge,
     project: &ProjectRef,
     commit: &str,
     files: &mut BaseFiles,
@@ -92,8 +92,8 @@ async fn read_texts<F: Forge>(
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn texts<F: Forge>(
-    forge: &F,
+pub async fn texts(
+    forge: &dyn Forge,
     project: &ProjectRef,
     commit: &str,
     files: &[(String, String)],
@@ -113,8 +113,8 @@ pub async fn texts<F: Forge>(
     Ok(texts)
 }
 
-async fn read_one<F: Forge>(
-    forge: &F,
+async fn read_one(
+    forge: &dyn Forge,
     project: &ProjectRef,
     commit: &str,
     file: Option<&(String, String)>,
@@ -136,8 +136,8 @@ const NAMES_A_CALL: usize = 100;
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn first_rendering<F: Forge>(
-    forge: &F,
+pub async fn first_rendering(
+    forge: &dyn Forge,
     project: &ProjectRef,
     commit: &str,
     places: &Places,
@@ -168,7 +168,7 @@ fn without<'m>(members: &'m Members, expelled: &[Expelled]) -> Cow<'m, Members> 
     Cow::Owned(left.collect())
 }
 
-async fn names<F: Forge>(forge: &F, project: &ProjectRef, commit: &str, folders: Vec<String>) -> Result<Names, ForgeError> {
+async fn names(forge: &dyn Forge, project: &ProjectRef, commit: &str, folders: Vec<String>) -> Result<Names, ForgeError> {
     let (mut names, mut calls_left) = (Names::new(), LISTING_CALLS_MAX);
     for folder in folders {
         if calls_left == 0 {
@@ -185,8 +185,8 @@ async fn names<F: Forge>(forge: &F, project: &ProjectRef, commit: &str, folders:
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn missing<F: Forge>(
-    forge: &F,
+pub async fn missing(
+    forge: &dyn Forge,
     project: &ProjectRef,
     start: &str,
     landed_by: &str,

@@ -1,44 +1,26 @@
 //! What the relay sends besides its calls to the forge: domain events, follow-up rounds, and reminders to look at a batch later.
 
-use std::future::Future;
-
+use async_trait::async_trait;
 use shared::ids::PartitionKey;
 
 /// Kind of a hint that Muster sends to itself. It is ignored if the batch has ended by then.
 pub const REMINDER: &str = "reminder";
 
 /// Publishes events and starts rounds, at least once each.
+#[async_trait]
 pub trait Outbound: Send + Sync {
     /// Publishes `(id, body)` pairs. Returns one result for each, in their order, or an error if none was sent.
-    fn publish(&self, events: &[(String, String)]) -> impl Future<Output = Result<Vec<Result<(), String>>, String>> + Send;
+    async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String>;
 
     /// Starts a round of one partition and does not wait for it.
-    fn start_round(&self, partition: &PartitionKey) -> impl Future<Output = Result<(), String>> + Send;
+    async fn start_round(&self, partition: &PartitionKey) -> Result<(), String>;
 
     /// Sends `settle` several reminders within the next minutes to look at the batch of this branch, because the forge's
     /// webhook may not come. If they are lost, the sweep looks at the batch.
-    fn remind(&self, project_id: Option<u64>, branch: &str) -> impl Future<Output = ()> + Send;
+    async fn remind(&self, project_id: Option<u64>, branch: &str);
 
     /// The queues that Muster uses, and the problems of each in full sentences; nothing is sent.
-    fn queues(&self) -> impl Future<Output = Vec<(&'static str, Vec<String>)>> + Send;
-}
-
-impl<E: Outbound> Outbound for &E {
-    async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String> {
-        (**self).publish(events).await
-    }
-
-    async fn start_round(&self, partition: &PartitionKey) -> Result<(), String> {
-        (**self).start_round(partition).await
-    }
-
-    async fn remind(&self, project_id: Option<u64>, branch: &str) {
-        (**self).remind(project_id, branch).await;
-    }
-
-    async fn queues(&self) -> Vec<(&'static str, Vec<String>)> {
-        (**self).queues().await
-    }
+    async fn queues(&self) -> Vec<(&'static str, Vec<String>)>;
 }
 
 /// The events that the first receiver has accepted, for the next receiver. The readers of a queue recognize a repeated event by its id, but

@@ -17,8 +17,10 @@ mod publish;
 mod record;
 mod requirements;
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use shared::BoxFuture;
 use shared::StoreError;
 use shared::ids::BatchId;
 use shared::outbox::kind;
@@ -45,14 +47,12 @@ const EVENTS_AT_ONCE: u32 = 1_000;
 const HOPELESS_ATTEMPTS: u32 = 8;
 
 /// Performs effects with its forge and its connection to AWS.
-pub struct Relay<F, E> {
+#[derive(Clone)]
+pub struct Relay {
     pub store: Store,
-    pub forge: F,
-    pub outbound: E,
+    pub forge: Arc<dyn Forge>,
+    pub outbound: Arc<dyn Outbound>,
 }
-
-/// The relay of one invocation.
-pub type Timed<'i, F, E> = Relay<Timely<'i, F>, &'i E>;
 
 /// Result of one effect.
 #[derive(Debug)]
@@ -82,11 +82,24 @@ enum EffectError {
 
 type Effected = Result<Performed, EffectError>;
 
-impl<F: Forge, E: Outbound> Relay<F, E> {
+impl Relay {
     /// The same relay for one invocation. It begins nothing new after `stop_at`, and a call to a hanging forge ends
     /// in time for the function's own answer.
-    pub fn until(&self, stop_at: Instant) -> Relay<Timely<'_, F>, &E> {
-        Relay { store: self.store.clone(), forge: Timely::new(&self.forge, stop_at + FORGE_GRACE), outbound: &self.outbound }
+    #[must_use]
+    pub fn until(&self, stop_at: Instant) -> Self {
+        self.with_calls_until(stop_at + FORGE_GRACE)
+    }
+
+    /// The same relay for a share of the invocation that ends at `stop_at`. A call that began before may take half of this share longer.
+    /// So a hanging call takes little time from the next work.
+    #[must_use]
+    pub fn within(&self, stop_at: Instant) -> Self {
+        let grace = stop_at.saturating_duration_since(Instant::now()) / 2;
+        self.with_calls_until(stop_at + grace.min(FORGE_GRACE))
+    }
+
+    fn with_calls_until(&self, limit: Instant) -> Self {
+        Self { forge: Arc::new(Timely::new(Arc::clone(&self.forge), limit)), ..self.clone() }
     }
 
     /// Performs the due effects of one batch, and those that they cause. Waits for an effect that is due again within
@@ -94,41 +107,45 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
     ///
     /// # Errors
     /// Only if the database did not answer; leased rows are then free again when their lease runs out.
-    pub async fn drive_batch(&self, batch: BatchId, patience: Duration, deadline: Instant) -> Result<RelayReport, StoreError> {
-        let mut report = self.drive(Scope::Batch(batch), deadline).await?;
-        let patient_until = deadline.min(Instant::now() + patience);
-        while let Some(wait) = batch::next_due(&self.store, batch).await? {
-            if Instant::now() + wait >= patient_until {
-                break;
+    pub fn drive_batch(&self, batch: BatchId, patience: Duration, deadline: Instant) -> BoxFuture<'_, Result<RelayReport, StoreError>> {
+        Box::pin(async move {
+            let mut report = self.drive(Scope::Batch(batch), deadline).await?;
+            let patient_until = deadline.min(Instant::now() + patience);
+            while let Some(wait) = batch::next_due(&self.store, batch).await? {
+                if Instant::now() + wait >= patient_until {
+                    break;
+                }
+                tokio::time::sleep(wait).await;
+                let more = self.drive(Scope::Batch(batch), deadline).await?;
+                if more == RelayReport::default() {
+                    break; // Another relay holds the due effects.
+                }
+                report.add(more);
             }
-            tokio::time::sleep(wait).await;
-            let more = self.drive(Scope::Batch(batch), deadline).await?;
-            if more == RelayReport::default() {
-                break; // Another relay holds the due effects.
-            }
-            report.add(more);
-        }
-        Ok(report)
+            Ok(report)
+        })
     }
 
     /// Publishes the due events, the oldest first, until none is left or `deadline` is near.
     ///
     /// # Errors
     /// As [`drive_batch`](Self::drive_batch).
-    pub async fn publish_events(&self, deadline: Instant) -> Result<RelayReport, StoreError> {
-        let mut report = RelayReport::default();
-        while Instant::now() < deadline {
-            let token = LeaseToken::random();
-            let leased = self.store.run(&LeaseDeliveries { scope: Scope::Events, most: EVENTS_AT_ONCE, token }).await?;
-            let (is_last, delivered) = (leased.len() < EVENTS_AT_ONCE as usize, report.delivered);
-            let published = publish::publish(&self.store, &self.outbound, leased).await?;
-            self.record(published, token, &mut report).await?;
-            // If a queue accepts nothing now, the rest is not sent.
-            if is_last || report.delivered == delivered {
-                break;
+    pub fn publish_events(&self, deadline: Instant) -> BoxFuture<'_, Result<RelayReport, StoreError>> {
+        Box::pin(async move {
+            let mut report = RelayReport::default();
+            while Instant::now() < deadline {
+                let token = LeaseToken::random();
+                let leased = self.store.run(&LeaseDeliveries { scope: Scope::Events, most: EVENTS_AT_ONCE, token }).await?;
+                let (is_last, delivered) = (leased.len() < EVENTS_AT_ONCE as usize, report.delivered);
+                let published = publish::publish(&self.store, &*self.outbound, leased).await?;
+                self.record(published, token, &mut report).await?;
+                // If a queue accepts nothing now, the rest is not sent.
+                if is_last || report.delivered == delivered {
+                    break;
+                }
             }
-        }
-        Ok(report)
+            Ok(report)
+        })
     }
 
     /// Performs the due effects of `scope`, and those that they cause, until none is due or `deadline` is near.
@@ -153,7 +170,7 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
 
     /// The result of one effect. An error of the forge is a result, too. Only an unavailable database stops the other effects.
     async fn performed(&self, delivery: &Delivery, token: LeaseToken) -> Result<Performed, StoreError> {
-        match Box::pin(self.perform(delivery, token)).await {
+        match self.perform(delivery, token).await {
             Ok(performed) => Ok(performed),
             Err(EffectError::Forge(error)) => self.after_forge_error(delivery, error).await,
             Err(EffectError::Store(error)) if error.is_outage() => Err(error),
@@ -219,33 +236,27 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
         tracing::warn!(event = "content_refused", batch = %batch.id, code, outcome = outcome.name());
         Ok(())
     }
-}
 
-impl<F: Forge, E: Outbound> Timed<'_, F, E> {
     /// Performs all overdue effects, partitions side by side: a project that hangs delays no other.
     ///
     /// # Errors
     /// Only if the database did not answer which effects are due.
-    pub async fn drive_all(&self, deadline: Instant) -> Result<RelayReport, StoreError> {
-        let partitions = partitions_with_due_effects(&self.store).await?;
-        let driven = side_by_side(partitions, deadline, |partition, until| {
-            async move { self.within(until).drive(Scope::Partition(partition), until).await }.boxed()
-        });
-        let mut report = RelayReport::default();
-        for one in driven.await {
-            match one {
-                Ok(one) => report.add(one),
-                Err(error) if error.is_outage() => return Err(error),
-                Err(error) => tracing::warn!(event = "relay_unavailable", %error),
+    pub fn drive_all(&self, deadline: Instant) -> BoxFuture<'_, Result<RelayReport, StoreError>> {
+        Box::pin(async move {
+            let partitions = partitions_with_due_effects(&self.store).await?;
+            let driven = side_by_side(partitions, deadline, |partition, until| {
+                async move { self.within(until).drive(Scope::Partition(partition), until).await }.boxed()
+            });
+            let mut report = RelayReport::default();
+            for one in driven.await {
+                match one {
+                    Ok(one) => report.add(one),
+                    Err(error) if error.is_outage() => return Err(error),
+                    Err(error) => tracing::warn!(event = "relay_unavailable", %error),
+                }
             }
-        }
-        Ok(report)
-    }
-
-    /// The same relay for a share of the invocation that ends at `stop_at`.
-    #[must_use]
-    pub fn within(&self, stop_at: Instant) -> Self {
-        Self { store: self.store.clone(), forge: self.forge.within(stop_at), outbound: self.outbound }
+            Ok(report)
+        })
     }
 }
 

@@ -1,5 +1,6 @@
 //! Reads the rules file of a partition from its target branch.
 
+use shared::BoxFuture;
 use shared::StoreError;
 use shared::ids::Principal;
 use shared::read::rules_files::RulesFile;
@@ -24,7 +25,7 @@ pub enum Found {
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn read<F: Forge>(forge: &F, project: &ProjectRef, stored: Option<&RulesFile>) -> Result<Found, ForgeError> {
+pub async fn read(forge: &dyn Forge, project: &ProjectRef, stored: Option<&RulesFile>) -> Result<Found, ForgeError> {
     let unusable = |problem: String| Ok(Found::Unusable(vec![problem]));
     let commit_sha = forge.target_head(project).await?;
     if stored.is_some_and(|stored| stored.commit_sha == commit_sha) {
@@ -68,17 +69,19 @@ pub enum Refreshed {
 ///
 /// # Errors
 /// The database did not answer, or contradicts itself.
-pub async fn refresh<F: Forge>(store: &Store, forge: &F, stored: &RulesFile) -> Result<Refreshed, StoreError> {
-    let project = ProjectRef { path: stored.project.clone(), id: stored.project_id, target_branch: stored.target_branch.clone() };
-    let problem = match read(forge, &project, Some(stored)).await {
-        Ok(Found::Same) => None,
-        Ok(Found::Unusable(problems)) => Some(problems.join("; ")),
-        Ok(Found::Valid(snapshot)) => return replace(store, stored, snapshot).await,
-        Err(error) => return Ok(Refreshed::NotRead(error)),
-    };
-    let note = NoteRules { partition: stored.partition.clone(), read_version: stored.version, problem };
-    let is_noted = store.run(&note).await?;
-    Ok(if is_noted { note.problem.map_or(Refreshed::Confirmed, Refreshed::Unusable) } else { Refreshed::ReadIsOld })
+pub fn refresh<'a>(store: &'a Store, forge: &'a dyn Forge, stored: &'a RulesFile) -> BoxFuture<'a, Result<Refreshed, StoreError>> {
+    Box::pin(async move {
+        let project = ProjectRef { path: stored.project.clone(), id: stored.project_id, target_branch: stored.target_branch.clone() };
+        let problem = match read(forge, &project, Some(stored)).await {
+            Ok(Found::Same) => None,
+            Ok(Found::Unusable(problems)) => Some(problems.join("; ")),
+            Ok(Found::Valid(snapshot)) => return replace(store, stored, snapshot).await,
+            Err(error) => return Ok(Refreshed::NotRead(error)),
+        };
+        let note = NoteRules { partition: stored.partition.clone(), read_version: stored.version, problem };
+        let is_noted = store.run(&note).await?;
+        Ok(if is_noted { note.problem.map_or(Refreshed::Confirmed, Refreshed::Unusable) } else { Refreshed::ReadIsOld })
+    })
 }
 
 async fn replace(store: &Store, stored: &RulesFile, snapshot: Snapshot) -> Result<Refreshed, StoreError> {

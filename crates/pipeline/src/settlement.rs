@@ -11,6 +11,7 @@ mod waiting;
 
 use std::time::{Duration, Instant};
 
+use shared::BoxFuture;
 use shared::StoreError;
 use shared::decide::settlement::{MergeRequestState, Next, TARGET_CHANGED, TARGET_REWRITTEN};
 use shared::ids::{BatchId, Principal};
@@ -66,40 +67,37 @@ pub enum Progress {
 ///
 /// # Errors
 /// Only if the database did not answer.
-pub async fn settle<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    id: BatchId,
-    patience: Duration,
-    deadline: Instant,
-) -> Result<Progress, StoreError> {
-    for _ in 0..STEPS_MAX {
-        if Instant::now() >= deadline {
-            break;
-        }
-        let Some(batch) = batch::find(&relay.store, id).await? else { return Ok(Progress::UnknownBatch) };
-        let observed = observe(&relay.forge, &batch).await;
-        let decided = decide_fully(relay, &batch, &observed).await?;
-        let flipped = match act(relay, &batch, &observed, decided).await? {
-            Step::Ended(progress) => return Ok(progress),
-            Step::Wait(step) => {
-                let done = wait(relay, &batch, &observed, step, patience, deadline).await?;
-                if done.delivered > 0 && may_be_decided(relay, &batch).await? {
-                    continue;
-                }
-                return Ok(if observed.merge_request == MergeRequestState::Unreachable {
-                    Progress::Unreachable
-                } else {
-                    Progress::Waiting
-                });
+pub fn settle(relay: &Relay, id: BatchId, patience: Duration, deadline: Instant) -> BoxFuture<'_, Result<Progress, StoreError>> {
+    Box::pin(async move {
+        for _ in 0..STEPS_MAX {
+            if Instant::now() >= deadline {
+                break;
             }
-            Step::Flipped(progress) => progress,
-        };
-        relay.drive_batch(id, patience, deadline).await?;
-        if let Some(progress) = flipped {
-            return Ok(progress);
+            let Some(batch) = batch::find(&relay.store, id).await? else { return Ok(Progress::UnknownBatch) };
+            let observed = observe(&*relay.forge, &batch).await;
+            let decided = decide_fully(relay, &batch, &observed).await?;
+            let flipped = match act(relay, &batch, &observed, decided).await? {
+                Step::Ended(progress) => return Ok(progress),
+                Step::Wait(step) => {
+                    let done = wait(relay, &batch, &observed, step, patience, deadline).await?;
+                    if done.delivered > 0 && may_be_decided(relay, &batch).await? {
+                        continue;
+                    }
+                    return Ok(if observed.merge_request == MergeRequestState::Unreachable {
+                        Progress::Unreachable
+                    } else {
+                        Progress::Waiting
+                    });
+                }
+                Step::Flipped(progress) => progress,
+            };
+            relay.drive_batch(id, patience, deadline).await?;
+            if let Some(progress) = flipped {
+                return Ok(progress);
+            }
         }
-    }
-    Ok(Progress::Waiting)
+        Ok(Progress::Waiting)
+    })
 }
 
 enum Step {
@@ -110,7 +108,7 @@ enum Step {
     Flipped(Option<Progress>),
 }
 
-async fn act<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, observed: &Observed, decided: Decided) -> Result<Step, StoreError> {
+async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided) -> Result<Step, StoreError> {
     let store = &relay.store;
     let message = |code: &str| clip(&explain(relay.forge.words(), code, observed.facts.as_ref(), decided.said.as_deref()));
     let (outcome, progress) = match decided.next {
@@ -121,7 +119,7 @@ async fn act<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, observed
             return Ok(Step::Wait(None));
         }
         Next::WaitForTarget => return Ok(Step::Wait(Some(WAITS_FOR_TARGET))),
-        Next::RunAgain => match run_again(&relay.forge, batch, observed.facts.as_ref()).await {
+        Next::RunAgain => match run_again(&*relay.forge, batch, observed.facts.as_ref()).await {
             Some(Rerun::Started) => return Ok(Step::Wait(Some(RUN_AGAIN))),
             Some(Rerun::Impossible) => {
                 (store.run(&begin_fail(batch.id, FailCause::Infrastructure, CANNOT_RERUN, message(CANNOT_RERUN))).await?, None)
@@ -135,7 +133,7 @@ async fn act<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, observed
             return Ok(Step::Flipped(Some(Progress::Ended)));
         }
         Next::Succeed => {
-            check_landed(&relay.forge, batch, observed.facts.as_ref()).await;
+            check_landed(&*relay.forge, batch, observed.facts.as_ref()).await;
             let members = decided.missing;
             if !members.is_empty() {
                 // The members with a change on the target branch are MERGED. The other members wait for a person.
@@ -167,7 +165,7 @@ async fn act<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, observed
 
 /// Runs the failed jobs again. The forge remembers how often each job has run, so nothing is stored before: a second
 /// call, or one after a lost answer, finds them running. `None`: the forge did not answer.
-async fn run_again<F: Forge>(forge: &F, batch: &Batch, facts: Option<&MrFacts>) -> Option<Rerun> {
+async fn run_again(forge: &dyn Forge, batch: &Batch, facts: Option<&MrFacts>) -> Option<Rerun> {
     let facts = facts?;
     let rerun = forge.run_again(&project_of(batch), facts).await.inspect_err(|error| report(error, batch)).ok()?;
     if rerun == Rerun::Started {
@@ -177,7 +175,7 @@ async fn run_again<F: Forge>(forge: &F, batch: &Batch, facts: Option<&MrFacts>) 
 }
 
 /// Whether the effects that were just performed may have decided the batch: a withdrawal, or a merge by Muster.
-async fn may_be_decided<F: Forge, E>(relay: &Relay<F, E>, before: &Batch) -> Result<bool, StoreError> {
+async fn may_be_decided(relay: &Relay, before: &Batch) -> Result<bool, StoreError> {
     if before.is_failing() || relay.forge.has_auto_merge() {
         return Ok(before.is_failing());
     }
@@ -185,7 +183,7 @@ async fn may_be_decided<F: Forge, E>(relay: &Relay<F, E>, before: &Batch) -> Res
 }
 
 /// Checks the merge request of a batch that is on the target branch of a forge without auto-merge.
-async fn check_landed<F: Forge>(forge: &F, batch: &Batch, facts: Option<&MrFacts>) {
+async fn check_landed(forge: &dyn Forge, batch: &Batch, facts: Option<&MrFacts>) {
     let Some(facts) = facts.filter(|_| !forge.has_auto_merge()) else { return };
     if facts.state == MrState::Merged && batch.head_sha.is_some() && facts.head_sha != batch.head_sha {
         // A person, or a person's auto-merge, has merged more than our commit.

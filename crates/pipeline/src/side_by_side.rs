@@ -3,8 +3,8 @@
 use std::time::Instant;
 
 pub use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
+use shared::BoxFuture;
 
 /// Partitions worked on at once. Each may hold the content of a whole batch in memory.
 const LANES: usize = 16;

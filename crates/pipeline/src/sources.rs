@@ -19,8 +19,8 @@ pub(crate) struct Sources {
     listed: Vec<FolderEntry>,
 }
 
-pub(crate) async fn of_wishes<F: Forge>(
-    forge: &F,
+pub(crate) async fn of_wishes(
+    forge: &dyn Forge,
     project: &ProjectRef,
     commit: &str,
     places: &Places,
@@ -46,8 +46,8 @@ pub(crate) fn is_possible(path: &str) -> bool {
 }
 
 /// The entries of these folders, without the folders among them. `true`: also the entries of all subfolders.
-pub(crate) async fn list<F: Forge>(
-    forge: &F,
+pub(crate) async fn list(
+    forge: &dyn Forge,
     project: &ProjectRef,
     commit: &str,
     folders: &BTreeMap<String, bool>,

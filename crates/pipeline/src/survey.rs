@@ -46,8 +46,8 @@ impl<'s> Survey<'s> {
     ///
     /// # Errors
     /// The forge could not be asked, or the layout has too many such files.
-    pub async fn begin<F: Forge>(
-        forge: &F,
+    pub async fn begin(
+        forge: &dyn Forge,
         project: &ProjectRef,
         commit: String,
         places: &'s Places,
@@ -83,7 +83,7 @@ impl<'s> Survey<'s> {
     ///
     /// # Errors
     /// The forge could not be asked.
-    pub async fn part<F: Forge>(&self, forge: &F, project: &ProjectRef, after: Option<&str>) -> Result<Part, ForgeError> {
+    pub async fn part(&self, forge: &dyn Forge, project: &ProjectRef, after: Option<&str>) -> Result<Part, ForgeError> {
         let (mut files, mut last) = (Vec::new(), None);
         let mut rest = self.by_target.range::<str, _>((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
         for (target, some) in rest.by_ref() {
@@ -99,7 +99,7 @@ impl<'s> Survey<'s> {
         Ok(Part::of(self.places, own, &self.shared, range, files_left))
     }
 
-    async fn read<F: Forge>(&self, forge: &F, project: &ProjectRef, files: Vec<&FolderEntry>) -> Result<Findings, ForgeError> {
+    async fn read(&self, forge: &dyn Forge, project: &ProjectRef, files: Vec<&FolderEntry>) -> Result<Findings, ForgeError> {
         let mut findings = Findings::default();
         let (files, links): (Vec<&FolderEntry>, Vec<&FolderEntry>) = files.into_iter().partition(|file| file.kind == Kind::File);
         for link in links {
@@ -124,8 +124,8 @@ impl<'s> Survey<'s> {
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn changes<F: Forge>(
-    forge: &F,
+pub async fn changes(
+    forge: &dyn Forge,
     project: &ProjectRef,
     commit: &str,
     accesses: &[&Found],

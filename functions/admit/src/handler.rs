@@ -36,6 +36,7 @@ use adapters::problem::Problem;
 use adapters::rounds::Rounds;
 use lambda_http::http::Response;
 use lambda_http::{Body, Request};
+use shared::BoxFuture;
 use shared::Store;
 use shared::hot_row::{Limits, Mode};
 use shared::ids::Principal;
@@ -127,15 +128,17 @@ impl AdmitState {
 ///
 /// # Errors
 /// Never: each problem is an answer of type `application/problem+json`.
-pub async fn handle(state: &AdmitState, request: Request) -> Result<Response<Body>, lambda_http::Error> {
-    let answer = answer_to(state, &request).await.unwrap_or_else(|problem| {
-        problems::note(&problem);
-        match Caller::of(state, &request) {
-            Ok(caller) => answer::problem(&identity::explained(problem, caller.warnings())),
-            Err(_) => answer::problem(&problem),
-        }
-    });
-    Ok(answer)
+pub fn handle(state: &AdmitState, request: Request) -> BoxFuture<'_, Result<Response<Body>, lambda_http::Error>> {
+    Box::pin(async move {
+        let answer = answer_to(state, &request).await.unwrap_or_else(|problem| {
+            problems::note(&problem);
+            match Caller::of(state, &request) {
+                Ok(caller) => answer::problem(&identity::explained(problem, caller.warnings())),
+                Err(_) => answer::problem(&problem),
+            }
+        });
+        Ok(answer)
+    })
 }
 
 async fn answer_to(state: &AdmitState, request: &Request) -> Result<Response<Body>, Problem> {

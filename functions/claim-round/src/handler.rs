@@ -7,12 +7,13 @@ mod asked;
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::{Relay, Timed};
-use adapters::settlement::{Progress, settle};
-use adapters::side_by_side::{FutureExt, side_by_side};
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
+use pipeline::settlement::{Progress, settle};
+use pipeline::side_by_side::{FutureExt, side_by_side};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use shared::BoxFuture;
 use shared::StoreError;
 use shared::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
 use shared::read::batch;
@@ -87,16 +88,18 @@ struct Order {
 }
 
 /// Runs a round in the partitions that `event` names.
-pub async fn handle<F: Forge, E: Outbound>(relay: &Relay<F, E>, event: Value, stop_at: Instant) -> Result<Answer, lambda_runtime::Error> {
-    let order = match read(event) {
-        Ok(order) => order,
-        Err(problem) => return Ok(Answer { rounds: Vec::new(), problems: vec![problem] }),
-    };
-    let relay = &relay.until(stop_at);
-    Ok(relay.under_one_circuit(Box::pin(run_all(relay, &order, stop_at))).await)
+pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<Answer, lambda_runtime::Error>> {
+    Box::pin(async move {
+        let order = match read(event) {
+            Ok(order) => order,
+            Err(problem) => return Ok(Answer { rounds: Vec::new(), problems: vec![problem] }),
+        };
+        let relay = &relay.until(stop_at);
+        Ok(relay.under_one_circuit(Box::pin(run_all(relay, &order, stop_at))).await)
+    })
 }
 
-async fn run_all<F: Forge, E: Outbound>(relay: &Timed<'_, F, E>, order: &Order, stop_at: Instant) -> Answer {
+async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> Answer {
     let asked = if order.manual.dry_run { Asked::default() } else { Asked::read(&relay.store).await };
     let partitions = match &order.manual.partition {
         // Another invocation has begun the round that was asked for.
@@ -141,7 +144,7 @@ fn tell(round: &Round) {
 
 /// Performs the effects that earlier functions left, and publishes the events, because admission does not publish them. A follow-up round
 /// only publishes events, so it does not wait for the projects of other partitions.
-async fn perform_overdue<F: Forge, E: Outbound>(relay: &Timed<'_, F, E>, trigger: Trigger, stop_at: Instant) -> Result<(), StoreError> {
+async fn perform_overdue(relay: &Relay, trigger: Trigger, stop_at: Instant) -> Result<(), StoreError> {
     if trigger != Trigger::FollowUp {
         relay.drive_all(stop_at).await?;
     }
@@ -170,12 +173,7 @@ fn read(event: Value) -> Result<Order, String> {
     Ok(Order { trigger: Trigger::Manual, manual, was_asked: false })
 }
 
-async fn run<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    partition: &PartitionKey,
-    order: &Order,
-    stop_at: Instant,
-) -> Result<Round, StoreError> {
+async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, stop_at: Instant) -> Result<Round, StoreError> {
     // The first read takes no lock. An idle round ends here, so it does not take the slot only to free it again.
     let mut met = prospect(&relay.store, partition, order.manual.max_requests).await?;
     if let Prospect::SlotOccupied { batch, others_wait: true } = met
@@ -211,12 +209,12 @@ async fn run<F: Forge, E: Outbound>(
 }
 
 /// Settles the batch in the slot if its merge request has ended, because the webhook may not have arrived yet.
-async fn has_ended<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId, stop_at: Instant) -> Result<bool, StoreError> {
+async fn has_ended(relay: &Relay, batch: BatchId, stop_at: Instant) -> Result<bool, StoreError> {
     let progress = settle(relay, batch, Duration::ZERO, stop_at).await?;
     Ok(matches!(progress, Progress::Succeeded | Progress::Failed | Progress::Ended))
 }
 
-async fn claim<F: Forge, E: Outbound>(relay: &Relay<F, E>, partition: &PartitionKey, order: &Order) -> Result<ClaimOutcome, StoreError> {
+async fn claim(relay: &Relay, partition: &PartitionKey, order: &Order) -> Result<ClaimOutcome, StoreError> {
     let caller = order.manual.requested_by.clone().map_or_else(|| Principal::parse(order.trigger.name()), Ok);
     let transaction = Claim {
         partition: partition.clone(),
@@ -238,25 +236,19 @@ async fn claim<F: Forge, E: Outbound>(relay: &Relay<F, E>, partition: &Partition
     }
 }
 
-async fn occupied<F: Forge, E: Outbound>(relay: &Relay<F, E>, partition: &PartitionKey, batch: BatchId) -> Result<Round, StoreError> {
+async fn occupied(relay: &Relay, partition: &PartitionKey, batch: BatchId) -> Result<Round, StoreError> {
     let merge_request = merge_request(relay, batch).await?;
     Ok(Round { batch_id: Some(batch), merge_request, ..Round::new(partition, "slot_occupied") })
 }
 
 /// Performs the effects of the claim. If one fails, it stays in the outbox, and the sweep performs it.
-async fn opened<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    round: Round,
-    batch: BatchId,
-    members: Vec<OperationId>,
-    stop_at: Instant,
-) -> Result<Round, StoreError> {
+async fn opened(relay: &Relay, round: Round, batch: BatchId, members: Vec<OperationId>, stop_at: Instant) -> Result<Round, StoreError> {
     let error = relay.drive_batch(batch, ARMING_PATIENCE, stop_at).await.err().map(|error| error.to_string());
     let merge_request = merge_request(relay, batch).await.unwrap_or_default();
     Ok(Round { batch_id: Some(batch), members, merge_request, error, ..round })
 }
 
-async fn merge_request<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId) -> Result<Option<MergeRequest>, StoreError> {
+async fn merge_request(relay: &Relay, batch: BatchId) -> Result<Option<MergeRequest>, StoreError> {
     let stored = batch::find(&relay.store, batch).await?;
     Ok(stored.and_then(|stored| Some(MergeRequest { iid: stored.mr_iid?.to_string(), url: stored.mr_url? })))
 }

@@ -10,6 +10,7 @@ use adapters::config::{Addresses, MigrateConfig, secret_of};
 use adapters::queue::SdkConfig;
 use adapters::secret::DatabaseSecret;
 use serde_json::{Value, json};
+use shared::BoxFuture;
 use shared::{AddressSource, Tls};
 
 /// The function's configuration. Before an invocation, it opens no connection and reads no secret.
@@ -45,27 +46,29 @@ impl Migrator {
 ///
 /// # Errors
 /// A sentence that says what could not be read or done. Earlier steps stay done.
-pub async fn handle(migrator: &Migrator, event: Value) -> Result<Value, lambda_runtime::Error> {
-    let fence = event["fence"].as_bool();
-    if !(event.is_null() || event == fence.map_or_else(|| json!({}), |fence| json!({ "fence": fence }))) {
-        return Err(r#"migrate accepts only the event {}, {"fence": true} or {"fence": false}"#.into());
-    }
-    let (applied, users) = match &migrator.config.addresses {
-        Addresses::Given(url) => {
-            let applied = migrations::apply(url.expose()).await.map_err(with_causes)?;
-            if let Some(is_wanted) = fence {
-                migrations::set_fence(url.expose(), &[], is_wanted).await.map_err(with_causes)?;
-            }
-            (applied, Vec::new())
+pub fn handle(migrator: &Migrator, event: Value) -> BoxFuture<'_, Result<Value, lambda_runtime::Error>> {
+    Box::pin(async move {
+        let fence = event["fence"].as_bool();
+        if !(event.is_null() || event == fence.map_or_else(|| json!({}), |fence| json!({ "fence": fence }))) {
+            return Err(r#"migrate accepts only the event {}, {"fence": true} or {"fence": false}"#.into());
         }
-        Addresses::Secrets(name) => from_secrets(migrator, name, fence).await?,
-    };
-    tracing::info!(event = "migrated", applied = applied.len(), users = users.len());
-    let mut answer = json!({ "outcome": "done", "applied": applied, "version": migrations::versions().last(), "users": users });
-    if let Some(fence) = fence {
-        answer["fence"] = fence.into();
-    }
-    Ok(answer)
+        let (applied, users) = match &migrator.config.addresses {
+            Addresses::Given(url) => {
+                let applied = migrations::apply(url.expose()).await.map_err(with_causes)?;
+                if let Some(is_wanted) = fence {
+                    migrations::set_fence(url.expose(), &[], is_wanted).await.map_err(with_causes)?;
+                }
+                (applied, Vec::new())
+            }
+            Addresses::Secrets(name) => from_secrets(migrator, name, fence).await?,
+        };
+        tracing::info!(event = "migrated", applied = applied.len(), users = users.len());
+        let mut answer = json!({ "outcome": "done", "applied": applied, "version": migrations::versions().last(), "users": users });
+        if let Some(fence) = fence {
+            answer["fence"] = fence.into();
+        }
+        Ok(answer)
+    })
 }
 
 async fn from_secrets(migrator: &Migrator, name: &str, fence: Option<bool>) -> Result<(Vec<String>, Vec<String>), String> {

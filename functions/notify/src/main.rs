@@ -1,9 +1,10 @@
 //! Cold start of `notify`.
 
 use adapters::config::NotifyConfig;
-use adapters::{deadline, telemetry};
+use adapters::telemetry;
 use lambda_runtime::{Error, LambdaEvent, service_fn};
 use notify::{Notifier, SANDBOXES, SystemClock};
+use pipeline::deadline;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Error> {

@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::{Relay, signature};
-use adapters::settlement::{Held, PATIENCE, held_now, look};
+use pipeline::outbound::Outbound;
+use pipeline::relay::{Relay, signature};
+use pipeline::settlement::{Held, PATIENCE, held_now, look};
 use shared::StoreError;
 use shared::decide::settlement::OnTarget;
 use shared::read::batch;
@@ -21,7 +21,7 @@ const FORGE_LIMIT: Duration = Duration::from_secs(20);
 /// Code of a batch whose members an operator accepted as they are on the branch.
 const ACCEPTED: &str = "accepted";
 
-pub async fn accept<F: Forge, E: Outbound>(relay: &Relay<F, E>, fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     let (command, batch) = match batch_command(fields, "accept") {
         Ok(understood) => understood,
         Err(problems) => return Ok(Answer::malformed(problems)),

@@ -6,8 +6,8 @@ use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::ids::TargetKey;
@@ -39,7 +39,7 @@ struct Done {
     unreadable: Shown,
 }
 
-pub async fn adopt<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     let command = fields.command("adopt");
     let (wanted, cursor) = (Wanted::taken(&mut fields), branch::after(&mut fields));
     let problems = fields.end(Vec::new());
@@ -98,8 +98,8 @@ pub async fn adopt<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Field
 }
 
 /// The error says why nothing of this part was written.
-async fn adopt_part<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
+async fn adopt_part(
+    relay: &Relay,
     scope: &Scope,
     stored: &[TargetKey],
     branch: &Branch,
@@ -136,12 +136,7 @@ async fn adopt_part<F: Forge, E: Outbound>(
 }
 
 /// Returns whether the target is new. A target of another partition stays there.
-async fn create_target<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    scope: &Scope,
-    target: &TargetKey,
-    order: &Command,
-) -> Result<bool, StoreError> {
+async fn create_target(relay: &Relay, scope: &Scope, target: &TargetKey, order: &Command) -> Result<bool, StoreError> {
     if targets::target(&relay.store, &spellings::target(&relay.store, target).await?).await?.is_some() {
         return Ok(false);
     }

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
-use adapters::survey::{Found, changes};
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
+use pipeline::survey::{Found, changes};
 use serde_json::Value;
 use shared::StoreError;
 use shared::ids::{OperationId, SubjectId, TargetKey};
@@ -39,8 +39,8 @@ pub struct Adoption {
 }
 
 /// A dry run only counts. The error says why nothing was written.
-pub async fn adopt<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
+pub async fn adopt(
+    relay: &Relay,
     scope: &Scope,
     branch: &Branch,
     command: &Command,
@@ -62,7 +62,7 @@ pub async fn adopt<F: Forge, E: Outbound>(
             continue;
         }
         let files: Vec<&Found> = chunk.iter().map(|(_, found)| *found).collect();
-        let changes = match changes(&relay.forge, &scope.project(), &branch.commit, &files).await {
+        let changes = match changes(&*relay.forge, &scope.project(), &branch.commit, &files).await {
             Ok(changes) => changes,
             Err(error) if at == 0 => return Ok(Err(format!("the files could not be read, so nothing was written: {error}"))),
             Err(_) => {

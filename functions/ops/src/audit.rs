@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::audit::{Cursor, INVARIANTS, ROWS, Window};
@@ -39,7 +39,7 @@ const IDS_MAX: usize = 100;
 /// Ids of breaches by the position of their invariant; invariants of the forge come after those of the database.
 type Breaches = BTreeMap<usize, BTreeSet<String>>;
 
-pub async fn audit<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     let command = fields.command("audit");
     let before = fields.batch_named("before_batch");
     let after = fields.text("after");

@@ -5,9 +5,9 @@ mod confirmed;
 use std::time::Instant;
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
-use adapters::settlement::{PATIENCE, settle};
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
+use pipeline::settlement::{PATIENCE, settle};
 use serde_json::{Value, json};
 use shared::ids::BatchId;
 use shared::read::ops_show;
@@ -45,12 +45,7 @@ impl Ending {
 /// checked that the batch's change is not merged.
 const NOT_MERGED: &str = "confirm_not_merged";
 
-pub async fn end<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    mut fields: Fields,
-    ending: Ending,
-    stop_at: Instant,
-) -> Result<Answer, StoreError> {
+pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Instant) -> Result<Answer, StoreError> {
     let is_confirmed = fields.flag(NOT_MERGED).unwrap_or(false);
     let (command, batch) = match batch_command(fields, ending.action) {
         Ok(understood) => understood,
@@ -88,7 +83,7 @@ pub(crate) fn unfinished(error: &StoreError) -> Value {
     json!(format!("the sweep finishes this, because it could not be finished now: {error}"))
 }
 
-pub async fn unblock<F: Forge, E: Outbound>(relay: &Relay<F, E>, fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn unblock(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     let (command, batch) = match batch_command(fields, "unblock") {
         Ok(understood) => understood,
         Err(problems) => return Ok(Answer::malformed(problems)),
@@ -116,8 +111,8 @@ pub(crate) fn batch_command(mut fields: Fields, action: &'static str) -> Result<
 }
 
 /// Runs the transaction; if it is refused, returns the state that caused the refusal.
-pub(crate) async fn run<F: Forge, E: Outbound, G: Guarded<Outcome = SettleOutcome>>(
-    relay: &Relay<F, E>,
+pub(crate) async fn run<G: Guarded<Outcome = SettleOutcome>>(
+    relay: &Relay,
     transaction: G,
     batch: BatchId,
     command: Command,
@@ -130,7 +125,7 @@ pub(crate) async fn run<F: Forge, E: Outbound, G: Guarded<Outcome = SettleOutcom
     Ok((outcome, state))
 }
 
-pub(crate) async fn snapshot<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId) -> Result<Value, StoreError> {
+pub(crate) async fn snapshot(relay: &Relay, batch: BatchId) -> Result<Value, StoreError> {
     Ok(ops_show::batch_row(&relay.store, batch).await?.unwrap_or_default())
 }
 

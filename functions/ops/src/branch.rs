@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use adapters::forge::{Forge, ForgeError, ProjectRef};
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
-use adapters::survey::{Found, Only, Part, Survey};
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
+use pipeline::survey::{Found, Only, Part, Survey};
 use places::Places;
 use shared::StoreError;
 use shared::ids::{PartitionKey, SubjectId, TargetKey};
@@ -80,7 +80,7 @@ impl Wanted {
     }
 
     /// The error says what does not exist.
-    pub async fn scope<F: Forge, E: Outbound>(self, relay: &Relay<F, E>) -> Result<Result<Scope, String>, StoreError> {
+    pub async fn scope(self, relay: &Relay) -> Result<Result<Scope, String>, StoreError> {
         let (key, only) = match self {
             Self::Partition(key) => (key, None),
             Self::Target(key) => match target(&relay.store, &spellings::target(&relay.store, &key).await?).await? {
@@ -112,7 +112,7 @@ impl Scope {
     }
 
     /// Its stored targets.
-    pub async fn targets<F: Forge, E: Outbound>(&self, relay: &Relay<F, E>) -> Result<Vec<TargetKey>, StoreError> {
+    pub async fn targets(&self, relay: &Relay) -> Result<Vec<TargetKey>, StoreError> {
         let mut all: Vec<TargetKey> = self.target.iter().cloned().collect();
         while self.target.is_none() {
             let page = targets(&relay.store, Some(&self.partition.key), all.last(), PAGE_MAX).await?;
@@ -141,11 +141,11 @@ pub fn next(cursor: Option<impl serde::Serialize>) -> serde_json::Value {
 impl Reader<'_> {
     /// The part at the cursor. The accesses are read after the branch. Suppose that an access is on the branch but has ended in the
     /// database. If no commit was added meanwhile, this is a real difference, and not the result of a merge after the branch was read.
-    pub async fn read<F: Forge, E: Outbound>(&mut self, relay: &Relay<F, E>) -> Result<Result<Branch, ForgeError>, StoreError> {
+    pub async fn read(&mut self, relay: &Relay) -> Result<Result<Branch, ForgeError>, StoreError> {
         let mut reads = 0;
         loop {
             reads += 1;
-            let (commit, mut found) = match self.part(&relay.forge).await {
+            let (commit, mut found) = match self.part(&*relay.forge).await {
                 Ok(read) => read,
                 Err(error) => return Ok(Err(error)),
             };
@@ -163,7 +163,7 @@ impl Reader<'_> {
         }
     }
 
-    async fn part<F: Forge>(&mut self, forge: &F) -> Result<(String, Part), ForgeError> {
+    async fn part(&mut self, forge: &dyn Forge) -> Result<(String, Part), ForgeError> {
         let (scope, project) = (self.scope, self.scope.project());
         let only = Only { target: scope.target.as_ref(), subject: scope.subject.as_ref() };
         let survey = match self.survey.take() {

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use adapters::contents::base;
 use adapters::forge::{Forge, ForgeError, ProjectRef};
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
-use adapters::survey::Found;
+use pipeline::contents::base;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
+use pipeline::survey::Found;
 use places::Places;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -42,8 +42,8 @@ pub(crate) struct Comparison {
     pub differing: Vec<(Access, Difference)>,
 }
 
-pub(crate) async fn compared<F: Forge>(
-    forge: &F,
+pub(crate) async fn compared(
+    forge: &dyn Forge,
     project: &ProjectRef,
     places: &Places,
     accesses: &[&Access],
@@ -77,8 +77,8 @@ pub(crate) async fn compared<F: Forge>(
 }
 
 /// Compares the stored accesses of those `targets` that are in this part of the branch.
-pub(crate) async fn of_part<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
+pub(crate) async fn of_part(
+    relay: &Relay,
     scope: &Scope,
     targets: &[TargetKey],
     branch: &Branch,
@@ -90,7 +90,7 @@ pub(crate) async fn of_part<F: Forge, E: Outbound>(
         loop {
             comparison.looked_at += some.len();
             let doubtful: Vec<&Access> = some.iter().filter(|access| !is_as_granted(access, branch)).collect();
-            let mut found = match compared(&relay.forge, &scope.project(), &scope.places, &doubtful).await {
+            let mut found = match compared(&*relay.forge, &scope.project(), &scope.places, &doubtful).await {
                 Ok(found) => found,
                 Err(error) => return Ok(Err(error)),
             };
@@ -135,7 +135,7 @@ pub(crate) fn described(access: &Access, difference: &Difference) -> Value {
 
 /// Records that the branch does not have the access as it was granted, so that a new grant may write it again. There is one record for each
 /// grant, and admission finds it by its key. Returns whether the record is new.
-pub(crate) async fn record_gone<F: Forge, E: Outbound>(relay: &Relay<F, E>, access: &Access, order: &Command) -> Result<bool, StoreError> {
+pub(crate) async fn record_gone(relay: &Relay, access: &Access, order: &Command) -> Result<bool, StoreError> {
     let reason = "its change is missing on the target branch";
     let Some(token) = access.granted_by.bytes() else { return Ok(false) };
     let command = Command { token, ..Command::new("vanished", order.actor.clone(), reason, order.dry_run) };

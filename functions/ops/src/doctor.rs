@@ -5,8 +5,8 @@ mod rules;
 use std::time::{Duration, Instant};
 
 use adapters::forge::{Forge, ProjectRef};
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::read::doctor::{self, Check};
@@ -23,7 +23,7 @@ const QUEUE_LIMIT: Duration = Duration::from_secs(10);
 /// Persons that an answer names.
 const FORGOTTEN_MAX: u32 = 10;
 
-pub async fn examine<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     fields.skip_signature();
     let has_sign_in = fields.flag("sign_in").unwrap_or(false);
     let problems = fields.end(Vec::new());
@@ -36,7 +36,7 @@ pub async fn examine<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fie
     if checks.iter().any(|check| check.name == "schema.columns" && !check.is_wrong()) {
         checks.push(forgetting(&being_forgotten(&relay.store, FORGOTTEN_MAX + 1).await?));
         for partition in partitions(&relay.store).await?.iter().filter(|one| one.closed_at.is_none()) {
-            checks.extend(if Instant::now() < stop_at { preflight(&relay.forge, partition).await } else { vec![unasked(partition)] });
+            checks.extend(if Instant::now() < stop_at { preflight(&*relay.forge, partition).await } else { vec![unasked(partition)] });
         }
     }
     for check in checks.iter().filter(|check| check.is_wrong()) {
@@ -78,7 +78,7 @@ fn forgetting(names: &[String]) -> Check {
     )
 }
 
-async fn queues<F: Forge, E: Outbound>(relay: &Relay<F, E>) -> Vec<Check> {
+async fn queues(relay: &Relay) -> Vec<Check> {
     let todo = "check the queue's attributes, the variable with its address, and the function's permission sqs:GetQueueAttributes";
     match tokio::time::timeout(QUEUE_LIMIT, relay.outbound.queues()).await {
         Ok(queues) => queues.into_iter().flat_map(|(name, problems)| Check::all(&format!("queue.{name}"), problems, todo)).collect(),
@@ -94,7 +94,7 @@ fn unasked(partition: &Partition) -> Check {
     )
 }
 
-async fn preflight<F: Forge>(forge: &F, partition: &Partition) -> Vec<Check> {
+async fn preflight(forge: &dyn Forge, partition: &Partition) -> Vec<Check> {
     let name = format!("forge.{}", partition.key);
     let settings = &partition.settings;
     // The project is found by its path, so that a renamed or replaced project is noticed.

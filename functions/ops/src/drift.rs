@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use adapters::forge::{Forge, ForgeError};
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Map, Value, json};
 use shared::StoreError;
 use shared::read::partitions::{Partition, partitions};
@@ -40,7 +40,7 @@ impl Counted {
     }
 }
 
-pub async fn drift<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     fields.skip_signature();
     let (wanted, cursor) = (Wanted::taken(&mut fields), branch::after(&mut fields));
     let problems = fields.end(Vec::new());
@@ -82,7 +82,7 @@ pub async fn drift<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Field
 
 /// The accesses on the branch for which the database has none, by partition. Each hour other partitions are read. Also returns a sentence
 /// for each partition with a branch that could not be read whole.
-pub async fn of_some<F: Forge, E: Outbound>(relay: &Relay<F, E>, hour: u64, until: Instant) -> Result<(Value, Vec<String>), StoreError> {
+pub async fn of_some(relay: &Relay, hour: u64, until: Instant) -> Result<(Value, Vec<String>), StoreError> {
     let mut open: Vec<Partition> = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
     let first = hour * PARTITIONS_MAX as u64 % open.len().max(1) as u64;
     open.rotate_left(usize::try_from(first).unwrap_or_default());
@@ -100,11 +100,7 @@ pub async fn of_some<F: Forge, E: Outbound>(relay: &Relay<F, E>, hour: u64, unti
     Ok((found.into(), unasked))
 }
 
-async fn read_unrecorded<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    scope: &Scope,
-    found: &mut Counted,
-) -> Result<Result<(), ForgeError>, StoreError> {
+async fn read_unrecorded(relay: &Relay, scope: &Scope, found: &mut Counted) -> Result<Result<(), ForgeError>, StoreError> {
     let mut reader = scope.reader(Cursor::default());
     while reader.cursor().is_some() {
         let branch = match reader.read(relay).await? {

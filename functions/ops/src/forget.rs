@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::decide::forgotten::Forgotten;
@@ -40,7 +40,7 @@ impl Done {
     }
 }
 
-pub async fn forget<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     let command = fields.command("forget");
     let subject = fields.needed_id("subject_id", SubjectId::parse);
     let after = fields.text("after");

@@ -33,9 +33,10 @@ mod why;
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::Value;
+use shared::BoxFuture;
 use shared::StoreError;
 
 use answer::Answer;
@@ -56,8 +57,8 @@ macro_rules! actions {
         /// All actions.
         pub const ACTIONS: &[(&str, Kind)] = &[$(($name, Kind::$kind)),+];
 
-        async fn act<F: Forge, E: Outbound>(
-            $relay: &Relay<F, E>,
+        async fn act(
+            $relay: &Relay,
             action: &str,
             $fields: Fields,
             $stop_at: Instant,
@@ -111,26 +112,28 @@ const EVENTS_LIMIT: Duration = Duration::from_secs(2);
 ///
 /// # Errors
 /// The database did not answer (the same event may succeed later), or contradicts itself (it will not).
-pub async fn handle<F: Forge, E: Outbound>(relay: &Relay<F, E>, event: Value, stop_at: Instant) -> Result<Value, lambda_runtime::Error> {
-    let Value::Object(mut event) = event else {
-        return Ok(Answer::malformed(vec![format!("the event is not a JSON object; {}", known())]).into_value(None));
-    };
-    let action = match event.remove("action") {
-        Some(Value::String(action)) => action,
-        Some(other) => return Ok(unknown(&shortened(&other.to_string())).into_value(None)),
-        None => return Ok(Answer::malformed(vec![format!("action is missing; {}", known())]).into_value(None)),
-    };
-    let relay = &relay.until(stop_at);
-    // Boxed, because the states of all actions nest too deeply for the compiler to lay them out as one value.
-    let answer = relay.under_one_circuit(Box::pin(act(relay, &action, Fields::new(event), stop_at))).await?;
-    if answer.is("done")
-        && publishes_events(&action)
-        && let Err(error) = relay.publish_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await
-    {
-        tracing::warn!(event = "relay_unavailable", %error);
-    }
-    tracing::info!(event = "ops", action = shortened(&action), outcome = answer.outcome());
-    Ok(answer.into_value(Some(&shortened(&action))))
+pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<Value, lambda_runtime::Error>> {
+    Box::pin(async move {
+        let Value::Object(mut event) = event else {
+            return Ok(Answer::malformed(vec![format!("the event is not a JSON object; {}", known())]).into_value(None));
+        };
+        let action = match event.remove("action") {
+            Some(Value::String(action)) => action,
+            Some(other) => return Ok(unknown(&shortened(&other.to_string())).into_value(None)),
+            None => return Ok(Answer::malformed(vec![format!("action is missing; {}", known())]).into_value(None)),
+        };
+        let relay = &relay.until(stop_at);
+        // Boxed, because the states of all actions nest too deeply for the compiler to lay them out as one value.
+        let answer = relay.under_one_circuit(Box::pin(act(relay, &action, Fields::new(event), stop_at))).await?;
+        if answer.is("done")
+            && publishes_events(&action)
+            && let Err(error) = relay.publish_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await
+        {
+            tracing::warn!(event = "relay_unavailable", %error);
+        }
+        tracing::info!(event = "ops", action = shortened(&action), outcome = answer.outcome());
+        Ok(answer.into_value(Some(&shortened(&action))))
+    })
 }
 
 /// Tells the action `doctor` that people sign in through the company's issuer. Only the deployment knows this.

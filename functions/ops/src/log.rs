@@ -1,8 +1,8 @@
 //! log: lists audit records, newest first. Writes nothing.
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::json;
 use shared::StoreError;
 use shared::ids::{OperationId, PartitionKey, Principal};
@@ -12,7 +12,7 @@ use shared::read::audit_log::{Cursor, Filter, PAGE_MAX, page};
 use crate::answer::Answer;
 use crate::fields::Fields;
 
-pub async fn list<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn list(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     fields.skip_signature();
     // `actor` and `action` belong to the event itself.
     let filter = Filter {

@@ -1,8 +1,8 @@
 //! Reads for operators: the whole status, one batch, or one request.
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::ids::OperationId;
@@ -11,7 +11,7 @@ use shared::read::{hot_rows, ops_show, status};
 use crate::answer::Answer;
 use crate::fields::Fields;
 
-pub async fn status<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn status(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     fields.skip_signature();
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
@@ -23,7 +23,7 @@ pub async fn status<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fiel
     Ok(Answer::read("status", seen))
 }
 
-pub async fn show<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn show(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     fields.skip_signature();
     let names_both = fields.has("batch_id") && fields.has("operation_id");
     if names_both || !fields.has("batch_id") && !fields.has("operation_id") {

@@ -8,9 +8,9 @@ use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::proposals::end_obsolete;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::proposals::end_obsolete;
+use pipeline::relay::Relay;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -53,7 +53,7 @@ struct Report {
     parts_read: usize,
 }
 
-pub async fn offboard<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     let command = fields.command("offboard");
     let (subject, from) = (fields.needed_id("subject_id", SubjectId::parse), branch::after::<Position>(&mut fields));
     let problems = fields.end(Vec::new());
@@ -94,8 +94,8 @@ pub async fn offboard<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fi
 }
 
 /// Finds and adopts the person's entries. Returns where to continue, if the time is over.
-async fn read_branch<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
+async fn read_branch(
+    relay: &Relay,
     scope: &Scope,
     cursor: Cursor,
     command: &Command,
@@ -141,8 +141,8 @@ async fn read_branch<F: Forge, E: Outbound>(
 }
 
 /// Makes sure that each recorded access of the person in this partition has a revoke under way.
-async fn revoke_all<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
+async fn revoke_all(
+    relay: &Relay,
     partition: &PartitionKey,
     subject: &SubjectId,
     command: &Command,

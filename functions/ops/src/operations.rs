@@ -1,8 +1,8 @@
 //! Withdraws a request by an operator's order.
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::Value;
 use shared::StoreError;
 use shared::ids::OperationId;
@@ -15,7 +15,7 @@ use shared::transactions::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 use crate::answer::Answer;
 use crate::fields::Fields;
 
-pub async fn withdraw<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn withdraw(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     let command = fields.command("withdraw");
     let operation = fields.needed_id("operation_id", OperationId::parse);
     let problems = fields.end(Vec::new());

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use adapters::forge::{Forge, ForgeError, ProjectRef};
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::freeze::FreezeWish;
@@ -30,7 +30,7 @@ const NEW_TARGETS: &str = "a grant for an unknown target creates the target in t
 /// Time for all calls of one preflight together: a hanging forge must not use up the time of the order itself.
 const PREFLIGHT_LIMIT: Duration = Duration::from_secs(20);
 
-pub async fn set<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn set(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     let command = fields.command("set_partition");
     let key = fields.needed_id("partition", PartitionKey::parse);
     let mut wish = wish_from(&mut fields);
@@ -46,7 +46,7 @@ pub async fn set<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields)
     };
     let mut warnings = Vec::new();
     if !settings.closed {
-        match preflight(&relay.forge, &settings).await {
+        match preflight(&*relay.forge, &settings).await {
             Preflighted::Known { project_id, problems } => {
                 wish.project_id = Some(project_id);
                 warnings = problems;
@@ -127,7 +127,7 @@ enum Preflighted {
     },
 }
 
-async fn preflight<F: Forge>(forge: &F, settings: &Settings) -> Preflighted {
+async fn preflight(forge: &dyn Forge, settings: &Settings) -> Preflighted {
     let template = settings.message_template.as_deref().unwrap_or_default().to_lowercase();
     if let Some(mark) = forge.features().skip_marks.iter().find(|mark| template.contains(**mark)) {
         return Preflighted::Refused { reason: format!("message_template contains {mark}, so no pipeline would check a batch") };
@@ -159,7 +159,7 @@ impl Preflighted {
     }
 }
 
-pub async fn pause<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn pause(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     let until = fields.text("until").and_then(|text| Moment::parse(&text).map_err(|why| fields.wrong(format!("until {why}"))).ok());
     let except = fields.text("except");
     if except.as_deref().is_some_and(|except| except != EXCEPT_REVOKES) {
@@ -168,16 +168,11 @@ pub async fn pause<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Field
     set_rounds(relay, fields, "pause", Rounds::Paused { until, spares_revokes: except.is_some() }).await
 }
 
-pub async fn resume<F: Forge, E: Outbound>(relay: &Relay<F, E>, fields: Fields) -> Result<Answer, StoreError> {
+pub async fn resume(relay: &Relay, fields: Fields) -> Result<Answer, StoreError> {
     set_rounds(relay, fields, "resume", Rounds::Resumed).await
 }
 
-async fn set_rounds<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    mut fields: Fields,
-    action: &'static str,
-    rounds: Rounds,
-) -> Result<Answer, StoreError> {
+async fn set_rounds(relay: &Relay, mut fields: Fields, action: &'static str, rounds: Rounds) -> Result<Answer, StoreError> {
     let command = fields.command(action);
     let key = fields.needed_id("partition", PartitionKey::parse);
     let problems = fields.end(Vec::new());
@@ -191,7 +186,7 @@ async fn set_rounds<F: Forge, E: Outbound>(
     Ok(if accepted.is_empty() { answer } else { answer.with("accepted_batches", json!(accepted)) })
 }
 
-pub async fn list<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn list(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     fields.skip_signature();
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {

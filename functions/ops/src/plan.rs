@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use adapters::contents::first_rendering;
 use adapters::forge::{Forge, ForgeError, ProjectRef};
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::contents::first_rendering;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::decide::claim_set::Candidate;
@@ -24,7 +24,7 @@ use crate::fields::Fields;
 /// Time for all calls to the forge together.
 const FORGE_LIMIT: Duration = Duration::from_secs(20);
 
-pub async fn show<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn show(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     fields.skip_signature();
     let key = fields.needed_id("partition", PartitionKey::parse);
     let problems = fields.end(Vec::new());
@@ -34,7 +34,7 @@ pub async fn show<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields
     };
     let chosen: Vec<&OperationId> = plan.seen.chosen.members.iter().map(|one| &one.operation).collect();
     let members = changes::changes(&relay.store, &chosen).await?;
-    let changes = match tokio::time::timeout(FORGE_LIMIT, changes(&relay.forge, &plan, &members)).await {
+    let changes = match tokio::time::timeout(FORGE_LIMIT, changes(&*relay.forge, &plan, &members)).await {
         Ok(Ok(changes)) => changes,
         Ok(Err(error)) => json!({ "unknown": error.to_string() }),
         Err(_) => json!({ "unknown": format!("the forge did not answer within {} s; ask again", FORGE_LIMIT.as_secs()) }),
@@ -86,7 +86,7 @@ fn outcome(plan: &Plan) -> &'static str {
 }
 
 /// Renders the members on the current target branch.
-async fn changes<F: Forge>(forge: &F, plan: &Plan, members: &Members) -> Result<Value, ForgeError> {
+async fn changes(forge: &dyn Forge, plan: &Plan, members: &Members) -> Result<Value, ForgeError> {
     if members.is_empty() {
         return Ok(Value::Null);
     }

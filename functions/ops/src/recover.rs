@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use adapters::contents::missing;
 use adapters::forge::{Carried, Containment, Forge, ForgeError};
-use adapters::outbound::Outbound;
-use adapters::relay::{Relay, project_of};
+use pipeline::contents::missing;
+use pipeline::outbound::Outbound;
+use pipeline::relay::{Relay, project_of};
 use serde_json::Value;
 use shared::StoreError;
 use shared::decide::landed::Judged;
@@ -51,7 +51,7 @@ impl Wish {
     }
 }
 
-pub async fn recover<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn recover(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     let command = fields.command("recover");
     let operation = fields.needed_id("operation_id", OperationId::parse);
     let wish = wish_from(&mut fields);
@@ -93,13 +93,13 @@ fn wish_from(fields: &mut Fields) -> Option<Wish> {
     wish
 }
 
-async fn snapshot<F: Forge, E: Outbound>(relay: &Relay<F, E>, operation: &OperationId) -> Result<Value, StoreError> {
+async fn snapshot(relay: &Relay, operation: &OperationId) -> Result<Value, StoreError> {
     Ok(ops_show::operation_row(&relay.store, operation).await?.unwrap_or_default())
 }
 
 /// Checks with Git whether the order is allowed; `Err` is the sentence that refuses it.
-async fn verdict<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
+async fn verdict(
+    relay: &Relay,
     operation: &OperationId,
     known: &failed::Carriers,
     wish: Wish,
@@ -131,8 +131,8 @@ async fn verdict<F: Forge, E: Outbound>(
 
 /// Asks Git about each batch that contained the request. Only the request's own files are compared, because the contents of the other
 /// members may have been purged.
-async fn find_on_target<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
+async fn find_on_target(
+    relay: &Relay,
     operation: &OperationId,
     known: &failed::Carriers,
 ) -> Result<Result<Containment, ForgeError>, StoreError> {
@@ -154,7 +154,7 @@ async fn find_on_target<F: Forge, E: Outbound>(
             Ok(Containment::Yes { commit } | Containment::OtherContent { commit, .. }) => commit,
             Err(error) => return Ok(Err(error)),
         };
-        match missing(&relay.forge, &project, &start_sha, &commit, &batch.layout.places(), &member, Judged::AsRendered).await {
+        match missing(&*relay.forge, &project, &start_sha, &commit, &batch.layout.places(), &member, Judged::AsRendered).await {
             Ok(missing) if missing.is_empty() => return Ok(Ok(Containment::Yes { commit })),
             Ok(_) => found = Containment::OtherContent { commit, paths: paths_of(&member[0].1) },
             Err(error) => return Ok(Err(error)),

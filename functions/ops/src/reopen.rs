@@ -1,8 +1,8 @@
 //! Brings back the requests of a batch that a person rejected by mistake: each waits again, under its own id.
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::read::rejected::{self, Rejected};
@@ -14,7 +14,7 @@ use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
 use crate::answer::Answer;
 use crate::fields::Fields;
 
-pub async fn reopen<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn reopen(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     let command = fields.command("reopen");
     let batch = fields.needed_batch();
     let problems = fields.end(Vec::new());
@@ -45,7 +45,7 @@ pub async fn reopen<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fiel
 }
 
 /// The result for the request, and whether it waits because of this order.
-async fn reopen_one<F: Forge, E: Outbound>(relay: &Relay<F, E>, one: &Rejected, command: &Command) -> (String, bool) {
+async fn reopen_one(relay: &Relay, one: &Rejected, command: &Command) -> (String, bool) {
     if one.status != OperationStatus::Rejected {
         return (format!("is already {}", one.status), false);
     }

@@ -3,10 +3,10 @@
 use std::time::Instant;
 
 use adapters::forge::{Forge, ProjectRef};
-use adapters::outbound::Outbound;
-use adapters::proposals::end_obsolete;
-use adapters::relay::Relay;
-use adapters::rules_file::{self, Found, Refreshed};
+use pipeline::outbound::Outbound;
+use pipeline::proposals::end_obsolete;
+use pipeline::relay::Relay;
+use pipeline::rules_file::{self, Found, Refreshed};
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::decide::forgotten::Forgotten;
@@ -27,7 +27,7 @@ use crate::fields::Fields;
 /// A sweep may confirm the rules while this action reads the file. The action then begins again.
 const ATTEMPTS: usize = 3;
 
-pub async fn set<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     let command = fields.command("set_rules");
     let key = fields.needed_id("partition", PartitionKey::parse);
     if !fields.has("on") {
@@ -55,12 +55,7 @@ pub async fn set<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields,
 }
 
 /// A refusal lists all obstacles, one sentence each.
-async fn attempt<F: Forge, E>(
-    relay: &Relay<F, E>,
-    key: &PartitionKey,
-    on: bool,
-    command: &Command,
-) -> Result<CommandOutcome<Vec<String>>, StoreError> {
+async fn attempt(relay: &Relay, key: &PartitionKey, on: bool, command: &Command) -> Result<CommandOutcome<Vec<String>>, StoreError> {
     let store = &relay.store;
     let Some(partition) = partition(store, key).await? else { return Ok(CommandOutcome::Refused(vec![unknown_partition(key)])) };
     let read_version = rule_sets(store).await?.iter().find(|set| set.partition == *key).map(|set| set.version);
@@ -88,7 +83,7 @@ async fn attempt<F: Forge, E>(
 }
 
 /// The rules on the target branch, or all obstacles to turning them on.
-async fn usable_file<F: Forge, E>(relay: &Relay<F, E>, partition: &Partition) -> Result<Result<Snapshot, Vec<String>>, StoreError> {
+async fn usable_file(relay: &Relay, partition: &Partition) -> Result<Result<Snapshot, Vec<String>>, StoreError> {
     let settings = &partition.settings;
     if settings.closed {
         return Ok(Err(vec![format!("the partition {} is closed; open it with set_partition first", partition.key)]));
@@ -98,7 +93,7 @@ async fn usable_file<F: Forge, E>(relay: &Relay<F, E>, partition: &Partition) ->
         obstacles.push(format!("the database has no fence, so an older version of Muster could ignore the rules: {ADD_FENCE}"));
     }
     let project = ProjectRef { path: settings.project.clone(), id: settings.project_id, target_branch: settings.target_branch.clone() };
-    match rules_file::read(&relay.forge, &project, None).await {
+    match rules_file::read(&*relay.forge, &project, None).await {
         Ok(Found::Valid(snapshot)) if obstacles.is_empty() => return Ok(Ok(snapshot)),
         Ok(Found::Valid(_) | Found::Same) => {}
         Ok(Found::Unusable(problems)) => obstacles.extend(problems),
@@ -107,7 +102,7 @@ async fn usable_file<F: Forge, E>(relay: &Relay<F, E>, partition: &Partition) ->
     Ok(Err(obstacles))
 }
 
-pub async fn list<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn list(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     fields.skip_signature();
     let key = fields.id("partition", PartitionKey::parse);
     let problems = fields.end(Vec::new());
@@ -132,9 +127,9 @@ fn shown(set: &RuleSet) -> Value {
 }
 
 /// Reads the rules of a partition that has just moved to another branch. Returns a warning if its grants stay stopped.
-pub async fn read_after_move<F: Forge, E>(relay: &Relay<F, E>, key: &PartitionKey) -> Result<Option<String>, StoreError> {
+pub async fn read_after_move(relay: &Relay, key: &PartitionKey) -> Result<Option<String>, StoreError> {
     let Some(stored) = rules_files(&relay.store).await?.into_iter().find(|file| file.partition == *key) else { return Ok(None) };
-    let why = match rules_file::refresh(&relay.store, &relay.forge, &stored).await? {
+    let why = match rules_file::refresh(&relay.store, &*relay.forge, &stored).await? {
         Refreshed::Confirmed | Refreshed::Replaced => return Ok(None),
         Refreshed::Unusable(problem) => problem,
         Refreshed::NotRead(error) => error.to_string(),

@@ -3,9 +3,9 @@
 use std::time::Instant;
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::proposals::end_obsolete;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::proposals::end_obsolete;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::ids::{PartitionKey, TargetKey};
@@ -21,7 +21,7 @@ use crate::fields::Fields;
 /// Largest value of `capacity` and `used`: far above any real count, and far below the limit of the column.
 const CAPACITY_MAX: u64 = 1_000_000_000;
 
-pub async fn set<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     let command = fields.command("set_target");
     let key = fields.needed_id("target_key", TargetKey::parse);
     let partition = fields.id("partition", PartitionKey::parse);
@@ -48,7 +48,7 @@ pub async fn set<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields,
     Ok(answer.with("ended_proposals", json!(end_obsolete(&relay.store, Obsolete::TargetClosed, &actor, stop_at).await?)))
 }
 
-pub async fn list<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn list(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     fields.skip_signature();
     let partition = fields.id("partition", PartitionKey::parse);
     let after = fields.id("after", TargetKey::parse);

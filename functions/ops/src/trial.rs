@@ -9,8 +9,8 @@ use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::ids::PartitionKey;
@@ -27,7 +27,7 @@ const CLEANING_TAKES: Duration = Duration::from_secs(7);
 const CLOSE: &str = "close";
 const MERGE: &str = "merge";
 
-pub async fn run<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
     let command = fields.command("trial");
     let key = fields.needed_id("partition", PartitionKey::parse);
     let part = fields.text("part").unwrap_or_else(|| CLOSE.to_owned());
@@ -44,7 +44,7 @@ pub async fn run<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields,
         let outcome = CommandOutcome::<Infallible>::WouldDo { change: Change { before: Value::Null, after } };
         return Ok(Answer::from_outcome(outcome, |never| match never {}));
     }
-    let mut trial = Trial::new(&relay.forge, &found);
+    let mut trial = Trial::new(&*relay.forge, &found);
     let steps = async { if part == CLOSE { trial.commit_and_close().await } else { trial.merge().await } };
     let ended = tokio::time::timeout(stop_at.saturating_duration_since(Instant::now() + CLEANING_TAKES), Box::pin(steps)).await;
     let checks = Box::pin(trial.end(ended.ok())).await;

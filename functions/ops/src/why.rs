@@ -6,8 +6,8 @@ mod request;
 use std::time::Duration;
 
 use adapters::forge::{Forge, MrFacts};
-use adapters::outbound::Outbound;
-use adapters::relay::{Relay, project_of};
+use pipeline::outbound::Outbound;
+use pipeline::relay::{Relay, project_of};
 use serde::Serialize;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -31,7 +31,7 @@ struct Wording {
 }
 
 impl Wording {
-    fn of(forge: &impl Forge) -> Self {
+    fn of(forge: &dyn Forge) -> Self {
         Self { words: forge.words(), has_auto_merge: forge.has_auto_merge() }
     }
 
@@ -89,14 +89,14 @@ fn cause_of(code: Option<&str>, message: Option<&str>) -> String {
 }
 
 /// The merge request of a batch; `None` if the forge does not answer in time.
-async fn facts<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId) -> Result<Option<MrFacts>, StoreError> {
+async fn facts(relay: &Relay, batch: BatchId) -> Result<Option<MrFacts>, StoreError> {
     let Some(batch) = read::batch::find(&relay.store, batch).await? else { return Ok(None) };
     let (project, branch) = (project_of(&batch), batch.branch());
     Ok(tokio::time::timeout(FORGE_LIMIT, relay.forge.observe(&project, &branch, batch.mr_iid)).await.ok().and_then(Result::ok).flatten())
 }
 
 /// What people must do before the merge, and who, as the forge answers it.
-async fn awaited<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId) -> Result<String, StoreError> {
+async fn awaited(relay: &Relay, batch: BatchId) -> Result<String, StoreError> {
     let Some(facts) = facts(relay, batch).await? else {
         return Ok("; Muster could not ask the forge who must act".to_owned());
     };
@@ -106,7 +106,7 @@ async fn awaited<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId) -> 
     Ok(format!("; it is merged when {what}{who}"))
 }
 
-pub async fn why<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn why(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
     fields.skip_signature();
     if fields.has("batch_id") == fields.has("operation_id") {
         fields.wrong("why needs either batch_id or operation_id");
@@ -119,7 +119,7 @@ pub async fn why<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields)
     }
     let (found, unknown) = match (batch, operation) {
         (Some(batch), _) => {
-            let mut found = batch::why(&relay.store, Wording::of(&relay.forge), batch).await?;
+            let mut found = batch::why(&relay.store, Wording::of(&*relay.forge), batch).await?;
             if let Some(found) = found.as_mut().filter(|found| found.code == batch::WAITS_FOR_PEOPLE) {
                 found.reason += &awaited(relay, batch).await?;
             }
@@ -132,7 +132,7 @@ pub async fn why<F: Forge, E: Outbound>(relay: &Relay<F, E>, mut fields: Fields)
             (found, format!("there is no batch {batch}"))
         }
         (None, Some(operation)) => {
-            let mut found = request::why(&relay.store, Wording::of(&relay.forge), &operation).await?;
+            let mut found = request::why(&relay.store, Wording::of(&*relay.forge), &operation).await?;
             if let Some(found) = &mut found {
                 found.changes = asked(&relay.store, &operation).await?;
             }

@@ -8,13 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::{Outbound, REMINDER};
-use adapters::relay::{Relay, Timed};
-use adapters::settlement::{PATIENCE, Progress, settle};
-use adapters::side_by_side::{FutureExt, side_by_side};
 use aws_lambda_events::sqs::{SqsBatchResponse, SqsEvent, SqsMessage};
+use pipeline::outbound::{Outbound, REMINDER};
+use pipeline::relay::Relay;
+use pipeline::settlement::{PATIENCE, Progress, settle};
+use pipeline::side_by_side::{FutureExt, side_by_side};
 use serde::Deserialize;
 use serde_json::Value;
+use shared::BoxFuture;
 use shared::StoreError;
 use shared::ids::{BRANCH_ROOT, BatchId, ClaimToken, parse_branch};
 use shared::read::batch;
@@ -55,19 +56,17 @@ impl Asked {
 const EVENTS_LIMIT: Duration = Duration::from_secs(2);
 
 /// Returns the records that must be delivered again.
-pub async fn handle<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    event: Value,
-    stop_at: Instant,
-) -> Result<SqsBatchResponse, lambda_runtime::Error> {
-    // Without an SQS event there is no record to report.
-    let event: SqsEvent =
-        serde_json::from_value(event).map_err(|why| format!("the event is not an SQS event ({why}); nothing was settled"))?;
-    let relay = &relay.until(stop_at);
-    Ok(relay.under_one_circuit(Box::pin(settle_all(relay, &event, stop_at))).await)
+pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<SqsBatchResponse, lambda_runtime::Error>> {
+    Box::pin(async move {
+        // Without an SQS event there is no record to report.
+        let event: SqsEvent =
+            serde_json::from_value(event).map_err(|why| format!("the event is not an SQS event ({why}); nothing was settled"))?;
+        let relay = &relay.until(stop_at);
+        Ok(relay.under_one_circuit(Box::pin(settle_all(relay, &event, stop_at))).await)
+    })
 }
 
-async fn settle_all<F: Forge, E: Outbound>(relay: &Timed<'_, F, E>, event: &SqsEvent, stop_at: Instant) -> SqsBatchResponse {
+async fn settle_all(relay: &Relay, event: &SqsEvent, stop_at: Instant) -> SqsBatchResponse {
     let mut wishes = Vec::with_capacity(event.records.len());
     for record in &event.records {
         let asked = asked(relay, record).await;
@@ -100,7 +99,7 @@ async fn settle_all<F: Forge, E: Outbound>(relay: &Timed<'_, F, E>, event: &SqsE
     response
 }
 
-async fn settle_one<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId, stop_at: Instant) -> bool {
+async fn settle_one(relay: &Relay, batch: BatchId, stop_at: Instant) -> bool {
     if Instant::now() >= stop_at {
         return false;
     }
@@ -116,11 +115,11 @@ async fn settle_one<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId, 
     }
 }
 
-async fn is_active<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: BatchId) -> Result<bool, StoreError> {
+async fn is_active(relay: &Relay, batch: BatchId) -> Result<bool, StoreError> {
     Ok(batch::find(&relay.store, batch).await?.is_some_and(|batch| batch.status.is_active()))
 }
 
-async fn asked<F: Forge, E: Outbound>(relay: &Relay<F, E>, record: &SqsMessage) -> Result<Asked, StoreError> {
+async fn asked(relay: &Relay, record: &SqsMessage) -> Result<Asked, StoreError> {
     let event = match serde_json::from_str::<StatusEvent>(record.body.as_deref().unwrap_or_default()) {
         Ok(event) if event.v == 1 => event,
         Ok(event) => {
@@ -165,7 +164,7 @@ async fn asked<F: Forge, E: Outbound>(relay: &Relay<F, E>, record: &SqsMessage) 
 
 /// A trailer stays in the history after its batch has ended or was purged, and copies of the project have it too. So only an active
 /// batch of this project counts, and other tokens raise no alarm.
-async fn asked_by_trailer<F: Forge, E: Outbound>(relay: &Relay<F, E>, token: ClaimToken, project_id: u64) -> Result<Asked, StoreError> {
+async fn asked_by_trailer(relay: &Relay, token: ClaimToken, project_id: u64) -> Result<Asked, StoreError> {
     let Some((batch, project)) = batch::find_with_project(&relay.store, token).await? else { return Ok(Asked::Nothing) };
     let is_of_project = project.is_none_or(|project| project == project_id);
     Ok(if is_of_project && is_active(relay, batch).await? { Asked::Batch(batch) } else { Asked::Nothing })

@@ -3,9 +3,9 @@
 use std::time::Instant;
 
 use adapters::forge::{Containment, Forge};
-use adapters::outbound::Outbound;
-use adapters::relay::{Relay, project_of};
-use adapters::settlement::{carried, reconcile};
+use pipeline::outbound::Outbound;
+use pipeline::relay::{Relay, project_of};
+use pipeline::settlement::{carried, reconcile};
 use shared::StoreError;
 use shared::ids::{BatchId, OperationId, Principal, RequestKey};
 use shared::read::expiry::{self, ExpiredAccess};
@@ -20,11 +20,7 @@ use super::pages::{Handled, Rows};
 use super::{SweepReport, noted};
 
 /// Rejects grants that expired while they waited: code `expired`.
-pub(super) async fn reject_expired_requests<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    report: &mut SweepReport,
-    stop_at: Instant,
-) -> Result<u32, StoreError> {
+pub(super) async fn reject_expired_requests(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
     while let Some(operation) = rows.next(expiry::expired_waiting(&relay.store, rows.page())).await? {
         let transaction = Withdraw { operation, actor: Principal::expiry(), ending: WaitingEnd::Expired };
@@ -35,11 +31,7 @@ pub(super) async fn reject_expired_requests<F: Forge, E: Outbound>(
 }
 
 /// Admits a request for every access that has expired: a grant that restores its earlier state, or else a revoke.
-pub(super) async fn revoke_expired_accesses<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    report: &mut SweepReport,
-    stop_at: Instant,
-) -> Result<u32, StoreError> {
+pub(super) async fn revoke_expired_accesses(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
     while let Some(access) = rows.next(expiry::expired_accesses(&relay.store, rows.page())).await? {
         // An access whose earlier state is restored stays in the list until that grant is merged.
@@ -51,11 +43,7 @@ pub(super) async fn revoke_expired_accesses<F: Forge, E: Outbound>(
 
 /// Returns whether the revoke must wait: the earlier state is on its way, or the database did not say whether there is one. If Muster
 /// refuses to restore it, the whole access must end.
-async fn restore_earlier<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    access: &ExpiredAccess,
-    report: &mut SweepReport,
-) -> Result<bool, StoreError> {
+async fn restore_earlier(relay: &Relay, access: &ExpiredAccess, report: &mut SweepReport) -> Result<bool, StoreError> {
     let Some(earlier) = noted(expiry::earlier_state(&relay.store, access).await.map(Some), report)? else { return Ok(true) };
     let Some(earlier) = earlier else { return Ok(false) };
     let key = RequestKey::parse(format!("restore-{}", access.idempotency_key()))?;
@@ -69,11 +57,7 @@ async fn restore_earlier<F: Forge, E: Outbound>(
 }
 
 /// Returns whether the revoke was admitted now.
-async fn revoke_expired<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    access: ExpiredAccess,
-    report: &mut SweepReport,
-) -> Result<bool, StoreError> {
+async fn revoke_expired(relay: &Relay, access: ExpiredAccess, report: &mut SweepReport) -> Result<bool, StoreError> {
     let key = RequestKey::parse(access.idempotency_key())?;
     let request = Request::expiry_revoke(access.subject.clone(), access.target.clone());
     let member = Member { principal: Principal::expiry(), key, operation: OperationId::new(), request, is_operator: true, caller: None };
@@ -92,11 +76,7 @@ async fn revoke_expired<F: Forge, E: Outbound>(
 }
 
 /// Closes FAILED requests that their requester has withdrawn, unless Git finds them on the target branch.
-pub(super) async fn close_withdrawn_failures<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    report: &mut SweepReport,
-    stop_at: Instant,
-) -> Result<u32, StoreError> {
+pub(super) async fn close_withdrawn_failures(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
     while let Some((operation, batch)) = rows.next(expiry::failed_withdrawn(&relay.store, rows.page())).await? {
         rows.note(close_withdrawn(relay, operation, batch, report).await?);
@@ -105,8 +85,8 @@ pub(super) async fn close_withdrawn_failures<F: Forge, E: Outbound>(
 }
 
 /// A request that is found merged is not counted as closed.
-async fn close_withdrawn<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
+async fn close_withdrawn(
+    relay: &Relay,
     operation: OperationId,
     batch: Option<BatchId>,
     report: &mut SweepReport,
@@ -144,7 +124,7 @@ async fn close_withdrawn<F: Forge, E: Outbound>(
 }
 
 /// Whether the request is still FAILED. This is possible if another batch than the reconciled one contains it.
-async fn failed_still<F: Forge, E: Outbound>(relay: &Relay<F, E>, operation: &OperationId) -> Result<bool, StoreError> {
+async fn failed_still(relay: &Relay, operation: &OperationId) -> Result<bool, StoreError> {
     let known = failed::carriers(&relay.store, operation).await?;
     Ok(known.is_some_and(|known| known.status == OperationStatus::Failed))
 }

@@ -12,12 +12,13 @@ mod seen;
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::{Relay, RelayReport, Timed};
-use adapters::settlement::{Progress, settle};
-use adapters::side_by_side::{FutureExt, side_by_side};
+use pipeline::outbound::Outbound;
+use pipeline::relay::{Relay, RelayReport};
+use pipeline::settlement::{Progress, settle};
+use pipeline::side_by_side::{FutureExt, side_by_side};
 use serde::Serialize;
 use serde_json::Value;
+use shared::BoxFuture;
 use shared::StoreError;
 use shared::read::batch::active_batches;
 use shared::transactions::purge::Purge;
@@ -62,31 +63,29 @@ pub struct Batches {
 }
 
 /// Runs every pass once. A pass that fails is reported and does not stop the others.
-pub async fn handle<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    _event: Value,
-    stop_at: Instant,
-) -> Result<SweepReport, lambda_runtime::Error> {
-    let relay = &relay.until(stop_at);
-    let mut report = SweepReport::default();
-    if let Err(error) = relay.under_one_circuit(Box::pin(passes(relay, &mut report, stop_at))).await {
-        report.problems.push(error.to_string());
-    }
-    // This also runs if the time is over, because operators then need to know what is late.
-    if let Err(error) = seen::tell(&relay.store).await {
-        report.problems.push(error.to_string());
-    }
-    seen::tell_of_token(&relay.forge, stop_at).await;
-    report.cut_short = Instant::now() >= stop_at;
-    let summary = serde_json::to_string(&report).unwrap_or_default();
-    tracing::info!(event = "sweep", report = summary);
-    Ok(report)
+pub fn handle(relay: &Relay, _event: Value, stop_at: Instant) -> BoxFuture<'_, Result<SweepReport, lambda_runtime::Error>> {
+    Box::pin(async move {
+        let relay = &relay.until(stop_at);
+        let mut report = SweepReport::default();
+        if let Err(error) = relay.under_one_circuit(Box::pin(passes(relay, &mut report, stop_at))).await {
+            report.problems.push(error.to_string());
+        }
+        // This also runs if the time is over, because operators then need to know what is late.
+        if let Err(error) = seen::tell(&relay.store).await {
+            report.problems.push(error.to_string());
+        }
+        seen::tell_of_token(&*relay.forge, stop_at).await;
+        report.cut_short = Instant::now() >= stop_at;
+        let summary = serde_json::to_string(&report).unwrap_or_default();
+        tracing::info!(event = "sweep", report = summary);
+        Ok(report)
+    })
 }
 
 /// Ends early only if the database is unavailable, because no other pass can work without it.
 ///
 /// The most urgent pass comes first, and events come last. Each pass has its part of the time, so that the next one can always run.
-async fn passes<F: Forge, E: Outbound>(relay: &Timed<'_, F, E>, report: &mut SweepReport, stop_at: Instant) -> Result<(), StoreError> {
+async fn passes(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<(), StoreError> {
     let begun = Instant::now();
     let until = |part: f64| begun + stop_at.saturating_duration_since(begun).mul_f64(part);
     // Expired accesses come first, so their revokes do not wait for the forge.
@@ -120,7 +119,7 @@ async fn passes<F: Forge, E: Outbound>(relay: &Timed<'_, F, E>, report: &mut Swe
 
 /// Settles the active batches, side by side. A batch fails because of a passed limit only if it has not ended. The sweep does not wait for
 /// a batch that cannot be settled yet, because other passes follow.
-async fn settle_active<F: Forge, E: Outbound>(relay: &Timed<'_, F, E>, report: &mut SweepReport, until: Instant) -> Result<(), StoreError> {
+async fn settle_active(relay: &Relay, report: &mut SweepReport, until: Instant) -> Result<(), StoreError> {
     // Begins at a random batch, so that the first ones do not use up the time of the others in each sweep.
     let mut batches = active_batches(&relay.store).await?;
     let begin = rand::random_range(0..batches.len().max(1));

@@ -2,8 +2,9 @@
 
 use adapters::config::RunnerConfig;
 use adapters::runner::runner;
-use adapters::{deadline, telemetry};
+use adapters::telemetry;
 use lambda_runtime::{Error, LambdaEvent, service_fn};
+use pipeline::deadline;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Error> {

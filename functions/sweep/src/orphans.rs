@@ -5,9 +5,9 @@
 use std::time::Instant;
 
 use adapters::forge::{Forge, MrState, ProjectRef};
-use adapters::outbound::Outbound;
-use adapters::relay::Timed;
-use adapters::side_by_side::{FutureExt, side_by_side};
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
+use pipeline::side_by_side::{FutureExt, side_by_side};
 use shared::StoreError;
 use shared::ids::{PartitionKey, branch_prefix, parse_branch};
 use shared::read::{batch, waiting};
@@ -15,11 +15,7 @@ use shared::read::{batch, waiting};
 use super::SweepReport;
 
 /// Withdraws each open merge request on a partition's prefix if its token belongs to no active batch. Works on the partitions side by side.
-pub(super) async fn withdraw_orphans<F: Forge, E: Outbound>(
-    relay: &Timed<'_, F, E>,
-    report: &mut SweepReport,
-    stop_at: Instant,
-) -> Result<u32, StoreError> {
+pub(super) async fn withdraw_orphans(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<u32, StoreError> {
     let partitions = waiting::open_partitions(&relay.store).await?;
     let looks = side_by_side(partitions, stop_at, |partition, until| {
         let working = async move {
@@ -42,7 +38,7 @@ struct Found {
     problems: Vec<String>,
 }
 
-async fn withdraw_orphans_of<F: Forge, E: Outbound>(relay: &Timed<'_, F, E>, partition: &PartitionKey) -> Result<Found, StoreError> {
+async fn withdraw_orphans_of(relay: &Relay, partition: &PartitionKey) -> Result<Found, StoreError> {
     let mut found = Found::default();
     let Some((path, id, target_branch)) = batch::project(&relay.store, partition).await? else { return Ok(found) };
     let project = ProjectRef { path, id, target_branch };

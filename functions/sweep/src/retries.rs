@@ -3,8 +3,8 @@
 use std::time::Instant;
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use shared::StoreError;
 use shared::ids::{OperationId, Principal};
 use shared::read::convictions::doubtful_grants;
@@ -15,11 +15,7 @@ use super::pages::{Handled, Rows};
 use super::{SweepReport, noted};
 
 /// Lets each FAILED revoke that is due wait again, and raises an alarm with the age of its access.
-pub(super) async fn retry_failed_revokes<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    report: &mut SweepReport,
-    stop_at: Instant,
-) -> Result<u32, StoreError> {
+pub(super) async fn retry_failed_revokes(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
     while let Some(revoke) = rows.next(failed_revokes(&relay.store, rows.page())).await? {
         tracing::error!(
@@ -35,11 +31,7 @@ pub(super) async fn retry_failed_revokes<F: Forge, E: Outbound>(
 }
 
 /// Lets a FAILED grant wait again if the pipeline may have caused the failure.
-pub(super) async fn retry_doubtful_grants<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    report: &mut SweepReport,
-    stop_at: Instant,
-) -> Result<u32, StoreError> {
+pub(super) async fn retry_doubtful_grants(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
     while let Some((operation, version)) = rows.next(doubtful_grants(&relay.store, rows.page())).await? {
         tracing::info!(event = "conviction_doubted", %operation);
@@ -48,12 +40,7 @@ pub(super) async fn retry_doubtful_grants<F: Forge, E: Outbound>(
     Ok(rows.counted())
 }
 
-async fn retry<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    operation: OperationId,
-    version: u64,
-    report: &mut SweepReport,
-) -> Result<Handled, StoreError> {
+async fn retry(relay: &Relay, operation: OperationId, version: u64, report: &mut SweepReport) -> Result<Handled, StoreError> {
     let transaction = Recover { operation, version, to: RecoverTo::Retried, actor: Principal::muster() };
     let outcome = noted(relay.store.run(&transaction).await.map(Some), report)?;
     Ok(if outcome == Some(RecoverOutcome::Recovered) { Handled::Counted } else { Handled::Left })

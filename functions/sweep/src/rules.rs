@@ -3,11 +3,11 @@
 use std::time::Instant;
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::proposals::end_obsolete;
-use adapters::relay::{Relay, Timed};
-use adapters::rules_file::{Refreshed, refresh};
-use adapters::side_by_side::{FutureExt, side_by_side};
+use pipeline::outbound::Outbound;
+use pipeline::proposals::end_obsolete;
+use pipeline::relay::Relay;
+use pipeline::rules_file::{Refreshed, refresh};
+use pipeline::side_by_side::{FutureExt, side_by_side};
 use shared::StoreError;
 use shared::ids::Principal;
 use shared::read::obsolete_proposals::Obsolete;
@@ -20,11 +20,7 @@ use super::{SweepReport, noted};
 const INTERVAL_AT_LOW_BUDGET_S: u64 = 10 * 60;
 
 /// Reads the rules files of all partitions with rules, side by side. Returns how many have changed.
-pub(super) async fn refresh_rules<F: Forge, E: Outbound>(
-    relay: &Timed<'_, F, E>,
-    report: &mut SweepReport,
-    until: Instant,
-) -> Result<u32, StoreError> {
+pub(super) async fn refresh_rules(relay: &Relay, report: &mut SweepReport, until: Instant) -> Result<u32, StoreError> {
     let mut files = rules_files(&relay.store).await?;
     if !files.is_empty() && relay.budget_forbids(Trigger::FollowUp).await?.is_some() {
         files.retain(|file| file.unconfirmed_s >= INTERVAL_AT_LOW_BUDGET_S);
@@ -51,11 +47,7 @@ pub(super) async fn refresh_rules<F: Forge, E: Outbound>(
 }
 
 /// Ends late proposals. It also ends those that `set_target` or `set_rules` has left, because that action was interrupted.
-pub(super) async fn end_proposals<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    report: &mut SweepReport,
-    stop_at: Instant,
-) -> Result<usize, StoreError> {
+pub(super) async fn end_proposals(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<usize, StoreError> {
     let mut count = 0;
     for obsolete in [Obsolete::Late, Obsolete::TargetClosed, Obsolete::RulesOff] {
         let ended = end_obsolete(&relay.store, obsolete, &Principal::muster(), stop_at).await;

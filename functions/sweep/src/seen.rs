@@ -63,7 +63,7 @@ async fn tell_of_rules(store: &Store) -> Result<(), StoreError> {
 }
 
 /// Logs one `token_seen`, if there is time and the token expires; 0 days after it has expired.
-pub(crate) async fn tell_of_token<F: Forge>(forge: &F, stop_at: Instant) {
+pub(crate) async fn tell_of_token(forge: &dyn Forge, stop_at: Instant) {
     let left = stop_at.saturating_duration_since(Instant::now()).min(FORGE_LIMIT);
     match tokio::time::timeout(left, forge.token_term()).await {
         Ok(Ok(term)) => {

@@ -13,6 +13,7 @@ use lambda_http::http::header::{ALLOW, CONTENT_TYPE, HeaderValue};
 use lambda_http::http::{Method, Response, StatusCode};
 use lambda_http::{Body, Request};
 use serde_json::json;
+use shared::BoxFuture;
 use time::OffsetDateTime;
 
 pub use adapters::forge::webhook::Secrets;
@@ -42,12 +43,14 @@ impl WebhookState {
 ///
 /// # Errors
 /// Never: every problem is an answer of type `application/problem+json`.
-pub async fn handle(state: &WebhookState, request: Request) -> Result<Response<Body>, lambda_http::Error> {
-    let answer = receive(state, &request).await.unwrap_or_else(|problem| {
-        tracing::warn!(event = "problem", problem = problem.kind.name, status = problem.kind.status, detail = problem.detail);
-        refusal(&problem)
-    });
-    Ok(answer)
+pub fn handle(state: &WebhookState, request: Request) -> BoxFuture<'_, Result<Response<Body>, lambda_http::Error>> {
+    Box::pin(async move {
+        let answer = receive(state, &request).await.unwrap_or_else(|problem| {
+            tracing::warn!(event = "problem", problem = problem.kind.name, status = problem.kind.status, detail = problem.detail);
+            refusal(&problem)
+        });
+        Ok(answer)
+    })
 }
 
 async fn receive(state: &WebhookState, request: &Request) -> Result<Response<Body>, Problem> {

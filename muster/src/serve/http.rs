@@ -18,8 +18,8 @@ use shared::request::{BATCH_BYTES_MAX, BODY_BYTES_MAX};
 use shared::rules::Identity;
 use webhook::WebhookState;
 
+use super::background::Background;
 use super::sign_in::{LOCAL_CALLER, SignIn, named};
-use super::works::Works;
 use super::{operate, pages};
 
 /// More than any route accepts: each handler has its own limit and error.
@@ -29,17 +29,17 @@ const TOO_LARGE: ProblemType = ProblemType { status: 413, name: "too-large", tit
 const INTERNAL_ERROR: ProblemType = ProblemType { status: 500, name: "internal-error", title: "An operator must repair Muster" };
 
 /// The parts of the server that answer calls.
-pub struct Doors {
+pub struct Handlers {
     pub admit: AdmitState,
     pub webhook: WebhookState,
     pub sign_in: SignIn,
-    pub works: Arc<Works>,
+    pub background: Arc<Background>,
 }
 
 type Answer = Response<Body>;
 
 /// All routes. Other paths go to `admit`, which has the routes of the API and explains what is wrong with an unknown path.
-pub fn router(doors: Arc<Doors>) -> Router {
+pub fn router(handlers: Arc<Handlers>) -> Router {
     Router::new()
         .route("/", get(page))
         .route("/sign-in", get(ask_without_token))
@@ -50,61 +50,61 @@ pub fn router(doors: Arc<Doors>) -> Router {
         .route("/webhooks/github", any(deliver))
         .route("/ops", post(order))
         .fallback(ask)
-        .layer(map_response_with_state(Arc::clone(&doors), counted))
+        .layer(map_response_with_state(Arc::clone(&handlers), counted))
         // These answers are not counted: regular probes would hide the share of errors among the calls of users.
         .route("/health", get(health))
         .route("/metrics", get(scrape))
-        .with_state(doors)
+        .with_state(handlers)
 }
 
 /// Serves until `stopped` ends; calls under way are answered first.
-pub async fn serve(listener: tokio::net::TcpListener, doors: Arc<Doors>, stopped: impl Future<Output = ()> + Send + 'static) {
-    let service = router(doors).into_make_service_with_connect_info::<SocketAddr>();
+pub async fn serve(listener: tokio::net::TcpListener, handlers: Arc<Handlers>, stopped: impl Future<Output = ()> + Send + 'static) {
+    let service = router(handlers).into_make_service_with_connect_info::<SocketAddr>();
     if let Err(error) = axum::serve(listener, service).with_graceful_shutdown(stopped).await {
         tracing::error!(event = "serve_ended", %error);
     }
 }
 
-async fn ask(State(doors): State<Arc<Doors>>, request: Request) -> Answer {
+async fn ask(State(handlers): State<Arc<Handlers>>, request: Request) -> Answer {
     let (parts, body) = request.into_parts();
-    match doors.sign_in.caller(&parts.headers).await {
-        Ok(caller) => to_admit(doors, parts, body, Some(caller)).await,
+    match handlers.sign_in.caller(&parts.headers).await {
+        Ok(caller) => to_admit(handlers, parts, body, Some(caller)).await,
         Err(problem) => refusal(&problem),
     }
 }
 
-async fn ask_without_token(State(doors): State<Arc<Doors>>, request: Request) -> Answer {
+async fn ask_without_token(State(handlers): State<Arc<Handlers>>, request: Request) -> Answer {
     let (parts, body) = request.into_parts();
-    to_admit(doors, parts, body, None).await
+    to_admit(handlers, parts, body, None).await
 }
 
-async fn to_admit(doors: Arc<Doors>, parts: Parts, body: Body, caller: Option<Identity>) -> Answer {
+async fn to_admit(handlers: Arc<Handlers>, parts: Parts, body: Body, caller: Option<Identity>) -> Answer {
     match as_lambda(parts, body, caller).await {
-        Ok(request) => carried_through(async move { admit::handle(&doors.admit, request).await }).await,
+        Ok(request) => carried_through(async move { admit::handle(&handlers.admit, request).await }).await,
         Err(problem) => refusal(&problem),
     }
 }
 
 /// The page for people. It contains no data, so it needs no sign-in.
-async fn page(State(doors): State<Arc<Doors>>) -> Answer {
-    from_lambda(admit::page::page(doors.admit.sign_in.as_ref(), true))
+async fn page(State(handlers): State<Arc<Handlers>>) -> Answer {
+    from_lambda(admit::page::page(handlers.admit.sign_in.as_ref(), true))
 }
 
-async fn deliver(State(doors): State<Arc<Doors>>, request: Request) -> Answer {
+async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> Answer {
     let (parts, body) = request.into_parts();
     match as_lambda(parts, body, None).await {
-        Ok(request) => carried_through(async move { webhook::handle(&doors.webhook, request).await }).await,
+        Ok(request) => carried_through(async move { webhook::handle(&handlers.webhook, request).await }).await,
         Err(problem) => refusal(&problem),
     }
 }
 
-async fn order(State(doors): State<Arc<Doors>>, request: Request) -> Answer {
+async fn order(State(handlers): State<Arc<Handlers>>, request: Request) -> Answer {
     let (parts, body) = request.into_parts();
     let ordered = async {
-        let caller = doors.sign_in.caller(&parts.headers).await?;
+        let caller = handlers.sign_in.caller(&parts.headers).await?;
         let bytes = read(parts.uri.path(), body).await?;
-        let (works, warnings) = (Arc::clone(&doors.works), admit::identity::warnings(&caller, &doors.admit.claim_names));
-        let ordered = tokio::spawn(async move { operate::order(&works, &caller, &warnings, &bytes).await }).await;
+        let (background, warnings) = (Arc::clone(&handlers.background), admit::identity::warnings(&caller, &handlers.admit.claim_names));
+        let ordered = tokio::spawn(async move { operate::order(&background, &caller, &warnings, &bytes).await }).await;
         ordered.unwrap_or_else(|_| Err(panicked()))
     };
     match ordered.await {
@@ -114,26 +114,26 @@ async fn order(State(doors): State<Arc<Doors>>, request: Request) -> Answer {
 }
 
 /// For load balancers and supervisors: whether the API can answer.
-async fn health(State(doors): State<Arc<Doors>>) -> Answer {
+async fn health(State(handlers): State<Arc<Handlers>>) -> Answer {
     let mut question = lambda_http::http::Request::new(lambda_http::Body::Empty).with_raw_http_path("/status");
     if let Ok(caller) = named(LOCAL_CALLER, false) {
         question.extensions_mut().insert(Arc::new(caller));
     }
-    let status = carried_through(async move { admit::handle(&doors.admit, question).await }).await.status();
+    let status = carried_through(async move { admit::handle(&handlers.admit, question).await }).await.status();
     let healthy = status.is_success();
     json(status, "application/json", format!(r#"{{"healthy":{healthy}}}"#))
 }
 
 /// For Prometheus. It reads no database, so it also answers during an outage.
-async fn scrape(State(doors): State<Arc<Doors>>, headers: HeaderMap) -> Answer {
-    match doors.sign_in.may_scrape(&headers).await {
-        Ok(()) => json(StatusCode::OK, PROMETHEUS_TEXT, doors.works.metrics.render()),
+async fn scrape(State(handlers): State<Arc<Handlers>>, headers: HeaderMap) -> Answer {
+    match handlers.sign_in.may_scrape(&headers).await {
+        Ok(()) => json(StatusCode::OK, PROMETHEUS_TEXT, handlers.background.metrics.render()),
         Err(problem) => refusal(&problem),
     }
 }
 
-async fn counted(State(doors): State<Arc<Doors>>, answer: Answer) -> Answer {
-    doors.works.metrics.count_answer(answer.status());
+async fn counted(State(handlers): State<Arc<Handlers>>, answer: Answer) -> Answer {
+    handlers.background.metrics.count_answer(answer.status());
     answer
 }
 

@@ -1,5 +1,6 @@
 //! `muster serve`: one process that does the work of the six functions, through the same handlers.
 
+mod background;
 #[cfg_attr(not(all(feature = "demo", unix)), path = "no_demo.rs")]
 mod demo;
 pub mod http;
@@ -9,7 +10,6 @@ mod outbound;
 mod pages;
 mod settings;
 pub mod sign_in;
-mod works;
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
@@ -19,13 +19,12 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use adapters::forge::{Forge, ForgeKind};
-use adapters::outbound::Cloud;
 use adapters::queue::Queue;
-use adapters::relay::Relay;
 use adapters::rounds::Rounds;
 use admit::AdmitState;
 use anyhow::{Context, Result, bail};
 use notify::Notifier;
+use pipeline::relay::Relay;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use webhook::WebhookState;
@@ -34,11 +33,11 @@ use self::metrics::Metrics;
 use crate::interrupt::Interrupts;
 use crate::logs;
 use crate::screen::tell;
-use http::Doors;
+use background::{Background, Rhythm};
+use http::Handlers;
 use outbound::Within;
 use settings::{Settings, Sources};
 use sign_in::SignIn;
-use works::{Rhythm, Works};
 
 /// Time for work under way after SIGTERM; Kubernetes and systemd kill later than that.
 const GRACE: Duration = Duration::from_secs(25);
@@ -153,7 +152,7 @@ struct Server {
     is_open: bool,
     takes_webhooks: bool,
     warnings: Vec<String>,
-    works: Arc<Works>,
+    background: Arc<Background>,
     stop: watch::Sender<bool>,
     tasks: Vec<tokio::task::JoinHandle<()>>,
 }
@@ -171,27 +170,27 @@ impl Server {
         let rounds = Arc::new(Rounds::within(follow_up.clone()));
         let admit = AdmitState::starting(Some(rounds), settings.admit).context("the database cannot be used")?;
         let warnings = if admit.has_company_sign_in { sign_in::without_rules(&admit.store).await } else { Vec::new() };
-        let Relay { forge, store: _, outbound } = adapters::runner::runner(&settings.runner).map_err(anyhow::Error::msg)?;
-        let queue: Option<Cloud> = settings.events_queue.then_some(outbound);
+        let forge = adapters::runner::forge(&settings.runner).map_err(anyhow::Error::msg)?;
+        let queue = settings.events_queue.then(|| adapters::runner::cloud(&settings.runner));
         let notifier = settings.notify.map(Notifier::new).transpose().map_err(anyhow::Error::msg)?;
         let outbound = Within { queue, notifier, queued: Mutex::default(), rounds: follow_up, hints: hint.clone() };
-        let relay = Relay { store: admit.store.clone(), forge, outbound };
+        let relay = Relay { store: admit.store.clone(), forge, outbound: Arc::new(outbound) };
         metrics.set_takes_webhooks(settings.takes_webhooks);
-        let works = Arc::new(Works { relay, metrics, has_sign_in: admit.has_company_sign_in });
+        let background = Arc::new(Background { relay, metrics, has_sign_in: admit.has_company_sign_in });
         let read = settings.hints_queue.as_ref().map(Queue::connect);
         let hints_queue = settings.hints_queue.map_or_else(|| Queue::within(hint), Queue::connect);
         let webhook = WebhookState { queue: hints_queue, ..WebhookState::new(settings.webhook).map_err(anyhow::Error::msg)? };
 
         let (stop, stopped) = watch::channel(false);
         let rhythm = Rhythm { round_every: settings.round_every, sweep_every: settings.sweep_every };
-        let mut tasks = works::start(&works, &rhythm, hints, follow_ups, &stopped);
-        tasks.extend(read.map(|queue| tokio::spawn(works::read(Arc::clone(&works), queue, stopped.clone()))));
-        let doors = Arc::new(Doors { admit, webhook, sign_in, works: Arc::clone(&works) });
+        let mut tasks = background::start(&background, &rhythm, hints, follow_ups, &stopped);
+        tasks.extend(read.map(|queue| tokio::spawn(background::read(Arc::clone(&background), queue, stopped.clone()))));
+        let handlers = Arc::new(Handlers { admit, webhook, sign_in, background: Arc::clone(&background) });
         let mut stopped = stopped;
-        tasks.push(tokio::spawn(http::serve(listener, doors, async move {
+        tasks.push(tokio::spawn(http::serve(listener, handlers, async move {
             let _ = stopped.wait_for(|ended| *ended).await;
         })));
-        Ok(Self { url, is_open, takes_webhooks: settings.takes_webhooks, warnings, works, stop, tasks })
+        Ok(Self { url, is_open, takes_webhooks: settings.takes_webhooks, warnings, background, stop, tasks })
     }
 
     /// Text for the person who has started it.
@@ -204,7 +203,7 @@ impl Server {
             text += &format!("\n  Warning: {warning}");
         }
         if !self.takes_webhooks {
-            let forge = self.works.relay.forge.words().name;
+            let forge = self.background.relay.forge.words().name;
             text += &format!("\n  WEBHOOK_TOKEN is not set: Muster accepts no webhooks, and each sweep asks {forge} about the batches.");
         }
         text
@@ -212,7 +211,7 @@ impl Server {
 
     async fn end(self) {
         self.stop.send_replace(true);
-        if !works::ended(self.tasks, GRACE).await {
+        if !background::ended(self.tasks, GRACE).await {
             tracing::warn!(event = "cut_off", "another server, or the next start, finishes the interrupted work");
         }
         adapters::telemetry::flush();

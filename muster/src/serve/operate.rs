@@ -6,7 +6,7 @@ use adapters::problem::{Problem, ProblemType};
 use serde_json::{Map, Value, json};
 use shared::rules::Identity;
 
-use super::works::{INVOCATION, Works};
+use super::background::{Background, INVOCATION};
 
 const NOT_AN_OPERATOR: ProblemType = ProblemType { status: 403, name: "not-an-operator", title: "Only operators may do this" };
 const INVALID_REQUEST: ProblemType = ProblemType { status: 400, name: "invalid-request", title: "The request is not valid" };
@@ -17,7 +17,7 @@ const RETRY_S: u32 = 5;
 ///
 /// # Errors
 /// The problem to answer. A refusal because of the state is no problem, but an answer with the outcome `refused`.
-pub async fn order(works: &Works, caller: &Identity, warnings: &[String], body: &[u8]) -> Result<Value, Problem> {
+pub async fn order(background: &Background, caller: &Identity, warnings: &[String], body: &[u8]) -> Result<Value, Problem> {
     if !caller.is_operator {
         let refusal = NOT_AN_OPERATOR.because(format!(
             "nothing was done, because {} is not an operator; ask an operator, or let the settings OPERATOR_CLAIM and OPERATOR_VALUE match your token",
@@ -34,23 +34,23 @@ pub async fn order(works: &Works, caller: &Identity, warnings: &[String], body: 
     if event.get("action") == Some(&json!("round")) {
         event.remove("action");
         event.remove("actor");
-        return round(works, caller, event).await;
+        return round(background, caller, event).await;
     }
     event.insert("actor".to_owned(), json!(caller.principal));
     let mut event = Value::Object(event);
     if works.has_sign_in {
         ops::note_sign_in(&mut event);
     }
-    let answer = ops::handle(&works.relay, event, Instant::now() + INVOCATION).await.map_err(unavailable)?;
+    let answer = ops::handle(&background.relay, event, Instant::now() + INVOCATION).await.map_err(unavailable)?;
     match answer["problems"].as_array() {
         Some(problems) => Err(invalid(problems.iter().filter_map(|one| one.as_str().map(str::to_owned)).collect())),
         None => Ok(answer),
     }
 }
 
-async fn round(works: &Works, caller: &Identity, mut event: Map<String, Value>) -> Result<Value, Problem> {
+async fn round(background: &Background, caller: &Identity, mut event: Map<String, Value>) -> Result<Value, Problem> {
     event.insert("requested_by".to_owned(), json!(caller.principal));
-    let answer = claim_round::handle(&works.relay, Value::Object(event), Instant::now() + INVOCATION).await.map_err(unavailable)?;
+    let answer = claim_round::handle(&background.relay, Value::Object(event), Instant::now() + INVOCATION).await.map_err(unavailable)?;
     if !answer.problems.is_empty() {
         return Err(invalid(answer.problems));
     }

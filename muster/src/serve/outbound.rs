@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use adapters::outbound::{Cloud, LOOKS_AFTER_S, Outbound, reminder, taken, with_notices};
+use async_trait::async_trait;
 use notify::Notifier;
 use shared::ids::PartitionKey;
 use tokio::sync::mpsc::Sender;
@@ -29,6 +30,7 @@ pub struct Within {
     pub hints: Sender<String>,
 }
 
+#[async_trait]
 impl Outbound for Within {
     async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String> {
         let results = match &self.queue {

@@ -177,7 +177,7 @@ async fn events_that_were_refused_together_are_due_together_again() {
         journey.world.admitted(grant(&format!("p{person}"), "db")).await;
     }
     journey.world.sql("UPDATE outbox SET attempts = 10 WHERE kind = 'publish'", ()).await;
-    journey.relay.outbound.refuse(true);
+    journey.published.refuse(true);
     assert_eq!(journey.relay.publish_events(stop_at()).await.expect("the database answers").postponed, 8);
     assert_eq!(journey.world.scalar::<u64>("SELECT COUNT(DISTINCT due_at) FROM outbox WHERE kind = 'publish'", ()).await, 1);
 }

@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use adapters::config::NotifyConfig;
-use adapters::settlement::Progress;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -15,6 +14,7 @@ use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{block, grant};
 use notify::Notifier;
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 
 use crate::running::Server;
@@ -81,7 +81,7 @@ async fn every_event_matches_its_schema_with_requester_and_reason() {
     let _ = journey.world.run(&block(blocked)).await;
     let _ = journey.relay.publish_events(stop_at()).await.expect("the database answers");
 
-    let published: Vec<Value> = journey.relay.outbound.bodies().into_iter().filter(|body| body["v"] == 1).collect();
+    let published: Vec<Value> = journey.published.bodies().into_iter().filter(|body| body["v"] == 1).collect();
     let page = document("reference/EVENTS.md");
     let example = page.split("```json\n").nth(1).and_then(|rest| rest.split("```").next()).expect("the page shows an event");
     let example: Value = serde_json::from_str(example).expect("JSON");

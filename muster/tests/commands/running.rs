@@ -4,7 +4,8 @@ use std::process::{Output, Stdio};
 use std::time::Duration;
 
 use local::gitlab::Webhook;
-use muster_tests::journey::{Journey, TOKEN};
+use muster_tests::forge::TOKEN;
+use muster_tests::journey::Journey;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};

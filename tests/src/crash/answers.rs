@@ -3,7 +3,7 @@
 use local::gitlab::{Fault, FaultEffect};
 use serde::{Deserialize, Serialize};
 
-use super::turnstile::FORGE;
+use super::stop_points::FORGE;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Answer {

@@ -4,9 +4,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use adapters::forge::gitlab::{GitLab, GitLabOptions};
-use adapters::relay::Relay;
 use local::gitlab::MrState;
+use pipeline::relay::Relay;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::StoreOptions;
@@ -16,12 +15,13 @@ use super::hints;
 use super::parent::{self, End};
 use super::plan::{Function, Halt, Plan};
 use super::spool::Spool;
+use super::stop_points::{RETRY_AFTER, StopPoints};
 use super::story::{Invocation, Story, step};
-use super::turnstile::{RETRY_AFTER, Turnstile};
 use super::verdict::{self, Verdict};
 use crate::commands::{REQUESTER, principal};
 use crate::deadline::DEADLINE;
-use crate::journey::{Journey, TOKEN};
+use crate::forge::TOKEN;
+use crate::journey::Journey;
 use crate::world::patient;
 
 /// Time between two steps of the recovery, on the database's clock: longer than a lease and than every back-off.
@@ -167,16 +167,14 @@ impl Recovery<'_> {
         at
     }
 
-    async fn runner(&self, ahead_s: i64) -> Relay<GitLab, Spool> {
+    async fn runner(&self, ahead_s: i64) -> Relay {
         let Journey { world, forge, .. } = self.journey;
         let clock = world.clock_in(ahead_s).await;
         let store = world.store_with(|options| *options = store_options(world.url(), &[clock]));
-        let options = GitLabOptions { base_url: forge.url(), token: TOKEN.into(), connect_timeout: DEADLINE, call_timeout: DEADLINE };
-        let forge = GitLab::new(options).expect("a well-formed address");
-        Relay { store, forge, outbound: Spool::new(self.spool, Arc::new(Turnstile::default())) }
+        Relay { store, forge: forge.client(), outbound: Arc::new(Spool::new(self.spool, Arc::new(StopPoints::default()))) }
     }
 
-    async fn invoke_again(&self, relay: &Relay<GitLab, Spool>) {
+    async fn invoke_again(&self, relay: &Relay) {
         let event: Value = self.invocation.event.clone();
         match self.invocation.function {
             Function::Admit => {
@@ -186,7 +184,7 @@ impl Recovery<'_> {
                 assert!(answer.status().is_success(), "{answer:?}");
             }
             Function::Webhook => {
-                let state = hints::webhook(self.spool, Arc::new(Turnstile::default())).await;
+                let state = hints::webhook(self.spool, Arc::new(StopPoints::default())).await;
                 let request = lambda_http::request::from_str(&event.to_string()).expect("an event of API Gateway");
                 let answer = webhook::handle(&state, request).await.expect("every delivery is answered");
                 assert!(answer.status().is_success(), "{answer:?}");

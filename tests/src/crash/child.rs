@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use adapters::forge::{AnyForge, ForgeKind, ForgeOptions};
-use adapters::relay::Relay;
+use adapters::forge::{ForgeKind, ForgeOptions};
 use lambda_http::request::from_str;
+use pipeline::relay::Relay;
 use shared::{Store, StoreOptions};
 
 use super::cell::{stop_at, store_options};
 use super::hints;
 use super::plan::{Function, Halt, Plan, VARIABLE};
 use super::spool::Spool;
-use super::turnstile::Turnstile;
+use super::stop_points::StopPoints;
 use crate::commands::{REQUESTER, principal};
 use crate::deadline::DEADLINE;
 
@@ -22,23 +22,18 @@ use crate::deadline::DEADLINE;
 pub async fn run() {
     let Some(plan) = local::environment::variable(VARIABLE) else { return };
     let plan: Plan = serde_json::from_str(&plan).expect("a plan is made by `Plan` itself");
-    let turnstile = Arc::new(Turnstile::new(&plan).expect("the log of boundaries can be made"));
+    let stop_points = Arc::new(StopPoints::new(&plan).expect("the log of boundaries can be made"));
     let mut options = match plan.halt {
         // A frozen process has the limits of production, because they end its transaction and free its locks.
         Some((_, Halt::Freeze)) => StoreOptions { session: plan.session.clone(), ..StoreOptions::new(&plan.database_url) },
         _ => store_options(&plan.database_url, &plan.session),
     };
-    options.probe = Some(turnstile.clone());
+    options.probe = Some(stop_points.clone());
     let store = Store::new(options).expect("a well-formed address");
     let kind = ForgeKind::parse(&plan.forge).expect("a known forge");
-    let options = ForgeOptions {
-        base_url: plan.forge_url.clone(),
-        token: plan.forge_token.clone(),
-        connect_timeout: DEADLINE,
-        call_timeout: DEADLINE,
-    };
-    let forge = AnyForge::new(kind, options).expect("a well-formed address").probed(turnstile.clone());
-    let relay = Relay { store, forge, outbound: Spool::new(&plan.spool, turnstile.clone()) };
+    let options = ForgeOptions { probe: Some(stop_points.clone()), ..crate::forge::options(&plan.forge_url, &plan.forge_token) };
+    let forge = kind.client(options).expect("a well-formed address");
+    let relay = Relay { store, forge, outbound: Arc::new(Spool::new(&plan.spool, stop_points.clone())) };
     let event = plan.event;
     let answer = match plan.function {
         Function::Admit => {
@@ -48,7 +43,7 @@ pub async fn run() {
             format!("{} {:?}", answer.status(), answer.body())
         }
         Function::Webhook => {
-            let state = hints::webhook(&plan.spool, turnstile).await;
+            let state = hints::webhook(&plan.spool, stop_points).await;
             let request = from_str(&event.to_string()).expect("an event of API Gateway");
             let answer = webhook::handle(&state, request).await.expect("every delivery is answered");
             format!("{} {:?}", answer.status(), answer.body())

@@ -15,7 +15,7 @@ use axum::routing::post;
 use serde_json::{Value, json};
 use webhook::{Secrets, WebhookState};
 
-use super::turnstile::Turnstile;
+use super::stop_points::StopPoints;
 
 pub const SECRET: &str = "a-shared-token";
 
@@ -33,12 +33,12 @@ fn keep(path: &Path, message: &Value) {
 ///
 /// # Panics
 /// If no port is free.
-pub async fn webhook(spool: &Path, turnstile: Arc<Turnstile>) -> WebhookState {
+pub async fn webhook(spool: &Path, stop_points: Arc<StopPoints>) -> WebhookState {
     let path = path(spool);
     let take = async move |body: Bytes| {
-        turnstile.pass("queue: send a hint: before");
+        stop_points.pass("queue: send a hint: before");
         keep(&path, &serde_json::from_slice(&body).expect("the client speaks JSON"));
-        turnstile.pass("queue: send a hint: after");
+        stop_points.pass("queue: send a hint: after");
         ([("content-type", "application/x-amz-json-1.0")], json!({ "MessageId": "one" }).to_string()).into_response()
     };
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::answers::Answer;
 use super::cell::{Cell, Outcome};
 use super::parent::End;
+use super::stop_points::FORGE;
 use super::story::Story;
-use super::turnstile::FORGE;
 use super::verdict::Verdict;
 
 /// Most tries of one cell. A process that gets no processor for seconds can meet a time limit, and then passes other boundaries.

@@ -13,8 +13,8 @@ pub mod parent;
 pub mod plan;
 pub mod report;
 pub mod spool;
+pub mod stop_points;
 pub mod story;
-pub mod turnstile;
 pub mod verdict;
 pub mod whole;
 

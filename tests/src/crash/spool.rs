@@ -6,19 +6,20 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use adapters::outbound::Outbound;
+use async_trait::async_trait;
 use serde_json::{Value, json};
 use shared::ids::PartitionKey;
 
-use super::turnstile::Turnstile;
+use super::stop_points::StopPoints;
 
 pub struct Spool {
     path: PathBuf,
-    turnstile: Arc<Turnstile>,
+    stop_points: Arc<StopPoints>,
 }
 
 impl Spool {
-    pub fn new(path: &Path, turnstile: Arc<Turnstile>) -> Self {
-        Self { path: path.to_owned(), turnstile }
+    pub fn new(path: &Path, stop_points: Arc<StopPoints>) -> Self {
+        Self { path: path.to_owned(), stop_points }
     }
 
     fn append(&self, lines: &str) -> Result<(), String> {
@@ -27,24 +28,25 @@ impl Spool {
     }
 }
 
+#[async_trait]
 impl Outbound for Spool {
     async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String> {
-        self.turnstile.pass("queue: publish: before");
+        self.stop_points.pass("queue: publish: before");
         let lines: String = events.iter().map(|(_, body)| format!("{body}\n")).collect();
         self.append(&lines)?;
-        self.turnstile.pass("queue: publish: after");
+        self.stop_points.pass("queue: publish: after");
         Ok(vec![Ok(()); events.len()])
     }
 
     async fn start_round(&self, partition: &PartitionKey) -> Result<(), String> {
-        self.turnstile.pass("queue: start a round: before");
+        self.stop_points.pass("queue: start a round: before");
         self.append(&format!("{}\n", json!({ "type": "start_round", "partition": partition })))?;
-        self.turnstile.pass("queue: start a round: after");
+        self.stop_points.pass("queue: start a round: after");
         Ok(())
     }
 
     async fn remind(&self, _: Option<u64>, _: &str) {
-        self.turnstile.pass("queue: remind");
+        self.stop_points.pass("queue: remind");
     }
 
     async fn queues(&self) -> Vec<(&'static str, Vec<String>)> {

@@ -98,7 +98,7 @@ impl Story {
                 journey.forge.push_as("dora", "main", &[(TEAM, Some(WRITTEN))], "Our team").await.expect("a push");
                 journey.world.admitted(joins("bob")).await;
                 let batch = journey.claimed().await;
-                journey.settle_until(batch, adapters::settlement::Progress::Succeeded).await;
+                journey.settle_until(batch, pipeline::settlement::Progress::Succeeded).await;
                 journey.world.admitted(revoke("bob", "db")).await;
                 journey.world.admitted(joins("alice")).await;
                 invoke(Function::ClaimRound, json!({ "detail-type": "Scheduled Event" }))
@@ -136,7 +136,7 @@ impl Story {
                 journey.world.admitted(request(&body)).await;
                 let batch = journey.claimed().await;
                 step(journey).await;
-                journey.settle_until(batch, adapters::settlement::Progress::Succeeded).await;
+                journey.settle_until(batch, pipeline::settlement::Progress::Succeeded).await;
                 leave_an_orphan(journey).await;
                 Invocation { ahead_s: THREE_DAYS_LATER_S, ..invoke(Function::Sweep, json!({})) }
             }
@@ -249,6 +249,6 @@ async fn leave_an_orphan(journey: &Journey) {
     let url = format!("{}/api/v4/projects/7/merge_requests", journey.forge.url());
     let body = json!({ "source_branch": branch, "target_branch": "main", "title": "left over" });
     let client = reqwest::Client::builder().tls_certs_only([]).build().expect("a client for plain HTTP");
-    let answer = client.post(url).header("PRIVATE-TOKEN", crate::journey::TOKEN).json(&body).send().await.expect("an answer");
+    let answer = client.post(url).header("PRIVATE-TOKEN", crate::forge::TOKEN).json(&body).send().await.expect("an answer");
     assert_eq!(answer.status(), 201);
 }

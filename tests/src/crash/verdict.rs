@@ -123,7 +123,7 @@ async fn look_at_the_events(journey: &Journey, spool: &Path, verdict: &mut Verdi
                   AND operation_id IS NOT NULL";
     for (operation,) in journey.world.rows::<(String,)>(merged, ()).await {
         let ids = published.get(&operation).map_or(0, BTreeSet::len);
-        let was_published_before = journey.relay.outbound.bodies().iter().any(|body| body["operation_id"] == operation.as_str());
+        let was_published_before = journey.published.bodies().iter().any(|body| body["operation_id"] == operation.as_str());
         match ids {
             0 if !was_published_before => verdict.lost.push(format!("no event says that {operation} is merged")),
             0 | 1 => {}

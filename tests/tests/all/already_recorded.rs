@@ -1,8 +1,8 @@
 //! An existing audit record stays unchanged, and the command that would write it again does the rest of its work.
 
 use muster_tests::World;
-use muster_tests::course::Command;
-use muster_tests::errand::Errand;
+use muster_tests::catalog::Command;
+use muster_tests::prepared::Prepared;
 
 /// One command for each transaction that writes an audit record; every operator's command does it as `Pause` does. An
 /// admission writes it with a new id.
@@ -15,20 +15,20 @@ async fn records(world: &World) -> Vec<(String, String)> {
 #[tokio::test]
 async fn a_rerun_command_writes_no_second_audit_record() {
     for command in SIGNED {
-        let errand = Errand::new(command).await;
-        let world = &errand.state.world;
+        let prepared = Prepared::new(command).await;
+        let world = &prepared.state.world;
         world.sql("CREATE TEMPORARY TABLE signed SELECT * FROM audit_record", ()).await;
-        errand.restore().await;
+        prepared.restore().await;
         let before = records(world).await.len();
         // The state before the command, with only the audit record of the command.
         world.sql("INSERT IGNORE INTO audit_record SELECT * FROM signed", ()).await;
         world.sql("UPDATE audit_record SET reason = 'the first'", ()).await;
         let signed = records(world).await;
         assert!(signed.len() > before, "{command:?} signs nothing");
-        errand.again().await;
+        prepared.again().await;
         assert_eq!(records(world).await, signed, "{command:?}");
         let done = world.shape().await;
         let others = |shape: &str| shape.lines().filter(|line| !line.starts_with("audit_record ")).map(str::to_owned).collect::<Vec<_>>();
-        assert_eq!(others(&done), others(&errand.done), "{command:?}");
+        assert_eq!(others(&done), others(&prepared.done), "{command:?}");
     }
 }

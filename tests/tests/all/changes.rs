@@ -5,11 +5,11 @@ mod states;
 
 use std::time::Duration;
 
-use adapters::settlement::Progress;
 use local::gitlab::PipelinePlan;
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{World, admit, request};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::ids::{BatchId, OperationId};
 use shared::request::Request;

@@ -1,8 +1,8 @@
 //! The real handlers process the sample events of rounds, sweeps and settlements as their names say.
 
-use adapters::settlement::Progress;
 use muster_tests::grant;
 use muster_tests::journey::{Journey, stop_at};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 
 fn sample(name: &str) -> Value {

@@ -131,7 +131,7 @@ async fn a_blocked_batch_and_a_failed_revoke_are_explained_everywhere() {
     let get = async |path: String| api.get(crate::http::OLGA, &path).await.body;
     let why =
         async |name: &str, id: Value| ops::handle(&journey.relay, json!({ "action": "why", name: id }), stop_at()).await.expect("why");
-    let event = |kind: &str| journey.relay.outbound.bodies().into_iter().find(|event| event["type"] == kind).expect("an event");
+    let event = |kind: &str| journey.published.bodies().into_iter().find(|event| event["type"] == kind).expect("an event");
     let found = problems(&journey).await;
     assert!(found.len() == 2 && found[1].contains("FAILED revokes: 1"), "{found:?}");
     for (code, answer) in [

@@ -6,11 +6,11 @@
 
 use std::collections::BTreeSet;
 
-use muster_tests::course::{Command, on_each};
+use muster_tests::catalog::{Command, on_each};
 use muster_tests::deadline::until;
 use muster_tests::each_command;
-use muster_tests::errand::{Errand, RUNNER};
 use muster_tests::points::{Points, assert_points, tell_verdict, totals};
+use muster_tests::prepared::{Prepared, RUNNER};
 use muster_tests::probes::{At, Count, Pause};
 use muster_tests::proxy::{Cut, Harm, Moment};
 use muster_tests::reviewed::is_accepting;
@@ -27,17 +27,17 @@ const LATECOMER: &str = "other";
 /// Commands that are never refused: the second run has the same effect, or at least records the result of its lease.
 const NEVER_REFUSED: [Command; 4] = [Command::Forget, Command::NoteForge, Command::RecordCommand, Command::RecordMergeRequest];
 
-async fn meets(errand: &Errand, moment: Moment, harm: Harm) {
-    let (world, command) = (&errand.state.world, errand.command);
-    let here = format!("{command:?} of {} statements meets {harm:?} at {moment:?}", errand.statements);
-    let before = errand.restore().await;
+async fn meets(prepared: &Prepared, moment: Moment, harm: Harm) {
+    let (world, command) = (&prepared.state.world, prepared.command);
+    let here = format!("{command:?} of {} statements meets {harm:?} at {moment:?}", prepared.statements);
+    let before = prepared.restore().await;
     let (store, proxy) = world.store_harmed(moment, harm, 1, |_| {}).await;
-    let outcome = command.run(store, &errand.state, RUNNER).await;
+    let outcome = command.run(store, &prepared.state, RUNNER).await;
     assert_eq!(proxy.left(), 0, "{here}: it met nothing");
     match (harm, outcome) {
         (Harm::Refused(1205), Err(StoreError::LockWait)) | (Harm::Refused(1180), Err(StoreError::Refused { .. })) => {
             assert_eq!(world.snapshot().await, before, "{here}: a failure left something");
-            errand.again().await;
+            prepared.again().await;
         }
         (Harm::Refused(1205 | 1180), other) => panic!("{here}: it came to {other:?}"),
         (_, Err(error)) => panic!("{here}: {error} ({error:?})"),
@@ -46,7 +46,7 @@ async fn meets(errand: &Errand, moment: Moment, harm: Harm) {
             until("a command that finds all of it free", async || {
                 let is_same = world.snapshot().await == before;
                 if is_same {
-                    errand.again().await;
+                    prepared.again().await;
                 }
                 (!is_same).then_some(())
             })
@@ -54,30 +54,30 @@ async fn meets(errand: &Errand, moment: Moment, harm: Harm) {
         }
         (_, Ok(())) => {}
     }
-    errand.assert_done_once(&here).await;
+    prepared.assert_done_once(&here).await;
 }
 
 /// While the transaction is stopped, no other session sees its writes.
-async fn pauses(errand: &Errand, at: At) {
-    let (world, command) = (&errand.state.world, errand.command);
-    let before = errand.restore().await;
+async fn pauses(prepared: &Prepared, at: At) {
+    let (world, command) = (&prepared.state.world, prepared.command);
+    let before = prepared.restore().await;
     let pause = Pause::new(command.transaction_name(), at);
-    let running = tokio::spawn(command.run(world.store_probed(pause.clone()), &errand.state, RUNNER));
+    let running = tokio::spawn(command.run(world.store_probed(pause.clone()), &prepared.state, RUNNER));
     pause.reached().await;
     assert_eq!(world.snapshot().await, before, "{command:?} standing at {at:?} shows what is not committed");
     world.assert_invariants().await;
     pause.release();
     running.await.expect("no panic").unwrap_or_else(|error| panic!("{command:?} after it stood at {at:?}: {error}"));
-    errand.assert_done_once(&format!("{command:?} after it stood at {at:?}")).await;
+    prepared.assert_done_once(&format!("{command:?} after it stood at {at:?}")).await;
 }
 
 /// The command is done, and another runner repeats it: it must be refused with every fault, and nothing may change.
 /// Returns the number of statements, and of faults.
-async fn refuses(errand: &Errand, one_of: usize) -> (u32, u32) {
-    let (world, command) = (&errand.state.world, errand.command);
+async fn refuses(prepared: &Prepared, one_of: usize) -> (u32, u32) {
+    let (world, command) = (&prepared.state.world, prepared.command);
     let before = world.snapshot().await;
     let count = Count::new();
-    command.run(world.store_probed(count.clone()), &errand.state, LATECOMER).await.unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    command.run(world.store_probed(count.clone()), &prepared.state, LATECOMER).await.unwrap_or_else(|error| panic!("{command:?}: {error}"));
     assert_eq!(count.commits(), 0, "{command:?} was done a second time");
     assert_eq!(world.snapshot().await, before, "{command:?}: a refusal left something");
     let mut faults = 0;
@@ -86,7 +86,7 @@ async fn refuses(errand: &Errand, one_of: usize) -> (u32, u32) {
             faults += 1;
             let here = format!("{command:?} that is refused meets {harm:?} at statement {n}");
             let (store, proxy) = world.store_harmed(Moment::Statement(n), harm, 1, |_| {}).await;
-            match (harm, command.run(store, &errand.state, LATECOMER).await) {
+            match (harm, command.run(store, &prepared.state, LATECOMER).await) {
                 (Harm::Refused(1205), Err(StoreError::LockWait)) => {}
                 (Harm::Refused(1205), other) => panic!("{here}: it came to {other:?}"),
                 (_, outcome) => outcome.unwrap_or_else(|error| panic!("{here}: {error} ({error:?})")),
@@ -111,35 +111,35 @@ async fn sweep(command: Command) {
 
 /// Every point of a command, with one of this many faults at each; returns the number of faults.
 async fn sweep_one_of(command: Command, one_of: usize) -> u32 {
-    let errand = Errand::new(command).await;
-    let (refusal, mut faults) = if NEVER_REFUSED.contains(&command) { (0, 0) } else { refuses(&errand, one_of).await };
-    let counted = Points { statements: errand.statements, refusal };
+    let prepared = Prepared::new(command).await;
+    let (refusal, mut faults) = if NEVER_REFUSED.contains(&command) { (0, 0) } else { refuses(&prepared, one_of).await };
+    let counted = Points { statements: prepared.statements, refusal };
     assert_points(command, counted);
     if is_accepting() {
         return 0;
     }
-    errand.again().await;
-    errand.assert_done_once(&format!("{command:?} given twice, because its answer was not heard")).await;
+    prepared.again().await;
+    prepared.assert_done_once(&format!("{command:?} given twice, because its answer was not heard")).await;
     // A reset is another network error than an end of the connection; it occurs in the middle.
-    meets(&errand, Moment::Statement(errand.statements.div_ceil(2)), Harm::Reset).await;
+    meets(&prepared, Moment::Statement(prepared.statements.div_ceil(2)), Harm::Reset).await;
     faults += 1;
-    for n in 1..=errand.statements {
+    for n in 1..=prepared.statements {
         for (_, harm) in AT_A_STATEMENT.into_iter().enumerate().filter(|(harm, _)| is_its_turn(command, n, *harm, one_of)) {
-            meets(&errand, Moment::Statement(n), harm).await;
+            meets(&prepared, Moment::Statement(n), harm).await;
             faults += 1;
         }
         if is_its_turn(command, n, AT_A_STATEMENT.len(), one_of) {
-            pauses(&errand, At::Statement(n)).await;
+            pauses(&prepared, At::Statement(n)).await;
             faults += 1;
         }
     }
     for harm in AT_COMMIT {
-        meets(&errand, Moment::Commit, harm).await;
+        meets(&prepared, Moment::Commit, harm).await;
         faults += 1;
     }
-    pauses(&errand, At::BeforeCommit).await;
+    pauses(&prepared, At::BeforeCommit).await;
     faults += 1;
-    println!("counted: fault sweep: {command:?}: {} statements, {faults} faults survived", errand.statements);
+    println!("counted: fault sweep: {command:?}: {} statements, {faults} faults survived", prepared.statements);
     faults
 }
 
@@ -224,12 +224,12 @@ fn no_command_is_left_out() {
 async fn commands_work_on_a_server_that_counts_matched_rows() {
     // ProxySQL sets this flag by itself. Each guarded write raises `version`, so it changes every row that it matches.
     for &command in Command::ALL {
-        let errand = Errand::new(command).await;
-        errand.restore().await;
-        let (store, proxy) = errand.state.world.store_harmed(Moment::Handshake, Harm::FoundRows, 1, |_| {}).await;
+        let prepared = Prepared::new(command).await;
+        prepared.restore().await;
+        let (store, proxy) = prepared.state.world.store_harmed(Moment::Handshake, Harm::FoundRows, 1, |_| {}).await;
         for turn in ["done", "given twice"] {
-            command.run(store.clone(), &errand.state, RUNNER).await.unwrap_or_else(|error| panic!("{command:?} {turn}: {error}"));
-            errand.assert_done_once(&format!("{command:?} {turn} where matched rows are counted")).await;
+            command.run(store.clone(), &prepared.state, RUNNER).await.unwrap_or_else(|error| panic!("{command:?} {turn}: {error}"));
+            prepared.assert_done_once(&format!("{command:?} {turn} where matched rows are counted")).await;
         }
         assert_eq!(proxy.left(), 0, "{command:?}: the flag was not set");
     }
@@ -239,19 +239,19 @@ async fn commands_work_on_a_server_that_counts_matched_rows() {
 #[tokio::test]
 async fn a_failed_prepare_names_the_statement_and_writes_nothing() {
     for command in [Command::SetPartition, Command::SetTarget] {
-        let errand = Errand::new(command).await;
+        let prepared = Prepared::new(command).await;
         let mut named = BTreeSet::new();
-        for n in 1..=errand.statements {
-            let before = errand.restore().await;
-            let (store, proxy) = errand.state.world.store_harmed(Moment::Prepare(n), Harm::Refused(1461), 1, |_| {}).await;
-            let error = command.run(store.clone(), &errand.state, RUNNER).await.expect_err("a statement cannot be prepared");
+        for n in 1..=prepared.statements {
+            let before = prepared.restore().await;
+            let (store, proxy) = prepared.state.world.store_harmed(Moment::Prepare(n), Harm::Refused(1461), 1, |_| {}).await;
+            let error = command.run(store.clone(), &prepared.state, RUNNER).await.expect_err("a statement cannot be prepared");
             assert!(!error.is_fault() && proxy.left() == 0, "{command:?} at statement {n}: {error:?}");
             let StoreError::Refused { statement, .. } = error else { panic!("{command:?} at statement {n}: {error:?}") };
             named.insert(statement);
-            assert_eq!(errand.state.world.snapshot().await, before, "{command:?} at statement {n}");
-            command.run(store, &errand.state, RUNNER).await.expect("there is room again");
-            errand.assert_done_once(&format!("{command:?} after there was no room for its statement {n}")).await;
+            assert_eq!(prepared.state.world.snapshot().await, before, "{command:?} at statement {n}");
+            command.run(store, &prepared.state, RUNNER).await.expect("there is room again");
+            prepared.assert_done_once(&format!("{command:?} after there was no room for its statement {n}")).await;
         }
-        assert_eq!(named.len(), errand.statements as usize, "each statement was the one: {named:?}");
+        assert_eq!(named.len(), prepared.statements as usize, "each statement was the one: {named:?}");
     }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use muster_tests::course::Command;
+use muster_tests::catalog::Command;
 use muster_tests::probes::{Footprint, Lock};
 use muster_tests::reviewed::assert_reviewed;
 use muster_tests::*;

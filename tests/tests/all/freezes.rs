@@ -1,10 +1,10 @@
 //! During a freeze window only revokes are claimed, and everybody can see when it ends.
 
 use adapters::forge::gitlab::GitLab;
-use adapters::relay::Relay;
 use muster_tests::journey::{Journey, Published, stop_at};
 use muster_tests::logged::Lines;
 use muster_tests::{World, admit, claim, grant, revoke, succeed};
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::moment::Moment;
 use shared::read::freeze::prospect;
@@ -19,12 +19,12 @@ const END: &str = "2036-03-31T06:00:00.000000Z";
 const END_LOCAL: &str = "Mon 2036-03-31 08:00 Europe/Berlin";
 
 /// A runner whose clock stands this many seconds after the moment.
-fn at(journey: &Journey, moment: &str, seconds: i64) -> Relay<GitLab, Published> {
+fn at(journey: &Journey, moment: &str, seconds: i64) -> Relay {
     let now = Moment::parse(moment).expect("a moment").unix_s() + seconds;
     journey.runner(|options| options.session.push(format!("timestamp = {now}")))
 }
 
-async fn order(relay: &Relay<GitLab, Published>, event: Value) -> Value {
+async fn order(relay: &Relay, event: Value) -> Value {
     ops::handle(relay, event, stop_at()).await.expect("the database answers")
 }
 

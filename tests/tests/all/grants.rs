@@ -8,13 +8,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use adapters::forge::gitlab::GitLab;
-use adapters::relay::Relay;
-use adapters::settlement::{PATIENCE, Progress, settle};
 use local::gitlab::PipelinePlan;
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, Published, stop_at};
 use muster_tests::reviewed::assert_reviewed;
 use muster_tests::{World, admit, block, grant, request, revoke, withdraw};
+use pipeline::relay::Relay;
+use pipeline::settlement::{PATIENCE, Progress, settle};
 use serde_json::{Value, json};
 use shared::ids::BatchId;
 use shared::transactions::admit::AdmitOutcome;
@@ -64,7 +64,7 @@ impl Divided {
         self.journey.world.store_with(|options| options.url = url)
     }
 
-    async fn runner(&self, user: &str) -> Relay<GitLab, Published> {
+    async fn runner(&self, user: &str) -> Relay {
         let url = self.url(user).await;
         self.journey.runner(|options: &mut StoreOptions| options.url = url)
     }

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 
 use local::mutants::{self, Mutant};
 use muster_tests::World;
-use muster_tests::course::Command;
+use muster_tests::catalog::Command;
 use muster_tests::existing::Existing;
 use muster_tests::points::{RUNS, Totals, totals};
 use muster_tests::reviewed::{assert_reviewed, reviewed};

@@ -3,13 +3,13 @@
 mod gitea;
 
 use adapters::outbound::{Cloud, Outbound, reminder};
-use adapters::settlement::Progress;
 use local::gitlab::PipelinePlan;
 use muster_tests::deadline::until;
 use muster_tests::grant;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::logged::Lines;
 use muster_tests::sqs::Sqs;
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 
 /// Delivers hints to `settle` in one event of the queue; all must be acknowledged.
@@ -81,7 +81,7 @@ async fn reminders_are_sent_with_delays_from_10_to_600_seconds() {
 #[tokio::test]
 async fn a_reminder_for_a_running_batch_sends_no_further_reminder() {
     let (journey, branch) = armed().await;
-    let reminders = || journey.relay.outbound.types().iter().filter(|name| name.as_str() == "reminder").count();
+    let reminders = || journey.published.types().iter().filter(|name| name.as_str() == "reminder").count();
     assert_eq!(reminders(), 1, "only the opening of the merge request sends reminders");
     let body: Value = serde_json::from_str(&reminder(Some(7), &branch)).expect("a reminder is JSON");
     deliver(&journey, &[body]).await;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use adapters::settlement::Progress;
 use local::gitlab::PipelinePlan;
 use muster_tests::journey::Journey;
 use muster_tests::{World, begin_fail, fail, record_merge_request, succeed};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::read::requests::request;
 use shared::read::waits::waits_for;

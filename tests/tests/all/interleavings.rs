@@ -4,7 +4,7 @@
 //! Both must have an outcome, and the invariants must hold. The interleavings are computed, so none can be forgotten.
 //! `make sweeps` runs all of them, and `make test` one of eight, at least one for each pair.
 
-use muster_tests::course::{Command, State, on_each};
+use muster_tests::catalog::{Command, State, on_each};
 use muster_tests::each_command;
 use muster_tests::looks::Saved;
 use muster_tests::points::{points, tell_verdict, totals};

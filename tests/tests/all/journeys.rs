@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use adapters::settlement::Progress;
 use local::gitlab::{Fault, FaultEffect, PipelinePlan};
 use muster_tests::deadline::until;
 use muster_tests::journey::Journey;
 use muster_tests::{World, grant, grant_of_file, revoke};
+use pipeline::settlement::Progress;
 use serde_json::json;
 
 #[tokio::test]
@@ -36,7 +36,7 @@ async fn one_merge_request_lands_all_waiting_requests() {
     assert!(log.contains(&format!("Muster-Batch: {token}")), "{log}");
     assert_eq!(journey.settle(batch).await, Progress::Ended);
     journey.sweep().await;
-    let merged = journey.relay.outbound.types().iter().filter(|kind| *kind == "request.merged").count();
+    let merged = journey.published.types().iter().filter(|kind| *kind == "request.merged").count();
     assert_eq!(merged, 3);
     journey.world.assert_invariants().await;
 }
@@ -109,7 +109,7 @@ async fn a_bisection_convicts_only_the_bad_request() {
     for (is_bad, request) in &requests {
         assert_eq!(journey.status_of(request).await, if *is_bad { "FAILED" } else { "MERGED" });
     }
-    let asked = journey.relay.outbound.types().iter().filter(|kind| *kind == "start_round").count();
+    let asked = journey.published.types().iter().filter(|kind| *kind == "start_round").count();
     assert!(asked >= 4, "a bisection does not wait for the schedule: {asked} follow-up rounds");
 }
 
@@ -242,7 +242,7 @@ async fn the_sweep_closes_a_merge_request_without_a_batch() {
     let client = reqwest::Client::new();
     let url = format!("{}/api/v4/projects/7/merge_requests", journey.forge.url());
     let body = json!({ "source_branch": branch, "target_branch": "main", "title": "left over" });
-    let answer = client.post(url).header("PRIVATE-TOKEN", "journey-token").json(&body).send().await.expect("an answer");
+    let answer = client.post(url).header("PRIVATE-TOKEN", muster_tests::forge::TOKEN).json(&body).send().await.expect("an answer");
     assert_eq!(answer.status(), 201);
     let report = journey.sweep().await;
     assert_eq!(report["orphans_withdrawn"], 1, "{report}");
@@ -277,7 +277,7 @@ async fn a_commit_with_other_content_blocks_the_batch_and_partition() {
     let file = "access/db/alice.json";
     let commit = journey.forge.push_as("mallory", "main", &[(file, Some("{\"role\":\"root\"}"))], &message).await.expect("a push");
     let url = format!("{}/api/v4/projects/7/merge_requests/1", journey.forge.url());
-    let answer = reqwest::Client::new().get(url).header("PRIVATE-TOKEN", "journey-token").send().await.expect("an answer");
+    let answer = reqwest::Client::new().get(url).header("PRIVATE-TOKEN", muster_tests::forge::TOKEN).send().await.expect("an answer");
     let mut merged: serde_json::Value = answer.json().await.expect("a merge request");
     (merged["state"], merged["merge_commit_sha"]) = (json!("merged"), json!(commit));
     journey.forge.inject(Fault::new("GET", "/merge_requests/1", FaultEffect::json(200, &merged.to_string())).times(1_000_000));

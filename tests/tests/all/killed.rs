@@ -2,12 +2,12 @@
 //!
 //! The process is a real one, and SIGKILL gives it no time for cleaning up.
 
+use muster_tests::catalog::{Command, on_each};
 use muster_tests::claim;
-use muster_tests::course::{Command, on_each};
 use muster_tests::deadline::until;
 use muster_tests::each_command;
-use muster_tests::errand::Errand;
 use muster_tests::points::{tell_verdict, totals};
+use muster_tests::prepared::Prepared;
 use muster_tests::probes::At;
 use muster_tests::process::{Part, Playing};
 use shared::transactions::claim::ClaimOutcome;
@@ -27,30 +27,30 @@ fn child() -> String {
     format!("{module}::the_process_that_dies")
 }
 
-fn part(errand: &Errand, at: At, wait_timeout_s: u32) -> Part {
-    let url = errand.state.world.url().to_owned();
-    Part { url, command: errand.command, cast: errand.state.cast.clone(), at, wait_timeout_s }
+fn part(prepared: &Prepared, at: At, wait_timeout_s: u32) -> Part {
+    let url = prepared.state.world.url().to_owned();
+    Part { url, command: prepared.command, cast: prepared.state.cast.clone(), at, wait_timeout_s }
 }
 
 /// Kills a process at this point. The database must then be as before, or as after a run without a fault.
-async fn dies(errand: &Errand, at: At) {
-    let (world, command) = (&errand.state.world, errand.command);
+async fn dies(prepared: &Prepared, at: At) {
+    let (world, command) = (&prepared.state.world, prepared.command);
     let here = format!("{command:?} killed at {at:?}");
-    let before = errand.restore().await;
+    let before = prepared.restore().await;
     let connections = world.connections().await;
-    let mut child = Playing::start(&child(), &part(errand, at, NEVER_S)).await;
+    let mut child = Playing::start(&child(), &part(prepared, at, NEVER_S)).await;
     child.stands().await;
     child.kill().await;
     world.until_only(&connections).await;
     if at == At::AfterCommit {
-        errand.assert_done_once(&here).await;
+        prepared.assert_done_once(&here).await;
     } else {
         assert_eq!(world.snapshot().await, before, "{here}: something is left of it");
         world.assert_invariants().await;
     }
     // The caller got no answer, and repeats the command.
-    errand.again().await;
-    errand.assert_done_once(&format!("{here} and given again")).await;
+    prepared.again().await;
+    prepared.assert_done_once(&format!("{here} and given again")).await;
 }
 
 /// `make test` kills at one of this many statements.
@@ -62,14 +62,14 @@ async fn sweep(command: Command) {
 
 /// Returns the number of kills.
 async fn sweep_one_of(command: Command, one_of: usize) -> u32 {
-    let errand = Errand::new(command).await;
+    let prepared = Prepared::new(command).await;
     let mut deaths = 0;
-    for n in (1..=errand.statements).filter(|n| (*n as usize).is_multiple_of(one_of)) {
-        dies(&errand, At::Statement(n)).await;
+    for n in (1..=prepared.statements).filter(|n| (*n as usize).is_multiple_of(one_of)) {
+        dies(&prepared, At::Statement(n)).await;
         deaths += 1;
     }
-    dies(&errand, At::BeforeCommit).await;
-    dies(&errand, At::AfterCommit).await;
+    dies(&prepared, At::BeforeCommit).await;
+    dies(&prepared, At::AfterCommit).await;
     deaths + 2
 }
 
@@ -144,10 +144,10 @@ each_command!(
 
 #[tokio::test]
 async fn a_frozen_claim_loses_its_locks_and_does_not_claim_later() {
-    let errand = Errand::new(Command::Claim).await;
-    errand.restore().await;
-    let world = &errand.state.world;
-    let mut child = Playing::start(&child(), &part(&errand, At::BeforeCommit, 1)).await;
+    let prepared = Prepared::new(Command::Claim).await;
+    prepared.restore().await;
+    let world = &prepared.state.world;
+    let mut child = Playing::start(&child(), &part(&prepared, At::BeforeCommit, 1)).await;
     child.stands().await;
     child.signal("STOP").await;
     // The frozen process holds the gate and the slot until the server ends its silent session.

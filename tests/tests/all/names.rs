@@ -1,10 +1,10 @@
 //! Persons and targets under the names that directories hold, in any spelling.
 
-use adapters::settlement::Progress;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::probes::{At, Pause};
 use muster_tests::*;
 use mysql_async::prelude::Queryable;
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::state::AccessStatus;
 use shared::transactions::admit::AdmitOutcome;

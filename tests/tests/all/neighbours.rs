@@ -6,9 +6,9 @@ mod memory;
 mod redaction;
 mod turns;
 
-use adapters::settlement::Progress;
 use muster_tests::journey::Journey;
 use muster_tests::{admit, grant, request, revoke};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use shared::request::Request;

@@ -1,8 +1,8 @@
 //! The target branch has another entry at the path of a request's file: that request is refused, and the other requests land.
 
-use adapters::settlement::Progress;
 use muster_tests::journey::Journey;
 use muster_tests::{grant, grant_of_file, request, revoke};
+use pipeline::settlement::Progress;
 use serde_json::json;
 
 /// Puts entries of any mode on main, as a person's push could.

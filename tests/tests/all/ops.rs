@@ -29,11 +29,7 @@ async fn order(journey: &Journey, action: &str, fields: Value) -> Value {
     order_by(&journey.relay, action, fields).await
 }
 
-async fn order_by<F: adapters::forge::Forge, E: adapters::outbound::Outbound>(
-    relay: &adapters::relay::Relay<F, E>,
-    action: &str,
-    fields: Value,
-) -> Value {
+async fn order_by(relay: &pipeline::relay::Relay, action: &str, fields: Value) -> Value {
     let mut event = json!({ "action": action, "actor": OPERATOR, "reason": "because of a test" });
     event.as_object_mut().expect("an object").extend(fields.as_object().expect("fields").clone());
     ops::handle(relay, event, stop_at()).await.expect("the database answers")

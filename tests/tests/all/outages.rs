@@ -2,12 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use adapters::relay::Relay;
-use adapters::settlement::Progress;
 use local::gitlab::{Fault, FaultEffect, PipelinePlan};
 use muster_tests::deadline::until;
 use muster_tests::grant;
 use muster_tests::journey::{Journey, Published, stop_at};
+use pipeline::relay::Relay;
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::{Store, StoreOptions};
 
@@ -27,7 +27,7 @@ fn hint(branch: &str) -> Value {
     ] })
 }
 
-async fn failed_records<F: adapters::forge::Forge>(relay: &Relay<F, Published>, event: Value) -> Vec<String> {
+async fn failed_records(relay: &Relay, event: Value) -> Vec<String> {
     let answer = settle::handle(relay, event, stop_at()).await.expect("an SQS event is answered");
     answer.batch_item_failures.into_iter().map(|failure| failure.item_identifier).collect()
 }
@@ -80,19 +80,20 @@ async fn events_wait_in_the_outbox_while_the_queue_is_down() {
     let journey = Journey::new().await;
     journey.forge.set_pipeline(PipelinePlan::Hang);
     journey.world.admitted(grant("alice", "db")).await;
-    journey.relay.outbound.refuse(true);
+    journey.published.refuse(true);
     journey.claimed().await;
-    assert_eq!(journey.relay.outbound.types(), ["reminder"]);
+    assert_eq!(journey.published.types(), ["reminder"]);
     let waiting = journey
         .world
         .count("outbox WHERE kind = 'publish' AND delivered_at IS NULL AND given_up_at IS NULL AND last_error IS NOT NULL")
         .await;
     assert_eq!(waiting, 2);
-    journey.relay.outbound.refuse(false);
-    let later = Relay { store: journey.world.store_in(120).await, ..journey.runner(|_| {}) };
+    journey.published.refuse(false);
+    let published = std::sync::Arc::new(Published::default());
+    let later = Relay { outbound: published.clone(), ..journey.runner_in(120).await };
     let _ = sweep::handle(&later, json!({}), stop_at()).await.expect("a sweep always answers");
-    assert_eq!(later.outbound.types(), ["batch.claimed", "request.admitted"]);
-    let bodies = later.outbound.bodies();
+    assert_eq!(published.types(), ["batch.claimed", "request.admitted"]);
+    let bodies = published.bodies();
     for body in &bodies {
         assert!(body["v"] == 1 && body["id"].is_string() && body["at"].is_string() && body["partition"] == "default", "{body}");
     }

@@ -7,10 +7,10 @@ mod reading;
 mod returning;
 mod revoking;
 
-use adapters::settlement::Progress;
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{OPERATOR, request};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::ids::OperationId;
 use shared::read::batch::active_batches;

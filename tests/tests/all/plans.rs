@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use muster_tests::course::Command;
+use muster_tests::catalog::Command;
 use muster_tests::explain::{SESSION, explain};
 use muster_tests::probes::Footprint;
 use muster_tests::reviewed::{assert_reviewed, reviewed};

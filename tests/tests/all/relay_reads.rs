@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_tests::World;
-use muster_tests::course::Command;
+use muster_tests::catalog::Command;
 use muster_tests::explain::rows_read;
 use muster_tests::statements;
 

@@ -1,10 +1,10 @@
 //! Today's functions continue with the database of a released version.
 
 use adapters::forge::{ArmAnswer, CommitAnswer, CommitPlan, FileAction, Forge, MergeRequestPlan, ProjectRef};
-use adapters::settlement::Progress;
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{World, partition_key, revoke};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::ids::{BatchId, ClaimToken, branch_name};
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use adapters::settlement::Progress;
 use local::gitlab::PipelinePlan;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{World, begin_fail, claim, fail, grant, revoke, succeed, withdraw};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::ids::{BatchId, ClaimToken, OperationId};
 use shared::state::{FailCause, OperationStatus};

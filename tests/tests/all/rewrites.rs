@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use adapters::forge::Forge;
-use adapters::relay::project_of;
-use adapters::settlement::Progress;
 use local::gitlab::PipelinePlan;
 use muster_tests::grant;
 use muster_tests::journey::{Journey, stop_at};
+use pipeline::relay::project_of;
+use pipeline::settlement::Progress;
 use shared::ids::BatchId;
 use shared::read::batch;
 use shared::transactions::rearm::{Rearm, RepeatedEffect};
@@ -25,7 +25,7 @@ async fn assert_made_again(journey: &Journey, batch: BatchId, code: &str) {
     assert_eq!(journey.settle(batch).await, Progress::Failed);
     assert_eq!(journey.world.scalar::<String>("SELECT code FROM merge_batch", ()).await, code);
     assert_eq!(journey.world.count("merge_batch_request WHERE content_attempts = 0 AND batch_id IS NULL").await, 1, "without blame");
-    assert!(journey.relay.outbound.types().contains(&"start_round".to_owned()), "the next round starts at once");
+    assert!(journey.published.types().contains(&"start_round".to_owned()), "the next round starts at once");
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_millis(20)));
     journey.settle_until(journey.claimed().await, Progress::Succeeded).await;
     assert_eq!(journey.binding_of("ann", "db").await, "ACTIVE");

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use adapters::rounds::asked_event;
-use adapters::settlement::Progress;
 use local::gitlab::{Fault, FaultEffect, MrState, PipelinePlan};
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{World, admit, begin_fail, fail, grant, partition_key, succeed};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::read::waiting::pending_rounds;
 use shared::state::FailCause;
@@ -162,7 +162,7 @@ async fn a_reminder_settles_a_batch_without_a_webhook() {
     let journey = Journey::new().await;
     let request = journey.world.admitted(grant("alice", "db")).await;
     let batch = journey.claimed().await;
-    let sent = journey.relay.outbound.bodies().into_iter().find(|body| body["type"] == "reminder").expect("a reminder");
+    let sent = journey.published.bodies().into_iter().find(|body| body["type"] == "reminder").expect("a reminder");
     let body = json!({ "v": 1, "project_id": sent["project_id"], "source_branch": sent["branch"], "kind": "reminder" });
     let record = json!({ "messageId": "one", "receiptHandle": "r", "body": body.to_string(), "attributes": {}, "messageAttributes": {}, "eventSource": "aws:sqs" });
     let event = json!({ "Records": [record] });

@@ -1,9 +1,9 @@
 //! A grant that failed can be sent again at once, under a new key.
 
-use adapters::settlement::Progress;
 use local::gitlab::PipelinePlan;
 use muster_tests::journey::Journey;
 use muster_tests::*;
+use pipeline::settlement::Progress;
 use serde_json::json;
 use shared::ids::{BatchId, OperationId};
 use shared::request::Request;

@@ -6,10 +6,10 @@ mod others;
 mod refused;
 mod undoing;
 
-use adapters::settlement::Progress;
 use local::gitlab::{PipelinePlan, PipelineStatus};
 use muster_tests::journey::Journey;
 use muster_tests::{admit, request, withdraw};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use shared::ids::{BatchId, OperationId};

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use adapters::settlement::Progress;
 use local::gitlab::{MrState, PipelinePlan, PipelineStatus};
 use muster_tests::deadline::until;
 use muster_tests::grant;
 use muster_tests::journey::Journey;
+use pipeline::settlement::Progress;
 use serde_json::json;
 use shared::ids::{BatchId, OperationId};
 
@@ -149,7 +149,7 @@ async fn a_batch_waits_until_a_red_target_recovers() {
     let why = asked(&journey, json!({ "action": "why", "batch_id": batch })).await;
     assert_eq!((&why["why"]["code"], &why["why"]["holder"]), (&json!("target_red"), &json!("the target branch")), "{why}");
     let later = journey.runner_in(100_000).await;
-    let progress = adapters::settlement::settle(&later, batch, Duration::ZERO, muster_tests::journey::stop_at()).await;
+    let progress = pipeline::settlement::settle(&later, batch, Duration::ZERO, muster_tests::journey::stop_at()).await;
     assert_eq!(progress.expect("an answer"), Progress::Waiting, "no limit runs");
     assert_eq!(journey.world.count("merge_batch WHERE fail_code IS NOT NULL").await, 0, "nothing fails it");
 
@@ -182,7 +182,7 @@ async fn a_batch_waits_for_approvals_without_a_time_limit() {
     let batch = journey.claimed().await;
     waits_in(&journey, batch, "waits_for_approval").await;
     let later = journey.runner_in(100_000).await;
-    let progress = adapters::settlement::settle(&later, batch, Duration::ZERO, muster_tests::journey::stop_at()).await;
+    let progress = pipeline::settlement::settle(&later, batch, Duration::ZERO, muster_tests::journey::stop_at()).await;
     assert_eq!(progress.expect("an answer"), Progress::Waiting);
     assert_eq!(journey.world.count("merge_batch WHERE fail_code IS NOT NULL").await, 0, "nothing fails it");
     journey.forge.approve_as(1, "alice");
@@ -205,7 +205,7 @@ async fn the_time_limits_restart_after_the_approval() {
     journey.forge.approve_as(1, "alice");
     let failing = async |seconds| {
         let later = journey.runner_in(seconds).await;
-        let settled = adapters::settlement::settle(&later, batch, Duration::ZERO, muster_tests::journey::stop_at()).await;
+        let settled = pipeline::settlement::settle(&later, batch, Duration::ZERO, muster_tests::journey::stop_at()).await;
         assert_ne!(settled.expect("an answer"), Progress::Unreachable);
         journey.world.count("merge_batch WHERE fail_code IS NOT NULL").await
     };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_tests::World;
-use muster_tests::course::Command;
+use muster_tests::catalog::Command;
 
 /// Tables with a version, and their primary keys.
 const VERSIONED: [(&str, &str); 11] = [

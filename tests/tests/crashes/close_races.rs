@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use adapters::settlement::Progress;
 use local::gitlab::{MrState, PipelinePlan, PipelineStatus};
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{begin_fail, grant, withdraw};
+use pipeline::settlement::Progress;
 use serde_json::json;
 use shared::ids::BatchId;
 use shared::state::FailCause;

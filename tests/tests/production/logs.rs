@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use adapters::settlement::Progress;
 use admit::AdmitState;
 use local::gitlab::PipelinePlan;
-use muster_tests::journey::{Journey, TOKEN, stop_at};
+use muster_tests::forge::TOKEN;
+use muster_tests::journey::{Journey, stop_at};
 use muster_tests::logged::Lines;
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::ids::OperationId;
 

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use sha1::Digest as _;
 
 use super::trailer::carries;
-use super::{Answer, Carried, CommitAnswer, CommitPlan, Containment, ExistingFile, FileAction, FileContent, ForgeError, Kind, PathQuery};
+use super::{
+    Carried, CommitAnswer, CommitPlan, Containment, ExistingFile, FileAction, FileContent, ForgeError, ForgeResult, Kind, PathQuery,
+};
 
 /// Commits of the target branch that are searched for our trailer.
 const SEARCHED_MAX: usize = 5_000;
@@ -20,21 +22,22 @@ pub(super) struct Commit {
 /// One repository and its target branch, as a forge's API shows them.
 pub(super) trait Git: Sync {
     /// The commit, if the target branch contains it.
-    fn reachable(&self, id: &str) -> impl Future<Output = Answer<Option<Commit>>> + Send;
+    fn reachable(&self, id: &str) -> impl Future<Output = ForgeResult<Option<Commit>>> + Send;
 
     /// One page of the target's commits after `start`, the newest first, and the query of the next page.
-    fn commits_since(&self, start: &str, page: Option<&str>) -> impl Future<Output = Answer<(Vec<Commit>, Option<String>)>> + Send;
+    fn commits_since(&self, start: &str, page: Option<&str>) -> impl Future<Output = ForgeResult<(Vec<Commit>, Option<String>)>> + Send;
 
-    fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> impl Future<Output = Answer<BTreeMap<String, ExistingFile>>> + Send;
+    fn existing_paths(&self, commit: &str, paths: &[PathQuery])
+    -> impl Future<Output = ForgeResult<BTreeMap<String, ExistingFile>>> + Send;
 
     /// A file's content, also if Git LFS stores it. `None`: it is larger than any file of ours.
-    fn content(&self, commit: &str, path: &str) -> impl Future<Output = Answer<Option<Vec<u8>>>> + Send;
+    fn content(&self, commit: &str, path: &str) -> impl Future<Output = ForgeResult<Option<Vec<u8>>>> + Send;
 }
 
 /// Checks the commits that the forge names as the merge. If there are none, searches the target's commits since the start. The content is
 /// compared at the commit that brought the work to the branch. A merge can change the content of our own commit, and later commits can
 /// change it at the branch's head.
-pub(super) async fn target_contains(git: &impl Git, carried: &Carried) -> Answer<Containment> {
+pub(super) async fn target_contains(git: &impl Git, carried: &Carried) -> ForgeResult<Containment> {
     let mut landed_by = None;
     for id in &carried.landed_as {
         let Some(commit) = git.reachable(id).await? else { continue };
@@ -48,7 +51,7 @@ pub(super) async fn target_contains(git: &impl Git, carried: &Carried) -> Answer
 }
 
 /// A squash by a person or a merge queue can lose our trailer. Then the content of the commit that the forge names decides.
-pub(super) async fn target_contains_or_names(git: &impl Git, carried: &Carried) -> Answer<Containment> {
+pub(super) async fn target_contains_or_names(git: &impl Git, carried: &Carried) -> ForgeResult<Containment> {
     match (target_contains(git, carried).await?, carried.landed_as.first()) {
         (Containment::No, Some(named)) if git.reachable(named).await?.is_some() => judged(git, carried, named).await,
         (found, _) => Ok(found),
@@ -60,7 +63,7 @@ fn is_ours(commit: &Commit, carried: &Carried) -> bool {
 }
 
 /// Searches the newest commits first, so that a merge comes before the commits that it merged.
-async fn search(git: &impl Git, carried: &Carried) -> Answer<Containment> {
+async fn search(git: &impl Git, carried: &Carried) -> ForgeResult<Containment> {
     let mut merged_by: BTreeMap<String, String> = BTreeMap::new();
     let mut judged_at = BTreeSet::new();
     let (mut other, mut page, mut searched) = (None, None, 0);
@@ -98,14 +101,14 @@ async fn search(git: &impl Git, carried: &Carried) -> Answer<Containment> {
 }
 
 /// Compares the content at a commit of the target branch with the batch.
-pub(super) async fn judged(git: &impl Git, carried: &Carried, commit: &str) -> Answer<Containment> {
+pub(super) async fn judged(git: &impl Git, carried: &Carried, commit: &str) -> ForgeResult<Containment> {
     let paths = differing_paths(git, commit, &carried.blobs).await?;
     let commit = commit.to_owned();
     Ok(if paths.is_empty() { Containment::Yes { commit } } else { Containment::OtherContent { commit, paths } })
 }
 
 /// Adopts the head of our branch if it is the commit that this plan would make.
-pub(super) async fn adopt(git: &impl Git, plan: &CommitPlan, head: Commit) -> Answer<CommitAnswer> {
+pub(super) async fn adopt(git: &impl Git, plan: &CommitPlan, head: Commit) -> ForgeResult<CommitAnswer> {
     let after = |action: &FileAction| match action {
         FileAction::Create { path, content } | FileAction::Update { path, content } => (path.clone(), Some(blob_id_of(content.as_bytes()))),
         FileAction::Delete { path } => (path.clone(), None),
@@ -120,7 +123,7 @@ pub(super) async fn adopt(git: &impl Git, plan: &CommitPlan, head: Commit) -> An
 
 /// Paths whose blob at the commit is not the expected one (`None`: absent). A file in Git LFS is compared by its
 /// content, because its blob is a pointer that the forge wrote instead of ours.
-async fn differing_paths(git: &impl Git, commit: &str, expected: &BTreeMap<String, Option<String>>) -> Answer<Vec<String>> {
+async fn differing_paths(git: &impl Git, commit: &str, expected: &BTreeMap<String, Option<String>>) -> ForgeResult<Vec<String>> {
     let queries: Vec<PathQuery> = expected.keys().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
     let found = git.existing_paths(commit, &queries).await?;
     let mut differing = Vec::new();
@@ -144,7 +147,7 @@ async fn differing_paths(git: &impl Git, commit: &str, expected: &BTreeMap<Strin
 }
 
 /// The content of the blob, from the body of an answer. `None`: the body was too large.
-pub(super) fn file_content(body: Option<Vec<u8>>, blob_id: &str) -> Answer<FileContent> {
+pub(super) fn file_content(body: Option<Vec<u8>>, blob_id: &str) -> ForgeResult<FileContent> {
     let Some(content) = body else { return Ok(FileContent::TooLarge) };
     // The login page of a proxy comes with status 200, too.
     if blob_id_of(&content) != blob_id {

@@ -31,10 +31,11 @@ use super::http::client::Client;
 use super::own_merge::readiness;
 use super::remembered::Remembered;
 use super::{
-    Answer, ArmAnswer, BadForgeOptions, CallProbe, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features,
-    FileContent, FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef,
+    ArmAnswer, BadForgeOptions, CallProbe, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
+    FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef,
     MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
 };
+use async_trait::async_trait;
 use sign_in::{App, SignIn};
 
 const API: Api = Api {
@@ -76,18 +77,6 @@ impl GitHub {
         let client = Client::without_token(API, &ForgeOptions { base_url, ..options })?;
         Ok(Self { client, roots, sign_in, limits: limits::Limits::default(), repositories: Remembered::default() })
     }
-
-    /// The same, with a probe that watches each call.
-    #[must_use]
-    pub fn probed(mut self, probe: Arc<dyn CallProbe>) -> Self {
-        self.client.probe = Some(probe);
-        self
-    }
-
-    /// How many calls were sent to GitHub so far, lost ones included.
-    pub fn calls(&self) -> u64 {
-        self.client.calls()
-    }
 }
 
 impl fmt::Debug for GitHub {
@@ -96,6 +85,7 @@ impl fmt::Debug for GitHub {
     }
 }
 
+#[async_trait]
 impl Forge for GitHub {
     fn features(&self) -> Features {
         Features {
@@ -117,56 +107,60 @@ impl Forge for GitHub {
         ForgeCondition { budget: self.limits.tightest(now), ..self.client.circuit.condition(now) }
     }
 
+    fn calls(&self) -> u64 {
+        self.client.calls()
+    }
+
     fn heed(&self, condition: &ForgeCondition) {
         self.client.circuit.heed(Instant::now(), condition);
     }
 
-    async fn target_head(&self, project: &ProjectRef) -> Answer<String> {
+    async fn target_head(&self, project: &ProjectRef) -> ForgeResult<String> {
         self.repository(project).await?.target_head().await
     }
 
-    async fn existing_paths(&self, project: &ProjectRef, commit: &str, paths: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+    async fn existing_paths(&self, project: &ProjectRef, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
         self.repository(project).await?.existing_paths(commit, paths).await
     }
 
-    async fn list_folder(&self, project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> Answer<Vec<FolderEntry>> {
+    async fn list_folder(&self, project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> ForgeResult<Vec<FolderEntry>> {
         self.repository(project).await?.list_folder(commit, folder, depth).await
     }
 
-    async fn read_file(&self, project: &ProjectRef, _: &str, _: &str, blob_id: &str) -> Answer<FileContent> {
+    async fn read_file(&self, project: &ProjectRef, _: &str, _: &str, blob_id: &str) -> ForgeResult<FileContent> {
         git::file_content(self.repository(project).await?.blob(blob_id).await?, blob_id)
     }
 
-    async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> Answer<CommitAnswer> {
+    async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
         self.repository(project).await?.ensure_commit(plan).await
     }
 
-    async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> Answer<MergeRequestRef> {
+    async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
         self.repository(project).await?.ensure_pull(plan).await
     }
 
-    async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, _: &str) -> Answer<ArmAnswer> {
+    async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, _: &str) -> ForgeResult<ArmAnswer> {
         let facts = self.repository(project).await?.facts(iid).await?;
         Ok(readiness(self.words(), &facts, &project.target_branch, head_sha))
     }
 
-    async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> Answer<MergeAnswer> {
+    async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<MergeAnswer> {
         self.repository(project).await?.merge(iid, head_sha, merge_message).await
     }
 
-    async fn disarm(&self, project: &ProjectRef, iid: u64) -> Answer<MrFacts> {
+    async fn disarm(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
         let repository = self.repository(project).await?;
         repository.disarm(&repository.pull(iid).await?).await?;
         repository.facts(iid).await
     }
 
-    async fn withdraw(&self, project: &ProjectRef, iid: u64) -> Answer<MrFacts> {
+    async fn withdraw(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
         let repository = self.repository(project).await?;
         repository.withdraw(&repository.pull(iid).await?).await?;
         repository.facts(iid).await
     }
 
-    async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> Answer<Option<MrFacts>> {
+    async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> ForgeResult<Option<MrFacts>> {
         let repository = self.repository(project).await?;
         let number = match iid {
             Some(iid) => Some(iid),
@@ -177,44 +171,44 @@ impl Forge for GitHub {
         repository.facts_of(pull).await.map(Some)
     }
 
-    async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Answer<Containment> {
+    async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment> {
         git::target_contains_or_names(&self.repository(project).await?, carried).await
     }
 
-    async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> Answer<bool> {
+    async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool> {
         self.repository(project).await?.is_on_target(commit).await
     }
 
-    async fn target_health(&self, project: &ProjectRef, commit: &str) -> Answer<TargetHealth> {
+    async fn target_health(&self, project: &ProjectRef, commit: &str) -> ForgeResult<TargetHealth> {
         self.repository(project).await?.target_health(commit).await
     }
 
-    async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> Answer<JobFailure> {
+    async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<JobFailure> {
         let Some(head) = &facts.head_sha else { return Ok(JobFailure::Running) };
         self.repository(project).await?.job_failure(head).await
     }
 
-    async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> Answer<Rerun> {
+    async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Rerun> {
         let Some(head) = &facts.head_sha else { return Ok(Rerun::Impossible) };
         self.repository(project).await?.run_again(head).await
     }
 
-    async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> Answer<Vec<OpenMergeRequest>> {
+    async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> ForgeResult<Vec<OpenMergeRequest>> {
         self.repository(project).await?.open_with_prefix(prefix).await
     }
 
-    async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> Answer<()> {
+    async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<()> {
         self.repository(project).await?.delete_branch(branch).await
     }
 
-    async fn preflight(&self, project: &ProjectRef) -> Answer<Preflight> {
+    async fn preflight(&self, project: &ProjectRef) -> ForgeResult<Preflight> {
         self.repositories.forget();
         // A token keeps the permissions that the App had when it was made.
         self.forget_token(project).await;
         self.repository(project).await?.preflight().await
     }
 
-    async fn token_term(&self) -> Answer<TokenTerm> {
+    async fn token_term(&self) -> ForgeResult<TokenTerm> {
         self.term().await
     }
 }

@@ -30,6 +30,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Instant;
 
+use async_trait::async_trait;
 use tokio::sync::OnceCell;
 
 use super::http::{Api, client, reply};
@@ -64,18 +65,6 @@ impl GitLab {
     pub fn new(options: GitLabOptions) -> Result<Self, BadGitLabOptions> {
         Ok(Self { client: Client::new(API, options)?, our_user: OnceCell::new() })
     }
-
-    /// The same, with a probe that watches each call.
-    #[must_use]
-    pub fn probed(mut self, probe: Arc<dyn CallProbe>) -> Self {
-        self.client.probe = Some(probe);
-        self
-    }
-
-    /// How many calls were sent to GitLab so far, lost ones included.
-    pub fn calls(&self) -> u64 {
-        self.client.calls()
-    }
 }
 
 impl fmt::Debug for GitLab {
@@ -89,6 +78,7 @@ fn pipeline_of(facts: &MrFacts) -> Result<u64, ForgeError> {
     facts.pipeline_id.ok_or_else(|| ForgeError::Busy { detail: format!("merge request !{} names no pipeline yet", facts.iid) })
 }
 
+#[async_trait]
 impl Forge for GitLab {
     fn features(&self) -> Features {
         Features {
@@ -106,6 +96,10 @@ impl Forge for GitLab {
 
     fn condition(&self) -> ForgeCondition {
         self.client.circuit.condition(Instant::now())
+    }
+
+    fn calls(&self) -> u64 {
+        self.client.calls()
     }
 
     fn heed(&self, condition: &ForgeCondition) {

@@ -1,18 +1,18 @@
 //! The forges that Muster works with. Each has one folder with its client and its webhook reader.
 
-mod any;
 mod git;
 pub mod gitea;
 pub mod github;
 pub mod gitlab;
 mod http;
+mod kind;
 mod own_merge;
 mod remembered;
 pub mod webhook;
 
-pub use any::{AnyForge, ForgeKind};
 pub use http::ForgeOptions;
 pub use http::address::BadForgeOptions;
 pub use http::probe::{CallProbe, Moment};
 pub use http::rate_limit::retry_after_s;
+pub use kind::ForgeKind;
 pub use pipeline::forge::*;

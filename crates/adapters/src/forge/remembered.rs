@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::{Answer, ProjectRef};
+use super::{ForgeResult, ProjectRef};
 
 /// How long the name and settings of a repository are used without a new read.
 const REMEMBERED_FOR: Duration = Duration::from_secs(10);
@@ -28,7 +28,7 @@ impl<T> Remembered<T> {
         self.all().clear();
     }
 
-    pub async fn get_or_read(&self, project: &ProjectRef, read: impl Future<Output = Answer<T>>) -> Answer<Arc<T>> {
+    pub async fn get_or_read(&self, project: &ProjectRef, read: impl Future<Output = ForgeResult<T>>) -> ForgeResult<Arc<T>> {
         let key = (project.path.clone(), project.id, project.target_branch.clone());
         self.all().retain(|_, (read_at, _)| read_at.elapsed() < REMEMBERED_FOR);
         let known = self.all().get(&key).map(|(_, settings)| settings.clone());

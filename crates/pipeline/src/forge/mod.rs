@@ -6,14 +6,13 @@
 mod error;
 mod facts;
 mod files;
-mod forward;
 mod merging;
 pub mod timely;
 pub mod trailer;
 
 use std::collections::BTreeMap;
-use std::future::Future;
 
+use async_trait::async_trait;
 pub use error::ForgeError;
 pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, PipelineState, Rerun, TargetHealth};
 pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FolderEntry, PathQuery};
@@ -67,11 +66,12 @@ pub struct Features {
     pub has_hourly_budget: bool,
 }
 
-pub type Answer<T> = Result<T, ForgeError>;
+pub type ForgeResult<T> = Result<T, ForgeError>;
 
 pub use shared::transactions::note_forge::{Budget, ForgeCondition};
 
 /// A forge. All calls carry their own time limits (connect 3 s, whole call 15 s by default).
+#[async_trait]
 pub trait Forge: Send + Sync {
     fn features(&self) -> Features;
 
@@ -89,90 +89,70 @@ pub trait Forge: Send + Sync {
     /// The forge's state, as far as the calls of this process show it.
     fn condition(&self) -> ForgeCondition;
 
+    /// How many calls were sent to the forge so far, lost ones included.
+    fn calls(&self) -> u64;
+
     /// Applies a hold that another process found.
     fn heed(&self, condition: &ForgeCondition);
 
     /// Commit id of the target branch's head.
-    fn target_head(&self, project: &ProjectRef) -> impl Future<Output = Answer<String>> + Send;
+    async fn target_head(&self, project: &ProjectRef) -> ForgeResult<String>;
 
     /// The members of `paths` that exist at `commit`, folders included.
-    fn existing_paths(
-        &self,
-        project: &ProjectRef,
-        commit: &str,
-        paths: &[PathQuery],
-    ) -> impl Future<Output = Answer<BTreeMap<String, ExistingFile>>> + Send;
+    async fn existing_paths(&self, project: &ProjectRef, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>>;
 
     /// The entries of a folder at `commit`; empty if there is no such folder. One call returns a hundred entries or more.
-    fn list_folder(
-        &self,
-        project: &ProjectRef,
-        commit: &str,
-        folder: &str,
-        depth: Depth,
-    ) -> impl Future<Output = Answer<Vec<FolderEntry>>> + Send;
+    async fn list_folder(&self, project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> ForgeResult<Vec<FolderEntry>>;
 
     /// Content of a file that [`existing_paths`](Self::existing_paths) found at `commit` with this blob id; one call.
-    fn read_file(&self, project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> impl Future<Output = Answer<FileContent>> + Send;
+    async fn read_file(&self, project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> ForgeResult<FileContent>;
 
     /// Makes the branch with its one commit, or adopts the one that an earlier attempt made.
-    fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> impl Future<Output = Answer<CommitAnswer>> + Send;
+    async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> ForgeResult<CommitAnswer>;
 
     /// Opens the branch's one merge request, or adopts the existing one in any state.
-    fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> impl Future<Output = Answer<MergeRequestRef>> + Send;
+    async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef>;
 
     /// Sets auto-merge, or merges if nothing is left to wait for; only for `head_sha`. A forge without auto-merge only reads, and answers
     /// [`ArmAnswer::Ready`] when the required checks have passed.
-    fn arm_or_merge(
-        &self,
-        project: &ProjectRef,
-        iid: u64,
-        head_sha: &str,
-        merge_message: &str,
-    ) -> impl Future<Output = Answer<ArmAnswer>> + Send;
+    async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<ArmAnswer>;
 
     /// Merges now, only if the head is `head_sha`. The caller got [`ArmAnswer::Ready`], and has recorded the attempt.
-    fn merge(
-        &self,
-        project: &ProjectRef,
-        iid: u64,
-        head_sha: &str,
-        merge_message: &str,
-    ) -> impl Future<Output = Answer<MergeAnswer>> + Send;
+    async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<MergeAnswer>;
 
     /// Cancels auto-merge and reads again: the answer is the state after that.
-    fn disarm(&self, project: &ProjectRef, iid: u64) -> impl Future<Output = Answer<MrFacts>> + Send;
+    async fn disarm(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts>;
 
     /// Cancels auto-merge, closes, cancels a running pipeline, and reads again: the answer is the state after that.
-    fn withdraw(&self, project: &ProjectRef, iid: u64) -> impl Future<Output = Answer<MrFacts>> + Send;
+    async fn withdraw(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts>;
 
     /// The merge request, read by itself: by `iid` if known, else the one of `branch`; `None` if there is none.
-    fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> impl Future<Output = Answer<Option<MrFacts>>> + Send;
+    async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> ForgeResult<Option<MrFacts>>;
 
     /// Asks Git, not the merge request, whether the batch's work is reachable from the target branch.
-    fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> impl Future<Output = Answer<Containment>> + Send;
+    async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment>;
 
     /// Whether the history of the target branch contains `commit`. A force-push can remove it. One or two calls.
-    fn is_on_target(&self, project: &ProjectRef, commit: &str) -> impl Future<Output = Answer<bool>> + Send;
+    async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool>;
 
     /// Result of the target branch's own last finished pipeline at or before `commit`, and of the newest one.
-    fn target_health(&self, project: &ProjectRef, commit: &str) -> impl Future<Output = Answer<TargetHealth>> + Send;
+    async fn target_health(&self, project: &ProjectRef, commit: &str) -> ForgeResult<TargetHealth>;
 
     /// Why the pipeline of this merge request failed.
-    fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> impl Future<Output = Answer<JobFailure>> + Send;
+    async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<JobFailure>;
 
     /// Runs the failed jobs of this merge request's pipeline again. Jobs that already run are left alone.
-    fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> impl Future<Output = Answer<Rerun>> + Send;
+    async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Rerun>;
 
     /// Open merge requests with a source branch that begins with `prefix`.
-    fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> impl Future<Output = Answer<Vec<OpenMergeRequest>>> + Send;
+    async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> ForgeResult<Vec<OpenMergeRequest>>;
 
     /// Removes a branch. If it is already gone, that is success.
-    fn delete_branch(&self, project: &ProjectRef, branch: &str) -> impl Future<Output = Answer<()>> + Send;
+    async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<()>;
 
     /// Reads the project's settings and our own rights.
-    fn preflight(&self, project: &ProjectRef) -> impl Future<Output = Answer<Preflight>> + Send;
+    async fn preflight(&self, project: &ProjectRef) -> ForgeResult<Preflight>;
 
     /// Expiry of our token; one call.
-    fn token_term(&self) -> impl Future<Output = Answer<TokenTerm>> + Send;
+    async fn token_term(&self) -> ForgeResult<TokenTerm>;
 }

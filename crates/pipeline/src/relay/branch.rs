@@ -8,7 +8,7 @@ use crate::forge::{Containment, Forge};
 use crate::outbound::Outbound;
 use crate::settlement::{carried, pause, reconcile};
 
-impl<F: Forge, E: Outbound> Relay<F, E> {
+impl Relay {
     pub(super) async fn delete_branch(&self, batch: Batch) -> Effected {
         if batch.status.is_active() {
             return Ok(Performed::GiveUp { why: "the batch is active, so its branch is kept".into() });

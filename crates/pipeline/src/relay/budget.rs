@@ -14,7 +14,7 @@ const RESERVE_PERCENT: u64 = 5;
 /// An older stored budget does not count, in seconds. Otherwise a low one could stop the calls that would replace it.
 const STORED_AGE_MAX_S: u64 = 120;
 
-impl<F: Forge, E> Relay<F, E> {
+impl Relay {
     /// Why a round with this trigger must not claim now; `None` if it may.
     ///
     /// # Errors

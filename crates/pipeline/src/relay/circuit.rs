@@ -13,7 +13,7 @@ use crate::forge::Forge;
 /// The rest of a rate limit is stored at most once in this time, in seconds, because it changes with every call.
 const BUDGET_AGE_S: u64 = 60;
 
-impl<F: Forge, E> Relay<F, E> {
+impl Relay {
     /// Applies the state of the forge that other processes have stored, runs `work`, and stores the state that this process has found. If
     /// the database does not answer, the state is not shared, and `work` reports the failure itself.
     pub async fn under_one_circuit<T>(&self, work: impl Future<Output = T>) -> T {

@@ -12,7 +12,7 @@ use crate::forge::{Answer, ArmAnswer, Forge, MrState, PipelineState, Rerun};
 use crate::outbound::Outbound;
 use crate::settlement::RUN_AGAIN;
 
-impl<F: Forge, E: Outbound> Relay<F, E> {
+impl Relay {
     /// The batch was read just before. So a runner that was frozen until its batch was settled arms nothing.
     pub(super) async fn arm(&self, batch: Batch) -> Effected {
         let (true, Some(iid), Some(head_sha)) = (batch.may_proceed(), batch.mr_iid, batch.head_sha.as_deref()) else {

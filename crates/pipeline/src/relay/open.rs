@@ -42,7 +42,7 @@ enum Start {
     Ended,
 }
 
-impl<F: Forge, E: Outbound> Relay<F, E> {
+impl Relay {
     pub(super) async fn open(&self, batch: Batch, delivery: &Delivery, token: LeaseToken) -> Effected {
         if !batch.may_proceed() {
             return Ok(Performed::Done);
@@ -118,12 +118,12 @@ impl<F: Forge, E: Outbound> Relay<F, E> {
         let mut members = batch::contents(&self.store, batch.id).await?;
         let places = batch.layout.places();
         let (start_sha, base) = match &batch.start_sha {
-            Some(start_sha) => (start_sha.clone(), base(&self.forge, project, start_sha, &places, &members).await?),
+            Some(start_sha) => (start_sha.clone(), base(&*self.forge, project, start_sha, &places, &members).await?),
             None => {
                 let head = self.forge.target_head(project).await?;
                 let (mut left, mut refused) = (Cow::Borrowed(&members), Vec::new());
                 let (base, first) = loop {
-                    let (base, mut first) = first_rendering(&self.forge, project, &head, &places, &left, &batch.allowed_prefixes).await?;
+                    let (base, mut first) = first_rendering(&*self.forge, project, &head, &places, &left, &batch.allowed_prefixes).await?;
                     let more = requirements::refused(&self.store, &first.learnt).await?;
                     if more.is_empty() {
                         first.expelled.append(&mut refused);

@@ -14,7 +14,7 @@ use crate::forge::{Containment, Forge, MergeAnswer};
 use crate::outbound::Outbound;
 use crate::settlement::{PIPELINE_PASSED, WAITS_FOR_PEOPLE, carried};
 
-impl<F: Forge, E: Outbound> Relay<F, E> {
+impl Relay {
     /// If the result of the call is unknown, the effect ends. The settlement asks Git, and orders a new attempt when that is safe.
     pub(super) async fn merge(&self, batch: &Batch, iid: u64, head_sha: &str, message: &str) -> Effected {
         let project = project_of(batch);

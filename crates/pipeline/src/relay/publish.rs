@@ -17,7 +17,7 @@ use crate::outbound::Outbound;
 const WITH_REASON: [&str; 5] = ["REJECTED", "FAILED", "WITHDRAWN", "CLOSED", "BLOCKED"];
 
 /// Publishes the events and returns the result of each.
-pub(super) async fn publish<E: Outbound>(store: &Store, sink: &E, events: Vec<Delivery>) -> Result<Vec<(Delivery, Performed)>, StoreError> {
+pub(super) async fn publish(store: &Store, sink: &dyn Outbound, events: Vec<Delivery>) -> Result<Vec<(Delivery, Performed)>, StoreError> {
     if events.is_empty() {
         return Ok(Vec::new());
     }

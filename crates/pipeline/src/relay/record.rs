@@ -22,7 +22,7 @@ pub struct RelayReport {
     pub given_up: u32,
 }
 
-impl<F: Forge, E: Outbound> Relay<F, E> {
+impl Relay {
     pub(super) async fn record(
         &self,
         done: Vec<(Delivery, Performed)>,

@@ -22,11 +22,7 @@ pub(super) struct Decided {
     pub said: Option<String>,
 }
 
-pub(super) async fn decide_fully<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    batch: &Batch,
-    observed: &Observed,
-) -> Result<Decided, StoreError> {
+pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Decided, StoreError> {
     let mut asked = Asked::default();
     let (mut merge_sha, mut missing, mut said) = (None, Vec::new(), None);
     loop {

@@ -1,5 +1,6 @@
 //! Reads what forge and Git say about a batch, in the terms of the decision. Changes nothing.
 
+use shared::BoxFuture;
 use shared::StoreError;
 use shared::decide::landed::Judged;
 use shared::decide::render::{Members, expected_blobs};
@@ -24,7 +25,7 @@ pub(super) struct Observed {
     pub facts: Option<MrFacts>,
 }
 
-pub(super) async fn observe<F: Forge>(forge: &F, batch: &Batch) -> Observed {
+pub(super) async fn observe(forge: &dyn Forge, batch: &Batch) -> Observed {
     match forge.observe(&project_of(batch), &batch.branch(), batch.mr_iid).await {
         Ok(facts) => Observed { merge_request: facts.as_ref().map_or(MergeRequestState::None, |facts| state_of(batch, facts)), facts },
         Err(error) => {
@@ -105,19 +106,17 @@ impl Landed {
 ///
 /// # Errors
 /// Only if the database did not answer.
-pub async fn look<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch) -> Result<Look, StoreError> {
-    let observed = observe(&relay.forge, batch).await;
-    let Landed { on_target, commit, missing } = ask_target(relay, batch, observed.facts.as_ref()).await?;
-    let is_merging = batch.state().is_merge_uncertain() && commit.is_none();
-    let merge_request = if is_merging { MergeRequestState::Locked } else { observed.merge_request };
-    Ok(Look { merge_request, on_target, commit, missing, url: observed.facts.map(|facts| facts.url) })
+pub fn look<'a>(relay: &'a Relay, batch: &'a Batch) -> BoxFuture<'a, Result<Look, StoreError>> {
+    Box::pin(async move {
+        let observed = observe(&*relay.forge, batch).await;
+        let Landed { on_target, commit, missing } = ask_target(relay, batch, observed.facts.as_ref()).await?;
+        let is_merging = batch.state().is_merge_uncertain() && commit.is_none();
+        let merge_request = if is_merging { MergeRequestState::Locked } else { observed.merge_request };
+        Ok(Look { merge_request, on_target, commit, missing, url: observed.facts.map(|facts| facts.url) })
+    })
 }
 
-pub(super) async fn ask_target<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    batch: &Batch,
-    facts: Option<&MrFacts>,
-) -> Result<Landed, StoreError> {
+pub(super) async fn ask_target(relay: &Relay, batch: &Batch, facts: Option<&MrFacts>) -> Result<Landed, StoreError> {
     // A batch without a start never had a commit.
     let Some(start_sha) = &batch.start_sha else { return Ok(Landed::without_commit(OnTarget::No)) };
     let members = members(&relay.store, batch).await?;
@@ -134,7 +133,7 @@ pub(super) async fn ask_target<F: Forge, E: Outbound>(
         let missing = if is_exact {
             Vec::new()
         } else {
-            missing(&relay.forge, &project, start_sha, &commit, &batch.layout.places(), &members, Judged::AsRendered).await?
+            missing(&*relay.forge, &project, start_sha, &commit, &batch.layout.places(), &members, Judged::AsRendered).await?
         };
         if !missing.is_empty() {
             // The log does not contain the paths, because they contain names of people.
@@ -162,13 +161,13 @@ pub struct Held {
 ///
 /// # Errors
 /// The outer error if the database did not answer, the inner one if the forge did not.
-pub async fn held_now<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch) -> Result<Result<Held, ForgeError>, StoreError> {
+pub async fn held_now(relay: &Relay, batch: &Batch) -> Result<Result<Held, ForgeError>, StoreError> {
     let members = members(&relay.store, batch).await?;
     let project = project_of(batch);
     let held = async {
         let head_sha = relay.forge.target_head(&project).await?;
         let start = batch.start_sha.as_deref().unwrap_or(&head_sha);
-        let missing = missing(&relay.forge, &project, start, &head_sha, &batch.layout.places(), &members, Judged::AsItIs).await?;
+        let missing = missing(&*relay.forge, &project, start, &head_sha, &batch.layout.places(), &members, Judged::AsItIs).await?;
         Ok(Held { head_sha, missing })
     };
     Ok(held.await)

@@ -18,8 +18,8 @@ pub(crate) const PIPELINE_PASSED: &str = "pipeline_passed";
 pub(crate) const WAITS_FOR_PEOPLE: &str = "waits_for_people";
 
 /// The batch cannot be settled yet: records new progress, repeats effects that were undone on the forge, and performs due effects.
-pub(super) async fn wait<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
+pub(super) async fn wait(
+    relay: &Relay,
     batch: &Batch,
     observed: &Observed,
     step: Option<&'static str>,

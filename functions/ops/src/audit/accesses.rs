@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::ids::PartitionKey;
@@ -25,7 +25,7 @@ const ACCESSES_MAX: u64 = 500;
 const TWINS_MAX: u32 = 100;
 const LIMIT: Duration = Duration::from_secs(8);
 
-pub(super) async fn look<F: Forge, E: Outbound>(relay: &Relay<F, E>, order: &Command, stop_at: Instant) -> Result<Value, StoreError> {
+pub(super) async fn look(relay: &Relay, order: &Command, stop_at: Instant) -> Result<Value, StoreError> {
     let Sample { accesses: all, count, hour } = accesses::some(&relay.store, ACCESSES_MAX).await?;
     let partitions: BTreeSet<&PartitionKey> = all.iter().map(|access| &access.partition).collect();
     let (mut differing, mut unasked, mut looked_at) = (Vec::new(), Vec::new(), 0);
@@ -34,7 +34,7 @@ pub(super) async fn look<F: Forge, E: Outbound>(relay: &Relay<F, E>, order: &Com
         let Some(scope) = partitions::partition(&relay.store, partition).await?.map(Scope::of) else { continue };
         let until = stop_at.min(Instant::now() + LIMIT);
         let project = scope.project();
-        let mut found = match tokio::time::timeout_at(until.into(), compared(&relay.forge, &project, &scope.places, &here)).await {
+        let mut found = match tokio::time::timeout_at(until.into(), compared(&*relay.forge, &project, &scope.places, &here)).await {
             Ok(Ok(found)) => found,
             Ok(Err(error)) => {
                 unasked.push(format!("the accesses of {partition}: {error}"));

@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use adapters::forge::{Containment, Forge, ForgeError, MrFacts, MrState, ProjectRef};
-use adapters::outbound::Outbound;
-use adapters::relay::{Relay, project_of};
-use adapters::settlement::carried;
+use pipeline::outbound::Outbound;
+use pipeline::relay::{Relay, project_of};
+use pipeline::settlement::carried;
 use shared::StoreError;
 use shared::ids::{BatchId, PartitionKey, branch_prefix, parse_branch};
 use shared::read::batch::{self, Batch};
@@ -58,7 +58,7 @@ pub(super) struct Seen {
 }
 
 impl Scope {
-    pub async fn new<F: Forge, E: Outbound>(relay: &Relay<F, E>, before: Option<BatchId>) -> Result<Self, StoreError> {
+    pub async fn new(relay: &Relay, before: Option<BatchId>) -> Result<Self, StoreError> {
         let store = &relay.store;
         Ok(Self {
             partitions: waiting::open_partitions(store).await?,
@@ -80,7 +80,7 @@ impl Scope {
 
 /// # Errors
 /// Only if the database did not answer.
-pub(super) async fn look<F: Forge, E: Outbound>(relay: &Relay<F, E>, scope: &Scope, stop_at: Instant) -> Result<Seen, StoreError> {
+pub(super) async fn look(relay: &Relay, scope: &Scope, stop_at: Instant) -> Result<Seen, StoreError> {
     let mut seen = Seen::default();
     let merge_request = relay.forge.words().merge_request;
     for partition in &scope.partitions {
@@ -119,7 +119,7 @@ pub(super) async fn look<F: Forge, E: Outbound>(relay: &Relay<F, E>, scope: &Sco
 type Asked<T> = Result<T, ForgeError>;
 
 /// Checks every open merge request on the partition's prefix. A list may be hours old, so a suspicious entry is read by itself.
-async fn open_ones<F: Forge, E: Outbound>(relay: &Relay<F, E>, partition: &PartitionKey, seen: &mut Seen) -> Result<Asked<()>, StoreError> {
+async fn open_ones(relay: &Relay, partition: &PartitionKey, seen: &mut Seen) -> Result<Asked<()>, StoreError> {
     let Some((path, id, target_branch)) = batch::project(&relay.store, partition).await? else { return Ok(Ok(())) };
     let project = ProjectRef { path, id, target_branch };
     let listed = match relay.forge.open_with_prefix(&project, &branch_prefix(partition)).await {
@@ -155,7 +155,7 @@ async fn open_ones<F: Forge, E: Outbound>(relay: &Relay<F, E>, partition: &Parti
 }
 
 /// The merge request that the batch's row names, as the forge shows it.
-async fn recorded<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, seen: &mut Seen) -> Asked<Option<MrFacts>> {
+async fn recorded(relay: &Relay, batch: &Batch, seen: &mut Seen) -> Asked<Option<MrFacts>> {
     let Some(iid) = batch.mr_iid else { return Ok(None) };
     let facts = match relay.forge.observe(&project_of(batch), &batch.branch(), Some(iid)).await {
         Ok(facts) => facts,
@@ -169,12 +169,7 @@ async fn recorded<F: Forge, E: Outbound>(relay: &Relay<F, E>, batch: &Batch, see
     Ok(facts)
 }
 
-async fn settled<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    batch: &Batch,
-    one: &Landed,
-    seen: &mut Seen,
-) -> Result<Asked<()>, StoreError> {
+async fn settled(relay: &Relay, batch: &Batch, one: &Landed, seen: &mut Seen) -> Result<Asked<()>, StoreError> {
     let facts = match recorded(relay, batch, seen).await {
         Ok(facts) => facts,
         Err(error) => return Ok(Err(error)),

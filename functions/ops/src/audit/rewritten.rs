@@ -3,9 +3,9 @@
 use std::time::Instant;
 
 use adapters::forge::{Containment, Forge};
-use adapters::outbound::Outbound;
-use adapters::relay::{Relay, project_of};
-use adapters::settlement::carried;
+use pipeline::outbound::Outbound;
+use pipeline::relay::{Relay, project_of};
+use pipeline::settlement::carried;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::ids::{BatchId, PartitionKey, Principal};
@@ -37,11 +37,7 @@ pub(super) async fn is_accepted(store: &Store, batch: BatchId) -> Result<bool, S
 }
 
 /// Accepts the reported batches of the partition, and returns them. So no operator accepts a rewrite that no audit has shown.
-pub(crate) async fn accept<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
-    resume: &Command,
-    partition: &PartitionKey,
-) -> Result<Vec<BatchId>, StoreError> {
+pub(crate) async fn accept(relay: &Relay, resume: &Command, partition: &PartitionKey) -> Result<Vec<BatchId>, StoreError> {
     let relay = relay.until(Instant::now() + FORGE_LIMIT);
     let mut accepted = Vec::new();
     for batch in unaccepted(&relay.store, partition).await? {
@@ -54,7 +50,7 @@ pub(crate) async fn accept<F: Forge, E: Outbound>(
 }
 
 /// Whether a person has put the batch back on the branch. Audits then continue to check it. Without an answer, the report counts.
-async fn is_restored<F: Forge, E: Outbound>(relay: &Relay<F, E>, id: BatchId) -> Result<bool, StoreError> {
+async fn is_restored(relay: &Relay, id: BatchId) -> Result<bool, StoreError> {
     let Some(batch) = batch::find(&relay.store, id).await? else { return Ok(false) };
     let Some(carried) = carried(&relay.store, &batch, None).await? else { return Ok(false) };
     Ok(matches!(relay.forge.target_contains(&project_of(&batch), &carried).await, Ok(Containment::Yes { .. })))

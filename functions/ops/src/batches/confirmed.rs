@@ -6,9 +6,9 @@
 use std::time::{Duration, Instant};
 
 use adapters::forge::{Forge, ForgeError};
-use adapters::outbound::Outbound;
-use adapters::relay::Relay;
-use adapters::settlement::{Held, Look, PATIENCE, held_now, look};
+use pipeline::outbound::Outbound;
+use pipeline::relay::Relay;
+use pipeline::settlement::{Held, Look, PATIENCE, held_now, look};
 use shared::StoreError;
 use shared::decide::settlement::{MergeRequestState, OnTarget};
 use shared::ids::BatchId;
@@ -23,8 +23,8 @@ use crate::answer::Answer;
 const FORGE_LIMIT: Duration = Duration::from_secs(20);
 
 /// `None` if there is no such batch or it has ended: the ordinary order reports that.
-pub(super) async fn end<F: Forge, E: Outbound>(
-    relay: &Relay<F, E>,
+pub(super) async fn end(
+    relay: &Relay,
     batch: BatchId,
     command: &Command,
     ending: Ending,

@@ -61,7 +61,7 @@ impl StandIn {
     /// Opens or creates the repository and serves it. Fails if `git` is missing or too old, or the address is taken.
     pub async fn start(options: Options) -> Result<Self> {
         if !options.bind.ip().is_loopback() {
-            bail!("the GitLab stand-in has no locks on its doors: bind it to a loopback address, not {}", options.bind);
+            bail!("the GitLab stand-in does not protect its control routes: bind it to a loopback address, not {}", options.bind);
         }
         let owner = Person::named("administrator").signature();
         let repo = Repo::open_or_create(&options.repository, &options.target_branch, &owner).await?;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use adapters::settlement::Progress;
 use local::gitlab::PipelinePlan;
 use muster_tests::journey::Journey;
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::ids::OperationId;
 

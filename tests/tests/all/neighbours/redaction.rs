@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use adapters::settlement::Progress;
 use local::gitlab::{Fault, FaultEffect};
 use muster_tests::journey::Journey;
 use muster_tests::{World, begin_fail, fail, succeed};
+use pipeline::settlement::Progress;
 use serde_json::json;
 use shared::state::FailCause;
 

@@ -1,8 +1,8 @@
 //! Accesses that exist only on the branch: Muster reports and adopts them, and then handles them like all other accesses.
 
-use adapters::settlement::Progress;
 use muster_tests::journey::Journey;
 use muster_tests::{grant, revoke};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 
 use super::{already, ask, order, refused, rehearsed_then_done};

@@ -1,9 +1,9 @@
 //! audit: names broken invariants, and pauses the rounds of their partitions.
 
-use adapters::settlement::Progress;
 use local::gitlab::{Fault, PipelinePlan};
 use muster_tests::journey::Journey;
 use muster_tests::{World, begin_fail, fail, grant, succeed};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::audit::INVARIANTS;
 use shared::ids::BatchId;

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use adapters::forge::gitlab::{GitLab, GitLabOptions};
-use adapters::relay::Relay;
-use adapters::settlement::Progress;
 use local::gitlab::{MrState, PipelinePlan};
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, Published};
 use muster_tests::{OPERATOR, block, grant, revoke};
+use pipeline::relay::Relay;
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::ids::BatchId;
 
@@ -28,11 +28,17 @@ async fn statuses(journey: &Journey) -> Vec<i64> {
 }
 
 /// A relay whose forge does not answer.
-pub(super) fn silent(journey: &Journey) -> Relay<GitLab, Published> {
+pub(super) fn silent(journey: &Journey) -> Relay {
     let limit = Duration::from_millis(500);
-    let options = GitLabOptions { base_url: "http://127.0.0.1:1".into(), token: "t".into(), connect_timeout: limit, call_timeout: limit };
+    let options = GitLabOptions {
+        base_url: "http://127.0.0.1:1".into(),
+        token: "t".into(),
+        connect_timeout: limit,
+        call_timeout: limit,
+        probe: None,
+    };
     let forge = GitLab::new(options).expect("a well-formed address");
-    Relay { store: journey.world.store(), forge, outbound: Published::default() }
+    Relay { forge: std::sync::Arc::new(forge), ..journey.runner(|_| {}) }
 }
 
 #[tokio::test]

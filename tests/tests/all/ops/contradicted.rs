@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use adapters::settlement::Progress;
 use local::gitlab::{MrState, PipelinePlan};
 use muster_tests::deadline::until;
 use muster_tests::journey::Journey;
 use muster_tests::{begin_fail, grant};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::ids::BatchId;
 use shared::state::FailCause;

@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex};
 
 use adapters::outbound::Cloud;
 use adapters::queue::{Queue, SdkConfig};
-use adapters::relay::Relay;
 use aws_sdk_sqs::config::{BehaviorVersion, Credentials, Region, SharedCredentialsProvider};
 use axum::Router;
 use axum::body::Bytes;
@@ -19,6 +18,7 @@ use muster_tests::journey::{Journey, stop_at};
 use muster_tests::lease::connect;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable;
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::read::doctor::{self, Check, ServerFacts, judge_affected_rows, judge_server};
 use shared::{Store, StoreOptions};
@@ -398,7 +398,8 @@ async fn every_wrong_setting_of_a_queue_is_reported() {
     let queue = |name: &str| Queue::with_config(format!("{endpoint}/000000000000/{name}"), &config);
     let journey = Journey::new().await;
     let Relay { store, forge, .. } = journey.runner(|_| {});
-    let relay = Relay { store, forge, outbound: Cloud::new(queue("events"), "claim-round").examining(queue("mr-status")) };
+    let relay =
+        Relay { store, forge, outbound: std::sync::Arc::new(Cloud::new(queue("events"), "claim-round").examining(queue("mr-status"))) };
     let wrong_queues = async || -> Vec<(String, String)> {
         let answer = ops::handle(&relay, json!({ "action": "doctor" }), stop_at()).await.expect("the database answers");
         let checks = answer["doctor"]["checks"].as_array().expect("checks").clone();

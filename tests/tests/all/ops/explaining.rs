@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use adapters::forge::{AnyForge, ForgeKind, ForgeOptions};
-use adapters::relay::Relay;
+use adapters::forge::{ForgeKind, ForgeOptions};
 use local::gitlab::PipelinePlan;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{World, begin_fail, block, fail, grant, record_merge_request, revoke, succeed, withdraw};
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::ids::{BatchId, OperationId};
 use shared::state::FailCause;
@@ -171,7 +171,7 @@ async fn a_plan_shows_the_requests_and_changes_of_the_next_round() {
     journey.world.admitted(grant("alice", "db")).await;
     journey.world.admitted(grant("carol", "db")).await;
     let batch = journey.claimed().await;
-    journey.settle_until(batch, adapters::settlement::Progress::Succeeded).await;
+    journey.settle_until(batch, pipeline::settlement::Progress::Succeeded).await;
     journey.world.admitted(revoke("alice", "db")).await;
     journey.world.admitted(muster_tests::with_role("carol", "db", "admin")).await;
     let bob = journey.world.admitted(grant("bob", "db")).await;
@@ -212,9 +212,10 @@ async fn why_uses_the_words_of_gitea_and_says_that_muster_merges() {
     let (journey, first, _) = two_waiting().await;
     // These explanations come from the database, so no Gitea must answer.
     let limit = Duration::from_secs(1);
-    let options = ForgeOptions { base_url: journey.forge.url(), token: "unused".into(), connect_timeout: limit, call_timeout: limit };
+    let options =
+        ForgeOptions { base_url: journey.forge.url(), token: "unused".into(), connect_timeout: limit, call_timeout: limit, probe: None };
     let Relay { store, outbound, .. } = journey.runner(|_| ());
-    let relay = Relay { store, outbound, forge: AnyForge::new(ForgeKind::Gitea, options).expect("valid options") };
+    let relay = Relay { store, outbound, forge: ForgeKind::Gitea.client(options).expect("valid options") };
     let says = async |expected: &str| {
         let answer =
             ops::handle(&relay, json!({ "action": "why", "operation_id": first }), stop_at()).await.expect("an answer").to_string();

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use adapters::forge::gitlab::{GitLab, GitLabOptions};
-use adapters::relay::Relay;
 use muster_tests::World;
 use muster_tests::journey::{Journey, Published};
 use muster_tests::proxy::Cut;
 use muster_tests::{claim, grant, principal, record_merge_request, succeed};
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::settings::PartitionWish;
 use shared::transactions::claim::ClaimOutcome;
@@ -102,13 +102,13 @@ async fn an_unknown_project_is_refused_but_a_forge_outage_only_warns() {
     let journey = Journey::with_world(World::empty().await).await;
     refused(&journey, "set_partition", with(access(), json!({ "project": "acme/other" })), "does not know").await;
     let options = GitLabOptions {
+        probe: None,
         base_url: "http://127.0.0.1:1".into(),
         token: "t".into(),
         connect_timeout: Duration::from_millis(500),
         call_timeout: Duration::from_millis(500),
     };
-    let silent =
-        Relay { store: journey.world.store(), forge: GitLab::new(options).expect("a well-formed address"), outbound: Published::default() };
+    let silent = Relay { forge: std::sync::Arc::new(GitLab::new(options).expect("a well-formed address")), ..journey.runner(|_| {}) };
     let done = order_by(&silent, "set_partition", access()).await;
     assert_eq!((&done["outcome"], &done["after"]["project_id"]), (&json!("done"), &Value::Null), "{done}");
     assert!(done["warnings"][0].as_str().expect("a warning").contains("could not be checked"), "{done}");

@@ -203,7 +203,7 @@ async fn a_request_is_recovered_once_after_a_lost_commit() {
         let journey = Journey::new().await;
         let operation = failed_grant(&journey.world).await;
         let (store, proxy) = journey.world.store_behind(cut, 1).await;
-        let relay = adapters::relay::Relay { store, ..journey.runner(|_| {}) };
+        let relay = pipeline::relay::Relay { store, ..journey.runner(|_| {}) };
         let answer = order_by(&relay, "recover", to(&operation, "waiting")).await;
         assert_eq!((&answer["outcome"], &answer["after"]["status"]), (&json!("done"), &json!("WAITING")), "{cut:?}: {answer}");
         assert_eq!((proxy.left(), journey.world.count("audit_record WHERE action = 'recover'").await), (0, 1));

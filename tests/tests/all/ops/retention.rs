@@ -1,10 +1,10 @@
 //! purge: removes data that is no longer needed, and nothing else.
 
 use adapters::forge::Forge;
-use adapters::relay::Relay;
-use adapters::settlement::Progress;
 use muster_tests::journey::{Journey, Published, stop_at};
 use muster_tests::{World, begin_fail, fail, grant, revoke, succeed, withdraw};
+use pipeline::relay::Relay;
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::Store;
 use shared::ids::OperationId;
@@ -27,7 +27,7 @@ fn ids(operations: &[&OperationId]) -> Vec<String> {
     ids
 }
 
-async fn perform_all<F: Forge>(relay: &Relay<F, Published>) {
+async fn perform_all(relay: &Relay) {
     let relay = relay.until(stop_at());
     let _ = relay.drive_all(stop_at()).await.expect("the database answers");
     let _ = relay.publish_events(stop_at()).await.expect("the database answers");

@@ -2,10 +2,10 @@
 
 pub(crate) mod proposals;
 
-use adapters::rules_file::{Refreshed, refresh};
 use muster_tests::World;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::logged::Lines;
+use pipeline::rules_file::{Refreshed, refresh};
 use serde_json::{Value, json};
 use shared::read::rules_files::{RulesFile, rules_files};
 use shared::rules::FILE;

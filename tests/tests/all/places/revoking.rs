@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use adapters::settlement::Progress;
 use local::gitlab::{PipelinePlan, PipelineStatus};
 use muster_tests::journey::Journey;
 use muster_tests::logged::Lines;
 use muster_tests::{admit, grant, request, revoke, with_role, withdraw};
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::request::Request;
 use shared::transactions::admit::AdmitOutcome;
@@ -149,7 +149,7 @@ async fn a_grant_that_is_merged_after_its_revoke_is_revoked_again() {
     journey.forge.git(&["update-ref", "refs/heads/main", &head]).expect("a person merges the old commit");
     let first = shared::ids::BatchId(journey.world.scalar("SELECT MIN(id) FROM merge_batch", ()).await);
     let batch = shared::read::batch::find(&journey.relay.store, first).await.expect("the database answers").expect("a batch");
-    adapters::settlement::reconcile(&journey.relay.store, &batch, head).await.expect("the database answers");
+    pipeline::settlement::reconcile(&journey.relay.store, &batch, head).await.expect("the database answers");
     finish(&journey).await;
     assert_eq!((file(&journey, CORE), journey.binding_of("ann", "core").await), (TEAM.into(), "CLOSED".into()));
     journey.world.assert_invariants().await;
@@ -230,7 +230,7 @@ async fn a_revoke_without_an_entry_says_where_it_looked() {
     let said = ended(&journey, revoke("ann", "core")).await;
     assert!(said.starts_with("MERGED already_applied: nothing to remove: the entry was not found in teams/core.yaml"), "{said}");
     journey.sweep().await;
-    assert!(journey.relay.outbound.bodies().iter().any(|event| event.to_string().contains("not found in teams/core.yaml")));
+    assert!(journey.published.bodies().iter().any(|event| event.to_string().contains("not found in teams/core.yaml")));
 }
 
 #[tokio::test]

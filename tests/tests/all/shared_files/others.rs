@@ -41,7 +41,7 @@ async fn a_manually_removed_entry_stays_removed_after_a_conflict() {
         .rows("SELECT o.status, r.content_attempts FROM operation o JOIN merge_batch_request r USING (operation_id)", ())
         .await[0];
     assert_eq!((status, attempts), (1, 0), "it waits again, without blame");
-    assert!(journey.relay.outbound.types().contains(&"start_round".to_owned()), "the next round does not wait for the schedule");
+    assert!(journey.published.types().contains(&"start_round".to_owned()), "the next round does not wait for the schedule");
     landed(&journey).await;
     assert_eq!(journey.status_of(&ann).await, "MERGED");
     assert!(team(&journey).contains("ann") && !team(&journey).contains("eve"), "{}", team(&journey));

@@ -130,12 +130,8 @@ async fn messages_of(journey: &Journey, operation: &OperationId) -> [Value; 4] {
         let event = json!({ "action": action, "operation_id": operation });
         ops::handle(&journey.relay, event, stop_at()).await.expect("the database answers")
     };
-    let event = journey
-        .relay
-        .outbound
-        .bodies()
-        .into_iter()
-        .find(|body| body["type"] == "request.merged" && body["operation_id"] == json!(operation));
+    let event =
+        journey.published.bodies().into_iter().find(|body| body["type"] == "request.merged" && body["operation_id"] == json!(operation));
     [found, ask("show").await["operation"].clone(), ask("why").await["why"].clone(), event.expect("an event")]
 }
 

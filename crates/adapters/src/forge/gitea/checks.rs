@@ -4,7 +4,7 @@ use reqwest::Url;
 use serde::Deserialize;
 
 use super::repository::Repository;
-use crate::forge::{Answer, JobFailure, PipelineState, TargetHealth};
+use crate::forge::{ForgeResult, JobFailure, PipelineState, TargetHealth};
 
 /// Commits of the target branch that are searched for a finished pipeline.
 const ANCESTORS_MAX: usize = 5;
@@ -113,7 +113,7 @@ fn of_push(pattern: &str) -> String {
 }
 
 impl Repository<'_> {
-    pub async fn checks(&self, commit: &str, patterns: &[String]) -> Answer<Checks> {
+    pub async fn checks(&self, commit: &str, patterns: &[String]) -> ForgeResult<Checks> {
         if commit.is_empty() {
             return Ok(Checks::of(Vec::new(), patterns));
         }
@@ -121,7 +121,7 @@ impl Repository<'_> {
         Ok(Checks::of(self.list("read the statuses", &route, full, |page: Combined| page.statuses).await?, patterns))
     }
 
-    pub async fn target_health(&self, commit: &str) -> Answer<TargetHealth> {
+    pub async fn target_health(&self, commit: &str) -> ForgeResult<TargetHealth> {
         let target = self.target().await?;
         let patterns: Vec<String> = target.required_checks().iter().flat_map(|pattern| [pattern.clone(), of_push(pattern)]).collect();
         Ok(if !self.is_red(commit, &patterns).await? {
@@ -134,7 +134,7 @@ impl Repository<'_> {
     }
 
     /// Whether the last finished pipeline at or before this commit has failed.
-    async fn is_red(&self, commit: &str, patterns: &[String]) -> Answer<bool> {
+    async fn is_red(&self, commit: &str, patterns: &[String]) -> ForgeResult<bool> {
         let mut commit = commit.to_owned();
         for _ in 0..ANCESTORS_MAX {
             // Some required checks run only for pull requests, so a missing one does not matter here.

@@ -12,10 +12,10 @@ use crate::forge::git::adopt;
 use crate::forge::http::client::is_timeout;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
-use crate::forge::{Answer, CommitAnswer, CommitPlan, FileAction, ForgeError};
+use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ForgeResult};
 
 impl Repository<'_> {
-    pub async fn ensure_commit(&self, plan: &CommitPlan) -> Answer<CommitAnswer> {
+    pub async fn ensure_commit(&self, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
         let body = json!({ "new_branch_name": plan.branch, "old_ref_name": plan.start_sha });
         let created = self.gitea.client.post("make the branch", &self.route("branches"), &body).await?;
         if !created.is_success() {
@@ -42,7 +42,7 @@ impl Repository<'_> {
         }
     }
 
-    async fn operations(&self, plan: &CommitPlan) -> Answer<Vec<Value>> {
+    async fn operations(&self, plan: &CommitPlan) -> ForgeResult<Vec<Value>> {
         let existing = plan.actions.iter().filter(|action| !matches!(action, FileAction::Create { .. })).map(FileAction::path).collect();
         let before = self.entries(&plan.start_sha, &existing).await?;
         let old_blob = |path: &String| before.get(path).map(|entry| &entry.blob_id).ok_or_else(|| self.lacks("a file in the start commit"));
@@ -58,7 +58,7 @@ impl Repository<'_> {
         plan.actions.iter().map(operation).collect()
     }
 
-    pub async fn delete_branch(&self, branch: &str) -> Answer<()> {
+    pub async fn delete_branch(&self, branch: &str) -> ForgeResult<()> {
         let reply = self.gitea.client.delete("delete the branch", &self.route(&format!("branches/{}", encoded_path(branch)))).await?;
         if reply.is_success() || reply.status == 404 { Ok(()) } else { Err(write_error(&reply)) }
     }
@@ -72,7 +72,7 @@ fn made(reply: &Reply, plan: &CommitPlan) -> Option<String> {
 }
 
 /// Why the branch is still at its start. The content is the cause only if Gitea names one of our files, or the size.
-fn not_made(answer: Answer<Reply>, plan: &CommitPlan) -> Answer<CommitAnswer> {
+fn not_made(answer: ForgeResult<Reply>, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
     let names_a_file = |text: &str| {
         text.contains("[path: ")
             || text.split([' ', '\n', '"', '\'', ':', ',']).any(|word| plan.actions.iter().any(|action| action.path() == word))

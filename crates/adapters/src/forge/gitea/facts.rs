@@ -11,7 +11,7 @@ use time::format_description::well_known::Rfc3339;
 use super::repository::{Repository, parsed};
 use super::wire::{Branch, FAST_FORWARD_ONLY, Pull, User};
 use crate::forge::own_merge::held;
-use crate::forge::{Answer, Approvals, Mergeability, MrFacts, MrState, PipelineState};
+use crate::forge::{Approvals, ForgeResult, Mergeability, MrFacts, MrState, PipelineState};
 
 #[derive(Deserialize)]
 struct Event {
@@ -34,12 +34,12 @@ const APPROVED: &str = "APPROVED";
 const CHANGES_REQUESTED: &str = "REQUEST_CHANGES";
 
 impl Repository<'_> {
-    pub async fn facts(&self, number: u64) -> Answer<MrFacts> {
+    pub async fn facts(&self, number: u64) -> ForgeResult<MrFacts> {
         self.find_facts(number).await?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))
     }
 
     /// `None`: there is no such pull request. An administrator can delete one.
-    pub async fn find_facts(&self, number: u64) -> Answer<Option<MrFacts>> {
+    pub async fn find_facts(&self, number: u64) -> ForgeResult<Option<MrFacts>> {
         let reply = self.get("read the pull request", &format!("pulls/{number}")).await?;
         // Gitea also answers 404 if Muster has lost its access. Then this read fails.
         let target = self.target().await?;
@@ -97,16 +97,16 @@ impl Repository<'_> {
     }
 
     /// Gitea removes comments on code from a page after it has cut the page, so only an empty page ends this list.
-    async fn timeline(&self, number: u64) -> Answer<Vec<Event>> {
+    async fn timeline(&self, number: u64) -> ForgeResult<Vec<Event>> {
         self.list("read the timeline", &format!("issues/{number}/timeline"), 1, identity).await
     }
 
     /// A conflict looks like an unfinished check. It is possible only if the target branch has changed one of our files.
-    async fn may_conflict(&self, pull: &Pull, target: &Branch) -> Answer<bool> {
+    async fn may_conflict(&self, pull: &Pull, target: &Branch) -> ForgeResult<bool> {
         Ok(!pull.mergeable && self.differ_in_files_of(&pull.head.sha, &pull.merge_base, &target.commit.id).await?)
     }
 
-    async fn mergeability(&self, pull: &Pull, target: &Branch) -> Answer<(Mergeability, Option<Approvals>)> {
+    async fn mergeability(&self, pull: &Pull, target: &Branch) -> ForgeResult<(Mergeability, Option<Approvals>)> {
         // Without names, one quick check could pass before the others have begun.
         if target.named_checks().is_empty() {
             return Ok((held("no required checks", "an administrator names the required checks of the target branch", false), None));
@@ -134,7 +134,7 @@ impl Repository<'_> {
     }
 
     /// The last approval or request for changes of each reviewer who counts.
-    async fn verdicts(&self, number: u64) -> Answer<Vec<String>> {
+    async fn verdicts(&self, number: u64) -> ForgeResult<Vec<String>> {
         // Gitea removes the unfinished reviews of other users from a page, so only an empty page ends this list.
         let reviews: Vec<Review> = self.list("list reviews", &format!("pulls/{number}/reviews"), 1, identity).await?;
         let verdicts = reviews.into_iter().filter(|review| [APPROVED, CHANGES_REQUESTED].contains(&review.state.as_str()));

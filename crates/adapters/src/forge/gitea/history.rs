@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use super::repository::{Repository, parsed};
 use super::wire;
 use crate::forge::git::{Commit, Git};
-use crate::forge::{Answer, ExistingFile, PathQuery};
+use crate::forge::{ExistingFile, ForgeResult, PathQuery};
 
 /// Without these parameters Gitea computes the diff of each commit, and checks its signature.
 const BRIEF: &str = "stat=false&verification=false";
 
 impl Git for Repository<'_> {
-    async fn reachable(&self, id: &str) -> Answer<Option<Commit>> {
+    async fn reachable(&self, id: &str) -> ForgeResult<Option<Commit>> {
         if self.is_on_target(id).await? { self.commit(id).await.map(Some) } else { Ok(None) }
     }
 
-    async fn commits_since(&self, start: &str, page: Option<&str>) -> Answer<(Vec<Commit>, Option<String>)> {
+    async fn commits_since(&self, start: &str, page: Option<&str>) -> ForgeResult<(Vec<Commit>, Option<String>)> {
         let query = match page {
             Some(query) => query.to_owned(),
             // The head's id keeps the pages stable, and no tag with the branch's name can replace it.
@@ -29,17 +29,17 @@ impl Git for Repository<'_> {
         Ok((commits.into_iter().map(Commit::from).collect(), reply.next_page))
     }
 
-    async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+    async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
         self.files(commit, paths).await
     }
 
-    async fn content(&self, commit: &str, path: &str) -> Answer<Option<Vec<u8>>> {
+    async fn content(&self, commit: &str, path: &str) -> ForgeResult<Option<Vec<u8>>> {
         self.bytes("media", commit, path).await
     }
 }
 
 impl Repository<'_> {
-    pub async fn is_on_target(&self, id: &str) -> Answer<bool> {
+    pub async fn is_on_target(&self, id: &str) -> ForgeResult<bool> {
         let head = self.target().await?.commit.id;
         if head == id {
             return Ok(true);
@@ -48,12 +48,12 @@ impl Repository<'_> {
         Ok(self.find::<Vec<wire::Commit>>("list commits", &route).await?.is_some_and(|not_on_target| not_on_target.is_empty()))
     }
 
-    pub async fn commit(&self, id: &str) -> Answer<Commit> {
+    pub async fn commit(&self, id: &str) -> ForgeResult<Commit> {
         self.read_commit(id, false).await.map(Commit::from)
     }
 
     /// Whether a file that the commit `ours` changes is different in two other commits.
-    pub async fn differ_in_files_of(&self, ours: &str, one: &str, other: &str) -> Answer<bool> {
+    pub async fn differ_in_files_of(&self, ours: &str, one: &str, other: &str) -> ForgeResult<bool> {
         if one == other {
             return Ok(false);
         }
@@ -62,7 +62,7 @@ impl Repository<'_> {
         Ok(self.entries(one, &paths).await? != self.entries(other, &paths).await?)
     }
 
-    async fn read_commit(&self, id: &str, with_files: bool) -> Answer<wire::Commit> {
+    async fn read_commit(&self, id: &str, with_files: bool) -> ForgeResult<wire::Commit> {
         let found = self.find("read a commit", &format!("git/commits/{id}?files={with_files}&{BRIEF}")).await?;
         found.ok_or_else(|| self.lacks(&format!("commit {id}")))
     }

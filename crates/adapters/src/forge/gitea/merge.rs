@@ -3,12 +3,12 @@
 use serde_json::json;
 
 use super::repository::{Repository, write_error};
-use crate::forge::{Answer, ForgeError, MergeAnswer};
+use crate::forge::{ForgeError, ForgeResult, MergeAnswer};
 
 pub(super) const NO_MERGE_STYLE: &str = "The repository allows no merge style; allow one in its settings, under \"Pull Requests\"";
 
 impl Repository<'_> {
-    pub async fn merge(&self, number: u64, head_sha: &str, message: &str) -> Answer<MergeAnswer> {
+    pub async fn merge(&self, number: u64, head_sha: &str, message: &str) -> ForgeResult<MergeAnswer> {
         let style = self.settings.merge_style().ok_or_else(|| ForgeError::Refused { detail: NO_MERGE_STYLE.to_owned() })?;
         let (title, rest) = message.split_once('\n').unwrap_or((message, ""));
         // The branch stays, because it stops a frozen runner from making the commit again.
@@ -28,7 +28,7 @@ impl Repository<'_> {
 }
 
 /// Gitea's refusals have no code, only a text.
-fn refusal(reason: String) -> Answer<MergeAnswer> {
+fn refusal(reason: String) -> ForgeResult<MergeAnswer> {
     let text = reason.to_lowercase();
     let says = |parts: &[&str]| parts.iter().any(|part| text.contains(part));
     if says(&["try again later", "out of date", "status checks", "already merged"]) || text.is_empty() {

@@ -7,10 +7,10 @@ use super::repository::Repository;
 use super::wire::FAST_FORWARD_ONLY;
 use crate::forge::http::reply::Reply;
 use crate::forge::own_merge::found;
-use crate::forge::{Answer, ForgeError, Preflight};
+use crate::forge::{ForgeError, ForgeResult, Preflight};
 
 impl Repository<'_> {
-    pub async fn preflight(&self) -> Answer<Preflight> {
+    pub async fn preflight(&self) -> ForgeResult<Preflight> {
         let (settings, branch, target) = (&self.settings, self.target_branch, self.target().await?);
         // A token cannot read its own scopes. Gitea checks the scope first, and then refuses a branch without a name, so nothing is written.
         let cannot_write = is_forbidden(self.gitea.client.post("check the token", &self.route("branches"), &json!({})).await)?;
@@ -55,7 +55,7 @@ impl Repository<'_> {
     }
 }
 
-fn is_forbidden(answer: Answer<Reply>) -> Answer<bool> {
+fn is_forbidden(answer: ForgeResult<Reply>) -> ForgeResult<bool> {
     match answer {
         Err(ForgeError::Unauthorized { .. }) => Ok(true),
         answer => answer.map(|_| false),

@@ -7,12 +7,12 @@ use serde_json::json;
 use super::repository::{Repository, write_error};
 use super::wire::Pull;
 use crate::forge::http::encoding::{encoded, encoded_path};
-use crate::forge::{Answer, ForgeError, MergeRequestPlan, MergeRequestRef, OpenMergeRequest};
+use crate::forge::{ForgeError, ForgeResult, MergeRequestPlan, MergeRequestRef, OpenMergeRequest};
 
 impl Repository<'_> {
     /// Gitea opens a second pull request for a branch if the first one has ended, or if two calls come at the same time. So this looks
     /// before and after the call, keeps the lowest number, and closes the others.
-    pub async fn ensure_pull(&self, plan: &MergeRequestPlan) -> Answer<MergeRequestRef> {
+    pub async fn ensure_pull(&self, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
         let pull = match self.pull_of(&plan.branch).await? {
             Some(pull) => pull,
             None => self.open(plan).await?,
@@ -30,7 +30,7 @@ impl Repository<'_> {
         Ok(kept)
     }
 
-    async fn open(&self, plan: &MergeRequestPlan) -> Answer<Pull> {
+    async fn open(&self, plan: &MergeRequestPlan) -> ForgeResult<Pull> {
         let body = json!({ "head": plan.branch, "base": self.target_branch, "title": plan.title, "body": plan.description });
         let reply = self.gitea.client.post("open the pull request", &self.route("pulls"), &body).await?;
         match reply.status {
@@ -42,18 +42,18 @@ impl Repository<'_> {
     }
 
     /// The pull request of the branch, in any state.
-    pub async fn pull_of(&self, branch: &str) -> Answer<Option<Pull>> {
+    pub async fn pull_of(&self, branch: &str) -> ForgeResult<Option<Pull>> {
         self.find("find the pull request", &format!("pulls/{}/{}", encoded(self.target_branch), encoded_path(branch))).await
     }
 
     /// Forks can have branches with our names, so their pull requests are left out.
-    pub async fn open_with_prefix(&self, prefix: &str) -> Answer<Vec<OpenMergeRequest>> {
+    pub async fn open_with_prefix(&self, prefix: &str) -> ForgeResult<Vec<OpenMergeRequest>> {
         let open: Vec<Pull> = self.list("list pull requests", "pulls?state=open", self.gitea.page_size().await?, identity).await?;
         let ours = open.into_iter().filter(|pull| pull.head.repo_id == pull.base.repo_id && pull.head.label.starts_with(prefix));
         Ok(ours.map(|pull| OpenMergeRequest { iid: pull.number, branch: pull.head.label, url: pull.html_url }).collect())
     }
 
-    pub async fn close(&self, number: u64) -> Answer<()> {
+    pub async fn close(&self, number: u64) -> ForgeResult<()> {
         let body = json!({ "state": "closed" });
         let reply = self.gitea.client.patch("close the pull request", &self.route(&format!("pulls/{number}")), &body).await?;
         // 412: it is merged.
@@ -61,7 +61,7 @@ impl Repository<'_> {
     }
 
     /// A person can set auto-merge. If Gitea does not let Muster cancel it, the next read shows that it is still set.
-    pub async fn cancel_auto_merge(&self, number: u64) -> Answer<()> {
+    pub async fn cancel_auto_merge(&self, number: u64) -> ForgeResult<()> {
         match self.gitea.client.delete("cancel auto-merge", &self.route(&format!("pulls/{number}/merge"))).await {
             Ok(reply) if reply.is_success() || reply.status == 404 => Ok(()),
             Ok(reply) => Err(write_error(&reply)),

@@ -9,7 +9,7 @@ use super::Gitea;
 use super::wire::{Branch, Settings};
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
-use crate::forge::{Answer, ForgeError, ProjectRef};
+use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
 /// Most pages of one list.
 const PAGES_MAX: usize = 200;
@@ -21,13 +21,13 @@ pub(super) struct Repository<'g> {
 }
 
 impl Gitea {
-    pub(super) async fn repository<'g>(&'g self, project: &'g ProjectRef) -> Answer<Repository<'g>> {
+    pub(super) async fn repository<'g>(&'g self, project: &'g ProjectRef) -> ForgeResult<Repository<'g>> {
         let settings = self.repositories.get_or_read(project, self.settings(project)).await?;
         Ok(Repository { gitea: self, settings, target_branch: &project.target_branch })
     }
 
     /// The name and the stored number must mean the same repository. The number alone could come from another server.
-    async fn settings(&self, project: &ProjectRef) -> Answer<Settings> {
+    async fn settings(&self, project: &ProjectRef) -> ForgeResult<Settings> {
         const CALL: &str = "read the repository";
         let unknown = |more: &str| ForgeError::NotFound { what: format!("the repository {}{more}", project.path) };
         if project.path.split('/').count() != 2 {
@@ -45,7 +45,7 @@ impl Gitea {
         }
     }
 
-    pub(super) async fn page_size(&self) -> Answer<usize> {
+    pub(super) async fn page_size(&self) -> ForgeResult<usize> {
         #[derive(Deserialize)]
         struct Limits {
             max_response_items: usize,
@@ -63,7 +63,7 @@ impl Repository<'_> {
         format!("repos/{}/{rest}", encoded_path(&self.settings.full_name))
     }
 
-    pub async fn get(&self, call: &'static str, rest: &str) -> Answer<Reply> {
+    pub async fn get(&self, call: &'static str, rest: &str) -> ForgeResult<Reply> {
         match self.gitea.client.get(call, &self.route(rest)).await {
             Err(ForgeError::NotFound { .. }) => {
                 self.gitea.repositories.forget();
@@ -74,7 +74,7 @@ impl Repository<'_> {
     }
 
     /// `None`: Gitea does not know it.
-    pub async fn find<T: DeserializeOwned>(&self, call: &'static str, rest: &str) -> Answer<Option<T>> {
+    pub async fn find<T: DeserializeOwned>(&self, call: &'static str, rest: &str) -> ForgeResult<Option<T>> {
         parsed(&self.get(call, rest).await?)
     }
 
@@ -85,7 +85,7 @@ impl Repository<'_> {
         rest: &str,
         full: usize,
         items: fn(P) -> Option<Vec<T>>,
-    ) -> Answer<Vec<T>> {
+    ) -> ForgeResult<Vec<T>> {
         let (size, mut all) = (self.gitea.page_size().await?, Vec::new());
         let joint = if rest.contains('?') { '&' } else { '?' };
         for page in 1..=PAGES_MAX {
@@ -100,11 +100,11 @@ impl Repository<'_> {
         Err(ForgeError::Unexpected { call, status: 200, detail: format!("the list has more than {PAGES_MAX} pages") })
     }
 
-    pub async fn branch(&self, name: &str) -> Answer<Option<Branch>> {
+    pub async fn branch(&self, name: &str) -> ForgeResult<Option<Branch>> {
         self.find("read a branch", &format!("branches/{}", encoded_path(name))).await
     }
 
-    pub async fn target(&self) -> Answer<Branch> {
+    pub async fn target(&self) -> ForgeResult<Branch> {
         self.branch(self.target_branch).await?.ok_or_else(|| self.lacks(&format!("branch {}", self.target_branch)))
     }
 
@@ -114,7 +114,7 @@ impl Repository<'_> {
 }
 
 /// `None`: the status is 404.
-pub(super) fn parsed<T: DeserializeOwned>(reply: &Reply) -> Answer<Option<T>> {
+pub(super) fn parsed<T: DeserializeOwned>(reply: &Reply) -> ForgeResult<Option<T>> {
     match reply.status {
         200..300 => reply.parse().map(Some),
         404 => Ok(None),

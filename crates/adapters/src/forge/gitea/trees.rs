@@ -10,7 +10,7 @@ use serde::Deserialize;
 use super::repository::Repository;
 use crate::forge::git::file_content;
 use crate::forge::http::encoding::encoded_path;
-use crate::forge::{Answer, Depth, EDITED_BYTES_MAX, ExistingFile, FileContent, FolderEntry, Kind, PathQuery};
+use crate::forge::{Depth, EDITED_BYTES_MAX, ExistingFile, FileContent, FolderEntry, ForgeResult, Kind, PathQuery};
 
 const CALLS_AT_ONCE: usize = 4;
 /// If the paths are in more subfolders of one folder, a list of all its levels may need fewer calls than a list of each subfolder.
@@ -61,7 +61,7 @@ impl Tree {
 
 impl Repository<'_> {
     /// The entries at these paths. It lists only folders on the way to them, and a path is absent only if its folder's list lacks it.
-    pub async fn entries(&self, commit: &str, paths: &BTreeSet<&str>) -> Answer<BTreeMap<String, FolderEntry>> {
+    pub async fn entries(&self, commit: &str, paths: &BTreeSet<&str>) -> ForgeResult<BTreeMap<String, FolderEntry>> {
         let mut found = BTreeMap::new();
         let mut unread = if paths.is_empty() { Vec::new() } else { vec![Tree::root(commit)] };
         while !unread.is_empty() {
@@ -80,7 +80,7 @@ impl Repository<'_> {
     }
 
     /// Lists one level of the folder, or all levels if that needs fewer calls to find the paths.
-    async fn list_towards(&self, tree: &Tree, paths: &BTreeSet<&str>) -> Answer<(Vec<FolderEntry>, Depth)> {
+    async fn list_towards(&self, tree: &Tree, paths: &BTreeSet<&str>) -> ForgeResult<(Vec<FolderEntry>, Depth)> {
         let subfolders = tree.inner(paths).filter_map(|path| Some(path.split_once('/')?.0)).collect::<BTreeSet<_>>().len();
         if subfolders > FEW_SUBFOLDERS {
             let (first, pages) = self.page(tree, Depth::All, 1).await?;
@@ -91,13 +91,19 @@ impl Repository<'_> {
         Ok((self.list_tree(tree, Depth::One).await?, Depth::One))
     }
 
-    async fn list_tree(&self, tree: &Tree, depth: Depth) -> Answer<Vec<FolderEntry>> {
+    async fn list_tree(&self, tree: &Tree, depth: Depth) -> ForgeResult<Vec<FolderEntry>> {
         let (first, pages) = self.page(tree, depth, 1).await?;
         let pages = if let Depth::Calls(most) = depth { pages.min(most) } else { pages };
         self.with_later_pages(tree, depth, first, pages).await
     }
 
-    async fn with_later_pages(&self, tree: &Tree, depth: Depth, mut entries: Vec<FolderEntry>, pages: usize) -> Answer<Vec<FolderEntry>> {
+    async fn with_later_pages(
+        &self,
+        tree: &Tree,
+        depth: Depth,
+        mut entries: Vec<FolderEntry>,
+        pages: usize,
+    ) -> ForgeResult<Vec<FolderEntry>> {
         for page in 2..=pages {
             entries.extend(self.page(tree, depth, page).await?.0);
         }
@@ -105,7 +111,7 @@ impl Repository<'_> {
     }
 
     /// The entries of one page, and how many pages of this size the list has.
-    async fn page(&self, tree: &Tree, depth: Depth, page: usize) -> Answer<(Vec<FolderEntry>, usize)> {
+    async fn page(&self, tree: &Tree, depth: Depth, page: usize) -> ForgeResult<(Vec<FolderEntry>, usize)> {
         let route = format!("git/trees/{}?recursive={}&per_page=1000&page={page}", tree.id, depth == Depth::All);
         let reply = self.get("list a folder", &route).await?;
         let page: Page = match reply.status {
@@ -121,7 +127,7 @@ impl Repository<'_> {
         Ok((entries, pages))
     }
 
-    pub async fn list_folder(&self, commit: &str, folder: &str, depth: Depth) -> Answer<Vec<FolderEntry>> {
+    pub async fn list_folder(&self, commit: &str, folder: &str, depth: Depth) -> ForgeResult<Vec<FolderEntry>> {
         let tree = match folder.trim_end_matches('/') {
             "" => Some(Tree::root(commit)),
             folder => self.entries(commit, &BTreeSet::from([folder])).await?.get(folder).and_then(Tree::of),
@@ -130,7 +136,7 @@ impl Repository<'_> {
         self.list_tree(&tree, depth).await
     }
 
-    pub async fn files(&self, commit: &str, queries: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+    pub async fn files(&self, commit: &str, queries: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
         let paths = queries.iter().map(|query| query.path.as_str()).collect();
         let hashed: BTreeSet<&str> = queries.iter().filter(|query| query.hash).map(|query| query.path.as_str()).collect();
         let entries: Vec<FolderEntry> = self.entries(commit, &paths).await?.into_values().collect();
@@ -142,7 +148,7 @@ impl Repository<'_> {
         Ok(found)
     }
 
-    async fn file(&self, commit: &str, entry: &FolderEntry, hash: bool) -> Answer<(String, ExistingFile)> {
+    async fn file(&self, commit: &str, entry: &FolderEntry, hash: bool) -> ForgeResult<(String, ExistingFile)> {
         let sha256 = match entry.kind {
             Kind::File if hash => Some(self.gitea.client.sha256_of(READ_FILE, &self.file_route("media", commit, &entry.path)).await?),
             _ => None,
@@ -151,7 +157,7 @@ impl Repository<'_> {
     }
 
     /// Reads the blob by its id. To find a file by its path, Gitea reads the whole folder each time.
-    pub async fn read_file(&self, commit: &str, path: &str, blob_id: &str) -> Answer<FileContent> {
+    pub async fn read_file(&self, commit: &str, path: &str, blob_id: &str) -> ForgeResult<FileContent> {
         let body = self.gitea.client.bytes_of(READ_FILE, &self.route(&format!("git/blobs/{blob_id}")), 2 * EDITED_BYTES_MAX).await?;
         let content = body.and_then(|body| STANDARD.decode(serde_json::from_slice::<Blob>(&body).ok()?.content?).ok());
         match content.filter(|content| !content.is_empty() && content.len() <= EDITED_BYTES_MAX) {
@@ -161,7 +167,7 @@ impl Repository<'_> {
     }
 
     /// `None`: the file is larger than any file of ours.
-    pub async fn bytes(&self, form: &str, commit: &str, path: &str) -> Answer<Option<Vec<u8>>> {
+    pub async fn bytes(&self, form: &str, commit: &str, path: &str) -> ForgeResult<Option<Vec<u8>>> {
         self.gitea.client.bytes_of(READ_FILE, &self.file_route(form, commit, path), EDITED_BYTES_MAX).await
     }
 

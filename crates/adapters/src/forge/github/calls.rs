@@ -12,7 +12,7 @@ use super::{API, GitHub};
 use crate::forge::http::client::exchange::{Order, Received};
 use crate::forge::http::client::too_large;
 use crate::forge::http::reply::{Reply, words};
-use crate::forge::{Answer, ForgeError, ProjectRef};
+use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
 /// Most pages of one list.
 pub(super) const PAGES_MAX: usize = 200;
@@ -66,7 +66,7 @@ impl Graph {
     }
 
     /// The data at a JSON pointer, if there is no error.
-    pub fn take<T: DeserializeOwned>(mut self, pointer: &str) -> Answer<T> {
+    pub fn take<T: DeserializeOwned>(mut self, pointer: &str) -> ForgeResult<T> {
         let call = self.call;
         if let Some(GraphError { kind, message, .. }) = self.errors.into_iter().next() {
             return Err(match kind.as_str() {
@@ -101,11 +101,11 @@ impl GitHub {
     }
 
     /// `None`: the body is too large.
-    pub(super) async fn rest(&self, project: &ProjectRef, order: &Order<'_>) -> Answer<Option<Reply>> {
+    pub(super) async fn rest(&self, project: &ProjectRef, order: &Order<'_>) -> ForgeResult<Option<Reply>> {
         self.signed(project, order, |received| self.reply(order.call, order.method != Method::GET, received)).await
     }
 
-    pub(super) async fn graphql(&self, project: &ProjectRef, call: &'static str, query: &str, variables: Value) -> Answer<Graph> {
+    pub(super) async fn graphql(&self, project: &ProjectRef, call: &'static str, query: &str, variables: Value) -> ForgeResult<Graph> {
         let body = json!({ "query": query, "variables": variables });
         let order = Order { call, method: Method::POST, path: self.roots.graphql.to_owned(), body: Some(&body) };
         let read = |received: Received| {
@@ -125,7 +125,12 @@ impl GitHub {
     }
 
     /// After a 401, an App makes the call once more with a new token. The first call had no effect.
-    async fn signed<T>(&self, project: &ProjectRef, order: &Order<'_>, read: impl Fn(Received) -> Answer<T>) -> Answer<Option<T>> {
+    async fn signed<T>(
+        &self,
+        project: &ProjectRef,
+        order: &Order<'_>,
+        read: impl Fn(Received) -> ForgeResult<T>,
+    ) -> ForgeResult<Option<T>> {
         match self.send(order, self.token(project).await?, &read).await {
             Err(ForgeError::Unauthorized { detail, .. }) if detail.starts_with("401") && self.is_app() => {}
             answer => return answer,
@@ -138,8 +143,8 @@ impl GitHub {
         &self,
         order: &Order<'_>,
         token: HeaderValue,
-        read: impl FnOnce(Received) -> Answer<T>,
-    ) -> Answer<Option<T>> {
+        read: impl FnOnce(Received) -> ForgeResult<T>,
+    ) -> ForgeResult<Option<T>> {
         let mut headers = HeaderMap::new();
         headers.insert(AUTHORIZATION, token);
         headers.insert(ACCEPT, HeaderValue::from_static("application/vnd.github+json"));
@@ -148,7 +153,7 @@ impl GitHub {
     }
 
     /// A 403 can be a rate limit or a missing right.
-    pub(super) fn reply(&self, call: &'static str, is_write: bool, received: Received) -> Answer<Reply> {
+    pub(super) fn reply(&self, call: &'static str, is_write: bool, received: Received) -> ForgeResult<Reply> {
         let Received { status, headers, body } = &received;
         let is_limited = || headers.contains_key("retry-after") || says(&words(body), &["rate limit", "abuse detection"]);
         if *status == 429 || (*status == 403 && is_limited()) {

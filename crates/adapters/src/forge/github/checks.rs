@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::calls::{PAGES_MAX, Page, too_many_pages};
 use super::repository::Repository;
-use crate::forge::{Answer, PipelineState, TargetHealth};
+use crate::forge::{ForgeResult, PipelineState, TargetHealth};
 
 /// Commits of the target branch that are searched for a finished pipeline.
 const ANCESTORS_MAX: usize = 5;
@@ -112,7 +112,7 @@ impl Checks {
 }
 
 impl Repository<'_> {
-    pub async fn checks(&self, commit: &str, names: &BTreeSet<String>) -> Answer<Checks> {
+    pub async fn checks(&self, commit: &str, names: &BTreeSet<String>) -> ForgeResult<Checks> {
         const CALL: &str = "read the checks";
         let (mut nodes, mut after) = (Vec::new(), None::<String>);
         for _ in 0..PAGES_MAX {
@@ -127,7 +127,7 @@ impl Repository<'_> {
         Err(too_many_pages(CALL))
     }
 
-    pub async fn target_health(&self, commit: &str) -> Answer<TargetHealth> {
+    pub async fn target_health(&self, commit: &str) -> ForgeResult<TargetHealth> {
         let names = self.rules().await?.checks;
         Ok(if !self.is_red(commit.to_owned(), &names).await? {
             TargetHealth::Green
@@ -139,7 +139,7 @@ impl Repository<'_> {
     }
 
     /// Whether the last finished pipeline at or before this commit has failed.
-    async fn is_red(&self, mut commit: String, names: &BTreeSet<String>) -> Answer<bool> {
+    async fn is_red(&self, mut commit: String, names: &BTreeSet<String>) -> ForgeResult<bool> {
         for _ in 0..ANCESTORS_MAX {
             // Some required checks run only for pull requests, so a missing one does not matter here.
             let verdict = self.checks(&commit, names).await?.worst().map(|check| check.verdict);

@@ -14,7 +14,7 @@ use crate::forge::git::adopt;
 use crate::forge::http::client::is_timeout;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
-use crate::forge::{Answer, CommitAnswer, CommitPlan, FileAction, ForgeError};
+use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ForgeResult};
 
 /// Time for all trees of one commit. The function that makes the commit must have time left to record the result.
 const TREES_LIMIT: Duration = Duration::from_secs(25);
@@ -23,7 +23,7 @@ const PLAIN_FILE: &str = "100644";
 pub(super) const ABOUT_A_FILE: [&str; 5] = ["tree.path", "file path", "file size", "file extension", "secret"];
 
 impl Repository<'_> {
-    pub async fn ensure_commit(&self, plan: &CommitPlan) -> Answer<CommitAnswer> {
+    pub async fn ensure_commit(&self, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
         if let Some(head) = self.branch_head(&plan.branch).await? {
             return adopt(self, plan, self.commit(&head).await?).await;
         }
@@ -63,7 +63,7 @@ impl Repository<'_> {
     }
 
     /// Deletions come first, because a new file can take the place of a folder.
-    async fn tree_entries(&self, plan: &CommitPlan) -> Answer<Vec<Value>> {
+    async fn tree_entries(&self, plan: &CommitPlan) -> ForgeResult<Vec<Value>> {
         let updated: Vec<&str> = plan.actions.iter().filter(|one| matches!(one, FileAction::Update { .. })).map(FileAction::path).collect();
         let before = self.entries(&plan.start_sha, &updated).await?;
         let (mut deleted, mut written, mut empty_blob) = (Vec::new(), Vec::new(), None);
@@ -93,7 +93,7 @@ impl Repository<'_> {
     }
 
     /// The content is the cause only if GitHub's text is about a file.
-    fn not_made(&self, reply: &Reply) -> Answer<CommitAnswer> {
+    fn not_made(&self, reply: &Reply) -> ForgeResult<CommitAnswer> {
         let text = reply.text();
         match reply.status {
             404 => Err(ForgeError::Refused { detail: format!("Muster may not write to {}", self.settings.name_with_owner) }),
@@ -106,7 +106,7 @@ impl Repository<'_> {
         }
     }
 
-    pub async fn delete_branch(&self, branch: &str) -> Answer<()> {
+    pub async fn delete_branch(&self, branch: &str) -> ForgeResult<()> {
         let reply = self.call("delete the branch", Method::DELETE, &format!("git/refs/heads/{}", encoded_path(branch)), None).await?;
         // A branch that is gone gives 422, like a refusal.
         if reply.is_success() || self.branch_head(branch).await?.is_none() {

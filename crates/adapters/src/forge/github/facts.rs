@@ -8,7 +8,7 @@ use super::calls::{Page, says};
 use super::repository::Repository;
 use super::rules::Rules;
 use crate::forge::own_merge::held;
-use crate::forge::{Answer, Approvals, Mergeability, MrFacts, MrState, PipelineState};
+use crate::forge::{Approvals, ForgeResult, Mergeability, MrFacts, MrState, PipelineState};
 
 const PULL: &str = "query Pull($owner: String!, $name: String!, $number: Int!) { repository(owner: $owner, name: $name) { \
     pullRequest(number: $number) { id number url state isDraft headRefName headRefOid baseRefName author { login } \
@@ -139,19 +139,19 @@ impl Pull {
 
 impl Repository<'_> {
     /// `None`: the repository is visible, and has no such pull request.
-    pub async fn find_pull(&self, number: u64) -> Answer<Option<Pull>> {
+    pub async fn find_pull(&self, number: u64) -> ForgeResult<Option<Pull>> {
         self.query("read the pull request", PULL, json!({ "number": number })).await?.absent_at(2).take("/repository/pullRequest")
     }
 
-    pub async fn pull(&self, number: u64) -> Answer<Pull> {
+    pub async fn pull(&self, number: u64) -> ForgeResult<Pull> {
         self.find_pull(number).await?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))
     }
 
-    pub async fn facts(&self, number: u64) -> Answer<MrFacts> {
+    pub async fn facts(&self, number: u64) -> ForgeResult<MrFacts> {
         self.facts_of(self.pull(number).await?).await
     }
 
-    pub async fn facts_of(&self, pull: Pull) -> Answer<MrFacts> {
+    pub async fn facts_of(&self, pull: Pull) -> ForgeResult<MrFacts> {
         let rules = self.rules().await?;
         let checks = self.checks(&pull.head_ref_oid, &rules.checks).await?;
         let (state, queue) = (pull.state(), pull.queue());

@@ -12,7 +12,7 @@ use sha2::{Digest, Sha256};
 
 use super::repository::Repository;
 use crate::forge::git::blob_id_of;
-use crate::forge::{Answer, Depth, EDITED_BYTES_MAX, ExistingFile, FolderEntry, Kind, PathQuery};
+use crate::forge::{Depth, EDITED_BYTES_MAX, ExistingFile, FolderEntry, ForgeResult, Kind, PathQuery};
 
 /// Most files and bytes in one call. GitHub ends a call after 10 s, and new trees are reported to fail from about twice this size.
 const CHUNK_FILES: usize = 100;
@@ -84,7 +84,7 @@ pub(super) fn chunks<T>(files: Vec<T>, bytes_of: impl Fn(&T) -> usize) -> Vec<Ve
 
 impl Repository<'_> {
     /// Reads these fields of each path that exists, in one call.
-    async fn at_paths<T: DeserializeOwned>(&self, commit: &str, paths: &[&str], fields: &str) -> Answer<BTreeMap<String, T>> {
+    async fn at_paths<T: DeserializeOwned>(&self, commit: &str, paths: &[&str], fields: &str) -> ForgeResult<BTreeMap<String, T>> {
         let (mut variables, mut declared, mut selected) = (json!({ "commit": commit }), String::new(), String::new());
         for (at, path) in paths.iter().enumerate() {
             variables[format!("p{at}")] = json!(path);
@@ -101,7 +101,7 @@ impl Repository<'_> {
         Ok(paths.iter().enumerate().filter_map(|(at, path)| Some(((*path).to_owned(), found.remove(&format!("p{at}"))??))).collect())
     }
 
-    pub async fn entries(&self, commit: &str, paths: &[&str]) -> Answer<BTreeMap<String, Entry>> {
+    pub async fn entries(&self, commit: &str, paths: &[&str]) -> ForgeResult<BTreeMap<String, Entry>> {
         let mut found = BTreeMap::new();
         for some in paths.chunks(CHUNK_FILES) {
             found.extend(self.at_paths::<Entry>(commit, some, "oid mode size").await?);
@@ -110,7 +110,7 @@ impl Repository<'_> {
     }
 
     /// A file that is larger than any file of ours gets no hash.
-    pub async fn files(&self, commit: &str, queries: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+    pub async fn files(&self, commit: &str, queries: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
         let paths: Vec<&str> = queries.iter().map(|query| query.path.as_str()).collect();
         let entries = self.entries(commit, &paths).await?;
         let hashed: BTreeSet<&str> = queries.iter().filter(|query| query.hash).map(|query| query.path.as_str()).collect();
@@ -137,7 +137,7 @@ impl Repository<'_> {
     }
 
     /// `None`: it is larger than any file of ours.
-    pub async fn blob(&self, id: &str) -> Answer<Option<Vec<u8>>> {
+    pub async fn blob(&self, id: &str) -> ForgeResult<Option<Vec<u8>>> {
         let route = format!("git/blobs/{id}");
         let Some(reply) = self.try_call("read a file", Method::GET, &route, None).await? else { return Ok(None) };
         let text = self.parsed::<Blob>(&reply, &route)?.content.replace('\n', "");
@@ -145,7 +145,7 @@ impl Repository<'_> {
         Ok(Some(content).filter(|content| content.len() <= EDITED_BYTES_MAX))
     }
 
-    pub async fn list_folder(&self, commit: &str, folder: &str, depth: Depth) -> Answer<Vec<FolderEntry>> {
+    pub async fn list_folder(&self, commit: &str, folder: &str, depth: Depth) -> ForgeResult<Vec<FolderEntry>> {
         let mut unread = match folder.trim_end_matches('/') {
             "" => vec![(String::new(), commit.to_owned())],
             folder => {
@@ -171,7 +171,7 @@ impl Repository<'_> {
     }
 
     /// `None`: the list is too long for one answer. It has no pages.
-    async fn tree(&self, prefix: &str, route: &str) -> Answer<Option<Vec<FolderEntry>>> {
+    async fn tree(&self, prefix: &str, route: &str) -> ForgeResult<Option<Vec<FolderEntry>>> {
         let Some(reply) = self.try_call("list a folder", Method::GET, route, None).await? else { return Ok(None) };
         let Tree { tree, truncated } = self.parsed(&reply, route)?;
         let entry = |one: Listed| FolderEntry { path: format!("{prefix}{}", one.path), kind: Kind::of_mode(&one.mode), blob_id: one.sha };

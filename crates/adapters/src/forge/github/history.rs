@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::repository::{Object, Repository};
 use crate::forge::git::{Commit, Git};
-use crate::forge::{Answer, ExistingFile, PathQuery};
+use crate::forge::{ExistingFile, ForgeResult, PathQuery};
 
 const PAGE_SIZE: usize = 100;
 
@@ -43,12 +43,12 @@ fn commit(id: String, message: String, parents: Vec<Object>) -> Commit {
 }
 
 impl Git for Repository<'_> {
-    async fn reachable(&self, id: &str) -> Answer<Option<Commit>> {
+    async fn reachable(&self, id: &str) -> ForgeResult<Option<Commit>> {
         if self.is_on_target(id).await? { self.commit(id).await.map(Some) } else { Ok(None) }
     }
 
     /// GitHub lists the oldest commits first, so the pages are read backwards. A page is named `HEAD:NUMBER`.
-    async fn commits_since(&self, start: &str, page: Option<&str>) -> Answer<(Vec<Commit>, Option<String>)> {
+    async fn commits_since(&self, start: &str, page: Option<&str>) -> ForgeResult<(Vec<Commit>, Option<String>)> {
         let (head, number) = match page.and_then(|page| page.split_once(':')) {
             Some((head, number)) => (head.to_owned(), number.parse().unwrap_or(1)),
             None => (self.target_head().await?, 1_usize),
@@ -64,18 +64,18 @@ impl Git for Repository<'_> {
         Ok((commits, (number > 1).then(|| format!("{head}:{}", number - 1))))
     }
 
-    async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+    async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
         self.files(commit, paths).await
     }
 
     /// GitHub's API never replaces our content by a pointer of Git LFS, so a blob with another id has other content.
-    async fn content(&self, _: &str, _: &str) -> Answer<Option<Vec<u8>>> {
+    async fn content(&self, _: &str, _: &str) -> ForgeResult<Option<Vec<u8>>> {
         Ok(None)
     }
 }
 
 impl Repository<'_> {
-    pub async fn is_on_target(&self, id: &str) -> Answer<bool> {
+    pub async fn is_on_target(&self, id: &str) -> ForgeResult<bool> {
         let head = self.target_head().await?;
         if head == id {
             return Ok(true);
@@ -85,11 +85,11 @@ impl Repository<'_> {
         Ok(found.is_some_and(|found| ["behind", "identical"].contains(&found.status.as_str())))
     }
 
-    pub async fn git_commit(&self, id: &str) -> Answer<GitCommit> {
+    pub async fn git_commit(&self, id: &str) -> ForgeResult<GitCommit> {
         self.get("read a commit", &format!("git/commits/{id}")).await
     }
 
-    pub async fn commit(&self, id: &str) -> Answer<Commit> {
+    pub async fn commit(&self, id: &str) -> ForgeResult<Commit> {
         self.git_commit(id).await.map(|found| commit(found.sha, found.message, found.parents))
     }
 }

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::calls::{PAGES_MAX, says, too_many_pages};
 use super::checks::{Check, Verdict};
 use super::repository::Repository;
-use crate::forge::{Answer, ForgeError, JobFailure, Rerun};
+use crate::forge::{ForgeError, ForgeResult, JobFailure, Rerun};
 
 const PAGE_SIZE: usize = 100;
 /// The step in which a runner prepares itself.
@@ -37,7 +37,7 @@ impl Step {
 
 impl Repository<'_> {
     /// The required checks that have ended without passing.
-    async fn ended_badly(&self, commit: &str) -> Answer<Vec<Check>> {
+    async fn ended_badly(&self, commit: &str) -> ForgeResult<Vec<Check>> {
         let names = self.rules().await?.checks;
         let mut checks = self.checks(commit, &names).await?.required;
         checks.retain(|check| check.verdict >= Verdict::Canceled);
@@ -45,7 +45,7 @@ impl Repository<'_> {
     }
 
     /// The jobs of the run's last attempt.
-    async fn jobs(&self, run: u64) -> Answer<Vec<Step>> {
+    async fn jobs(&self, run: u64) -> ForgeResult<Vec<Step>> {
         const CALL: &str = "list jobs";
         let mut all = Vec::new();
         for page in 1..=PAGES_MAX {
@@ -60,7 +60,7 @@ impl Repository<'_> {
     }
 
     /// No field gives the reason of a failure. A job without a failed step of the project has lost its runner, or never got one.
-    pub async fn job_failure(&self, commit: &str) -> Answer<JobFailure> {
+    pub async fn job_failure(&self, commit: &str) -> ForgeResult<JobFailure> {
         let (mut runs, mut reasons) = (Vec::new(), Vec::new());
         for check in self.ended_badly(commit).await? {
             match (check.verdict, check.run) {
@@ -84,7 +84,7 @@ impl Repository<'_> {
         })
     }
 
-    pub async fn run_again(&self, commit: &str) -> Answer<Rerun> {
+    pub async fn run_again(&self, commit: &str) -> ForgeResult<Rerun> {
         let runs: Option<BTreeSet<u64>> = self.ended_badly(commit).await?.into_iter().map(|check| check.run).collect();
         let Some(runs) = runs else { return Ok(Rerun::Impossible) };
         for run in runs {
@@ -105,7 +105,7 @@ impl Repository<'_> {
     }
 
     /// A run that has just ended gives 409, which needs nothing.
-    pub async fn cancel_runs(&self, commit: &str) -> Answer<()> {
+    pub async fn cancel_runs(&self, commit: &str) -> ForgeResult<()> {
         let checks = self.checks(commit, &BTreeSet::new()).await?.optional;
         let runs: BTreeSet<u64> =
             checks.into_iter().filter(|check| check.verdict == Verdict::Underway).filter_map(|check| check.run).collect();

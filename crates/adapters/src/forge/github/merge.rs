@@ -6,14 +6,14 @@ use serde_json::{Value, json};
 use super::calls::says;
 use super::commits::ABOUT_A_FILE;
 use super::repository::Repository;
-use crate::forge::{Answer, ForgeError, MergeAnswer, MrState};
+use crate::forge::{ForgeError, ForgeResult, MergeAnswer, MrState};
 
 pub(super) const NO_MERGE_METHOD: &str =
     "The repository's settings and the rules of the target branch leave no merge method; allow squash merging";
 const ENQUEUE: &str = "mutation Enqueue($input: EnqueuePullRequestInput!) { enqueuePullRequest(input: $input) { clientMutationId } }";
 
 impl Repository<'_> {
-    pub async fn merge(&self, number: u64, head_sha: &str, message: &str) -> Answer<MergeAnswer> {
+    pub async fn merge(&self, number: u64, head_sha: &str, message: &str) -> ForgeResult<MergeAnswer> {
         let methods = self.rules().await?.methods;
         // `sha` does not pin the base, so the base is read directly before the merge.
         let pull = self.pull(number).await?;
@@ -48,7 +48,7 @@ impl Repository<'_> {
     }
 }
 
-fn refusal(reason: String) -> Answer<MergeAnswer> {
+fn refusal(reason: String) -> ForgeResult<MergeAnswer> {
     let says = |parts: &[&str]| says(&reason, parts);
     if says(&["already in progress"]) {
         // That merge may still succeed, so the batch must not fail.

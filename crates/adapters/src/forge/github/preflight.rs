@@ -9,7 +9,7 @@ use super::merge::NO_MERGE_METHOD;
 use super::repository::Repository;
 use super::rules::{Rule, Rules};
 use crate::forge::own_merge::found;
-use crate::forge::{Answer, ForgeError, Preflight};
+use crate::forge::{ForgeError, ForgeResult, Preflight};
 
 /// The App's permissions: GitHub's key, the name in the App's settings, and the level.
 const PERMISSIONS: [(&str, &str, &str); 5] = [
@@ -35,7 +35,7 @@ const UNREAD_RESULTS: [&str; 2] = ["workflows", "code_scanning"];
 const EXPIRES_SOON_DAYS: i64 = 30;
 
 impl Repository<'_> {
-    pub async fn preflight(&self) -> Answer<Preflight> {
+    pub async fn preflight(&self) -> ForgeResult<Preflight> {
         let (settings, branch) = (&self.settings, &self.project.target_branch);
         let mut refusals = self.lacking_rights().await?;
         if !refusals.is_empty() {
@@ -135,7 +135,7 @@ impl Repository<'_> {
         Ok(Preflight { project_id: settings.database_id, refusals, problems })
     }
 
-    async fn lacking_rights(&self) -> Answer<Vec<String>> {
+    async fn lacking_rights(&self) -> ForgeResult<Vec<String>> {
         let Some(given) = self.github.permissions(self.project).await? else {
             let may_write = matches!(self.settings.viewer_permission.as_deref(), None | Some("WRITE" | "MAINTAIN" | "ADMIN"));
             return Ok(found([(!may_write, "Muster's user may not write to the repository; give it write access".to_owned())]));
@@ -146,7 +146,7 @@ impl Repository<'_> {
         })))
     }
 
-    async fn can_bypass(&self, rules: &Rules) -> Answer<bool> {
+    async fn can_bypass(&self, rules: &Rules) -> ForgeResult<bool> {
         let rulesets: BTreeSet<u64> = rules.rules.iter().filter_map(|rule| rule.ruleset_id).collect();
         for id in rulesets {
             let ruleset: Option<Value> = self.find("read a ruleset", &format!("rulesets/{id}")).await?;

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::calls::{PAGES_MAX, Page, says, too_many_pages};
 use super::facts::Pull;
 use super::repository::Repository;
-use crate::forge::{Answer, ForgeError, MergeRequestPlan, MergeRequestRef, MrState, OpenMergeRequest};
+use crate::forge::{ForgeError, ForgeResult, MergeRequestPlan, MergeRequestRef, MrState, OpenMergeRequest};
 
 const LIST: &str = "query Pulls($owner: String!, $name: String!, $states: [PullRequestState!], $head: String, $after: String) { \
     repository(owner: $owner, name: $name) { pullRequests(states: $states, headRefName: $head, first: 100, after: $after) { \
@@ -35,7 +35,7 @@ impl From<Listed> for MergeRequestRef {
 
 impl Repository<'_> {
     /// GitHub refuses a second open pull request for a branch, but not one after the first has ended. So this looks first.
-    pub async fn ensure_pull(&self, plan: &MergeRequestPlan) -> Answer<MergeRequestRef> {
+    pub async fn ensure_pull(&self, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
         if let Some(pull) = self.pull_of(&plan.branch).await? {
             return Ok(pull);
         }
@@ -54,18 +54,18 @@ impl Repository<'_> {
     }
 
     /// The first pull request of the branch, in any state.
-    pub async fn pull_of(&self, branch: &str) -> Answer<Option<MergeRequestRef>> {
+    pub async fn pull_of(&self, branch: &str) -> ForgeResult<Option<MergeRequestRef>> {
         let pulls = self.list(json!({ "head": branch })).await?;
         Ok(pulls.into_iter().filter(|pull| pull.head_ref_name == branch).min_by_key(|pull| pull.number).map(MergeRequestRef::from))
     }
 
-    pub async fn open_with_prefix(&self, prefix: &str) -> Answer<Vec<OpenMergeRequest>> {
+    pub async fn open_with_prefix(&self, prefix: &str) -> ForgeResult<Vec<OpenMergeRequest>> {
         let ours = self.list(json!({ "states": ["OPEN"] })).await?.into_iter().filter(|pull| pull.head_ref_name.starts_with(prefix));
         Ok(ours.map(|pull| OpenMergeRequest { iid: pull.number, branch: pull.head_ref_name, url: pull.url }).collect())
     }
 
     /// Forks can have branches with our names, so their pull requests are left out.
-    async fn list(&self, mut filter: Value) -> Answer<Vec<Listed>> {
+    async fn list(&self, mut filter: Value) -> ForgeResult<Vec<Listed>> {
         const CALL: &str = "list pull requests";
         let mut all = Vec::new();
         for _ in 0..PAGES_MAX {
@@ -80,7 +80,7 @@ impl Repository<'_> {
     }
 
     /// Cancels an auto-merge that a person has set, and takes the pull request out of the merge queue.
-    pub async fn disarm(&self, pull: &Pull) -> Answer<()> {
+    pub async fn disarm(&self, pull: &Pull) -> ForgeResult<()> {
         if pull.state() != MrState::Opened {
             return Ok(());
         }
@@ -97,7 +97,7 @@ impl Repository<'_> {
         Ok(())
     }
 
-    pub async fn withdraw(&self, pull: &Pull) -> Answer<()> {
+    pub async fn withdraw(&self, pull: &Pull) -> ForgeResult<()> {
         if pull.state() != MrState::Opened {
             return Ok(());
         }
@@ -109,7 +109,7 @@ impl Repository<'_> {
     }
 
     /// GitHub refuses if the pull request has just changed. The next read shows its state.
-    async fn try_to(&self, call: &'static str, mutation: &str, pull: &Pull) -> Answer<()> {
+    async fn try_to(&self, call: &'static str, mutation: &str, pull: &Pull) -> ForgeResult<()> {
         match self.mutate(call, mutation, json!({ "pullRequestId": pull.id })).await?.take::<Value>("") {
             Ok(_) | Err(ForgeError::Refused { .. }) => Ok(()),
             Err(error) => Err(error),

@@ -12,7 +12,7 @@ use super::calls::Graph;
 use crate::forge::http::client::too_large;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
-use crate::forge::{Answer, ForgeError, ProjectRef};
+use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
 /// GraphQL also finds a repository by an earlier name.
 const SETTINGS: &str = "query Settings($owner: String!, $name: String!, $ref: String!) { repository(owner: $owner, name: $name) { \
@@ -78,13 +78,13 @@ pub(super) struct Repository<'g> {
 }
 
 impl GitHub {
-    pub(super) async fn repository<'g>(&'g self, project: &'g ProjectRef) -> Answer<Repository<'g>> {
+    pub(super) async fn repository<'g>(&'g self, project: &'g ProjectRef) -> ForgeResult<Repository<'g>> {
         let settings = self.repositories.get_or_read(project, self.settings(project)).await?;
         Ok(Repository { github: self, project, settings })
     }
 
     /// The name and the stored number must mean the same repository.
-    async fn settings(&self, project: &ProjectRef) -> Answer<Settings> {
+    async fn settings(&self, project: &ProjectRef) -> ForgeResult<Settings> {
         let unknown = |more: &str| ForgeError::NotFound { what: format!("the repository {}{more}", project.path) };
         let Some((owner, name)) = project.path.split_once('/').filter(|(_, name)| !name.contains('/')) else {
             return Err(unknown(": on GitHub a name has the form owner/repository"));
@@ -103,7 +103,7 @@ impl GitHub {
 
 impl Repository<'_> {
     /// `None`: the body is too large.
-    pub async fn try_call(&self, call: &'static str, method: Method, rest: &str, body: Option<&Value>) -> Answer<Option<Reply>> {
+    pub async fn try_call(&self, call: &'static str, method: Method, rest: &str, body: Option<&Value>) -> ForgeResult<Option<Reply>> {
         let route = format!("repos/{}/{rest}", encoded_path(&self.settings.name_with_owner));
         match self.github.rest(self.project, &self.github.order(call, method, &route, body)).await {
             Err(ForgeError::NotFound { what }) => {
@@ -114,20 +114,20 @@ impl Repository<'_> {
         }
     }
 
-    pub async fn call(&self, call: &'static str, method: Method, rest: &str, body: Option<&Value>) -> Answer<Reply> {
+    pub async fn call(&self, call: &'static str, method: Method, rest: &str, body: Option<&Value>) -> ForgeResult<Reply> {
         self.try_call(call, method, rest, body).await?.ok_or_else(|| too_large(call))
     }
 
-    pub async fn post(&self, call: &'static str, rest: &str, body: Value) -> Answer<Reply> {
+    pub async fn post(&self, call: &'static str, rest: &str, body: Value) -> ForgeResult<Reply> {
         self.call(call, Method::POST, rest, Some(&body)).await
     }
 
     /// Reads something that must exist.
-    pub async fn get<T: DeserializeOwned>(&self, call: &'static str, rest: &str) -> Answer<T> {
+    pub async fn get<T: DeserializeOwned>(&self, call: &'static str, rest: &str) -> ForgeResult<T> {
         self.parsed(&self.call(call, Method::GET, rest, None).await?, rest)
     }
 
-    pub fn parsed<T: DeserializeOwned>(&self, reply: &Reply, rest: &str) -> Answer<T> {
+    pub fn parsed<T: DeserializeOwned>(&self, reply: &Reply, rest: &str) -> ForgeResult<T> {
         match reply.status {
             200..300 => reply.parse(),
             // 409: the repository is empty.
@@ -137,7 +137,7 @@ impl Repository<'_> {
     }
 
     /// `None`: it does not exist. GitHub also answers 404 if Muster has lost its access. Then the read of the target branch fails.
-    pub async fn find<T: DeserializeOwned>(&self, call: &'static str, rest: &str) -> Answer<Option<T>> {
+    pub async fn find<T: DeserializeOwned>(&self, call: &'static str, rest: &str) -> ForgeResult<Option<T>> {
         let reply = self.call(call, Method::GET, rest, None).await?;
         if reply.status == 404 {
             return self.target_head().await.map(|_| None);
@@ -146,22 +146,22 @@ impl Repository<'_> {
     }
 
     /// Adds the variables `owner` and `name`.
-    pub async fn query(&self, call: &'static str, query: &str, mut variables: Value) -> Answer<Graph> {
+    pub async fn query(&self, call: &'static str, query: &str, mut variables: Value) -> ForgeResult<Graph> {
         let (owner, name) = self.settings.name_with_owner.split_once('/').unwrap_or_default();
         (variables["owner"], variables["name"]) = (json!(owner), json!(name));
         self.github.graphql(self.project, call, query, variables).await
     }
 
-    pub async fn mutate(&self, call: &'static str, mutation: &str, input: Value) -> Answer<Graph> {
+    pub async fn mutate(&self, call: &'static str, mutation: &str, input: Value) -> ForgeResult<Graph> {
         self.github.graphql(self.project, call, mutation, json!({ "input": input })).await
     }
 
-    pub async fn branch_head(&self, branch: &str) -> Answer<Option<String>> {
+    pub async fn branch_head(&self, branch: &str) -> ForgeResult<Option<String>> {
         let found: Option<Reference> = self.find("read a branch", &format!("git/ref/heads/{}", encoded_path(branch))).await?;
         Ok(found.map(|found| found.object.sha))
     }
 
-    pub async fn target_head(&self) -> Answer<String> {
+    pub async fn target_head(&self) -> ForgeResult<String> {
         let route = format!("git/ref/heads/{}", encoded_path(&self.project.target_branch));
         let reply = self.call("read a branch", Method::GET, &route, None).await?;
         Ok(self.parsed::<Reference>(&reply, &format!("branch {}", self.project.target_branch))?.object.sha)

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::calls::{PAGES_MAX, says, too_many_pages};
 use super::repository::Repository;
 use crate::forge::http::encoding::encoded_path;
-use crate::forge::{Answer, ForgeError};
+use crate::forge::{ForgeError, ForgeResult};
 
 const PAGE_SIZE: usize = 100;
 
@@ -45,7 +45,7 @@ impl Rules {
 
 impl Repository<'_> {
     /// The branch need not exist.
-    pub async fn rules_of(&self, branch: &str) -> Answer<Vec<Rule>> {
+    pub async fn rules_of(&self, branch: &str) -> ForgeResult<Vec<Rule>> {
         const CALL: &str = "read the rules";
         let mut all = Vec::new();
         for page in 1..=PAGES_MAX {
@@ -64,7 +64,7 @@ impl Repository<'_> {
         Err(too_many_pages(CALL))
     }
 
-    pub async fn rules(&self) -> Answer<Rules> {
+    pub async fn rules(&self) -> ForgeResult<Rules> {
         let (settings, target) = (&self.settings, &self.project.target_branch);
         // Unlike the route of the protection, this one needs no right of an administrator.
         let branch: Value = self.get("read the protection", &format!("branches/{}", encoded_path(target))).await?;

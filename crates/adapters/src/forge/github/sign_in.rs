@@ -21,7 +21,7 @@ use crate::forge::http::client::exchange::Received;
 use crate::forge::http::client::too_large;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
-use crate::forge::{Answer, BadForgeOptions, ForgeError, ProjectRef, TokenTerm};
+use crate::forge::{BadForgeOptions, ForgeError, ForgeResult, ProjectRef, TokenTerm};
 
 /// A token is replaced so long before it expires.
 const RENEWED_BEFORE: Duration = Duration::from_secs(300);
@@ -89,7 +89,7 @@ impl GitHub {
         matches!(self.sign_in, SignIn::App(_))
     }
 
-    pub(super) async fn token(&self, project: &ProjectRef) -> Answer<HeaderValue> {
+    pub(super) async fn token(&self, project: &ProjectRef) -> ForgeResult<HeaderValue> {
         match &self.sign_in {
             SignIn::Personal(header) => Ok(header.clone()),
             SignIn::App(app) => Ok(self.token_of_app(app, project).await?.header),
@@ -97,7 +97,7 @@ impl GitHub {
     }
 
     /// `None`: Muster is no App.
-    pub(super) async fn permissions(&self, project: &ProjectRef) -> Answer<Option<Permissions>> {
+    pub(super) async fn permissions(&self, project: &ProjectRef) -> ForgeResult<Option<Permissions>> {
         let SignIn::App(app) = &self.sign_in else { return Ok(None) };
         Ok(Some(self.token_of_app(app, project).await?.permissions))
     }
@@ -108,7 +108,7 @@ impl GitHub {
         }
     }
 
-    async fn token_of_app(&self, app: &App, project: &ProjectRef) -> Answer<Token> {
+    async fn token_of_app(&self, app: &App, project: &ProjectRef) -> ForgeResult<Token> {
         let mut tokens = app.tokens.lock().await;
         if let Some(token) = tokens.get(&project.path).filter(|token| Instant::now() < token.renew_at) {
             return Ok(token.clone());
@@ -133,7 +133,7 @@ impl GitHub {
         Ok(token)
     }
 
-    async fn installation(&self, app: &App, project: &ProjectRef) -> Answer<u64> {
+    async fn installation(&self, app: &App, project: &ProjectRef) -> ForgeResult<u64> {
         const CALL: &str = "find the App's installation";
         let by_name = self.as_app(app, CALL, &format!("repos/{}/installation", encoded_path(&project.path)), None).await;
         let reply = match (by_name, project.id) {
@@ -151,14 +151,14 @@ impl GitHub {
     }
 
     /// A POST if there is a body, else a GET.
-    async fn as_app(&self, app: &App, call: &'static str, route: &str, body: Option<&serde_json::Value>) -> Answer<Reply> {
+    async fn as_app(&self, app: &App, call: &'static str, route: &str, body: Option<&serde_json::Value>) -> ForgeResult<Reply> {
         let jwt = app.jwt().ok_or_else(|| ForgeError::Refused { detail: "the App's private key cannot sign".to_owned() })?;
         let order = self.order(call, if body.is_some() { Method::POST } else { Method::GET }, route, body);
         self.send(&order, jwt, |received| self.reply(call, false, received)).await?.ok_or_else(|| too_large(call))
     }
 
     /// An App's key does not expire. A header gives the end of a personal token, and this route costs nothing of the rate limit.
-    pub(super) async fn term(&self) -> Answer<TokenTerm> {
+    pub(super) async fn term(&self) -> ForgeResult<TokenTerm> {
         let SignIn::Personal(token) = &self.sign_in else { return Ok(TokenTerm::default()) };
         let order = self.order("read our token", Method::GET, "rate_limit", None);
         let read = |received: Received| {

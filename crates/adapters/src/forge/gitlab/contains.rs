@@ -8,7 +8,7 @@ use super::files::{existing_paths, raw};
 use super::route::{of_project, with_query};
 use super::wire::Commit;
 use crate::forge::git::{self, Git};
-use crate::forge::{Answer, EDITED_BYTES_MAX, ExistingFile, ForgeError, PathQuery, ProjectRef};
+use crate::forge::{EDITED_BYTES_MAX, ExistingFile, ForgeError, ForgeResult, PathQuery, ProjectRef};
 
 pub(super) struct Repository<'r> {
     pub client: &'r Client,
@@ -16,11 +16,11 @@ pub(super) struct Repository<'r> {
 }
 
 impl Git for Repository<'_> {
-    async fn reachable(&self, id: &str) -> Answer<Option<git::Commit>> {
+    async fn reachable(&self, id: &str) -> ForgeResult<Option<git::Commit>> {
         Ok(reachable(self.client, self.project, id).await?.map(Into::into))
     }
 
-    async fn commits_since(&self, start: &str, page: Option<&str>) -> Answer<(Vec<git::Commit>, Option<String>)> {
+    async fn commits_since(&self, start: &str, page: Option<&str>) -> ForgeResult<(Vec<git::Commit>, Option<String>)> {
         let base = of_project(self.project, "repository/commits");
         let range = format!("{start}..{}", self.project.target_branch);
         let route = page.map_or_else(|| with_query(&base, &[("ref_name", &range), ("per_page", "100")]), |query| format!("{base}?{query}"));
@@ -36,11 +36,11 @@ impl Git for Repository<'_> {
         Ok((commits.into_iter().map(Into::into).collect(), reply.next_page))
     }
 
-    async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> Answer<BTreeMap<String, ExistingFile>> {
+    async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
         existing_paths(self.client, self.project, commit, paths).await
     }
 
-    async fn content(&self, commit: &str, path: &str) -> Answer<Option<Vec<u8>>> {
+    async fn content(&self, commit: &str, path: &str) -> ForgeResult<Option<Vec<u8>>> {
         self.client.bytes_of("read a file", &raw(self.project, commit, path), EDITED_BYTES_MAX).await
     }
 }

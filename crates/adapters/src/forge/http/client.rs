@@ -44,7 +44,7 @@ pub(crate) struct Client {
     call_timeout: Duration,
     calls: AtomicU64,
     pub circuit: Circuit,
-    pub probe: Option<Arc<dyn CallProbe>>,
+    probe: Option<Arc<dyn CallProbe>>,
 }
 
 impl Client {
@@ -67,7 +67,7 @@ impl Client {
             call_timeout,
             calls: AtomicU64::new(0),
             circuit: Circuit::default(),
-            probe: None,
+            probe: options.probe.clone(),
         })
     }
 

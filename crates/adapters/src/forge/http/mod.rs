@@ -8,9 +8,11 @@ pub(crate) mod probe;
 pub(crate) mod rate_limit;
 pub(crate) mod reply;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use address::BadForgeOptions;
+use probe::CallProbe;
 use reqwest::header::HeaderValue;
 
 /// Address, token and time limits of a forge.
@@ -21,6 +23,16 @@ pub struct ForgeOptions {
     pub connect_timeout: Duration,
     /// Limit of one whole call, its body included.
     pub call_timeout: Duration,
+    /// Watches each call.
+    pub probe: Option<Arc<dyn CallProbe>>,
+}
+
+impl ForgeOptions {
+    /// With 3 s to connect, and 15 s for a whole call.
+    pub fn new(base_url: impl Into<String>, token: impl Into<String>) -> Self {
+        let (connect_timeout, call_timeout) = (Duration::from_secs(3), Duration::from_secs(15));
+        Self { base_url: base_url.into(), token: token.into(), connect_timeout, call_timeout, probe: None }
+    }
 }
 
 /// Where a forge serves its API, and how it takes the token.

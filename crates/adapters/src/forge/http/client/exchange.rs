@@ -7,7 +7,7 @@ use reqwest::header::HeaderMap;
 use serde_json::Value;
 
 use super::{Client, body_of, json, judge};
-use crate::forge::Answer;
+use crate::forge::ForgeResult;
 use crate::forge::http::reply::Reply;
 
 pub(crate) struct Order<'o> {
@@ -27,14 +27,19 @@ pub(crate) struct Received {
 
 impl Received {
     /// Applies the rules that all forges share.
-    pub fn judged(self, call: &'static str, needs: &'static str) -> Answer<Reply> {
+    pub fn judged(self, call: &'static str, needs: &'static str) -> ForgeResult<Reply> {
         judge(call, needs, self.status, &self.headers, self.body)
     }
 }
 
 impl Client {
     /// The circuit records the error of `read`. `None`: the body is too large to take into memory.
-    pub async fn exchange<T>(&self, order: &Order<'_>, headers: HeaderMap, read: impl FnOnce(Received) -> Answer<T>) -> Answer<Option<T>> {
+    pub async fn exchange<T>(
+        &self,
+        order: &Order<'_>,
+        headers: HeaderMap,
+        read: impl FnOnce(Received) -> ForgeResult<T>,
+    ) -> ForgeResult<Option<T>> {
         self.circuit.admit(Instant::now())?;
         let asking = async {
             let body = order.body.map(|body| json(order.call, body)).transpose()?;

@@ -1,0 +1,210 @@
+//! Background work: rounds, sweeps, the audit, and the settlements that webhooks ask for.
+//!
+//! Any number of servers may do this on one database at the same time: the database decides which one claims, settles and performs.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use adapters::outbound::follow_up_event;
+use adapters::queue::{Queue, Received};
+use adapters::telemetry;
+use pipeline::relay::Relay;
+use serde_json::{Value, json};
+use shared::ids::PartitionKey;
+use tokio::sync::mpsc::Receiver;
+use tokio::sync::watch;
+use tokio::time::{MissedTickBehavior, interval_at, sleep, timeout};
+
+use super::metrics::Metrics;
+
+/// Time in which one invocation begins new work, as in a function with a time-out of 60 s.
+pub const INVOCATION: Duration = Duration::from_secs(42);
+const AUDIT_EVERY: Duration = Duration::from_secs(3600);
+/// Hints that are handled together, at most.
+const HINTS_AT_ONCE: usize = 10;
+/// Tries of one hint. After that, the next sweep finds the same by asking the forge.
+const HINT_TRIES: u32 = 3;
+const HINT_AGAIN_AFTER: Duration = Duration::from_secs(3);
+/// A queue that cannot be read is tried again after this time, then after twice as long each time.
+const QUEUE_AGAIN_AFTER: Duration = Duration::from_secs(5);
+const QUEUE_AGAIN_WITHIN: Duration = Duration::from_secs(300);
+
+/// Everything that the background work needs.
+pub struct Background {
+    pub relay: Relay,
+    pub metrics: Metrics,
+    /// People sign in through the company's issuer.
+    pub has_sign_in: bool,
+}
+
+/// Periods of the regular work.
+pub struct Rhythm {
+    pub round_every: Duration,
+    pub sweep_every: Duration,
+}
+
+/// Becomes true when the server must end.
+pub type Stop = watch::Receiver<bool>;
+
+/// Starts all tasks. After `stop`, each task completes its current work and ends.
+pub fn start(
+    background: &Arc<Background>,
+    rhythm: &Rhythm,
+    hints: Receiver<String>,
+    follow_ups: Receiver<PartitionKey>,
+    stop: &Stop,
+) -> Vec<tokio::task::JoinHandle<()>> {
+    let scheduled = json!({ "source": "aws.scheduler", "detail-type": "Scheduled Event" });
+    let audit = json!({ "action": "audit", "actor": "schedule", "reason": "the scheduled audit", "newest": true });
+    vec![
+        tokio::spawn(every(Arc::clone(background), rhythm.round_every, scheduled.clone(), stop.clone(), round)),
+        tokio::spawn(every(Arc::clone(background), rhythm.sweep_every, scheduled, stop.clone(), sweep)),
+        tokio::spawn(every(Arc::clone(background), AUDIT_EVERY, audit, stop.clone(), look)),
+        tokio::spawn(follow_up(Arc::clone(background), follow_ups, stop.clone())),
+        tokio::spawn(settle(Arc::clone(background), hints, stop.clone())),
+    ]
+}
+
+async fn round(background: Arc<Background>, event: Value) {
+    if let Err(error) = claim_round::handle(&background.relay, event, Instant::now() + INVOCATION).await {
+        tracing::error!(event = "round_failed", %error);
+    }
+}
+
+async fn sweep(background: Arc<Background>, event: Value) {
+    let begun = Instant::now();
+    if let Err(error) = ::sweep::handle(&background.relay, event, begun + INVOCATION).await {
+        tracing::error!(event = "sweep_failed", %error);
+    }
+    background.metrics.set_sweep_duration(begun.elapsed());
+}
+
+async fn look(background: Arc<Background>, event: Value) {
+    if let Err(error) = ops::handle(&background.relay, event, Instant::now() + INVOCATION).await {
+        tracing::error!(event = "audit_failed", %error);
+    }
+}
+
+/// Runs the work once in each period, and never twice at the same time. If a run takes longer than the period, the next one starts after
+/// another full period.
+async fn every<W>(background: Arc<Background>, period: Duration, event: Value, mut stop: Stop, work: impl Fn(Arc<Background>, Value) -> W)
+where
+    W: Future<Output = ()> + Send + 'static,
+{
+    // The first run is at a random time, so that not all servers run it at the same moment.
+    let first = tokio::time::Instant::now() + period.mul_f64(rand::random::<f64>());
+    let mut ticks = interval_at(first, period);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        tokio::select! {
+            _ = stop.wait_for(|ended| *ended) => return,
+            _ = ticks.tick() => {}
+        }
+        // The work runs in a separate task, so that a panic ends this run but not the schedule.
+        if let Err(defect) = tokio::spawn(work(Arc::clone(&background), event.clone())).await {
+            tracing::error!(event = "alarm", alarm = "panicked", %defect);
+        }
+        telemetry::flush();
+    }
+}
+
+/// Runs follow-up rounds. They start when a request finds a free slot, or when a batch has ended and requests wait. They run side by side,
+/// because one may wait for more requests, or its project may not answer.
+async fn follow_up(background: Arc<Background>, mut partitions: Receiver<PartitionKey>, mut stop: Stop) {
+    loop {
+        let partition = tokio::select! {
+            _ = stop.wait_for(|ended| *ended) => return,
+            partition = partitions.recv() => partition,
+        };
+        let Some(partition) = partition else { return };
+        tokio::spawn(round(Arc::clone(&background), follow_up_event(&partition)));
+    }
+}
+
+async fn settle(background: Arc<Background>, mut hints: Receiver<String>, mut stop: Stop) {
+    loop {
+        let mut bodies = Vec::new();
+        tokio::select! {
+            _ = stop.wait_for(|ended| *ended) => return,
+            received = hints.recv_many(&mut bodies, HINTS_AT_ONCE) => if received == 0 { return },
+        }
+        // The batches are settled in a separate task, because a batch with a slow forge must not delay the others.
+        tokio::spawn(settle_these(Arc::clone(&background), bodies));
+    }
+}
+
+async fn settle_these(background: Arc<Background>, mut bodies: Vec<String>) {
+    for attempt in 1..=HINT_TRIES {
+        let is_done = settled(&background, &bodies).await;
+        bodies = bodies.into_iter().zip(is_done).filter(|(_, is_done)| !is_done).map(|(body, _)| body).collect();
+        if bodies.is_empty() {
+            return;
+        }
+        sleep(HINT_AGAIN_AFTER * attempt).await;
+    }
+    tracing::info!(event = "hints_left_to_the_sweep", hints = bodies.len());
+}
+
+/// Settles the batches of these hints, and returns for each hint whether that was done.
+async fn settled(background: &Background, bodies: &[String]) -> Vec<bool> {
+    let records = bodies.iter().enumerate().map(|(at, body)| json!({ "messageId": at.to_string(), "body": body }));
+    let event = json!({ "Records": records.collect::<Vec<_>>() });
+    match ::settle::handle(&background.relay, event, Instant::now() + INVOCATION).await {
+        Ok(answer) => {
+            let failed: Vec<&str> = answer.batch_item_failures.iter().map(|one| one.item_identifier.as_str()).collect();
+            (0..bodies.len()).map(|at| !failed.contains(&at.to_string().as_str())).collect()
+        }
+        Err(error) => {
+            tracing::error!(event = "settlement_failed", %error);
+            vec![false; bodies.len()]
+        }
+    }
+}
+
+/// Settles the batches of hints that webhooks of any server have sent to the queue `mr-status`. A hint that was not
+/// handled comes again after its visibility time-out.
+pub async fn read(background: Arc<Background>, queue: Queue, mut stop: Stop) {
+    let queue = Arc::new(queue);
+    let mut pause = QUEUE_AGAIN_AFTER;
+    loop {
+        let received = tokio::select! {
+            _ = stop.wait_for(|ended| *ended) => return,
+            received = queue.receive() => received,
+        };
+        let messages = match received {
+            Ok(messages) => messages,
+            Err(error) => {
+                tracing::warn!(event = "queue_unread", %error, again_in_s = pause.as_secs());
+                tokio::select! {
+                    _ = stop.wait_for(|ended| *ended) => return,
+                    () = sleep(pause) => {}
+                }
+                pause = (pause * 2).min(QUEUE_AGAIN_WITHIN);
+                continue;
+            }
+        };
+        pause = QUEUE_AGAIN_AFTER;
+        if messages.is_empty() {
+            continue;
+        }
+        let (background, queue) = (Arc::clone(&background), Arc::clone(&queue));
+        tokio::spawn(async move {
+            let bodies: Vec<String> = messages.iter().map(|one| one.body.clone()).collect();
+            let is_done = settled(&background, &bodies).await;
+            let done: Vec<Received> = messages.into_iter().zip(is_done).filter(|(_, is_done)| *is_done).map(|(one, _)| one).collect();
+            if let Err(error) = queue.delete(&done).await {
+                tracing::warn!(event = "queue_unread", %error);
+            }
+        });
+    }
+}
+
+/// Waits for the work under way, up to `limit`. Another server or the next start completes the rest.
+pub async fn ended(tasks: Vec<tokio::task::JoinHandle<()>>, limit: Duration) -> bool {
+    let all = async {
+        for task in tasks {
+            let _ = task.await;
+        }
+    };
+    timeout(limit, all).await.is_ok()
+}

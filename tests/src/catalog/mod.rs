@@ -1,0 +1,158 @@
+//! Every command, with the state in which it does the most work.
+
+use std::sync::Mutex;
+
+mod cast;
+mod prepare;
+mod run;
+
+pub use cast::{Cast, State};
+pub use run::Running;
+
+/// A partition without any request, with one target.
+const IDLE: &str = "idle";
+
+/// Each person may ask for `db`, and needs the approval of one of these two owners.
+fn rules(owner: &str) -> String {
+    format!("rules: [{{name: db, actions: [grant], targets: [db], callers: [everyone], approvers: [{owner}, otto]}}]")
+}
+
+macro_rules! commands {
+    ($($(#[$about:meta])* $command:ident: $transaction:literal),+ $(,)?) => {
+        /// Every command that can run beside another.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum Command {
+            $($(#[$about])* $command,)+
+        }
+
+        impl Command {
+            pub const ALL: &[Self] = &[$(Self::$command),+];
+
+            pub fn transaction_name(self) -> &'static str {
+                match self {
+                    $(Self::$command => $transaction,)+
+                }
+            }
+        }
+    };
+}
+
+commands! {
+    Admit: "admit",
+    /// With remembered settings, and without a read.
+    AdmitAtOnce: "admit",
+    /// For an access that has ended.
+    AdmitAgain: "admit",
+    AdmitRevoke: "admit",
+    /// For an access that is in force.
+    AdmitChange: "admit",
+    /// A revoke of an access for which a change waits.
+    AdmitOvertaking: "admit",
+    /// For a target whose seats are not counted.
+    AdmitUncounted: "admit",
+    /// For an unknown target.
+    AdmitUnknown: "admit",
+    AdmitGroup: "admit",
+    /// A change that replaces a waiting one.
+    AdmitSuperseding: "admit",
+    /// A request that needs approval.
+    AdmitProposing: "admit",
+    /// The last approval, which admits the request.
+    Approve: "decide",
+    Deny: "decide",
+    EndProposal: "end_proposal",
+    /// Replaces the rules, and so the owners.
+    StoreRules: "store_rules",
+    NoteRules: "note_rules",
+    Adopt: "adopt",
+    Claim: "claim",
+    RecordRender: "record_render",
+    /// Expels all members.
+    RenderEmptying: "record_render",
+    RecordMergeRequest: "record_merge_request",
+    Succeed: "succeed",
+    /// Of a batch with a change of an access.
+    SucceedChange: "succeed",
+    BeginFail: "begin_fail",
+    FailRequeueing: "fail",
+    FailRejecting: "fail",
+    FailHalving: "fail",
+    FailAsOrdered: "fail_as_ordered",
+    Block: "block",
+    Unblock: "unblock",
+    WithdrawMember: "withdraw",
+    WithdrawWaiting: "withdraw",
+    LateMerge: "reconcile_late_merge",
+    Recover: "recover",
+    RecoverClosing: "recover",
+    RecoverMerging: "recover",
+    /// For a request that was rejected with its batch.
+    RecoverRejected: "recover",
+    /// For a change, which looks for newer requests under the gate.
+    RecoverValue: "recover",
+    CloseFailed: "close_failed",
+    LeaseDeliveries: "lease_deliveries",
+    RecordDeliveries: "record_deliveries",
+    Rearm: "rearm",
+    NoteProgress: "note_progress",
+    BeginMerge: "note_merge_attempt",
+    MergeRefused: "note_merge_attempt",
+    NoteForge: "note_forge",
+    Pause: "pause",
+    /// Closes the partition.
+    SetPartition: "set_partition",
+    SetTarget: "set_target",
+    RecordCommand: "record_command",
+    Purge: "purge",
+    PurgeDated: "purge_dated",
+    PurgeContents: "purge_contents",
+    Forget: "forget",
+    /// The accesses of a person.
+    ForgetAccesses: "forget_rows",
+    /// The events that name a person.
+    ForgetRecords: "forget_rows",
+    EndForgetting: "end_forgetting",
+}
+
+impl Command {
+    /// # Panics
+    /// If there is no command with this name.
+    pub fn named(name: &str) -> Self {
+        let is_it = |one: &&Self| format!("{one:?}") == name;
+        *Self::ALL.iter().find(is_it).unwrap_or_else(|| panic!("no command is called {name}"))
+    }
+
+    /// Whether it skips rows that another transaction has locked, instead of waiting for them.
+    pub fn skips_what_is_locked(self) -> bool {
+        matches!(self, Self::Claim | Self::LeaseDeliveries)
+    }
+}
+
+/// Runs `run` for every command, and returns the sum of the results. Four run at a time, because the server does the work.
+pub async fn on_each(run: impl AsyncFn(Command) -> u32) -> u32 {
+    let left = Mutex::new(Command::ALL.iter().copied());
+    let work = async || {
+        let mut sum = 0;
+        loop {
+            let next = left.lock().expect("no holder panics").next();
+            let Some(command) = next else { return sum };
+            sum += run(command).await;
+        }
+    };
+    let (a, b, c, d) = tokio::join!(work(), work(), work(), work());
+    a + b + c + d
+}
+
+/// Creates a test for each name, which runs the function for the command after it:
+/// `each_command!(sweep; a_claim_is_done_once: Claim);`
+#[macro_export]
+macro_rules! each_command {
+    ($run:ident; $($test:ident: $command:ident),+ $(,)?) => {
+        $(
+            #[tokio::test]
+            async fn $test() {
+                $run($crate::catalog::Command::$command).await;
+            }
+        )+
+    };
+}

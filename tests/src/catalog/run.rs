@@ -1,0 +1,226 @@
+//! Runs a command on a store.
+
+use std::future::Future;
+use std::pin::Pin;
+
+use serde_json::{Value, json};
+use shared::decide::forgotten::Forgotten;
+use shared::ids::Principal;
+use shared::layout::Layout;
+use shared::request::{self, FileChange, Request};
+use shared::settings::PartitionWish;
+use shared::state::{FailCause, ForgeState, Verdict};
+use shared::transactions::admit::{AdmitAtOnce, Member, Remembered, Settings, Terms};
+use shared::transactions::adopt::{Adopt, Present};
+use shared::transactions::begin_fail::BeginFail;
+use shared::transactions::close_failed::CloseFailed;
+use shared::transactions::command::{Change, Command as Order, Concerns};
+use shared::transactions::commanded::{Commanded, Subject};
+use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseToken, RecordDeliveries, Scope};
+use shared::transactions::fail_as_ordered::FailAsOrdered;
+use shared::transactions::forget::rows::{ForgetRows, Place};
+use shared::transactions::forget::{EndForgetting, Forget};
+use shared::transactions::note_forge::{ForgeCondition, NoteForge};
+use shared::transactions::note_merge_attempt::{Attempt, NoteMergeAttempt};
+use shared::transactions::note_progress::NoteProgress;
+use shared::transactions::pause::{Pause, Rounds};
+use shared::transactions::proposals::{Decide, Ending};
+use shared::transactions::purge::{Purge, PurgeContents, PurgeDated};
+use shared::transactions::rearm::{Rearm, RepeatedEffect};
+use shared::transactions::reconcile_late_merge::ReconcileLateMerge;
+use shared::transactions::record_command::RecordCommand;
+use shared::transactions::record_render::{Expelled, RecordRender};
+use shared::transactions::recover::{Recover, RecoverTo};
+use shared::transactions::set_partition::SetPartition;
+use shared::transactions::set_target::SetTarget;
+use shared::transactions::store_rules::{NoteRules, StoreRules};
+use shared::transactions::unblock::Unblock;
+use shared::{Guarded, Store, StoreError};
+
+use super::cast::{Cast, operation_of};
+use super::{Command, IDLE, rules};
+use crate::commands::{
+    Admit, AdmitGroup, OPERATOR, admit, begin_fail, block, claim, fail, fail_as_ordered, grant, key, partition_key, principal,
+    record_merge_request, record_render, revoke, set, subject, succeed, target, token, with_role, withdraw,
+};
+use crate::deadline::within;
+use crate::prepared::RUNNER;
+use crate::rules::{asking, deciding, ending, person, storing};
+
+/// A running command.
+pub type Running = Pin<Box<dyn Future<Output = Result<(), StoreError>> + Send>>;
+
+impl Command {
+    /// Runs the command on this state. `by` names the runner, in six letters at most. If the same runner runs the command again, it repeats
+    /// the same command.
+    pub fn run(self, store: Store, cast: &Cast, by: &str) -> Running {
+        let batch = cast.batch;
+        let own = format!("{by}{}", cast.fresh);
+        let admission = |subject: &str, on: &str| admission(&own, grant(&cast.subject(subject), on));
+        let ordered = |action: &'static str| Order { token: token(&own).0, ..Order::new(action, principal(OPERATOR), "a test", false) };
+        match self {
+            Self::Admit | Self::AdmitAgain => spawned(store, admission("dave", "db")),
+            Self::AdmitAtOnce => {
+                let (terms, remembered) = (Terms { asks_rounds: true, ..Terms::default() }, Remembered::default());
+                remembered.keep(&target("db"), settings_of_db());
+                spawned(store, AdmitAtOnce { members: vec![admission("dave", "db").member()], terms, remembered })
+            }
+            Self::AdmitUncounted => spawned(store, admission("dave", "uncounted")),
+            Self::AdmitUnknown => spawned(store, admission("dave", &cast.subject("unknown"))),
+            Self::AdmitRevoke | Self::AdmitOvertaking => spawned(store, self::admission(&own, revoke(&cast.subject("alice"), "db"))),
+            Self::AdmitChange => spawned(store, self::admission(&own, with_role(&cast.subject("alice"), "db", "owner"))),
+            Self::AdmitSuperseding => {
+                // The change of any other runner arrives late.
+                let sequence = Some(u64::from(by == RUNNER));
+                let change = Request { target: target("db"), sequence, ..set(&cast.subject("carol"), &[("tag", "v2")]) };
+                spawned(store, self::admission(&own, change))
+            }
+            Self::AdmitGroup => {
+                let member =
+                    |number: u32, subject: &str| self::admission(&format!("{own}-{number}"), grant(&cast.subject(subject), "db")).member();
+                spawned(store, AdmitGroup { members: vec![member(1, "erin"), member(2, "frank")], strict_targets: false })
+            }
+            Self::AdmitProposing => {
+                let dave = cast.subject("dave");
+                let member = Member { operation: operation_of(&own), key: key(&own), ..asking(&person(&dave), grant(&dave, "db")) };
+                spawned(store, AdmitGroup { members: vec![member], strict_targets: false })
+            }
+            Self::Approve | Self::Deny => {
+                let (owner, verdict) = if self == Self::Approve { ("olga", Verdict::Approve) } else { ("otto", Verdict::Deny) };
+                spawned(store, Decide { operation: operation_of(&own), ..deciding(&cast.proposal(), &cast.hash, owner, verdict) })
+            }
+            Self::EndProposal => spawned(store, ending(&cast.proposal(), Ending::Withdrawn)),
+            Self::StoreRules => spawned(store, StoreRules { command: ordered("set_rules"), ..storing(&rules("oscar"), 2, Some(1)) }),
+            Self::NoteRules => spawned(store, NoteRules { partition: partition_key("default"), read_version: 1, problem: None }),
+            Self::Adopt => spawned(store, adoption(&own, &cast.subject("dave"), "db")),
+            Self::Claim => spawned(store, claim(&own)),
+            Self::RecordRender | Self::RenderEmptying => {
+                let expelled = Expelled { operation: cast.member.clone(), code: "base_mismatch", reason: "changed".to_owned() };
+                spawned(store, RecordRender { by: by.to_owned(), expelled: vec![expelled], ..record_render(batch) })
+            }
+            Self::RecordMergeRequest => spawned(store, record_merge_request(batch, cast.iid())),
+            Self::Succeed | Self::SucceedChange => spawned(store, succeed(batch, by)),
+            Self::BeginFail => spawned(store, BeginFail { by: by.to_owned(), ..begin_fail(batch, FailCause::Infrastructure) }),
+            Self::FailRequeueing | Self::FailRejecting | Self::FailHalving => spawned(store, fail(batch, by)),
+            Self::FailAsOrdered => {
+                let transaction = fail_as_ordered(batch, cast.batch_version, FailCause::Rejected);
+                spawned(store, FailAsOrdered { by: by.to_owned(), ..transaction })
+            }
+            Self::Block => spawned(store, block(batch)),
+            Self::Unblock => spawned(store, Unblock { batch }),
+            Self::WithdrawMember => spawned(store, withdraw(&cast.member)),
+            Self::WithdrawWaiting => spawned(store, withdraw(&cast.waiting)),
+            Self::LateMerge => spawned(store, ReconcileLateMerge { batch, by: by.to_owned(), merge_sha: "b".repeat(40) }),
+            Self::Recover | Self::RecoverValue | Self::RecoverRejected => spawned(store, recover(cast, RecoverTo::Waiting)),
+            // Ordered by an operator, because a merge without a batch needs an operator's signature.
+            Self::RecoverClosing | Self::RecoverMerging => {
+                let to = if self == Self::RecoverClosing { RecoverTo::Closed } else { RecoverTo::Merged { commit: "c".repeat(40) } };
+                let subject = Subject::Operation(cast.member.clone());
+                spawned(store, Commanded { transaction: recover(cast, to), subject, command: ordered("recover") })
+            }
+            Self::CloseFailed => spawned(store, CloseFailed { operation: cast.member.clone(), actor: Principal::muster() }),
+            // Leases only one effect: a lease skips rows that another transaction holds, so the result for several would vary.
+            Self::LeaseDeliveries => {
+                spawned(store, LeaseDeliveries { scope: Scope::Batch(batch), most: 1, token: LeaseToken(token(&own).0) })
+            }
+            Self::RecordDeliveries => spawned(store, RecordDeliveries { token: cast.lease(), outcomes: outcomes(cast) }),
+            Self::Rearm => spawned(store, Rearm { batch, effect: RepeatedEffect::Arm }),
+            Self::NoteProgress => spawned(store, NoteProgress { batch, step: "pipeline_underway" }),
+            Self::BeginMerge => spawned(store, NoteMergeAttempt { batch, token: LeaseToken(token(&own).0), attempt: Attempt::Begins }),
+            Self::MergeRefused => spawned(store, NoteMergeAttempt { batch, token: cast.lease(), attempt: Attempt::Refused }),
+            Self::NoteForge => {
+                let detail = Some("asked to wait".to_owned());
+                let condition = ForgeCondition { state: ForgeState::Limited, hold_s: 60, detail, budget: None };
+                spawned(store, NoteForge { forge: format!("https://{}.example/", cast.fresh), condition })
+            }
+            Self::Pause => {
+                let rounds = Rounds::Paused { until: None, spares_revokes: false };
+                spawned(store, Pause { partition: partition_key("default"), rounds, command: ordered("pause") })
+            }
+            Self::SetPartition => {
+                let wish = PartitionWish { closed: Some(true), ..PartitionWish::default() };
+                spawned(store, SetPartition { partition: partition_key(IDLE), wish, command: ordered("set_partition") })
+            }
+            Self::SetTarget => {
+                let (target, command) = (target("db"), ordered("set_target"));
+                spawned(store, SetTarget { target, partition: None, capacity: Some(Some(20)), closed: None, command })
+            }
+            Self::RecordCommand => {
+                let concerns = Concerns { batch: Some(batch), ..Concerns::default() };
+                let change = Change { before: Value::Null, after: json!({ "done": true }) };
+                spawned(store, RecordCommand { command: ordered("purge"), concerns, change })
+            }
+            Self::Purge => spawned(store, Purge),
+            Self::PurgeDated => spawned(store, PurgeDated { dry_run: false }),
+            Self::PurgeContents => spawned(store, PurgeContents { after: None, dry_run: false }),
+            Self::Forget => spawned(store, forget(cast)),
+            Self::ForgetAccesses => spawned(store, forget_rows(cast, "binding")),
+            Self::ForgetRecords => spawned(store, forget_rows(cast, "outbox")),
+            Self::EndForgetting => {
+                let unit = forget(cast);
+                spawned(store, EndForgetting { pseudonym: unit.pseudonym(), subject: unit.subject })
+            }
+        }
+    }
+}
+
+fn admission(own: &str, request: Request) -> Admit {
+    Admit { operation: operation_of(own), key: key(own), ..admit(request) }
+}
+
+fn settings_of_db() -> Settings {
+    Settings {
+        // These settings never become too old.
+        read_at: "2999-01-01 00:00:00.000000".into(),
+        is_counted: true,
+        partition: partition_key("default"),
+        partition_version: 1,
+        layout: Layout::stored("access/{target_key}/{subject_id}.json", None).expect("a layout"),
+        allowed_prefixes: vec!["access/".into()],
+        priority_max: 0,
+        waiting_max: 100_000,
+    }
+}
+
+fn adoption(own: &str, subject: &str, on: &str) -> Adopt {
+    let Request { subject, target, .. } = grant(subject, on);
+    let file = FileChange { path: format!("access/{on}/{subject}.json"), content: Some("{}\n".into()), base: None };
+    let change = request::Change::of_files(vec![file]);
+    let present = Present { subject, target, operation: operation_of(own), change, expires_at: None, from: None };
+    Adopt { partition: partition_key("default"), accesses: vec![present], actor: principal(OPERATOR), reason: "it was there".into() }
+}
+
+/// The order to forget alice, always under the same pseudonym.
+pub(super) fn forget(cast: &Cast) -> Forget {
+    let command = Order { token: cast.token().0, ..Order::new("forget", principal(OPERATOR), "a test", false) };
+    Forget { subject: subject(&cast.subject("alice")), goes_on: false, command }
+}
+
+pub(super) fn forget_rows(cast: &Cast, table: &str) -> ForgetRows {
+    let unit = forget(cast);
+    let person = Forgotten::new(&unit.subject, &unit.pseudonym(), &[], &[]);
+    ForgetRows { person: person.into(), place: Place::parse(table).expect("a table"), dry_run: false }
+}
+
+fn recover(cast: &Cast, to: RecoverTo) -> Recover {
+    Recover { operation: cast.member.clone(), version: cast.version, to, actor: principal(OPERATOR) }
+}
+
+/// One result of each kind. The fifth leased effect is not recorded.
+fn outcomes(cast: &Cast) -> Vec<(String, DeliveryOutcome)> {
+    let token = cast.token().hex();
+    vec![
+        (format!("request.admitted:{}:1", cast.member), DeliveryOutcome::Delivered),
+        (format!("request.admitted:{}:1", cast.waiting), DeliveryOutcome::Postponed { delay_s: 60, error: "busy".to_owned() }),
+        (format!("batch.claimed:{token}:1"), DeliveryOutcome::Returned),
+        (format!("open_merge_request:{token}:1"), DeliveryOutcome::GivenUp { error: "no".to_owned() }),
+    ]
+}
+
+fn spawned<G: Guarded + Send + 'static>(store: Store, transaction: G) -> Running
+where
+    G::Outcome: 'static,
+{
+    let running = tokio::spawn(async move { store.run(&transaction).await.map(drop) });
+    Box::pin(async move { within(G::NAME, running).await.expect("no panic") })
+}

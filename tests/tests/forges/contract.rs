@@ -1,0 +1,244 @@
+//! What the pipeline needs of every forge. Each rule runs on the stand-ins for GitLab and GitHub, and on a real Gitea.
+
+mod gitea_only;
+
+use crate::handlers::Handlers;
+use adapters::forge::{
+    ArmAnswer, CommitAnswer, Containment, Depth, FileAction, FileContent, Forge, ForgeError, ForgeKind, JobFailure, Kind, Mergeability,
+    MrState, PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
+};
+use muster_tests::forge::{TestForge, create, merge_request, options};
+use serde_json::json;
+use shared::request::blob_id;
+
+macro_rules! on_every_forge {
+    ($($rule:ident),+ $(,)?) => {
+        on_every_forge!(gitlab = GitLab: $($rule)+);
+        on_every_forge!(gitea = Gitea: $($rule)+);
+        on_every_forge!(github = GitHub: $($rule)+);
+    };
+    ($module:ident = $kind:ident: $($rule:ident)+) => {
+        mod $module {
+            $(#[tokio::test]
+            async fn $rule() {
+                super::$rule(super::ForgeKind::$kind).await;
+            })+
+        }
+    };
+}
+
+on_every_forge! {
+    files_are_read_completely_and_exactly,
+    a_repeated_commit_is_made_once_and_a_foreign_one_is_recognized,
+    a_branch_has_one_merge_request_in_any_state,
+    the_facts_say_who_ended_a_merge_request,
+    a_commit_merges_after_its_pipeline_has_passed_and_git_finds_it,
+    a_failed_pipeline_merges_nothing_and_blames_the_content,
+    a_foreign_head_is_not_merged,
+    a_conflict_is_reported,
+    a_force_push_removes_a_commit_from_the_target,
+    the_targets_own_pipelines_give_its_health,
+    a_wrong_token_or_name_is_an_error_and_never_an_absence,
+    a_trial_passes_and_leaves_nothing_behind,
+}
+
+async fn files_are_read_completely_and_exactly(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let TestForge { forge, project, .. } = &tested;
+    let (odd, text) = ("main/ann%40x + ö#?.txt", "<b> \r\n");
+    let mut paths: Vec<String> = (0..35).map(|number| format!("teams/{}/{number}.txt", number % 7)).collect();
+    paths.push(odd.to_owned());
+    let commit = tested.push("main", &paths.iter().map(|path| (path.as_str(), Some(text))).collect::<Vec<_>>()).await;
+    tested.push("main", &[(odd, Some("later"))]).await;
+
+    let asked = paths.iter().map(String::as_str).chain(["teams/1", "teams/1/no.txt", "no/no.txt", "teams/1/1.txt/below"]);
+    let queries: Vec<PathQuery> = asked.map(|path| PathQuery { path: path.to_owned(), hash: path == odd }).collect();
+    let found = forge.existing_paths(project, &commit, &queries).await.expect("an answer");
+    assert_eq!((found.len(), found["teams/1"].kind), (paths.len() + 1, Kind::Folder));
+    assert!(paths.iter().all(|path| found[path].kind == Kind::File && found[path].blob_id == blob_id(text)), "{found:?}");
+    assert_eq!(found[odd].sha256.as_deref(), Some("5f0b466d94e90bd7e3beae425be906ca6fbdc268d65a85960e2d35e1626bf9dc"));
+    assert_eq!(forge.read_file(project, &commit, odd, &blob_id(text)).await, Ok(FileContent::Text(text.to_owned())));
+
+    let list = async |folder, depth| forge.list_folder(project, &commit, folder, depth).await.expect("an answer");
+    assert_eq!(
+        [list("teams", Depth::One).await.len(), list("teams", Depth::All).await.len(), list("no", Depth::All).await.len()],
+        [7, 42, 0]
+    );
+    assert_eq!(list("main", Depth::Calls(1)).await[0].path, odd);
+    assert!(list("", Depth::One).await.iter().any(|entry| entry.path == "teams"));
+}
+
+async fn a_repeated_commit_is_made_once_and_a_foreign_one_is_recognized(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    tested.push("main", &[("old.txt", Some("old\n")), ("gone.txt", Some("old\n"))]).await;
+    let update = FileAction::Update { path: "old.txt".into(), content: "new \r\n".into() };
+    let plan = tested.plan(1, vec![create("a/empty.txt", ""), update, FileAction::Delete { path: "gone.txt".into() }]).await;
+    tested.push("main", &[("old.txt", Some("the target has moved\n"))]).await;
+    let attempt = || tested.forge.ensure_commit(&tested.project, &plan);
+    let (one, other) = tokio::join!(attempt(), attempt());
+    let head = tested.commit(&plan).await;
+    for answer in [one, other].into_iter().flatten() {
+        assert_eq!(answer, CommitAnswer::Committed { head_sha: head.clone() });
+    }
+    assert_eq!(tested.git(&["log", "-1", "--format=%H %P", &plan.branch]).await, format!("{head} {}", plan.start_sha));
+    assert_eq!(tested.git(&["diff", "--name-status", &plan.start_sha, &head]).await, "A\ta/empty.txt\nD\tgone.txt\nM\told.txt");
+    assert_eq!(tested.git(&["rev-parse", &format!("{head}:old.txt")]).await, blob_id("new \r\n"));
+
+    let head_sha = tested.push(&plan.branch, &[("more.txt", Some("x"))]).await;
+    assert_eq!(attempt().await, Ok(CommitAnswer::Foreign { head_sha }));
+    for _ in 0..2 {
+        assert_eq!(tested.forge.delete_branch(&tested.project, &plan.branch).await, Ok(()));
+    }
+    assert_eq!(tested.git(&["branch", "--list", "muster/*"]).await, "");
+}
+
+async fn a_branch_has_one_merge_request_in_any_state(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let TestForge { forge, project, .. } = &tested;
+    let plan = tested.plan(1, vec![create("a.txt", "a")]).await;
+    let request = merge_request(&plan, &tested.commit(&plan).await);
+    assert_eq!(forge.observe(project, &plan.branch, None).await, Ok(None));
+    assert_eq!(forge.observe(project, &plan.branch, Some(99)).await, Ok(None));
+    let ensure = || forge.ensure_merge_request(project, &request);
+    let at_once: [_; 3] = tokio::join!(ensure(), ensure(), ensure()).into();
+    let kept = ensure().await.expect("it is open");
+    assert!(at_once.iter().flatten().all(|answer| *answer == kept), "{at_once:?}");
+    let open = async |prefix| forge.open_with_prefix(project, prefix).await.expect("a list").iter().map(|one| one.iid).collect::<Vec<_>>();
+    assert_eq!((open("muster/default/").await, open("muster/other/").await), (vec![kept.iid], vec![]));
+
+    for _ in 0..2 {
+        let facts = forge.withdraw(project, kept.iid).await.expect("it closes");
+        assert_eq!((facts.state, facts.closed_by_us), (MrState::Closed, true));
+    }
+    assert_eq!(forge.observe(project, &plan.branch, None).await.expect("an answer").map(|facts| facts.iid), Some(kept.iid));
+    assert_eq!((ensure().await, open("muster/").await), (Ok(kept), vec![]));
+}
+
+async fn the_facts_say_who_ended_a_merge_request(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let (closed, deleted) = (tested.propose(1).await, tested.propose(2).await);
+    tested.close_by_hand(&closed).await;
+    tested.delete_by_hand(&deleted.plan.branch).await;
+    // A forge that cannot tell a deleted branch from a close reports a close.
+    for (proposal, branch_deleted) in [(closed, false), (deleted, kind == ForgeKind::GitLab)] {
+        let facts = tested.facts_when(&proposal, "the close", |facts| facts.state == MrState::Closed).await;
+        assert_eq!((facts.closed_by.as_deref(), facts.closed_by_us, facts.branch_deleted), (Some("paula"), false, branch_deleted));
+        assert_eq!((&facts.source_branch, tested.order_merge(&proposal).await), (&proposal.plan.branch, ArmAnswer::Closed));
+    }
+}
+
+async fn a_commit_merges_after_its_pipeline_has_passed_and_git_finds_it(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let proposal = tested.propose(1).await;
+    tested.push("main", &[("other.txt", Some("no conflict"))]).await;
+    let waits = if tested.forge.has_auto_merge() { ArmAnswer::Armed } else { ArmAnswer::Waits };
+    assert_eq!(tested.order_merge(&proposal).await, waits);
+    assert!(!tested.forge.disarm(&tested.project, proposal.iid).await.expect("an answer").armed);
+    assert_eq!(tested.contains(&proposal, "reader\n", Some(proposal.head.clone())).await, Containment::No);
+
+    let named = tested.land(&proposal).await.merge_commit_sha;
+    let commit = tested.head().await;
+    tested.push("main", &[("roles/1.txt", Some("changed later"))]).await;
+    for named in [named, None] {
+        assert_eq!(tested.contains(&proposal, "reader\n", named.clone()).await, Containment::Yes { commit: commit.clone() });
+        let other = Containment::OtherContent { commit: commit.clone(), paths: vec!["roles/1.txt".into()] };
+        assert_eq!(tested.contains(&proposal, "admin\n", named).await, other);
+    }
+    assert_eq!(tested.forge.withdraw(&tested.project, proposal.iid).await.expect("an answer").state, MrState::Merged);
+    assert_eq!(tested.git(&["rev-parse", &proposal.plan.branch]).await, proposal.head, "the branch stays");
+}
+
+async fn a_failed_pipeline_merges_nothing_and_blames_the_content(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let proposal = tested.propose(1).await;
+    tested.end_pipeline(&proposal.head, false).await;
+    let facts = tested.facts_when(&proposal, "the failure", |facts| facts.pipeline == PipelineState::Failed).await;
+    assert!(matches!(tested.order_merge(&proposal).await, ArmAnswer::Never { .. } | ArmAnswer::Waits));
+    assert_eq!(tested.head().await, proposal.plan.start_sha);
+    let failure = tested.forge.job_failure(&tested.project, &facts).await.expect("an answer");
+    match tested.forge.run_again(&tested.project, &facts).await.expect("an answer") {
+        Rerun::Started => assert_eq!(failure, JobFailure::Script { runs: 1 }),
+        Rerun::Impossible => assert_eq!(failure, JobFailure::ScriptWithoutRerun),
+    }
+}
+
+async fn a_foreign_head_is_not_merged(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let proposal = tested.propose(1).await;
+    tested.order_merge(&proposal).await;
+    let head_sha = tested.push(&proposal.plan.branch, &[("roles/more.txt", Some("admin\n"))]).await;
+    tested.end_pipeline(&head_sha, true).await;
+    tested.facts_when(&proposal, "a green foreign head", |facts| facts.pipeline == PipelineState::Passed).await;
+    assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::ForeignHead { head_sha });
+    assert_eq!(tested.head().await, proposal.plan.start_sha);
+}
+
+async fn a_conflict_is_reported(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let proposal = tested.propose(1).await;
+    tested.push("main", &[("roles/1.txt", Some("writer\n"))]).await;
+    let conflicts = [Mergeability::Conflict, Mergeability::MaybeConflict];
+    assert_eq!(tested.facts_when(&proposal, "the conflict", |facts| conflicts.contains(&facts.mergeability)).await.state, MrState::Opened);
+}
+
+async fn a_force_push_removes_a_commit_from_the_target(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let is_there = async |commit: &str| tested.forge.is_on_target(&tested.project, commit).await.expect("an answer");
+    let kept = tested.head().await;
+    let dropped = tested.push("main", &[("secret.txt", Some("x"))]).await;
+    let proposal = tested.propose(1).await;
+    assert_eq!([is_there(&kept).await, is_there(&dropped).await, is_there(&proposal.head).await], [true, true, false]);
+    tested.force_push(&kept).await;
+    assert_eq!([is_there(&kept).await, is_there(&dropped).await], [true, false]);
+    tested.push("main", &[("later.txt", Some("x"))]).await;
+    assert_eq!([is_there(&kept).await, is_there(&dropped).await, is_there(&"1".repeat(40)).await], [true, false, false]);
+    assert_eq!(tested.contains(&proposal, "reader\n", None).await, Containment::No);
+}
+
+async fn the_targets_own_pipelines_give_its_health(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let start = tested.head().await;
+    let health = async || tested.forge.target_health(&tested.project, &start).await.expect("an answer");
+    assert_eq!(health().await, TargetHealth::Green);
+    tested.end_pipeline(&start, false).await;
+    let repair = tested.push("main", &[("repair.txt", Some("x"))]).await;
+    assert_eq!(health().await, TargetHealth::Red);
+    tested.end_pipeline(&repair, true).await;
+    assert_eq!(health().await, TargetHealth::Recovered);
+}
+
+async fn a_wrong_token_or_name_is_an_error_and_never_an_absence(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let TestForge { forge, project, .. } = &tested;
+    let preflight = forge.preflight(&ProjectRef { id: None, ..project.clone() }).await.expect("an answer");
+    assert_eq!((Some(preflight.project_id), preflight.refusals), (project.id, vec![]));
+    let stranger = client(kind, forge.place(), "a-wrong-token");
+    assert!(matches!(stranger.target_head(project).await, Err(ForgeError::Unauthorized { .. })));
+
+    let unknown = ProjectRef { path: "acme/unknown".into(), id: None, ..project.clone() };
+    let errors = [
+        forge.target_head(&ProjectRef { target_branch: "unknown".into(), ..project.clone() }).await.err(),
+        forge.existing_paths(&unknown, &tested.head().await, &[PathQuery { path: "a".into(), hash: false }]).await.err(),
+        forge.observe(&unknown, "muster/default/1", None).await.err(),
+        forge.is_on_target(&ProjectRef { target_branch: "unknown".into(), ..project.clone() }, &tested.head().await).await.err(),
+    ];
+    assert!(errors.iter().all(|error| matches!(error, Some(ForgeError::NotFound { .. }))), "{errors:?}");
+}
+
+async fn a_trial_passes_and_leaves_nothing_behind(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    tested.pass_pipelines();
+    let handlers = Handlers::new(&tested).await;
+    let branches = async || tested.git(&["for-each-ref", "refs/heads"]).await;
+    let before = branches().await;
+    let rehearsal = handlers.try_order("trial", json!({ "partition": "default", "dry_run": true })).await;
+    assert_eq!((&rehearsal["outcome"], &rehearsal["after"]["project"]), (&json!("dry_run"), &json!(tested.project.path)));
+    assert_eq!(tested.git(&["rev-list", "--all", "--not", "main"]).await, "");
+
+    let checks = handlers.trial().await;
+    assert!(checks.iter().all(|check| check["ok"] == true), "{checks:#?}");
+    let names: Vec<&str> = checks.iter().filter_map(|check| check["name"].as_str()?.strip_prefix("trial.")).collect();
+    assert_eq!(names, ["commit_and_open", "read_files", "repeat", "close", "clean_up", "merge", "find_merge", "clean_up"]);
+    assert_eq!(branches().await, before);
+    assert_eq!(tested.forge.open_with_prefix(&tested.project, "").await, Ok(vec![]));
+}

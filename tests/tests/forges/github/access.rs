@@ -1,0 +1,91 @@
+//! Tokens, lost access, and rate limits.
+
+use adapters::forge::github::GitHub;
+use adapters::forge::{BadForgeOptions, Forge, ForgeError, ForgeKind, TokenTerm};
+use local::github::TOKEN;
+
+use super::{as_app, as_user, count, refuse, sign_in};
+use muster_tests::forge::options;
+
+#[tokio::test]
+async fn an_apps_token_is_kept_until_it_is_refused_or_about_to_expire() {
+    let tested = as_app().await;
+    let renewals_after_two_reads = async || {
+        tokio::join!(tested.head(), tested.head());
+        count(&tested, &["access_tokens"]).await
+    };
+    assert_eq!(renewals_after_two_reads().await, 1);
+    assert_eq!(tested.forge.token_term().await, Ok(TokenTerm::default()));
+
+    tested.github().await.tokens.clear();
+    tested.github().await.token_lasts_s = 200;
+    tested.head().await;
+    let after_refusal = count(&tested, &["access_tokens"]).await;
+    assert!(after_refusal > 1);
+    assert!(renewals_after_two_reads().await >= after_refusal + 2, "a token with so little time is not used again");
+}
+
+#[tokio::test]
+async fn a_key_is_read_in_each_form_and_a_wrong_one_is_refused() {
+    let mut tested = as_user().await;
+    let key = tested.github().await.new_app_key().expect("a key");
+    for form in [key.replace('\n', "\\n"), key.replace('\n', " "), key.replace('\n', "\r\n")] {
+        sign_in(&mut tested, &form);
+        tested.head().await;
+    }
+    for wrong in ["", TOKEN, &key[..400]] {
+        assert_eq!(GitHub::of_app("7", options(tested.forge.place(), wrong)).err(), Some(BadForgeOptions::AppKey));
+    }
+    tested.github().await.new_app_key().expect("another key");
+    tested.github().await.tokens.clear();
+    assert!(matches!(tested.forge.target_head(&tested.project).await, Err(ForgeError::Unauthorized { .. })));
+}
+
+#[tokio::test]
+async fn a_personal_token_has_an_end() {
+    let term = as_user().await.forge.token_term().await.expect("an answer");
+    assert!(term.expires_at.as_deref() == Some("2099-01-31") && term.days_left > Some(365), "{term:?}");
+}
+
+#[tokio::test]
+async fn lost_access_is_an_error_and_never_an_absence() {
+    let tested = as_user().await;
+    let proposal = tested.propose(1).await;
+    let (forge, project) = (&tested.forge, &tested.project);
+    tested.github().await.is_hidden = true;
+    let errors = [
+        forge.observe(project, &proposal.plan.branch, Some(proposal.iid)).await.err(),
+        forge.observe(project, &proposal.plan.branch, None).await.err(),
+        forge.is_on_target(project, &proposal.head).await.err(),
+        forge.delete_branch(project, &proposal.plan.branch).await.err(),
+        forge.ensure_commit(project, &proposal.plan).await.err(),
+    ];
+    assert!(errors.iter().all(|error| matches!(error, Some(ForgeError::NotFound { .. }))), "{errors:?}");
+}
+
+#[tokio::test]
+async fn a_renamed_repository_is_found_by_its_old_name() {
+    let tested = as_app().await;
+    tested.github().await.name = "acme/renamed";
+    tested.land(&tested.propose(1).await).await;
+}
+
+#[tokio::test]
+async fn a_rate_limit_stops_all_calls() {
+    let tested = as_user().await;
+    let wait_s = async |forge: &std::sync::Arc<dyn Forge>| {
+        let first = forge.target_head(&tested.project).await;
+        let calls = forge.calls();
+        assert!(matches!(forge.target_head(&tested.project).await, Err(ForgeError::RateLimited { .. })) && forge.calls() == calls);
+        let Err(ForgeError::RateLimited { retry_after_s }) = first else { panic!("{first:?}") };
+        retry_after_s
+    };
+    refuse(&tested, "GET git/ref", 403, "You have exceeded a secondary rate limit.").await;
+    assert_eq!(wait_s(&tested.forge).await, 60);
+    // The first call of a client goes to GraphQL, which reports the limit inside a 200. The second goes to REST.
+    for calls_left in [0, 1] {
+        tested.github().await.calls_left = calls_left;
+        let forge = client(ForgeKind::GitHub, tested.forge.place(), TOKEN);
+        assert!(wait_s(&forge).await > 1_000);
+    }
+}

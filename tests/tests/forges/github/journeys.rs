@@ -1,0 +1,157 @@
+//! From a request to `git log`, through the real handlers.
+
+use adapters::forge::Forge;
+use adapters::rounds::follow_up_event;
+use local::github::World;
+use muster_tests::deadline::until;
+use muster_tests::{grant, revoke};
+use serde_json::{Value, json};
+use shared::ids::PartitionKey;
+
+use super::{as_app, as_user, count, refuse, rule};
+use crate::handlers::Handlers;
+use muster_tests::forge::TestForge;
+
+impl Handlers {
+    async fn grant_all(&self, subjects: &[&str]) {
+        for subject in subjects {
+            self.grant(subject).await;
+        }
+    }
+
+    /// Runs rounds, CI and sweeps until no request waits. CI refuses the file of `mallory`. `meanwhile` acts before each sweep.
+    async fn finish(&self, tested: &TestForge, mut meanwhile: impl AsyncFnMut(&mut World)) {
+        until("the end of all requests", async || {
+            self.round().await;
+            let mut world = tested.github().await;
+            let heads: Vec<String> = world.pulls.iter().filter(|pull| pull.is_open()).map(|pull| pull.head.clone()).collect();
+            for head in heads {
+                let is_bad = world.git(&["ls-tree", "-r", &head]).await.expect("a tree").contains("mallory");
+                world.report(&head, Some(if is_bad { "FAILURE" } else { "SUCCESS" }));
+            }
+            meanwhile(&mut world).await;
+            drop(world);
+            self.world.age_seconds(15).await;
+            self.sweep().await;
+            (self.world.count("operation WHERE status IN (1, 2)").await == 0).then_some(())
+        })
+        .await;
+    }
+
+    /// Exactly these subjects have a file, and batches have failed with these codes.
+    async fn assert_landed(&self, tested: &TestForge, subjects: &[&str], codes: &[&str]) {
+        let files = tested.git(&["ls-tree", "--name-only", "main:access/db"]).await;
+        assert_eq!(files.lines().filter_map(|name| name.strip_suffix(".json")).collect::<Vec<_>>(), subjects);
+        assert_eq!(self.world.rows::<String>("SELECT DISTINCT code FROM merge_batch WHERE status IN (3, 4)", ()).await, codes);
+        assert_eq!(tested.forge.open_with_prefix(&tested.project, "").await, Ok(vec![]));
+        self.world.assert_invariants().await;
+    }
+}
+
+#[tokio::test]
+async fn an_app_lands_grants_and_a_revoke_and_deletes_its_branches() {
+    let tested = as_app().await;
+    let handlers = Handlers::new(&tested).await;
+    handlers.grant_all(&["ann@example.com", "bob", "zoë"]).await;
+    handlers.finish(&tested, async |_| {}).await;
+    assert_eq!(handlers.world.rows::<String>("SELECT merge_sha FROM merge_batch", ()).await, [tested.head().await]);
+    handlers.world.admitted(revoke("bob", "db")).await;
+    handlers.finish(&tested, async |world| world.tokens.clear()).await;
+    handlers.assert_landed(&tested, &["ann%40example.com", "zo%C3%AB"], &[]).await;
+    let audit = handlers.try_order("audit", json!({})).await;
+    assert_eq!((&audit["breaches"], &audit["accesses"]["differing"], &audit["forge"]["batches"]), (&json!([]), &json!([]), &json!(2)));
+    handlers.world.age_seconds(3_600).await;
+    until("the deletion of the branches", async || {
+        handlers.finish(&tested, async |_| {}).await;
+        tested.git(&["branch", "--list", "muster/*"]).await.is_empty().then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_bisection_convicts_the_bad_request_after_its_job_has_run_again() {
+    let tested = as_user().await;
+    let handlers = Handlers::new(&tested).await;
+    handlers.grant_all(&["ann", "bob", "mallory"]).await;
+    handlers.finish(&tested, async |_| {}).await;
+    handlers.assert_landed(&tested, &["ann", "bob"], &["pipeline_failed"]).await;
+    assert_eq!(count(&tested, &["rerun-failed-jobs"]).await, 1);
+}
+
+#[tokio::test]
+async fn a_batch_lands_through_the_merge_queue_after_the_queue_has_dropped_it_once() {
+    let tested = as_user().await;
+    tested.github().await.rules.push(("main", rule("merge_queue")));
+    let handlers = Handlers::new(&tested).await;
+    handlers.grant_all(&["ann", "bob"]).await;
+    let queue = async |world: &mut World| {
+        if world.pulls[0].is_queued {
+            (world.pulls[0].is_queued, world.pulls[0].removal) = (false, Some(("github-merge-queue", "failed_checks")));
+        }
+        world.run_queue().await.expect("the queue merges");
+    };
+    handlers.finish(&tested, queue).await;
+    handlers.assert_landed(&tested, &["ann", "bob"], &["dropped_from_train"]).await;
+    assert_eq!(tested.git(&["log", "-1", "--format=%B", "main"]).await, "Merged by the queue");
+    assert_eq!([count(&tested, &["PUT "]).await, count(&tested, &["Enqueue"]).await], [0, 2]);
+}
+
+#[tokio::test]
+async fn a_batch_lands_once_although_each_write_fails_once() {
+    let tested = as_user().await;
+    let handlers = Handlers::new(&tested).await;
+    for call in ["POST git/trees", "POST git/commits", "POST git/refs", "mutation Open", "PUT "] {
+        refuse(&tested, call, 500, "Server Error").await;
+    }
+    handlers.grant_all(&["ann"]).await;
+    handlers.finish(&tested, async |_| {}).await;
+    handlers.assert_landed(&tested, &["ann"], &[]).await;
+    let world = tested.github().await;
+    assert_eq!((world.pulls.len(), world.refusals.len()), (1, 0));
+}
+
+#[tokio::test]
+async fn a_low_budget_makes_batches_larger_and_fewer() {
+    let tested = as_user().await;
+    let handlers = Handlers::new(&tested).await;
+    let (follow_up, schedule) = (follow_up_event(&PartitionKey::default_partition()), json!({ "detail-type": "Scheduled Event" }));
+    let outcome_with = async |calls_left, subject, event: &Value| {
+        tested.github().await.calls_left = calls_left;
+        // One call to each API shows Muster both budgets.
+        tested.forge.preflight(&tested.project).await.expect("an answer");
+        handlers.grant_all(&[subject]).await;
+        handlers.round_of(event.clone()).await["outcome"].take()
+    };
+    assert_eq!(outcome_with(4_000, "ann", &follow_up).await, "claimed");
+    handlers.finish(&tested, async |_| {}).await;
+    assert_eq!(outcome_with(1_000, "bob", &follow_up).await, "held_back");
+    assert_eq!(outcome_with(200, "cleo", &schedule).await, "held_back");
+    // The low budget that was stored must not count for ever.
+    handlers.world.sql("UPDATE forge_circuit SET noted_at = noted_at - INTERVAL 1 HOUR", ()).await;
+    assert_eq!(outcome_with(1_000, "dan", &schedule).await, "claimed");
+    handlers.finish(&tested, async |_| {}).await;
+    assert_eq!(handlers.world.rows::<u64>("SELECT COUNT(*) FROM merge_batch_member GROUP BY batch_id ORDER BY batch_id", ()).await, [1, 3]);
+
+    // Another process has stored a low budget.
+    handlers.world.sql("UPDATE forge_circuit SET budget = 500, budget_left = 100, noted_at = CURRENT_TIMESTAMP(6)", ()).await;
+    assert_eq!(outcome_with(4_000, "eve", &follow_up).await, "held_back");
+    assert_eq!(handlers.round().await["outcome"], "claimed");
+}
+
+#[tokio::test]
+async fn a_trial_names_each_assumption_that_does_not_hold() {
+    let tested = as_user().await;
+    let handlers = Handlers::new(&tested).await;
+    let head = tested.head().await;
+    let wrong = async || {
+        let wrong = handlers.trial().await.into_iter().filter(|check| check["ok"] != true);
+        assert_eq!(tested.git(&["for-each-ref", "--format=%(objectname)"]).await, head, "only the unchanged target branch is left");
+        wrong.map(|check| format!("{} {}", check["name"], check["problem"])).collect::<Vec<_>>().join("\n")
+    };
+    tested.github().await.settings["deleteBranchOnMerge"] = json!(true);
+    assert!(wrong().await.starts_with(r#""trial.find_merge" "the merge deletes or moves"#));
+    tested.github().await.ignores_sha = true;
+    assert!(wrong().await.starts_with(r#""trial.merge" "the forge merges although the call names another head"#));
+    refuse(&tested, "query Pulls", 403, "Resource not accessible by personal access token").await;
+    assert!(wrong().await.starts_with(r#""trial.commit_and_open" "the forge refuses Muster's token"#));
+}

@@ -1,0 +1,87 @@
+//! Each setting that prevents or hinders a merge is named.
+
+use adapters::forge::Forge;
+use local::github::World;
+use serde_json::json;
+
+use super::{as_app, as_user, reviews_rule, rule};
+use muster_tests::forge::TestForge;
+
+type Case = (fn(&mut World), &'static str);
+
+/// Gives the target branch a classic protection that differs from a harmless one by this setting.
+fn protect(world: &mut World, setting: &str, value: bool) {
+    let mut protection = json!({
+        "requiredApprovingReviewCount": null, "requiresLinearHistory": false, "requiresSignatures": false,
+        "requiresCodeOwnerReviews": false, "viewerCanPush": true,
+    });
+    protection[setting] = json!(value);
+    world.settings["ref"]["refUpdateRule"] = protection;
+}
+
+/// Each change alone must give one sentence, which has this part.
+async fn assert_named(tested: &TestForge, are_refusals: bool, cases: &[Case]) {
+    for (change, part) in cases {
+        let mut world = tested.github().await;
+        let before = (world.settings.clone(), world.rules.clone(), world.permissions.clone(), world.can_bypass);
+        change(&mut world);
+        drop(world);
+        let found = tested.forge.preflight(&tested.project).await.expect("an answer");
+        let (named, others) = if are_refusals { (&found.refusals, &found.problems) } else { (&found.problems, &found.refusals) };
+        assert!(named.len() == 1 && named[0].contains(part) && others.is_empty(), "{part}: {found:?}");
+        let world = &mut *tested.github().await;
+        (world.settings, world.rules, world.permissions, world.can_bypass) = before;
+    }
+}
+
+#[tokio::test]
+async fn each_setting_that_prevents_a_merge_is_refused() {
+    let cases: &[Case] = &[
+        (|world| world.settings["isArchived"] = json!(true), "is archived"),
+        (|world| world.settings["viewerPermission"] = json!("TRIAGE"), "may not write"),
+        (|world| world.rules.clear(), "requires no status check"),
+        (|world| world.rules.push(("main", rule("update"))), "restricts updates"),
+        (|world| world.rules.push(("muster/", rule("creation"))), "forbids new branches"),
+        (|world| world.rules[0].0 = "", "requires checks for them"),
+        (|world| world.rules.push(("muster/", rule("required_signatures"))), "signed commits"),
+        (|world| world.rules.push(("main", reviews_rule(0, &["rebase"]))), "no merge method"),
+        (|world| world.rules.extend([("main", reviews_rule(0, &["merge"])), ("main", rule("required_linear_history"))]), "no merge method"),
+        (|world| protect(world, "requiresSignatures", true), "signed commits"),
+        (|world| world.refusals.push(local::github::Refusal { call: "query Checks", status: 403, message: "No" }), "cannot read checks"),
+    ];
+    assert_named(&as_user().await, true, cases).await;
+}
+
+#[tokio::test]
+async fn each_missing_permission_of_an_app_is_refused() {
+    let tested = as_app().await;
+    tested.github().await.rules.push(("", rule("required_signatures")));
+    let cases: &[Case] = &[
+        (|world| _ = world.permissions.insert("contents", "read"), "Contents: write"),
+        (|world| _ = world.permissions.remove("pull_requests"), "Pull requests: write"),
+        (|world| _ = world.permissions.insert("actions", "read"), "Actions: write"),
+        (|world| _ = world.permissions.remove("checks"), "Checks: read"),
+        (|world| _ = world.permissions.remove("statuses"), "Commit statuses: read"),
+    ];
+    assert_named(&tested, true, cases).await;
+    let found = tested.forge.preflight(&tested.project).await.expect("an answer");
+    assert!(found.refusals.is_empty() && found.problems.is_empty(), "{found:?}");
+}
+
+#[tokio::test]
+async fn each_setting_that_hinders_a_merge_is_a_problem() {
+    let cases: &[Case] = &[
+        (|world| world.rules.push(("main", reviews_rule(1, &["merge"]))), "requires approvals"),
+        (|world| world.rules[0].1["parameters"]["strict_required_status_checks_policy"] = json!(true), "up to date"),
+        (|world| world.rules.push(("main", rule("required_deployments"))), "requires deployments"),
+        (|world| protect(world, "requiresCodeOwnerReviews", true), "code owners"),
+        (|world| protect(world, "viewerCanPush", false), "restricts who can push"),
+        (|world| world.rules.push(("main", rule("workflows"))), "waits for people: workflows"),
+        (|world| world.can_bypass = true, "may bypass"),
+        (|world| world.settings["deleteBranchOnMerge"] = json!(true), "deletes head branches"),
+        (|world| world.rules.push(("", rule("deletion"))), "forbids the deletion"),
+        (|world| world.rules.push(("", rule("commit_message_pattern"))), "commit_message_pattern"),
+    ];
+    assert_named(&as_user().await, false, cases).await;
+    assert_named(&as_app().await, false, &[(|world| world.rules.push(("main", rule("merge_queue"))), "Merge queues: write")]).await;
+}

@@ -1,0 +1,22 @@
+//! The clients of the forges. The tests of GitLab and of its stand-in run in `make test`, those of the stand-in for GitHub in
+//! `make test-github`. The others need a real Gitea: `make test-gitea`.
+
+mod contract;
+mod day;
+mod gateway;
+mod github;
+mod gitlab;
+mod handlers;
+mod held_push;
+mod journeys;
+mod killed;
+mod large;
+mod local_server;
+mod outages;
+mod people;
+mod protection;
+mod races;
+mod serve;
+mod site;
+mod stand_in;
+mod uncertain_merges;
