@@ -5,11 +5,9 @@ use places::Places;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::compat::PLACES_MARKER;
 use crate::paths;
 
-/// The column stores `places` as an entry template with this path. A version of Muster without places reads that template, and refuses
-/// each grant, because the path is absolute.
-const PLACES_PATH: &str = "/places, which this version of Muster cannot write";
 const SUBJECT: &str = "{subject_id}";
 const TARGET: &str = "{target_key}";
 /// The column is a TEXT.
@@ -102,7 +100,7 @@ impl Listing {
 
     pub(super) fn stored(column: &str) -> Result<Self, String> {
         let mut stored: Value = serde_json::from_str(column).map_err(|why| why.to_string())?;
-        let listing = if stored["path"] == PLACES_PATH {
+        let listing = if stored["path"] == PLACES_MARKER {
             Self::of_places(stored["value"].take())
         } else {
             Places::of_entry_template(&stored).map(|places| Self { form: Form::EntryTemplate, written: stored, places })
@@ -114,7 +112,7 @@ impl Listing {
     pub fn column(&self) -> String {
         match self.form {
             Form::EntryTemplate => self.written.to_string(),
-            Form::Places => json!({ "path": PLACES_PATH, "value": self.written }).to_string(),
+            Form::Places => json!({ "path": PLACES_MARKER, "value": self.written }).to_string(),
         }
     }
 

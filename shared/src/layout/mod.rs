@@ -9,6 +9,7 @@ use edits::Edit;
 pub use listing::{Form, Listing};
 use places::{Access, Attributes, Places};
 
+use crate::compat::UNUSED_TEMPLATE_PREFIX;
 use crate::paths;
 use crate::request::{Change, FileChange, Request};
 use crate::rules::FILE as RULES_FILE;
@@ -24,15 +25,14 @@ impl Layout {
     /// From the columns of a partition. The error says what is wrong with them.
     pub fn stored(path_template: &str, entry_template: Option<&str>) -> Result<Self, String> {
         let listing = entry_template.map(Listing::stored).transpose()?;
-        let path_template = if listing.is_some() { path_template.trim_start_matches('/') } else { path_template };
+        let path_template = if listing.is_some() { path_template.trim_start_matches(UNUSED_TEMPLATE_PREFIX) } else { path_template };
         Ok(Self { path_template: path_template.to_owned(), listing })
     }
 
-    /// The value for the column `path_template`. With a listing, it is an absolute path. A version of Muster without entries would write a
-    /// file for each access, but it refuses an absolute path.
+    /// The value for the column `path_template`.
     pub fn stored_path_template(&self) -> String {
-        let slash = if self.listing.is_some() { "/" } else { "" };
-        format!("{slash}{}", self.path_template)
+        let prefix = if self.listing.is_some() { UNUSED_TEMPLATE_PREFIX } else { "" };
+        format!("{prefix}{}", self.path_template)
     }
 
     /// The reader and writer of this layout's files.

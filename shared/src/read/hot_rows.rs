@@ -1,19 +1,28 @@
 //! Statistics of merged operations on popular rows, for operators.
 
+use mysql_async::Row;
 use mysql_async::prelude::FromRow;
 use serde::Serialize;
 
+use crate::compat::IntentStatistics;
 use crate::error::StoreError;
 use crate::store::Store;
+use crate::tx::typed;
 
 /// Most rows in one answer: those with the latest merged groups.
 const ROWS_MAX: u32 = 20;
 
-/// One row on which operations were merged at least once. A group of a single operation is not counted.
-///
-/// Only older versions hand operations to another process, as intents. The fields about intents stay because they are released.
-#[derive(Debug, Clone, PartialEq, Serialize, FromRow)]
+#[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct HotRowView {
+    #[serde(flatten)]
+    pub groups: MergedGroups,
+    #[serde(flatten)]
+    pub intents: IntentStatistics,
+}
+
+/// One row on which operations were merged at least once. A group of a single operation is not counted.
+#[derive(Debug, Clone, PartialEq, Serialize, FromRow)]
+pub struct MergedGroups {
     /// `target:KEY` or `counter:KEY`.
     #[serde(rename = "row")]
     pub row_key: String,
@@ -21,15 +30,8 @@ pub struct HotRowView {
     pub groups: u64,
     /// Operations in those groups.
     pub operations: u64,
-    /// Operations among them that an older version applied for another process.
-    pub intents: u64,
     pub group_last: u32,
     pub group_max: u32,
-    /// How long an intent of an older version waited for its verdict, in milliseconds.
-    pub wait_ms: f64,
-    /// Intents of an older version that wait now, and the age of the oldest in milliseconds; `None` if there is none.
-    pub waiting: u64,
-    pub oldest_waiting_ms: Option<f64>,
     /// RFC 3339, in UTC.
     pub merged_at: Option<String>,
 }
@@ -41,5 +43,7 @@ const READ_HOT_ROWS: &str = "/* hot_rows.read */ \
 
 /// The rows that were merged last, newest first.
 pub async fn hot_rows(store: &Store) -> Result<Vec<HotRowView>, StoreError> {
-    store.rows(READ_HOT_ROWS, (ROWS_MAX,)).await
+    let rows: Vec<Row> = store.rows(READ_HOT_ROWS, (ROWS_MAX,)).await?;
+    let parts = typed(READ_HOT_ROWS, rows.clone())?.into_iter().zip(typed(READ_HOT_ROWS, rows)?);
+    Ok(parts.map(|(groups, intents)| HotRowView { groups, intents }).collect())
 }

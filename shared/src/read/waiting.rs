@@ -34,16 +34,19 @@ const READ_OLDEST_WAITING: &str = "/* claim.read_oldest_waiting */ \
 
 /// The waiting revokes, which a round may claim even during a pause that excepts revokes. They are found by their accesses, because many
 /// grants may wait. A grant by which Muster ends a temporary role counts as a revoke.
-const READ_OLDEST_REVOKES: &str = "/* claim.read_oldest_revokes */ \
+const READ_OLDEST_REVOKES: &str = sql!(
+    "/* claim.read_oldest_revokes */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
         r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
         CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change \
     FROM binding b FORCE INDEX (idx_status_expires) \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = b.operation_id \
-    WHERE (b.status = 3 OR b.status = 2 AND b.expires_at <= CURRENT_TIMESTAMP(6)) AND (b.status = 3 OR r.requested_by = 'muster:expiry') \
+    WHERE (b.status = {AccessStatus::Revoking} OR b.status = {AccessStatus::Active} AND b.expires_at <= CURRENT_TIMESTAMP(6)) \
+        AND (b.status = {AccessStatus::Revoking} OR r.requested_by = 'muster:expiry') \
       AND r.partition_key = ? AND r.batch_id IS NULL AND r.created_at < CURRENT_TIMESTAMP(6) \
       AND (r.expires_at IS NULL OR r.expires_at > CURRENT_TIMESTAMP(6)) \
-    ORDER BY r.rank_at, r.id LIMIT ?";
+    ORDER BY r.rank_at, r.id LIMIT ?"
+);
 
 /// The first requests of each caller, even if another caller sent many requests before.
 const READ_FIRST_OF_CALLERS: &str = "/* claim.read_first_of_callers */ \
@@ -71,7 +74,7 @@ pub(crate) enum Claimable {
     Revokes,
 }
 
-/// Leaves out the row `EDITED`, which is only for versions of Muster that do not support edits.
+/// Leaves out the row of [`crate::compat::EDITS_MARKER`].
 const READ_PATHS_OF_WAITING: &str = sql!(
     "/* claim.read_paths_of_waiting */ \
     SELECT p.operation_id, p.path, p.places FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
@@ -79,7 +82,6 @@ const READ_PATHS_OF_WAITING: &str = sql!(
     STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id WHERE p.path NOT LIKE '/%'"
 );
 
-/// Whether the partition's last batch consisted of suspects: the next one then takes fresh requests.
 /// What earlier batches mean for this one: whether the last one had suspects, and the lower limit after a commit that was too slow.
 const READ_LAST_WAS_SUSPECTS: &str = "/* claim.read_last_was_suspects */ \
     SELECT suspect_of IS NOT NULL, \

@@ -182,7 +182,7 @@ fn by_path<'c>(edits: impl IntoIterator<Item = &'c FileEdit>) -> BTreeMap<&'c st
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use crate::request::EDITED;
+    use crate::compat::EDITS_MARKER;
     use serde_json::json;
 
     #[test]
@@ -205,7 +205,7 @@ mod tests {
         let change: Change = serde_json::from_value(json!({ "edits": [{ "path": "a.yaml", "at": ["members"], "add": "ann" }] })).unwrap();
         let rows = change.path_rows(|_| false);
         let undone: Vec<&str> = rows.iter().filter(|row| !row.deletes).map(|row| row.path.as_str()).collect();
-        assert_eq!(undone, [EDITED]);
-        assert!(crate::paths::check_path(EDITED).unwrap_err().contains("is absolute"));
+        assert_eq!(undone, [EDITS_MARKER]);
+        assert!(crate::paths::check_path(EDITS_MARKER).unwrap_err().contains("is absolute"));
     }
 }

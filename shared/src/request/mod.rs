@@ -25,7 +25,9 @@ pub use earlier::Earlier;
 pub use entries::{Entries, Implied, Purpose, PurposeKind};
 pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
 pub use replace::{is_same, replace};
-pub use stored::{EDITED, LAYOUT_FILES, PathRow};
+pub use stored::{LAYOUT_FILES, PathRow};
+
+pub use crate::compat::EDITS_MARKER as EDITED;
 pub use text::{other_than_json, text_of};
 pub use undo::{can_expire, tells_its_opposite, undo};
 

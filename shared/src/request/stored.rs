@@ -9,6 +9,7 @@ use serde_json::{Map, Value};
 use super::change::{Base, Change, FileChange, FileEdit};
 use super::earlier::Earlier;
 use super::entries::{Entries, Implied};
+use crate::compat::{self, SKIPPED_BY_OLD_UNDO};
 use crate::ids::OperationId;
 
 impl Serialize for Change {
@@ -74,16 +75,13 @@ impl<'de> Deserialize<'de> for Change {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PathRow {
     pub path: String,
+    /// The change deletes the file, or the row is [`SKIPPED_BY_OLD_UNDO`].
     pub deletes: bool,
     /// JSON of the places that are edited; `None`: the whole file.
     pub places: Option<String>,
     /// Whether the change creates the file, so that the file belongs to this access.
     pub creates: bool,
 }
-
-/// An additional path for each change with edits. It is for a version of Muster that does not support edits. To undo a grant, that version
-/// deletes the files of all rows without `deletes`. It refuses this row, because the path is absolute.
-pub const EDITED: &str = "/an entry of a file, which this version of Muster cannot undo; send the request again later";
 
 /// Stands for all files of the layout, because only the round knows which of them a request changes. No request may write this path.
 pub const LAYOUT_FILES: &str = ".git/files of the layout";
@@ -98,19 +96,18 @@ impl Change {
             places: None,
             creates: file.content.is_some() && !matches!(file.base, Some(Base::Sha256(_))),
         };
+        let edited = |path: &str, places| PathRow { path: path.to_owned(), deletes: SKIPPED_BY_OLD_UNDO, places, creates: false };
         let mut rows: Vec<PathRow> = self.all_files().map(whole).collect();
         for (path, edits) in self.all_edits_by_path() {
             let places: Vec<Edit> = edits.into_iter().map(place).collect();
-            let places = Some(serde_json::to_string(&places).unwrap_or_default());
-            rows.push(PathRow { path: path.to_owned(), deletes: true, places, creates: false });
+            rows.push(edited(path, Some(serde_json::to_string(&places).unwrap_or_default())));
         }
         let replaces_layout_file = self.all_files().any(|file| is_layout_file(&file.path));
         if replaces_layout_file || self.entries.is_some() {
-            let places = (!replaces_layout_file).then(|| "[]".into());
-            rows.push(PathRow { path: LAYOUT_FILES.to_owned(), deletes: true, places, creates: false });
+            rows.push(edited(LAYOUT_FILES, (!replaces_layout_file).then(|| "[]".into())));
         }
         if self.all_edits().next().is_some() || self.entries.is_some() {
-            rows.push(PathRow { path: EDITED.to_owned(), deletes: false, places: Some("[]".into()), creates: false });
+            rows.push(compat::edits_marker_row());
         }
         rows
     }

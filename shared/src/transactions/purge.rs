@@ -9,6 +9,7 @@ pub(super) mod proposals;
 
 use serde_json::json;
 
+use crate::compat;
 use crate::error::StoreError;
 use crate::ids::OperationId;
 use crate::sql::sql;
@@ -75,10 +76,13 @@ impl Purged {
 }
 
 /// The key of a FAILED request stays, because the request may be recovered and the key must still lead to it.
-const FIND_EXPIRED_KEYS: &str = "/* purge.find_expired_keys */ \
-    SELECT i.principal, i.request_key FROM idempotency_record i FORCE INDEX (idx_expires) \
+const FIND_EXPIRED_KEYS: &str = sql!(
+    "/* purge.find_expired_keys */ SELECT i.principal, i.request_key FROM idempotency_record i FORCE INDEX (idx_expires) \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = i.operation_id \
-    WHERE i.expires_at <= CURRENT_TIMESTAMP(6) AND o.status IN (3, 4, 6, 7) ORDER BY i.expires_at LIMIT ?";
+    WHERE i.expires_at <= CURRENT_TIMESTAMP(6) \
+        AND o.status IN ({OperationStatus::Merged}, {OperationStatus::Rejected}, {OperationStatus::Withdrawn}, {OperationStatus::Closed}) \
+    ORDER BY i.expires_at LIMIT ?"
+);
 
 const DELETE_EXPIRED_KEYS: &str = sql!(
     "/* purge.delete_expired_keys */ \
@@ -100,46 +104,25 @@ const DELETE_OLD_DELIVERIES: &str = sql!(
     WHERE x.delivered_at < CURRENT_TIMESTAMP(6) - INTERVAL 7 DAY"
 );
 
-/// Only older versions write intents and verdicts. The purge removes the rows that they left.
-const FIND_EXPIRED_INTENTS: &str = "/* purge.find_expired_intents */ \
-    SELECT i.row_key, i.intent_id FROM hot_row r STRAIGHT_JOIN hot_intent i FORCE INDEX (PRIMARY) ON i.row_key = r.row_key \
-    WHERE i.expires_at <= CURRENT_TIMESTAMP(6) LIMIT ?";
-
-const DELETE_EXPIRED_INTENTS: &str = sql!(
-    "/* purge.delete_expired_intents */ \
-    DELETE i FROM JSON_TABLE(?, '$[*]' COLUMNS (row_key VARCHAR(191) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.r', \
-        intent_id {UUID} PATH '$.o')) AS j \
-    STRAIGHT_JOIN hot_intent i FORCE INDEX (PRIMARY) ON i.row_key = j.row_key AND i.intent_id = j.intent_id \
-    WHERE i.expires_at <= CURRENT_TIMESTAMP(6)"
-);
-
-/// Ids begin with their time of creation, so the oldest verdicts come first.
-const FIND_OLD_VERDICTS: &str = "/* purge.find_old_verdicts */ \
-    SELECT v.intent_id FROM (SELECT intent_id, at FROM hot_verdict WHERE intent_id > '' ORDER BY intent_id LIMIT ?) AS v \
-    WHERE v.at < CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR";
-
-const DELETE_OLD_VERDICTS: &str = sql!(
-    "/* purge.delete_old_verdicts */ \
-    DELETE v FROM JSON_TABLE(?, '$[*]' COLUMNS (intent_id {UUID} PATH '$')) AS j \
-    STRAIGHT_JOIN hot_verdict v FORCE INDEX (PRIMARY) ON v.intent_id = j.intent_id \
-    WHERE v.at < CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR"
-);
-
 /// Contents of ended requests. A MERGED request has ended if its access has ended or belongs to other requests. A change, and a request in
 /// another final state, count after 30 days. A content stays while an effect of its batch is not performed, because the forge may be asked about its
 /// files. These batches are few, so they are read once. A read of the outbox for each content would read all events of its batch.
-const FIND_ENDED_CONTENTS: &str = "/* purge.find_ended_contents */ \
+const FIND_ENDED_CONTENTS: &str = sql!(
+    "/* purge.find_ended_contents */ \
     SELECT c.operation_id, r.id, (SELECT COUNT(*) FROM request_path p WHERE p.operation_id = c.operation_id) \
     FROM (SELECT operation_id FROM operation_content WHERE operation_id > ? ORDER BY operation_id LIMIT ?) AS c \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = c.operation_id \
-    LEFT JOIN binding b FORCE INDEX (PRIMARY) ON o.action <> 3 AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
+    LEFT JOIN binding b FORCE INDEX (PRIMARY) ON o.action <> {Action::Change} AND b.subject_id = o.subject_id \
+        AND b.target_key = o.target_key \
     LEFT JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = c.operation_id \
-    WHERE ((o.status = 3 AND (b.status IN (4, 6) \
+    WHERE ((o.status = {OperationStatus::Merged} AND (b.status IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
                 OR (b.operation_id <> o.operation_id AND NOT b.granted_by_operation_id <=> o.operation_id))) \
-           OR ((o.status IN (4, 6, 7) OR o.action = 3) AND o.settled_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY)) \
+           OR ((o.status IN ({OperationStatus::Rejected}, {OperationStatus::Withdrawn}, {OperationStatus::Closed}) \
+           OR o.action = {Action::Change}) AND o.settled_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY)) \
       AND COALESCE(o.batch_id, 0) NOT IN (SELECT x.batch_id FROM outbox x FORCE INDEX (idx_due) \
            WHERE x.delivered_at IS NULL AND x.given_up_at IS NULL AND x.kind <> 'publish' AND x.batch_id IS NOT NULL) \
-    ORDER BY c.operation_id LIMIT ?";
+    ORDER BY c.operation_id LIMIT ?"
+);
 
 const READ_WINDOW: &str = "/* purge.read_window */ \
     SELECT COUNT(*), MAX(operation_id) \
@@ -229,24 +212,9 @@ async fn dated(tx: &mut Tx<'_>) -> Result<Purged, StoreError> {
         let rows: Vec<_> = keys.into_iter().map(|(principal, key)| json!({ "p": principal, "k": key })).collect();
         purged.idempotency = tx.write(DELETE_EXPIRED_KEYS, (json!(rows).to_string(),)).await?;
     }
-    purged.intents = intents(tx).await?;
+    purged.intents = compat::purge_intents(tx, DATED_MAX).await?;
     purged.proposals = proposals::remove_old(tx).await?;
     Ok(purged)
-}
-
-async fn intents(tx: &mut Tx<'_>) -> Result<u64, StoreError> {
-    let mut removed = 0;
-    let mut expired = tx.rows::<(String, String)>(FIND_EXPIRED_INTENTS, (DATED_MAX,)).await?;
-    if !expired.is_empty() {
-        expired.sort_unstable();
-        let rows: Vec<_> = expired.into_iter().map(|(row, operation)| json!({ "r": row, "o": operation })).collect();
-        removed += tx.write(DELETE_EXPIRED_INTENTS, (json!(rows).to_string(),)).await?;
-    }
-    let verdicts: Vec<String> = tx.rows::<(String,)>(FIND_OLD_VERDICTS, (DATED_MAX,)).await?.into_iter().map(|(id,)| id).collect();
-    if !verdicts.is_empty() {
-        removed += tx.write(DELETE_OLD_VERDICTS, (json!(verdicts).to_string(),)).await?;
-    }
-    Ok(removed)
 }
 
 /// Begins at a random place. Otherwise a large system might check only contents of accesses in force, and never reach the removable ones

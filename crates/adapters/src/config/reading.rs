@@ -186,20 +186,16 @@ impl<'a> Reading<'a> {
         let group_max = self.number("HOT_ROW_GROUP_MAX", usual.limits.group_max, 1..=1_000);
         let waiting_max = self.number("HOT_ROW_WAITING_MAX", usual.limits.waiting_max, 1..=100_000);
         let patience_ms = self.number("HOT_ROW_PATIENCE_MS", usual.patience.as_millis() as usize, 100..=5_000);
-        let ignored = [
-            ("HOT_ROW_MODE=on", mode == Mode::On),
-            ("HOT_ROW_PERMITS", permits != usize::from(usual.permits)),
-            ("HOT_ROW_PATIENCE_MS", patience_ms as u128 != usual.patience.as_millis()),
-        ];
-        for (setting, _) in ignored.into_iter().filter(|(_, is_set)| *is_set) {
-            tracing::warn!(event = "setting_without_effect", setting);
-        }
-        Merging {
+        let merging = Merging {
             mode,
             permits: permits as u8,
             limits: Limits { group_max, waiting_max },
             patience: Duration::from_millis(patience_ms as u64),
+        };
+        for setting in shared::compat::settings_without_effect(&merging) {
+            tracing::warn!(event = "setting_without_effect", setting);
         }
+        merging
     }
 
     pub fn mr_status_queue_url(&mut self) -> String {

@@ -6,11 +6,13 @@
 use edits::Action as Edited;
 
 use super::Known;
+use crate::compat::EDITS_MARKER;
 use crate::decide::reserved::Reserved;
 use crate::error::StoreError;
 use crate::ids::OperationId;
 use crate::read::waiting::touched_of;
-use crate::request::{EDITED, LAYOUT_FILES, Touched};
+use crate::request::{LAYOUT_FILES, Touched};
+use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
 use crate::tx::Tx;
 
@@ -19,16 +21,18 @@ const READ_OWN_PLACES: &str = "/* recover.read_own_places */ SELECT path, places
 const LOCK_GATE: &str = "/* recover.lock_gate */ SELECT 1 FROM merge_partition FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE";
 
 /// Newer requests for the same files that are merged or in a batch. The merged ones come first, and among them the newest.
-const READ_NEWER_PLACES: &str = "/* recover.read_newer_places */ \
-    SELECT newer.operation_id, newer.status, newer_path.path, newer_path.places \
+const READ_NEWER_PLACES: &str = sql!(
+    "/* recover.read_newer_places */ SELECT newer.operation_id, newer.status, newer_path.path, newer_path.places \
     FROM operation own FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN request_path own_path FORCE INDEX (PRIMARY) ON own_path.operation_id = own.operation_id \
     STRAIGHT_JOIN request_path newer_path FORCE INDEX (idx_partition_path) \
         ON newer_path.partition_key = own_path.partition_key AND newer_path.path = own_path.path \
     STRAIGHT_JOIN operation newer FORCE INDEX (PRIMARY) ON newer.operation_id = newer_path.operation_id \
-    WHERE own.operation_id = ? AND own_path.path NOT IN (?, ?) AND newer.status IN (2, 3) \
+    WHERE own.operation_id = ? AND own_path.path NOT IN (?, ?) \
+        AND newer.status IN ({OperationStatus::InBatch}, {OperationStatus::Merged}) \
       AND (newer.created_at, newer.operation_id) > (own.created_at, own.operation_id) \
-    ORDER BY newer.status DESC, newer.created_at DESC";
+    ORDER BY newer.status DESC, newer.created_at DESC"
+);
 
 /// A newer request for one of the same places.
 pub(super) enum Obstacle {
@@ -55,7 +59,8 @@ pub(super) async fn obstacle(tx: &mut Tx<'_>, operation: &OperationId, known: &K
     let mut reserved = Reserved::default();
     own.iter().for_each(|touched| reserved.insert(touched));
     tx.first::<(i64,)>(LOCK_GATE, (&known.partition,)).await?;
-    for (newer, status, path, places) in tx.rows::<(_, OperationStatus, _, _)>(READ_NEWER_PLACES, (operation, EDITED, LAYOUT_FILES)).await?
+    for (newer, status, path, places) in
+        tx.rows::<(_, OperationStatus, _, _)>(READ_NEWER_PLACES, (operation, EDITS_MARKER, LAYOUT_FILES)).await?
     {
         if reserved.touches(&touched_of(&newer, path, places)?) {
             return Ok(Some(if status == OperationStatus::Merged { Obstacle::Merged(newer) } else { Obstacle::InBatch(newer) }));
