@@ -42,7 +42,7 @@ pub(crate) fn is_out_of_range(error: &MysqlError) -> bool {
 }
 
 /// The server's answer to one statement: the rows of a read, or the numbers of a write.
-pub(crate) struct Answer {
+pub(crate) struct StatementResult {
     pub rows: Vec<Row>,
     pub changed: u64,
     /// The argument of `LAST_INSERT_ID(…)` in the write, or its first AUTO_INCREMENT id, or 0.
@@ -51,13 +51,13 @@ pub(crate) struct Answer {
 
 /// Runs the statements and returns the answer to each. An error comes with the number of the failed statement, from 0.
 /// If the connection broke, that statement and any later one may have run.
-pub(crate) async fn run(conn: &mut Conn, statements: &[String]) -> Result<Vec<Answer>, (usize, MysqlError)> {
+pub(crate) async fn run(conn: &mut Conn, statements: &[String]) -> Result<Vec<StatementResult>, (usize, MysqlError)> {
     let mut result = conn.query_iter(statements.join("; ")).await.map_err(|error| (0, error))?;
     let mut answers = Vec::with_capacity(statements.len());
     for at in 0..statements.len() {
         // `collect` goes on to the next statement, which replaces the numbers.
         let (changed, insert_id) = (result.affected_rows(), result.last_insert_id().unwrap_or(0));
-        answers.push(Answer { rows: result.collect::<Row>().await.map_err(|error| (at, error))?, changed, insert_id });
+        answers.push(StatementResult { rows: result.collect::<Row>().await.map_err(|error| (at, error))?, changed, insert_id });
     }
     Ok(answers)
 }

@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use crate::dialect::statement_limit;
 use crate::error::{Failure, StoreError, classify};
 use crate::json_rows::without_nulls;
-use crate::tx::{BEGIN, Probe, ROLLBACK};
+use crate::tx::{BEGIN, Probe};
 
 use address::Address;
 pub use address::{AddressSource, Looking, Tls};
@@ -56,6 +56,7 @@ struct Inner {
     transaction_limit: Duration,
     connect_limit: Duration,
     probe: Option<Arc<dyn Probe>>,
+    /// Shared by the admissions of this process.
     has_seen_rules: AtomicBool,
     permits: Semaphore,
     /// Not the driver's pool, which would reset and reuse a connection after a failed or cancelled call.
@@ -110,9 +111,13 @@ impl Store {
         Ok(held)
     }
 
+    pub(crate) fn has_seen_rules(&self) -> &AtomicBool {
+        &self.inner.has_seen_rules
+    }
+
     /// Waits for the ROLLBACK on every path: a transaction that is only dropped keeps its locks while the process is frozen.
     async fn roll_back(&self, mut held: Held<'_>) {
-        match timeout(ROLL_BACK_LIMIT, held.conn.query_drop(ROLLBACK)).await {
+        match timeout(ROLL_BACK_LIMIT, held.conn.query_drop("ROLLBACK")).await {
             Ok(Ok(())) => self.keep(held),
             Ok(Err(_)) | Err(_) => close(held.conn).await,
         }

@@ -4,7 +4,6 @@ mod packets;
 mod probe;
 
 use std::future::Future;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use mysql_async::prelude::{FromRow, Queryable};
 use mysql_async::{Conn, Error as MysqlError, Params, Row};
@@ -17,7 +16,6 @@ pub use probe::{Point, Probe};
 
 pub(crate) const BEGIN: &str = "START TRANSACTION";
 pub(crate) const COMMIT: &str = "COMMIT";
-pub(crate) const ROLLBACK: &str = "ROLLBACK";
 
 /// A transaction as a value: its input, and the code that applies it.
 pub trait Guarded: Sync {
@@ -86,66 +84,53 @@ pub enum Ended {
     GuardLost,
 }
 
+/// How far a transaction has come.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    /// BEGIN will be sent together with the first statement.
+    NotBegun,
+    Open,
+    /// A statement that commits may have been sent. If the connection breaks now, it is unknown whether the transaction was committed.
+    Committing,
+    Committed,
+    /// A statement has failed. A duplicate key that is an answer is no failure.
+    Failed,
+}
+
+/// When a transaction commits.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Commits {
+    /// In the packet of [`Tx::end`], or else after its last statement.
+    AtEnd,
+    /// [`Tx::end`] leaves it open, because the caller writes more after that.
+    Later,
+    /// The server commits its one statement, without BEGIN and COMMIT.
+    ByItself,
+}
+
 /// An open transaction. After a failed statement it accepts no further statement: after error 1213 the session would be in autocommit, and
-/// after error 1205 the earlier statements would be committed. A duplicate key that is an answer does not count as a failure.
+/// after error 1205 the earlier statements would be committed.
 pub struct Tx<'c> {
     conn: &'c mut Conn,
     transaction: &'static str,
     resumed: bool,
-    /// One statement on autocommit.
-    is_alone: bool,
+    phase: Phase,
+    pub(crate) commits: Commits,
     statements: u32,
-    failed: bool,
-    is_begun: bool,
-    is_committed: bool,
-    /// The next packet must begin with ROLLBACK.
-    is_abandoned: bool,
-    /// More statements follow the transaction's last ones, so these do not commit.
-    goes_on: bool,
-    /// A statement that commits may have been sent: if the connection breaks now, it is unknown whether the transaction was committed.
-    is_ending: bool,
     probe: Option<&'c dyn Probe>,
-    has_seen_rules: &'c AtomicBool,
 }
 
 impl<'c> Tx<'c> {
-    pub(crate) fn new(
-        conn: &'c mut Conn,
-        transaction: &'static str,
-        resumed: bool,
-        probe: Option<&'c dyn Probe>,
-        has_seen_rules: &'c AtomicBool,
-    ) -> Self {
-        Self {
-            conn,
-            transaction,
-            resumed,
-            is_alone: false,
-            statements: 0,
-            failed: false,
-            is_begun: true,
-            is_committed: false,
-            is_abandoned: false,
-            goes_on: false,
-            is_ending: false,
-            probe,
-            has_seen_rules,
-        }
+    pub(crate) fn new(conn: &'c mut Conn, transaction: &'static str, resumed: bool, probe: Option<&'c dyn Probe>) -> Self {
+        Self { conn, transaction, resumed, phase: Phase::Open, commits: Commits::AtEnd, statements: 0, probe }
     }
 
-    /// BEGIN will be sent together with the first statement.
     pub(crate) fn not_begun(self) -> Self {
-        Self { is_begun: false, ..self }
+        Self { phase: Phase::NotBegun, ..self }
     }
 
-    /// For a transaction of one statement, without BEGIN: a second statement would be committed separately.
     pub(crate) fn of_one_statement(self) -> Self {
-        Self { is_alone: true, is_ending: true, ..self }
-    }
-
-    /// Sets whether [`Tx::end`] leaves the transaction open, because the caller writes more after it.
-    pub(crate) fn go_on_after_end(&mut self, goes_on: bool) {
-        self.goes_on = goes_on;
+        Self { commits: Commits::ByItself, phase: Phase::Committing, ..self }
     }
 
     /// An earlier COMMIT of this transaction was not answered: its own rows may already exist.
@@ -153,23 +138,22 @@ impl<'c> Tx<'c> {
         self.resumed
     }
 
-    /// Whether a transaction of this store has met a partition with rules. Admissions then read the rules in their first trip. Without
-    /// rules, they save these reads.
-    pub(crate) fn has_seen_rules(&self) -> bool {
-        self.has_seen_rules.load(Ordering::Relaxed)
-    }
-
-    pub(crate) fn note_rules(&self) {
-        self.has_seen_rules.store(true, Ordering::Relaxed);
-    }
-
-    pub(crate) fn is_ending(&self) -> bool {
-        self.is_ending
+    pub(crate) fn may_have_committed(&self) -> bool {
+        matches!(self.phase, Phase::Committing | Phase::Committed)
     }
 
     /// Whether a transaction must be rolled back.
     pub(crate) fn is_open(&self) -> bool {
-        self.is_begun && !self.is_committed
+        !matches!(self.phase, Phase::NotBegun | Phase::Committed)
+    }
+
+    /// Opens the transaction. `true`: it had not begun, so the caller must send BEGIN.
+    fn open(&mut self) -> bool {
+        let must_begin = self.phase == Phase::NotBegun;
+        if must_begin {
+            self.phase = Phase::Open;
+        }
+        must_begin
     }
 
     pub(crate) fn statements(&self) -> u32 {
@@ -177,9 +161,9 @@ impl<'c> Tx<'c> {
     }
 
     fn check_open(&self) -> Result<(), StoreError> {
-        if self.failed || self.is_committed || self.is_abandoned {
+        if self.phase == Phase::Failed || self.phase == Phase::Committed {
             return Err(StoreError::corrupt(format!(
-                "the transaction {} went on after a failed statement or its COMMIT, or after abandoned writes",
+                "the transaction {} went on after a failed statement or its COMMIT",
                 self.transaction
             )));
         }
@@ -190,21 +174,21 @@ impl<'c> Tx<'c> {
     async fn reach(&mut self, sql: &'static str) -> Result<&'static str, StoreError> {
         self.check_open()?;
         self.statements += 1;
-        if self.is_alone && self.statements > 1 {
-            self.failed = true;
+        if self.commits == Commits::ByItself && self.statements > 1 {
+            self.phase = Phase::Failed;
             return Err(StoreError::corrupt(format!("the transaction {} runs more than its one statement", self.transaction)));
         }
         let Some(probe) = self.probe else { return Ok(sql) };
         let point = Point::Statement { transaction: self.transaction, n: self.statements, sql };
-        probe.reached(point).await.inspect_err(|_| self.failed = true)?;
+        probe.reached(point).await.inspect_err(|_| self.phase = Phase::Failed)?;
         Ok(probe.text(sql))
     }
 
     fn fail(&mut self, sql: &str, error: MysqlError) -> StoreError {
-        self.failed = true;
-        let is_known = self.is_refusal(sql, &error);
+        let is_unknown = self.may_have_committed() && !self.is_refusal(sql, &error);
+        self.phase = Phase::Failed;
         match statement_error(self.transaction, sql, error) {
-            StoreError::Unreachable(why) if self.is_ending && !is_known => StoreError::CommitUnknown(why),
+            StoreError::Unreachable(why) if is_unknown => StoreError::CommitUnknown(why),
             error => error,
         }
     }
@@ -212,7 +196,7 @@ impl<'c> Tx<'c> {
     /// A server that answers with an error has not reached COMMIT. Only if it ends the session during COMMIT, the result is unknown.
     fn is_refusal(&self, sql: &str, error: &MysqlError) -> bool {
         let MysqlError::Server(server) = error else { return false };
-        code::READ_ONLY.contains(&server.code) || (sql != COMMIT && !self.is_alone)
+        code::READ_ONLY.contains(&server.code) || (sql != COMMIT && self.commits != Commits::ByItself)
     }
 
     pub async fn rows<T: FromRow + Send + 'static>(
@@ -225,14 +209,14 @@ impl<'c> Tx<'c> {
 
     async fn read(&mut self, sql: &'static str, params: Params) -> Result<Vec<Row>, StoreError> {
         let sql = self.reach(sql).await?;
-        let answer = if std::mem::replace(&mut self.is_begun, true) {
-            self.conn.exec(sql, without_nulls(sql, params)).await
-        } else {
+        let answer = if self.open() {
             let first = packet::text((sql, params))?;
             packet::run(self.conn, &[BEGIN.to_owned(), first])
                 .await
                 .map(|mut answers| answers.pop().map(|answer| answer.rows).unwrap_or_default())
                 .map_err(|(_, error)| error)
+        } else {
+            self.conn.exec(sql, without_nulls(sql, params)).await
         };
         answer.map_err(|error| self.fail(sql, error))
     }
@@ -255,16 +239,10 @@ impl<'c> Tx<'c> {
     /// The inner result is the server's answer: the caller decides whether an error ends the transaction.
     async fn execute(&mut self, sql: &'static str, params: Params) -> Result<Result<(), MysqlError>, StoreError> {
         let sql = self.reach(sql).await?;
-        self.begin(sql).await?;
-        Ok(self.conn.exec_drop(sql, without_nulls(sql, params)).await)
-    }
-
-    /// Sends BEGIN, if it was not sent yet. Reads send it themselves, so this is only for a transaction that begins with a write.
-    async fn begin(&mut self, sql: &str) -> Result<(), StoreError> {
-        if std::mem::replace(&mut self.is_begun, true) {
-            return Ok(());
+        if self.open() {
+            self.conn.query_drop(BEGIN).await.map_err(|error| self.fail(sql, error))?;
         }
-        self.conn.query_drop(BEGIN).await.map_err(|error| self.fail(sql, error))
+        Ok(self.conn.exec_drop(sql, without_nulls(sql, params)).await)
     }
 
     /// A guarded write that must change exactly `expected` rows; anything else is corruption.

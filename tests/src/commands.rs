@@ -113,9 +113,9 @@ impl Guarded for Admit {
     }
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<AdmitOutcome>, StoreError> {
-        let transaction = admit::Admit { members: &[self.clone().member()], terms: self.strict_targets.into() };
+        let group = AdmitGroup { members: vec![self.clone().member()], strict_targets: self.strict_targets };
         let one = |mut all: Vec<AdmitOutcome>| all.remove(0);
-        Ok(match transaction.apply(tx).await? {
+        Ok(match group.apply(tx).await? {
             Decision::Commit(all) => Decision::Commit(one(all)),
             Decision::Refuse(all) => Decision::Refuse(one(all)),
             Decision::Rerun(all) => Decision::Rerun(one(all)),
@@ -124,6 +124,12 @@ impl Guarded for Admit {
 
     fn outcome_name(outcome: &AdmitOutcome) -> &'static str {
         outcome.name()
+    }
+}
+
+impl AdmitGroup {
+    pub fn terms(&self) -> admit::Terms {
+        admit::Terms { strict_targets: self.strict_targets, asks_rounds: false }
     }
 }
 
@@ -136,7 +142,7 @@ impl Guarded for AdmitGroup {
     }
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Vec<AdmitOutcome>>, StoreError> {
-        admit::Admit { members: &self.members, terms: self.strict_targets.into() }.apply(tx).await
+        admit::Admit { members: &self.members, terms: self.terms(), has_seen_rules: &false.into() }.apply(tx).await
     }
 
     fn outcome_name(outcomes: &Vec<AdmitOutcome>) -> &'static str {

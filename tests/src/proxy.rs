@@ -175,8 +175,8 @@ async fn carry(client: TcpStream, server: &str, plan: &Plan, line: &Line) -> io:
                         (statements, prepared) = (0, 0);
                         false
                     }
-                    // Sent as text, possibly after BEGIN or ROLLBACK.
-                    [COM_QUERY, text @ ..] if [BEGIN, END, NAMED].iter().any(|start| text.starts_with(start)) => {
+                    // Sent as text, possibly after BEGIN.
+                    [COM_QUERY, text @ ..] if text.starts_with(BEGIN) || text.starts_with(NAMED) => {
                         statements += 1;
                         plan.moment == Moment::Statement(statements)
                     }

@@ -2,8 +2,7 @@
 
 use std::time::Instant;
 
-use adapters::forge::{Containment, Forge};
-use pipeline::outbound::Outbound;
+use adapters::forge::Containment;
 use pipeline::relay::{Relay, project_of};
 use pipeline::settlement::{carried, reconcile};
 use shared::StoreError;
@@ -12,7 +11,7 @@ use shared::read::expiry::{self, ExpiredAccess};
 use shared::read::{batch, failed};
 use shared::request::Request;
 use shared::state::OperationStatus;
-use shared::transactions::admit::{AdmitOutcome, Member, admit_one};
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::close_failed::{CloseFailed, CloseFailedOutcome};
 use shared::transactions::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 
@@ -49,7 +48,7 @@ async fn restore_earlier(relay: &Relay, access: &ExpiredAccess, report: &mut Swe
     let key = RequestKey::parse(format!("restore-{}", access.idempotency_key()))?;
     let request = Request::restoring(access.subject.clone(), access.target.clone(), earlier);
     let member = Member { principal: Principal::expiry(), key, operation: OperationId::new(), request, is_operator: true, caller: None };
-    let outcome = noted(admit_one(&relay.store, member, true).await.map(Some), report)?;
+    let outcome = noted(admit_one(&relay.store, member, Terms::STRICT_TARGETS).await.map(Some), report)?;
     Ok(matches!(
         outcome,
         None | Some(AdmitOutcome::Admitted(_) | AdmitOutcome::Replayed(_) | AdmitOutcome::Preempted | AdmitOutcome::Unknown)
@@ -61,7 +60,7 @@ async fn revoke_expired(relay: &Relay, access: ExpiredAccess, report: &mut Sweep
     let key = RequestKey::parse(access.idempotency_key())?;
     let request = Request::expiry_revoke(access.subject.clone(), access.target.clone());
     let member = Member { principal: Principal::expiry(), key, operation: OperationId::new(), request, is_operator: true, caller: None };
-    match noted(admit_one(&relay.store, member, true).await.map(Some), report)? {
+    match noted(admit_one(&relay.store, member, Terms::STRICT_TARGETS).await.map(Some), report)? {
         Some(AdmitOutcome::Admitted(_)) => return Ok(true),
         // The problem is already reported, or a requester or another sweep revoked the access first.
         None | Some(AdmitOutcome::Replayed(_) | AdmitOutcome::BindingHeld { .. } | AdmitOutcome::Preempted | AdmitOutcome::Unknown) => {}

@@ -159,7 +159,7 @@ impl Store {
         let begins_later = transaction.is_one_statement() || transaction.begins_with_first();
         let opened = async { if begins_later { self.checkout().await } else { self.begin().await } };
         let mut held = timeout_at(until.into(), opened).await.map_err(late)??;
-        let mut tx = Tx::new(&mut held.conn, transaction.name(), resumed, self.inner.probe.as_deref(), &self.inner.has_seen_rules);
+        let mut tx = Tx::new(&mut held.conn, transaction.name(), resumed, self.inner.probe.as_deref());
         if transaction.is_one_statement() {
             tx = tx.of_one_statement();
         } else if begins_later {
@@ -173,7 +173,7 @@ impl Store {
             Ok(decision)
         };
         let decision = timeout_at(until.into(), Box::pin(ended)).await;
-        let (is_ending, is_open, statements) = (tx.is_ending(), tx.is_open(), tx.statements());
+        let (may_have_committed, is_open, statements) = (tx.may_have_committed(), tx.is_open(), tx.statements());
         match decision {
             Ok(Ok(Decision::Commit(()))) => {
                 self.keep(held);
@@ -201,7 +201,7 @@ impl Store {
             }
             Err(elapsed) => {
                 close(held.conn).await;
-                Err(if is_ending { unanswered() } else { late(elapsed) })
+                Err(if may_have_committed { unanswered() } else { late(elapsed) })
             }
         }
     }

@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Decision, Guarded, Tx, refuse, rerun};
+use crate::tx::{Commits, Decision, Guarded, Tx, refuse, rerun};
 
 /// The rows that the transaction changes, which the audit record refers to.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,9 +45,9 @@ impl<G: Guarded> Guarded for Commanded<G> {
             return refuse(done);
         }
         let before = self.read(tx).await?;
-        tx.go_on_after_end(true);
+        tx.commits = Commits::Later;
         let decision = self.transaction.apply(tx).await?;
-        tx.go_on_after_end(false);
+        tx.commits = Commits::AtEnd;
         match decision {
             Decision::Commit(_) => {}
             Decision::Refuse(outcome) => return refuse(CommandOutcome::Refused(outcome)),

@@ -2,9 +2,9 @@
 
 use mysql_async::{Error as MysqlError, Row};
 
-use super::{BEGIN, COMMIT, Ended, Point, ROLLBACK, Statement, Tx};
+use super::{BEGIN, COMMIT, Commits, Ended, Phase, Point, Statement, Tx};
 use crate::error::{StoreError, code, duplicate_key_name};
-use crate::packet::{self, Answer, statement_name};
+use crate::packet::{self, StatementResult, statement_name};
 
 /// A packet is sent before it gets larger than this, which is well below the server's default limit of 16 MiB.
 const BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -34,21 +34,13 @@ impl Tx<'_> {
     /// Sends plain reads in one round trip, before BEGIN, and returns the rows of each. Each read sees the commits before it, so the reads
     /// may see different states.
     pub async fn look(&mut self, reads: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
-        let mut packet = Packet::default();
-        if !std::mem::take(&mut self.is_abandoned) {
-            return self.answers(packet, reads).await;
-        }
-        packet.push(ROLLBACK.to_owned(), ROLLBACK);
-        let mut rows = self.answers(packet, reads).await?;
-        self.is_begun = false;
-        rows.remove(0);
-        Ok(rows)
+        self.answers(Packet::default(), reads).await
     }
 
     /// Runs statements in one trip, with BEGIN if the transaction has not begun. Returns the rows of each.
     pub(crate) async fn together(&mut self, first: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
         let mut packet = Packet::default();
-        if std::mem::replace(&mut self.is_begun, true) {
+        if !self.open() {
             return self.answers(packet, first).await;
         }
         packet.push(BEGIN.to_owned(), BEGIN);
@@ -76,15 +68,15 @@ impl Tx<'_> {
     }
 
     /// As [`Tx::end`], with the answer to each statement of the packet.
-    pub(crate) async fn end_with_answers(&mut self, last: Vec<Statement>) -> Result<(Ended, Vec<Answer>), StoreError> {
+    pub(crate) async fn end_with_answers(&mut self, last: Vec<Statement>) -> Result<(Ended, Vec<StatementResult>), StoreError> {
         let mut packet = Packet::default();
-        if !std::mem::replace(&mut self.is_begun, true) {
+        if self.open() {
             packet.push(BEGIN.to_owned(), BEGIN);
         }
         let sent = self.send(last, &mut packet).await?;
         let ended = match sent {
             Ok(mut answers) => {
-                if !self.goes_on {
+                if self.commits != Commits::Later {
                     self.add_commit(&mut packet).await?;
                 }
                 self.flush(&mut packet, &mut answers).await.map(|()| answers)
@@ -93,19 +85,19 @@ impl Tx<'_> {
         };
         match ended {
             Ok(answers) => {
-                self.is_committed = !self.goes_on;
+                self.phase = if self.commits == Commits::Later { Phase::Open } else { Phase::Committed };
                 Ok((Ended::Committed, answers))
             }
             Err((_, MysqlError::Server(server))) if server.code == code::DUPLICATE_KEY => {
-                self.is_ending = false;
+                self.phase = Phase::Open;
                 Ok((Ended::Duplicate(duplicate_key_name(&server.message).to_owned()), Vec::new()))
             }
             Err((sql, error)) if packet::is_guard_lost(sql, &error) => {
-                self.is_ending = false;
+                self.phase = Phase::Open;
                 Ok((Ended::GuardLost, Vec::new()))
             }
             Err((sql, error)) if packet::is_out_of_range(&error) => {
-                self.failed = true;
+                self.phase = Phase::Failed;
                 let transaction = self.transaction;
                 Err(StoreError::corrupt(format!("{} of {transaction} found other rows than expected: {error}", statement_name(sql))))
             }
@@ -113,24 +105,18 @@ impl Tx<'_> {
         }
     }
 
-    /// Gives up all writes, after [`Tx::end`] met a duplicate or lost a guard. Only [`Tx::look`] may follow: it sends the ROLLBACK with its
-    /// reads. The transaction can then begin again.
-    pub(crate) fn abandon(&mut self) {
-        self.is_abandoned = true;
-    }
-
     async fn add_commit(&mut self, packet: &mut Packet) -> Result<(), StoreError> {
         if let Some(probe) = self.probe {
             let point = Point::BeforeCommit { transaction: self.transaction, statements: self.statements };
-            probe.reached(point).await.inspect_err(|_| self.failed = true)?;
+            probe.reached(point).await.inspect_err(|_| self.phase = Phase::Failed)?;
         }
         packet.push(COMMIT.to_owned(), COMMIT);
-        self.is_ending = true;
+        self.phase = Phase::Committing;
         Ok(())
     }
 
     /// Fills the packet, and sends it whenever it is full, or after each statement if a test watches them.
-    async fn send(&mut self, statements: Vec<Statement>, packet: &mut Packet) -> Result<Result<Vec<Answer>, Refusal>, StoreError> {
+    async fn send(&mut self, statements: Vec<Statement>, packet: &mut Packet) -> Result<Result<Vec<StatementResult>, Refusal>, StoreError> {
         self.check_open()?;
         let is_stepwise = self.probe.is_some_and(|probe| probe.is_stepwise());
         let (mut answers, mut write) = (Vec::new(), "");
@@ -138,7 +124,7 @@ impl Tx<'_> {
             let sql = self.reach(sql).await?;
             // The error names the write that changed another number of rows.
             let named = if sql == packet::EXPECT_KEPT { write } else { sql };
-            let text = packet::text((sql, params)).inspect_err(|_| self.failed = true)?;
+            let text = packet::text((sql, params)).inspect_err(|_| self.phase = Phase::Failed)?;
             if packet.bytes() + text.len() > BYTES_MAX
                 && let Err(refusal) = self.flush(packet, &mut answers).await
             {
@@ -154,7 +140,7 @@ impl Tx<'_> {
     }
 
     /// Sends the packet, and adds the answer to each of its statements.
-    async fn flush(&mut self, packet: &mut Packet, answers: &mut Vec<Answer>) -> Result<(), Refusal> {
+    async fn flush(&mut self, packet: &mut Packet, answers: &mut Vec<StatementResult>) -> Result<(), Refusal> {
         let Packet { texts, of } = std::mem::take(packet);
         if !texts.is_empty() {
             answers.extend(packet::run(self.conn, &texts).await.map_err(|(at, error)| (of[at], error))?);
@@ -164,10 +150,10 @@ impl Tx<'_> {
 
     /// Sends COMMIT, unless the transaction has sent it with its last statements or is a single statement.
     pub(crate) async fn commit(&mut self) -> Result<(), StoreError> {
-        if self.is_committed {
+        if self.phase == Phase::Committed {
             return Ok(());
         }
-        if self.is_alone {
+        if self.commits == Commits::ByItself {
             return self.check_open();
         }
         self.commit_with(Vec::new()).await

@@ -6,11 +6,10 @@ use std::pin::Pin;
 use serde_json::{Value, json};
 use shared::decide::forgotten::Forgotten;
 use shared::ids::Principal;
-use shared::layout::Layout;
 use shared::request::{self, FileChange, Request};
 use shared::settings::PartitionWish;
-use shared::state::{FailCause, ForgeState, Verdict};
-use shared::transactions::admit::{AdmitAtOnce, Member, Remembered, Settings, Terms};
+use shared::state::{FailCause, ForgeState, OwnerVerdict};
+use shared::transactions::admit::Member;
 use shared::transactions::adopt::{Adopt, Present};
 use shared::transactions::begin_fail::BeginFail;
 use shared::transactions::close_failed::CloseFailed;
@@ -60,11 +59,6 @@ impl Command {
         let ordered = |action: &'static str| Order { token: token(&own).0, ..Order::new(action, principal(OPERATOR), "a test", false) };
         match self {
             Self::Admit | Self::AdmitAgain => spawned(store, admission("dave", "db")),
-            Self::AdmitAtOnce => {
-                let (terms, remembered) = (Terms { asks_rounds: true, ..Terms::default() }, Remembered::default());
-                remembered.keep(&target("db"), settings_of_db());
-                spawned(store, AdmitAtOnce { members: vec![admission("dave", "db").member()], terms, remembered })
-            }
             Self::AdmitUncounted => spawned(store, admission("dave", "uncounted")),
             Self::AdmitUnknown => spawned(store, admission("dave", &cast.subject("unknown"))),
             Self::AdmitRevoke | Self::AdmitOvertaking => spawned(store, self::admission(&own, revoke(&cast.subject("alice"), "db"))),
@@ -86,7 +80,7 @@ impl Command {
                 spawned(store, AdmitGroup { members: vec![member], strict_targets: false })
             }
             Self::Approve | Self::Deny => {
-                let (owner, verdict) = if self == Self::Approve { ("olga", Verdict::Approve) } else { ("otto", Verdict::Deny) };
+                let (owner, verdict) = if self == Self::Approve { ("olga", OwnerVerdict::Approve) } else { ("otto", OwnerVerdict::Deny) };
                 spawned(store, Decide { operation: operation_of(&own), ..deciding(&cast.proposal(), &cast.hash, owner, verdict) })
             }
             Self::EndProposal => spawned(store, ending(&cast.proposal(), Ending::Withdrawn)),
@@ -166,20 +160,6 @@ impl Command {
 
 fn admission(own: &str, request: Request) -> Admit {
     Admit { operation: operation_of(own), key: key(own), ..admit(request) }
-}
-
-fn settings_of_db() -> Settings {
-    Settings {
-        // These settings never become too old.
-        read_at: "2999-01-01 00:00:00.000000".into(),
-        is_counted: true,
-        partition: partition_key("default"),
-        partition_version: 1,
-        layout: Layout::stored("access/{target_key}/{subject_id}.json", None).expect("a layout"),
-        allowed_prefixes: vec!["access/".into()],
-        priority_max: 0,
-        waiting_max: 100_000,
-    }
 }
 
 fn adoption(own: &str, subject: &str, on: &str) -> Adopt {

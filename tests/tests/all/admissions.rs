@@ -14,7 +14,7 @@ use mysql_async::prelude::Queryable;
 use serde_json::Value;
 use shared::hot_row::{Limits, Unanswered};
 use shared::ids::OperationId;
-use shared::transactions::admit::{Admissions, AdmitOutcome, Member};
+use shared::transactions::admit::{Admissions, AdmitOutcome, Member, Terms};
 use shared::{Store, StoreError};
 use tokio::task::JoinSet;
 
@@ -24,7 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(120);
 type Answer = Result<AdmitOutcome, Unanswered<StoreError>>;
 
 fn process(store: Store) -> Admissions {
-    Admissions::new(store, false, Some(Limits::default()))
+    Admissions::new(store, Terms::default(), Some(Limits::default()))
 }
 
 async fn submit(process: &Admissions, member: Member) -> Answer {

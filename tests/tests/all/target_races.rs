@@ -153,3 +153,12 @@ async fn two_simultaneous_revokes_revoke_an_access_once() {
     assert_eq!(running.await.expect("no panic").expect("an outcome"), held);
     assert_eq!(world.snapshot().await, before);
 }
+
+#[tokio::test]
+async fn a_target_that_is_deleted_during_an_admission_is_created_again() {
+    let world = World::new().await.with_target("db", "default", None).await;
+    let meddler = Meddle::new("admit", At::Named("admit.pin_read_target"), world.session().await, "DELETE FROM target");
+    let outcome = world.store_probed(meddler).run(&admit(grant("alice", "db"))).await.expect("an outcome");
+    assert!(matches!(&outcome, AdmitOutcome::Admitted(admission) if admission.target_is_new), "{outcome:?}");
+    world.assert_invariants().await;
+}

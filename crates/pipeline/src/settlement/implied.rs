@@ -10,7 +10,7 @@ use shared::read::{accesses, spellings};
 use shared::request::{Change, Entries, PurposeKind, Request, undo};
 use shared::state::AccessStatus;
 use shared::store::Store;
-use shared::transactions::admit::{Member, admit_all};
+use shared::transactions::admit::{Member, Terms, admit_all};
 use shared::transactions::adopt::{ACCESSES_MAX, Adopt, Present};
 
 /// Records the accesses that `requires` added or removed.
@@ -90,7 +90,7 @@ pub(super) async fn revoke_again(store: &Store, batch: &Batch) -> Result<(), Sto
 }
 
 async fn admit(store: &Store, batch: &Batch, revokes: &[Member]) {
-    if let Some(error) = admit_all(store, revokes, true).await.into_iter().find_map(Result::err) {
+    if let Some(error) = admit_all(store, revokes, Terms::STRICT_TARGETS).await.into_iter().find_map(Result::err) {
         tracing::warn!(event = "implied_not_recorded", batch = %batch.id, %error);
     }
 }

@@ -1,5 +1,7 @@
 //! The admission of a request after its last approval. The caller's transaction writes the rows.
 
+use std::sync::atomic::AtomicBool;
+
 use super::decide::{Cleared, Decided, decide};
 use super::{Admission, AdmitOutcome, Member, Terms, completed, read, write};
 use crate::error::StoreError;
@@ -24,24 +26,23 @@ impl Approved<'_> {
     /// The admission with its writes, or why the proposal ends without one.
     pub async fn rows(self, tx: &mut Tx<'_>, terms: Terms) -> Result<Result<(Admission, Vec<Statement>), (Ending, String)>, StoreError> {
         let members = [self.member];
-        tx.note_rules();
-        let mut ground = read::ground(tx, &members).await?;
+        let mut state = read::stored_state(tx, &members, &AtomicBool::new(true)).await?;
         // The only open proposal of this access is the approved one.
-        ground.proposals.clear();
-        let members = completed(&members, &ground)?;
+        state.proposals.clear();
+        let members = completed(&members, &state)?;
         let request = &members[0].request;
-        if ground.targets.get(&request.target).is_some_and(|target| target.partition != *self.partition) {
+        if state.targets.get(&request.target).is_some_and(|target| target.partition != *self.partition) {
             return Ok(Err((Ending::NotAdmitted, "the target is in another partition now".into())));
         }
-        let last = ground.accesses.get(&(request.subject.clone(), request.target.clone())).map(|access| &access.operation);
+        let last = state.accesses.get(&(request.subject.clone(), request.target.clone())).map(|access| &access.operation);
         if request.action == Action::Grant && last != self.follows {
             return Ok(Err((Ending::AccessChanged, "ask again if the access is still needed".into())));
         }
-        let Decided { mut answers, mut admitted, .. } = decide(&members, &mut ground, terms)?;
+        let Decided { mut answers, mut admitted, .. } = decide(&members, &mut state, terms)?;
         Ok(match (answers.pop(), admitted.first_mut()) {
             (Some(AdmitOutcome::Admitted(admission)), Some(one)) => {
                 one.cleared = Cleared { requester: self.requester, clearance: Some(self.clearance) };
-                Ok((admission, write::rows(&admitted, &ground)?))
+                Ok((admission, write::rows(&admitted, &state)?))
             }
             (Some(AdmitOutcome::TargetClosed), _) => Err((Ending::TargetClosed, "ask an operator".into())),
             (refusal, _) => Err((Ending::NotAdmitted, refusal.map(because).unwrap_or_default())),

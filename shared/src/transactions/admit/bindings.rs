@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::decide::Admitted;
-use super::ground::Access;
+use super::stored_state::Access;
 use crate::moment::Moment;
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
 use crate::sql::sql;

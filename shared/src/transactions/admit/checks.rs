@@ -1,7 +1,7 @@
 //! The checks that every request must pass, and the change that it makes.
 
 use super::decide::{Admitted, Cleared, holds_seat};
-use super::ground::{Access, Ground, Partition, Seats, Underway};
+use super::stored_state::{Access, Partition, Seats, StoredState, Underway};
 use super::{AdmitOutcome, Member};
 use crate::decide::belongs::{access_paths, others_paths};
 use crate::decide::wanted::{path_problems, removing, wanted};
@@ -10,18 +10,18 @@ use crate::moment::Moment;
 use crate::request::{Change, Earlier, Request, can_expire, is_same, replace, undo};
 use crate::state::Action;
 
-pub(super) fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: bool) -> Result<Admitted<'m>, AdmitOutcome> {
+pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, strict_targets: bool) -> Result<Admitted<'m>, AdmitOutcome> {
     let request = &member.request;
-    let Some(target) = ground.targets.get(&request.target) else { return Err(AdmitOutcome::UnknownTarget) };
-    let partition = ground.partitions.get(&target.partition);
+    let Some(target) = state.targets.get(&request.target) else { return Err(AdmitOutcome::UnknownTarget) };
+    let partition = state.partitions.get(&target.partition);
     if target.is_new && strict_targets && partition.is_some() {
         return Err(AdmitOutcome::UnknownTarget);
     }
     let access = (request.subject.clone(), request.target.clone());
-    if ground.changed_while_read.contains(&access) {
+    if state.changed_while_read.contains(&access) {
         return Err(AdmitOutcome::Preempted);
     }
-    let from = ground.accesses.get(&access).cloned();
+    let from = state.accesses.get(&access).cloned();
     // A closed target accepts only revokes, and only a grant takes a seat.
     if request.action != Action::Revoke && target.is_closed {
         return Err(AdmitOutcome::TargetClosed);
@@ -36,9 +36,9 @@ pub(super) fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: boo
         return Err(AdmitOutcome::PartitionClosed { partition: target.partition.clone() });
     }
     if !member.is_operator {
-        within_limits(member, &target.partition, partition, ground)?;
+        within_limits(member, &target.partition, partition, state)?;
     }
-    if request.expires_at.is_some_and(|at| at.to_sql() <= ground.now) {
+    if request.expires_at.is_some_and(|at| at.to_sql() <= state.now) {
         return Err(AdmitOutcome::ExpiresInThePast);
     }
     // A change may have the subject and the target of an access, but has nothing to do with it.
@@ -86,7 +86,7 @@ pub(super) fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: boo
     }
     let mut problems = path_problems(request, &change, &partition.allowed_prefixes);
     if request.change.is_some() && !member.is_operator {
-        problems.extend(others_paths(request, &change, &partition.layout, &ground.neighbours));
+        problems.extend(others_paths(request, &change, &partition.layout, &state.neighbours));
     }
     if request.action == Action::Change {
         // For one path, this reason is the more helpful one.
@@ -97,7 +97,7 @@ pub(super) fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: boo
         return Err(AdmitOutcome::PathRefused { problems });
     }
     if request.sequence.is_some() {
-        ground.pairs.check_sequence(request)?;
+        state.pairs.check_sequence(request)?;
     }
     // If that grant is merged, the revoke undoes it. So the claim must keep other changes of these places out of its batch.
     let undone = unfinished.and(earlier).filter(|_| request.change.is_none()).and_then(|granted| undo(granted).ok());
@@ -117,13 +117,13 @@ pub(super) fn judge<'m>(member: &'m Member, ground: &Ground, strict_targets: boo
 }
 
 /// Checks the partition's limits for callers who are not operators. Revokes have no limit.
-fn within_limits(member: &Member, key: &PartitionKey, partition: &Partition, ground: &Ground) -> Result<(), AdmitOutcome> {
+fn within_limits(member: &Member, key: &PartitionKey, partition: &Partition, state: &StoredState) -> Result<(), AdmitOutcome> {
     let (priority, most) = (u64::from(member.request.priority), partition.priority_max);
     if priority > most {
         let problem = format!("priority {priority} is for operators; in this partition a caller may give 0 to {most}");
         return Err(AdmitOutcome::PathRefused { problems: vec![problem] });
     }
-    let waiting = ground.backlogs.get(&(member.principal.clone(), key.clone())).map_or(0, |backlog| backlog.waiting);
+    let waiting = state.backlogs.get(&(member.principal.clone(), key.clone())).map_or(0, |backlog| backlog.waiting);
     if member.request.action != Action::Revoke && waiting >= partition.waiting_max {
         return Err(AdmitOutcome::TooManyWaiting { waiting_max: partition.waiting_max });
     }

@@ -1,10 +1,10 @@
 //! Applies the rules of the partition to a caller's request: it may enter, needs approval, or is refused.
 
 use super::decide::Cleared;
-use super::ground::Ground;
+use super::stored_state::StoredState;
 use super::{AdmitOutcome, Member};
 use crate::moment::Moment;
-use crate::rules::{Asked, Kind, Rule};
+use crate::rules::{JudgedRequest, Kind, Rule};
 use crate::state::Action;
 
 #[derive(Debug)]
@@ -14,13 +14,13 @@ pub(super) enum Clearing {
 }
 
 /// It comes before all other checks, so that a refused caller learns nothing about the access.
-pub(super) fn clear(member: &Member, ground: &Ground, now: Moment) -> Result<Clearing, AdmitOutcome> {
+pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result<Clearing, AdmitOutcome> {
     let Some(identity) = &member.caller else { return Ok(Clearing::Enters(Cleared::default())) };
     let request = &member.request;
     let requester = identity.person.clone();
-    let key = ground.targets.get(&request.target).map(|target| &target.partition);
-    let Some(set) = key.and_then(|key| ground.rules.get(key)) else {
-        return match key.and_then(|key| ground.partitions.get(key)) {
+    let key = state.targets.get(&request.target).map(|target| &target.partition);
+    let Some(set) = key.and_then(|key| state.rules.get(key)) else {
+        return match key.and_then(|key| state.partitions.get(key)) {
             // The rules were turned off between two reads.
             Some(partition) if partition.has_rules => Err(AdmitOutcome::Preempted),
             _ if identity.kind == Kind::Job => {
@@ -32,7 +32,7 @@ pub(super) fn clear(member: &Member, ground: &Ground, now: Moment) -> Result<Cle
     if set.is_stale && request.action != Action::Revoke {
         return Err(AdmitOutcome::RulesStale);
     }
-    let rule = set.rules.judge(identity, &Asked::of(request, now)).map_err(|reason| AdmitOutcome::NotAllowed { reason })?;
+    let rule = set.rules.judge(identity, &JudgedRequest::of(request, now)).map_err(|reason| AdmitOutcome::NotAllowed { reason })?;
     if request.action == Action::Revoke || rule.needed() == 0 {
         return Ok(Clearing::Enters(Cleared { requester, clearance: Some(rule.clearance(&set.commit_sha, Vec::new())) }));
     }

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::checks::judge;
 use super::clearing::{Clearing, clear};
-use super::ground::{Access, Ground};
 use super::pairs::{self, Position};
+use super::stored_state::{Access, StoredState};
 use super::{Admission, AdmitOutcome, Member, Terms, proposing};
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
@@ -70,12 +70,12 @@ pub(super) struct Decided<'m> {
 }
 
 /// Decides about each member as if the members before it had been admitted one after another.
-pub(super) fn decide<'m>(members: &'m [Member], ground: &mut Ground, terms: Terms) -> Result<Decided<'m>, StoreError> {
+pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: Terms) -> Result<Decided<'m>, StoreError> {
     let mut decided = Decided { answers: Vec::with_capacity(members.len()), admitted: Vec::new() };
     let mut keys: BTreeMap<(&str, &str), (&Member, Moment)> = BTreeMap::new();
     let mut made: BTreeSet<&TargetKey> = BTreeSet::new();
     for (at, member) in members.iter().enumerate() {
-        let now = pairs::moment(&ground.now)?;
+        let now = pairs::moment(&state.now)?;
         let admission = |of: &Member, at: Moment| Admission {
             operation: of.operation.clone(),
             status: OperationStatus::Waiting,
@@ -84,23 +84,23 @@ pub(super) fn decide<'m>(members: &'m [Member], ground: &mut Ground, terms: Term
             asks_round: None,
         };
         let key = (member.principal.as_str(), member.key.as_str());
-        let answer = match (ground.known.get(&at), keys.get(&key)) {
+        let answer = match (state.known.get(&at), keys.get(&key)) {
             (Some(known), _) => repeated(member, &known.payload_hash, known.admission.clone()),
             (None, Some(&(twin, at))) => repeated(member, &twin.request.payload_hash(), admission(twin, at)),
-            (None, None) => match cleared(member, ground, terms.strict_targets, now) {
-                Ok((admitted, Clearing::NeedsApproval(rule))) => proposing::open(&admitted, &rule, ground, now)?,
+            (None, None) => match cleared(member, state, terms.strict_targets, now) {
+                Ok((admitted, Clearing::NeedsApproval(rule))) => proposing::open(&admitted, &rule, state, now)?,
                 Ok((mut admitted, Clearing::Enters(cleared))) => {
                     admitted.cleared = cleared;
-                    ground.proposals.end_open(member);
-                    admitted.position = (member.request.action == Action::Change).then(|| ground.pairs.append(&admitted, now));
+                    state.proposals.end_open(member);
+                    admitted.position = (member.request.action == Action::Change).then(|| state.pairs.append(&admitted, now));
                     let created_at = admitted.position.as_ref().map_or(now, |position| position.admitted_at);
                     keys.insert(key, (member, created_at));
-                    admitted.turn = take(&admitted, ground);
-                    admitted.asks_round = terms.asks_rounds && finds_idle(&admitted.partition, ground);
+                    admitted.turn = take(&admitted, state);
+                    admitted.asks_round = terms.asks_rounds && finds_idle(&admitted.partition, state);
                     let asks_round = admitted.asks_round.then(|| admitted.partition.clone());
                     decided.admitted.push(admitted);
                     let target = &member.request.target;
-                    let target_is_new = ground.targets.get(target).is_some_and(|target| target.is_new) && made.insert(target);
+                    let target_is_new = state.targets.get(target).is_some_and(|target| target.is_new) && made.insert(target);
                     AdmitOutcome::Admitted(Admission { asks_round, target_is_new, ..admission(member, created_at) })
                 }
                 Err(refusal) => refusal,
@@ -126,20 +126,20 @@ fn repeated(member: &Member, payload_hash: &[u8; 32], admission: Admission) -> A
 /// Applies the rules, and then the checks that every request must pass.
 fn cleared<'m>(
     member: &'m Member,
-    ground: &mut Ground,
+    state: &mut StoredState,
     strict_targets: bool,
     now: Moment,
 ) -> Result<(Admitted<'m>, Clearing), AdmitOutcome> {
-    if let Some(outcome) = proposing::repeated(member, ground) {
+    if let Some(outcome) = proposing::repeated(member, state) {
         return Err(outcome);
     }
-    let clearing = clear(member, ground, now)?;
-    ground.proposals.check_slot(member)?;
-    match judge(member, ground, strict_targets) {
+    let clearing = clear(member, state, now)?;
+    state.proposals.check_slot(member)?;
+    match judge(member, state, strict_targets) {
         Ok(admitted) => Ok((admitted, clearing)),
         // There is no access to revoke, but an approval must not give it later.
         Err(held @ AdmitOutcome::BindingHeld { .. }) if member.request.action == Action::Revoke && member.caller.is_some() => {
-            Err(ground.proposals.end_open(member).map_or(held, |proposal| AdmitOutcome::RevokedProposal { proposal }))
+            Err(state.proposals.end_open(member).map_or(held, |proposal| AdmitOutcome::RevokedProposal { proposal }))
         }
         Err(refusal) => Err(refusal),
     }
@@ -150,16 +150,16 @@ pub(super) fn holds_seat(access: Option<&Access>) -> bool {
 }
 
 /// True only for the first request in the partition, because one round takes all requests.
-fn finds_idle(partition: &PartitionKey, ground: &mut Ground) -> bool {
-    ground.partitions.get_mut(partition).is_some_and(|partition| std::mem::take(&mut partition.is_idle))
+fn finds_idle(partition: &PartitionKey, state: &mut StoredState) -> bool {
+    state.partitions.get_mut(partition).is_some_and(|partition| std::mem::take(&mut partition.is_idle))
 }
 
 /// Updates the state for the members after this one. Returns the turn of this request.
-fn take(admitted: &Admitted<'_>, ground: &mut Ground) -> u64 {
+fn take(admitted: &Admitted<'_>, state: &mut StoredState) -> u64 {
     let Admitted { member, partition, .. } = admitted;
     let Request { subject, target, .. } = &member.request;
     if (admitted.takes_seat() || admitted.adopted.is_some())
-        && let Some(seats) = ground.targets.get_mut(target).and_then(|target| target.seats.as_mut())
+        && let Some(seats) = state.targets.get_mut(target).and_then(|target| target.seats.as_mut())
     {
         seats.used += 1;
     }
@@ -174,8 +174,8 @@ fn take(admitted: &Admitted<'_>, ground: &mut Ground) -> u64 {
         unmerged_grant: None,
         failed_grant: None,
     };
-    ground.accesses.extend(admitted.to().map(|status| ((subject.clone(), target.clone()), access(status))));
-    let backlog = ground.backlogs.entry((member.principal.clone(), partition.clone())).or_default();
+    state.accesses.extend(admitted.to().map(|status| ((subject.clone(), target.clone()), access(status))));
+    let backlog = state.backlogs.entry((member.principal.clone(), partition.clone())).or_default();
     backlog.waiting += 1;
     backlog.last_turn += 1;
     backlog.last_turn

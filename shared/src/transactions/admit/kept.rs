@@ -5,17 +5,17 @@ use std::borrow::Cow;
 use places::Attributes;
 
 use super::Member;
-use super::ground::{Access, Ground, Partition};
+use super::stored_state::{Access, Partition, StoredState};
 use crate::moment::Moment;
 use crate::request::Request;
 
 /// The members, completed with the attributes and ends that their accesses keep or get.
-pub(super) fn with_kept<'m>(mut members: Cow<'m, [Member]>, ground: &Ground) -> Cow<'m, [Member]> {
+pub(super) fn with_kept<'m>(mut members: Cow<'m, [Member]>, state: &StoredState) -> Cow<'m, [Member]> {
     for at in 0..members.len() {
         let request = &members[at].request;
-        let in_force = ground.in_force(request);
+        let in_force = state.in_force(request);
         let kept_end = in_force.and_then(|(access, _)| Moment::from_sql(access.expires_at.as_deref()?)).filter(|_| request.keeps_end());
-        let expires_at = request.duration_s.and_then(|_| request.end(Moment::from_sql(&ground.now)?)).or(kept_end);
+        let expires_at = request.duration_s.and_then(|_| request.end(Moment::from_sql(&state.now)?)).or(kept_end);
         let attributes = in_force.and_then(|(access, partition)| kept_attributes(request, access, partition));
         if expires_at.is_some() || attributes.as_ref().is_some_and(|kept| !kept.is_empty()) {
             members.to_mut()[at].request = request.keeping(attributes, expires_at);

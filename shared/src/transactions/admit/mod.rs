@@ -2,35 +2,33 @@
 //!
 //! The first trip reads the stored state without a lock ([`read`]). [`decide`] decides about each request from these rows alone. The second
 //! trip writes all rows of the admitted requests, and commits ([`write`]). Its guards cover every row that the decision depends on. If one
-//! of these rows has changed, nothing is written, and the transaction reads and decides again. New grants can save the first trip
-//! ([`at_once`]).
+//! of these rows has changed, nothing is written, and the transaction reads and decides again.
 //!
 //! Guards: the idempotency keys and new names are new, the accesses are as read, the targets have seats, targets and partitions are as
 //! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: proposals, pairs, new rows, the
 //! members' accesses, targets (exclusive to take a seat, otherwise shared). An admission never locks the gate.
 
+mod admissions;
 mod adopt;
 mod approved;
-mod at_once;
 mod bindings;
 mod checks;
 mod clearing;
-mod course;
 mod decide;
-mod ground;
 mod kept;
 mod overtake;
 mod pairs;
 mod proposing;
 mod read;
-mod remembered;
 mod replace;
 pub(crate) mod spelled;
+mod stored_state;
 mod supersede;
 mod write;
 
 use std::borrow::Cow;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use serde::{Deserialize, Serialize};
 
@@ -41,10 +39,8 @@ use crate::rules::Identity;
 use crate::state::{AccessStatus, OperationStatus, ProposalStatus};
 use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun};
 
+pub use admissions::{Admissions, MemberAnswer, admit_all, admit_one};
 pub(crate) use approved::Approved;
-pub use at_once::AdmitAtOnce;
-pub use course::{Admissions, MemberAnswer, admit_all, admit_one};
-pub use remembered::{Remembered, Settings};
 pub(crate) use write::EXPECT_READ_PARTITION;
 
 /// Members of one transaction, at most.
@@ -69,6 +65,8 @@ pub struct Admit<'m> {
     /// At most [`MEMBERS_MAX`], in the order in which they are admitted.
     pub members: &'m [Member],
     pub terms: Terms,
+    /// Whether the process has met a partition with rules. Only then does the first trip read rules and proposals.
+    pub has_seen_rules: &'m AtomicBool,
 }
 
 /// How requests of all callers are admitted.
@@ -80,11 +78,9 @@ pub struct Terms {
     pub asks_rounds: bool,
 }
 
-/// Terms for a caller that starts no rounds; the value is `strict_targets`.
-impl From<bool> for Terms {
-    fn from(strict_targets: bool) -> Self {
-        Self { strict_targets, asks_rounds: false }
-    }
+impl Terms {
+    /// For Muster's own revokes: they create no target, and ask for no round.
+    pub const STRICT_TARGETS: Self = Self { strict_targets: true, asks_rounds: false };
 }
 
 /// The stored facts of an admitted request.
@@ -199,8 +195,23 @@ impl Guarded for Admit<'_> {
     }
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Vec<AdmitOutcome>>, StoreError> {
-        let mut ground = read::ground(tx, self.members).await?;
-        self.decide_and_write(tx, &mut ground).await
+        let mut state = read::stored_state(tx, self.members, self.has_seen_rules).await?;
+        let members = completed(self.members, &state)?;
+        let decide::Decided { mut answers, admitted } = decide::decide(&members, &mut state, self.terms)?;
+        if tx.is_resumed() {
+            // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
+            answers.iter_mut().filter(|answer| !answer.is_recorded()).for_each(|answer| *answer = AdmitOutcome::Unknown);
+        }
+        if admitted.is_empty() && !state.proposals.has_writes() {
+            return refuse(answers);
+        }
+        match tx.end(write::rows(&admitted, &state)?).await? {
+            Ended::Committed => commit(answers),
+            Ended::Duplicate(_) | Ended::GuardLost => {
+                let preempted = |(at, answer)| if state.known.contains_key(&at) { answer } else { AdmitOutcome::Preempted };
+                rerun(answers.into_iter().enumerate().map(preempted).collect())
+            }
+        }
     }
 
     fn outcome_name(answers: &Vec<AdmitOutcome>) -> &'static str {
@@ -212,30 +223,9 @@ impl Guarded for Admit<'_> {
     }
 }
 
-impl Admit<'_> {
-    async fn decide_and_write(&self, tx: &mut Tx<'_>, ground: &mut ground::Ground) -> Result<Decision<Vec<AdmitOutcome>>, StoreError> {
-        let members = completed(self.members, ground)?;
-        let decide::Decided { mut answers, admitted } = decide::decide(&members, ground, self.terms)?;
-        if tx.is_resumed() {
-            // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
-            answers.iter_mut().filter(|answer| !answer.is_recorded()).for_each(|answer| *answer = AdmitOutcome::Unknown);
-        }
-        if admitted.is_empty() && !ground.proposals.has_writes() {
-            return refuse(answers);
-        }
-        match tx.end(write::rows(&admitted, ground)?).await? {
-            Ended::Committed => commit(answers),
-            Ended::Duplicate(_) | Ended::GuardLost => {
-                let preempted = |(at, answer)| if ground.known.contains_key(&at) { answer } else { AdmitOutcome::Preempted };
-                rerun(answers.into_iter().enumerate().map(preempted).collect())
-            }
-        }
-    }
-}
-
 /// The members with the stored spellings of their names, and with the values that their accesses keep.
-fn completed<'m>(members: &'m [Member], ground: &ground::Ground) -> Result<Cow<'m, [Member]>, StoreError> {
-    Ok(kept::with_kept(spelled::as_stored(members, ground)?, ground))
+fn completed<'m>(members: &'m [Member], state: &stored_state::StoredState) -> Result<Cow<'m, [Member]>, StoreError> {
+    Ok(kept::with_kept(spelled::as_stored(members, state)?, state))
 }
 
 impl AdmitOutcome {

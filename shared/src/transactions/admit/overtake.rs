@@ -2,7 +2,7 @@
 //! it fails, and the revoke is claimed after it, because that batch holds the partition's slot.
 
 use super::decide::Admitted;
-use super::ground::Underway;
+use super::stored_state::Underway;
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};

@@ -10,7 +10,7 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::decide::Admitted;
-use super::ground::Ground;
+use super::stored_state::StoredState;
 use super::{Admission, AdmitOutcome, Member, Proposed};
 use crate::decide::words;
 use crate::error::StoreError;
@@ -117,8 +117,8 @@ impl Proposals {
 }
 
 /// The outcome for an idempotency key that a proposal has.
-pub(super) fn repeated(member: &Member, ground: &Ground) -> Option<AdmitOutcome> {
-    let known = ground.proposals.by_key.get(&(member.principal.clone(), member.key.clone()))?.clone();
+pub(super) fn repeated(member: &Member, state: &StoredState) -> Option<AdmitOutcome> {
+    let known = state.proposals.by_key.get(&(member.principal.clone(), member.key.clone()))?.clone();
     let Keyed { proposal_id: proposal, rule_name: rule, needed, deadline, status, .. } = known;
     if known.payload_hash != member.request.payload_hash() {
         return Some(AdmitOutcome::KeyOfProposal { proposal });
@@ -129,7 +129,7 @@ pub(super) fn repeated(member: &Member, ground: &Ground) -> Option<AdmitOutcome>
     if status != ProposalStatus::Open {
         return Some(AdmitOutcome::ProposalEnded { proposal, status });
     }
-    let rules = ground.targets.get(&member.request.target).and_then(|target| ground.rules.get(&target.partition));
+    let rules = state.targets.get(&member.request.target).and_then(|target| state.rules.get(&target.partition));
     let approvers = rules.and_then(|set| set.rules.named(&rule)).map(|rule| approvers(rule, member)).unwrap_or_default();
     // With our own id, the COMMIT without an answer took effect.
     let is_duplicate = proposal != ProposalId::from(&member.operation);
@@ -145,17 +145,17 @@ fn approvers(rule: &Rule, member: &Member) -> Vec<String> {
 }
 
 /// Opens a proposal for a request that could be admitted now if it had its approvals.
-pub(super) fn open(one: &Admitted<'_>, rule: &Rule, ground: &mut Ground, now: Moment) -> Result<AdmitOutcome, StoreError> {
+pub(super) fn open(one: &Admitted<'_>, rule: &Rule, state: &mut StoredState, now: Moment) -> Result<AdmitOutcome, StoreError> {
     let (member, request) = (one.member, &one.member.request);
     let person = member.caller.as_ref().and_then(|caller| caller.person.as_ref());
-    let waiting_max = ground.partitions.get(&one.partition).map_or(0, |partition| partition.waiting_max);
+    let waiting_max = state.partitions.get(&one.partition).map_or(0, |partition| partition.waiting_max);
     let open_max = if person.is_some() { OPEN_OF_PERSON_MAX.min(waiting_max) } else { waiting_max };
-    let count = ground.proposals.of_caller.entry(member.principal.clone()).or_default();
+    let count = state.proposals.of_caller.entry(member.principal.clone()).or_default();
     if !member.is_operator && *count >= open_max {
         return Ok(AdmitOutcome::TooManyProposals { open_max });
     }
     *count += 1;
-    let content = content_of(one, rule, ground);
+    let content = content_of(one, rule, state);
     let within = now.plus(rule.decide_within());
     // Only an end that the caller has sent counts, because the caller may not be allowed to read the end that the access keeps.
     let deadline = request.asked.as_deref().unwrap_or(request).expires_at.map_or(within, |end| end.min(within));
@@ -192,26 +192,26 @@ pub(super) fn open(one: &Admitted<'_>, rule: &Rule, ground: &mut Ground, now: Mo
         operation_status: None,
         admitted_at: None,
     };
-    ground.proposals.end_open(member);
-    ground.proposals.by_key.insert((member.principal.clone(), member.key.clone()), keyed);
-    ground.proposals.opened.insert(key_of(request), (heading, row, records));
-    repeated(member, ground).ok_or_else(|| StoreError::corrupt("a new proposal without its key"))
+    state.proposals.end_open(member);
+    state.proposals.by_key.insert((member.principal.clone(), member.key.clone()), keyed);
+    state.proposals.opened.insert(key_of(request), (heading, row, records));
+    repeated(member, state).ok_or_else(|| StoreError::corrupt("a new proposal without its key"))
 }
 
 fn values(params: Params) -> Vec<Parameter> {
     if let Params::Positional(values) = params { values } else { Vec::new() }
 }
 
-fn content_of(one: &Admitted<'_>, rule: &Rule, ground: &Ground) -> Content {
+fn content_of(one: &Admitted<'_>, rule: &Rule, state: &StoredState) -> Content {
     let request = &one.member.request;
-    let current = ground.in_force(request).map(|(access, partition)| Current {
+    let current = state.in_force(request).map(|(access, partition)| Current {
         attributes: partition.layout.attributes_of(&access.granted, request),
         expires_at: access.expires_at.as_deref().and_then(Moment::from_sql),
     });
     let kind = if request.action == Action::Change { PurposeKind::Values } else { PurposeKind::Grant };
     let change = Change { purpose: Some(Purpose { access: request.access(), kind }), ..one.change.clone() };
     let mut asked = words::asked([&change]);
-    let has_requirements = ground.partitions.get(&one.partition).is_some_and(|partition| partition.layout.places().has_requirements());
+    let has_requirements = state.partitions.get(&one.partition).is_some_and(|partition| partition.layout.places().has_requirements());
     if has_requirements && change.entries.is_some() && !rule.requires.is_empty() {
         let targets = rule.requires.iter().map(Pattern::as_str).collect::<Vec<_>>().join(", ");
         asked.push(format!("and, without an end, each access that this target requires; the rule allows the targets {targets}"));

@@ -4,20 +4,20 @@ mod accesses;
 mod names;
 mod new_grant;
 mod rules;
-pub(super) mod statements;
+mod statements;
 mod targets;
 
 use std::collections::BTreeSet;
+use std::sync::atomic::AtomicBool;
 
 use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
 use self::names::Names;
-pub(super) use self::new_grant::{is_plain_grant, uncounted_max};
 use self::statements::{READ_BACKLOGS, READ_CREATORS, READ_KNOWN_KEYS, READ_NAMED, READ_TARGETS};
-use super::ground::{Backlog, Ground, Known};
 use super::pairs::{self, Pairs};
 use super::spelled::Spellings;
+use super::stored_state::{Backlog, KnownKey, StoredState};
 use super::{Admission, Member};
 use crate::decide::belongs::named_ids;
 use crate::error::StoreError;
@@ -39,25 +39,20 @@ struct KeyRow {
     created_at: String,
 }
 
-/// Tries the short read first.
-pub(super) async fn ground(tx: &mut Tx<'_>, members: &[Member]) -> Result<Ground, StoreError> {
-    match new_grant::read(tx, members).await? {
-        Some(ground) => Ok(ground),
-        None => full(tx, members).await,
+/// Tries the short read first. The full read begins with the names as the members spell them. It is repeated if a name is stored in another
+/// spelling, if this store meets its first partition with rules, or if an access changed between two statements.
+pub(super) async fn stored_state(tx: &mut Tx<'_>, members: &[Member], has_seen_rules: &AtomicBool) -> Result<StoredState, StoreError> {
+    if let Some(state) = new_grant::read(tx, members, has_seen_rules).await? {
+        return Ok(state);
     }
-}
-
-/// The full read begins with the names as the members spell them. It is repeated if a name is stored in another spelling, if this store
-/// meets its first partition with rules, or if an access changed between two statements.
-pub(super) async fn full(tx: &mut Tx<'_>, members: &[Member]) -> Result<Ground, StoreError> {
     let mut names: Vec<Names> = members.iter().map(|member| Names::given(&member.request)).collect();
     let mut reads = 0;
     loop {
-        let ground = read(tx, members, &names).await?;
+        let state = read(tx, members, &names, has_seen_rules).await?;
         reads += 1;
-        let stored = members.iter().map(|member| Names::stored(&member.request, &ground)).collect::<Result<Vec<_>, _>>()?;
-        if !rules::are_missing(tx, &ground) && stored == names && (ground.changed_while_read.is_empty() || reads >= READS_MAX) {
-            return Ok(ground);
+        let stored = members.iter().map(|member| Names::stored(&member.request, &state)).collect::<Result<Vec<_>, _>>()?;
+        if !rules::are_missing(has_seen_rules, &state) && stored == names && (state.changed_while_read.is_empty() || reads >= READS_MAX) {
+            return Ok(state);
         }
         names = stored;
     }
@@ -65,9 +60,9 @@ pub(super) async fn full(tx: &mut Tx<'_>, members: &[Member]) -> Result<Ground, 
 
 /// The keys are read last. Each statement sees what was committed before it. So if the same request was sent twice and its first copy has
 /// just taken the access or the seat, its key is found here.
-async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names]) -> Result<Ground, StoreError> {
+async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rules: &AtomicBool) -> Result<StoredState, StoreError> {
     let targets: BTreeSet<&TargetKey> = names.iter().map(|names| &names.target).collect();
-    let accesses = accesses::Asked::by(members, names);
+    let accesses = accesses::AccessesToRead::by(members, names);
     let keys = members.iter().enumerate().map(|(at, one)| json!({ "position": at, "principal": one.principal, "key": one.key }));
     let (touched, named) = named_paths(members, names);
 
@@ -80,31 +75,31 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names]) -> Result<Gr
     if !touched.is_empty() {
         reads.extend([of_list(READ_CREATORS, json!(touched)), of_list(READ_NAMED, json!(named))]);
     }
-    let mut ground = Ground::default();
-    let mut answers = rules::look_around(tx, members, &targets, reads, &mut ground).await?.into_iter();
+    let mut state = StoredState::before_read(has_seen_rules);
+    let mut answers = rules::look_around(tx, members, &targets, reads, &mut state).await?.into_iter();
 
-    ground.pairs = Pairs::read(answers.by_ref().take(of_pairs).collect())?;
+    state.pairs = Pairs::read(answers.by_ref().take(of_pairs).collect())?;
     let mut next = || answers.next().unwrap_or_default();
-    ground.spellings = Spellings::of(typed(READ_STORED, next())?);
-    targets::add(typed(READ_TARGETS, next())?, &mut ground)?;
+    state.spellings = Spellings::of(typed(READ_STORED, next())?);
+    targets::add(typed(READ_TARGETS, next())?, &mut state)?;
     for (principal, partition, last_turn, waiting) in typed(READ_BACKLOGS, next())? {
-        ground.backlogs.insert((principal, partition), Backlog { last_turn, waiting });
+        state.backlogs.insert((principal, partition), Backlog { last_turn, waiting });
     }
-    accesses.add(&mut next, &mut ground)?;
+    accesses.add(&mut next, &mut state)?;
     for KeyRow { position, payload_hash, operation_id, status, created_at } in typed(READ_KNOWN_KEYS, next())? {
         let payload_hash = payload_hash.try_into().map_err(|_| StoreError::corrupt("a payload hash that is not 32 bytes long"))?;
         let admission = Admission { operation: operation_id, status, created_at, target_is_new: false, asks_round: None };
-        ground.known.insert(position, Known { payload_hash, admission });
+        state.known.insert(position, KnownKey { payload_hash, admission });
     }
     for (path, subject, target) in typed::<(Vec<u8>, SubjectId, TargetKey)>(READ_CREATORS, next())? {
         let path = String::from_utf8(path).map_err(|_| StoreError::corrupt("a stored path is not UTF-8"))?;
-        ground.neighbours.creators.entry(path).or_default().push((subject, target));
+        state.neighbours.creators.entry(path).or_default().push((subject, target));
     }
     for (id, is_target, is_subject) in typed::<(String, bool, bool)>(READ_NAMED, next())? {
-        ground.neighbours.targets.extend(is_target.then(|| id.clone()));
-        ground.neighbours.subjects.extend(is_subject.then_some(id));
+        state.neighbours.targets.extend(is_target.then(|| id.clone()));
+        state.neighbours.subjects.extend(is_subject.then_some(id));
     }
-    Ok(ground)
+    Ok(state)
 }
 
 /// A statement whose only parameter is a list.

@@ -6,7 +6,7 @@ use mysql_async::Params;
 use serde_json::{Value, json};
 
 use super::decide::Admitted;
-use super::ground::Access;
+use super::stored_state::Access;
 use crate::ids::PartitionKey;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};

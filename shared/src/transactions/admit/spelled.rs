@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::Member;
 use super::decide::Admitted;
-use super::ground::Ground;
+use super::stored_state::StoredState;
 use crate::error::StoreError;
 use crate::ids::{SubjectId, TargetKey};
 use crate::packet::{Statement, insert};
@@ -17,8 +17,7 @@ use crate::sql::{require, sql};
 /// A duplicate means that another request has stored its spelling first.
 const INSERT_FIRST_SPELLINGS: &str = "/* admit.insert_first_spellings */ INSERT INTO spelling (kind, folded, spelled) VALUES (?, ?, ?)";
 
-/// Takes a shared lock on the rows of stored names, because MySQL locks each duplicate. `forget` waits until this transaction ends. A name
-/// that is not stored gets its row.
+/// Takes a shared lock on the rows of stored names, because MySQL locks each duplicate. `forget` waits until this transaction ends.
 const HOLD_SPELLINGS: &str =
     sql!("/* admit.hold_spellings */ INSERT IGNORE INTO spelling (kind, folded, spelled) VALUES ({Spelling::Subject}, ?, ?)");
 
@@ -29,16 +28,6 @@ const EXPECT_REMEMBERED: &str = sql!(
     " FROM JSON_TABLE(?, '$[*]' COLUMNS (folded {FOLDED_NAME} PATH '$')) AS asked \
     STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = asked.folded AND spelling.twin = 0 \
     WHERE spelling.forgotten_as IS NOT NULL"
-);
-
-/// Fails if a person has another spelling, is being forgotten, or has had this access. After `HOLD_SPELLINGS` the name has a row. The
-/// INSERT of the access would find a stored one too, but it would wait for a settlement that has locked the row.
-const EXPECT_NEW_ACCESS: &str = sql!(
-    "/* admit.expect_new_access */ SELECT ",
-    require!("spelling.spelled = ? AND spelling.forgotten_as IS NULL AND binding.subject_id IS NULL"),
-    " FROM spelling FORCE INDEX (PRIMARY) \
-    LEFT JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = spelling.spelled AND binding.target_key = ? \
-    WHERE spelling.kind = {Spelling::Subject} AND spelling.folded = ?"
 );
 
 /// A name without its spelling: its kind, and its folded text.
@@ -81,11 +70,11 @@ impl Spellings {
 }
 
 /// The members with the stored spellings of their names. If a name is new and the members spell it in two ways, the first one is used.
-pub(super) fn as_stored<'m>(members: &'m [Member], ground: &Ground) -> Result<Cow<'m, [Member]>, StoreError> {
-    let mut first = ground.spellings.stored.clone();
+pub(super) fn as_stored<'m>(members: &'m [Member], state: &StoredState) -> Result<Cow<'m, [Member]>, StoreError> {
+    let mut first = state.spellings.stored.clone();
     let mut spelled = Cow::Borrowed(members);
     for (at, Member { request, .. }) in members.iter().enumerate() {
-        let target = match ground.targets.get(&request.target) {
+        let target = match state.targets.get(&request.target) {
             Some(exact) if !exact.is_new => request.target.clone(),
             _ => {
                 let stored = first.entry((TARGET, request.target.folded())).or_insert_with(|| request.target.to_string());
@@ -94,9 +83,9 @@ pub(super) fn as_stored<'m>(members: &'m [Member], ground: &Ground) -> Result<Co
         };
         let exact = (request.subject.clone(), target);
         let folded = request.subject.folded();
-        let subject = if ground.accesses.get(&exact).is_some_and(|access| !access.status.is_reappliable()) {
+        let subject = if state.accesses.get(&exact).is_some_and(|access| !access.status.is_reappliable()) {
             exact.0
-        } else if let Some(other) = ground.spellings.live.get(&(folded.clone(), exact.1.clone())) {
+        } else if let Some(other) = state.spellings.live.get(&(folded.clone(), exact.1.clone())) {
             other.clone()
         } else {
             let stored = first.entry((SUBJECT, folded)).or_insert_with(|| request.subject.to_string());
@@ -109,18 +98,9 @@ pub(super) fn as_stored<'m>(members: &'m [Member], ground: &Ground) -> Result<Co
     Ok(spelled)
 }
 
-/// The writes of [`spell_first`] for the admitted requests. If nothing was read, a subject may be new or known, and the target is
-/// known.
-pub(super) fn first_spellings(admitted: &[Admitted<'_>], ground: &Ground) -> Vec<Statement> {
-    let names = admitted.iter().map(|one| (&one.member.request.subject, &one.member.request.target));
-    if !ground.is_assumed {
-        return spell_first(names, &ground.spellings.stored);
-    }
-    let mut accesses: Vec<_> = names.map(|(subject, target)| (subject.folded(), subject, target)).collect();
-    accesses.sort();
-    let mut rows = insert(HOLD_SPELLINGS, accesses.iter().map(|(folded, subject, _)| (folded, *subject).into()));
-    rows.extend(accesses.into_iter().map(|(folded, subject, target)| (EXPECT_NEW_ACCESS, (subject, target, folded).into())));
-    rows
+/// The writes of [`spell_first`] for the admitted requests.
+pub(super) fn first_spellings(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Statement> {
+    spell_first(admitted.iter().map(|one| (&one.member.request.subject, &one.member.request.target)), &state.spellings.stored)
 }
 
 /// Stores the spellings of new names. Also takes shared locks on the known names of persons, so that no access of a person who is being

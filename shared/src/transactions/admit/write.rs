@@ -7,8 +7,8 @@ use serde_json::json;
 
 use super::adopt::{self, TAKE_ADOPTED_SEATS};
 use super::decide::{Admitted, Cleared};
-use super::ground::Ground;
 use super::spelled::first_spellings;
+use super::stored_state::StoredState;
 use super::supersede::Superseded;
 use super::{bindings, overtake, replace};
 use crate::error::StoreError;
@@ -21,23 +21,20 @@ use crate::request::PathRow;
 use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
 
-/// If nothing was read, the time and the caller's last turn are those that [`super::at_once`] has stored in the session.
 const INSERT_WAITING_ROWS: &str = "/* admit.insert_waiting_rows */ \
     INSERT INTO merge_batch_request (operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn, admitted_at, cleared) \
-    VALUES (?, ?, COALESCE(?, @now), CAST(COALESCE(?, @now) AS DATETIME(6)) - INTERVAL ? MINUTE, ?, ?, ?, \
-        COALESCE(?, @last_turn) + ?, ?, 1)";
+    VALUES (?, ?, ?, CAST(? AS DATETIME(6)) - INTERVAL ? MINUTE, ?, ?, ?, ?, ?, 1)";
 
 const INSERT_CONTENTS: &str = "/* admit.insert_contents */ INSERT INTO operation_content (operation_id, content) VALUES (?, ?)";
 
 const INSERT_PATHS: &str = "/* admit.insert_paths */ INSERT INTO request_path (operation_id, path, partition_key, deletes, places, creates) \
     VALUES (?, ?, ?, ?, ?, ?)";
 
-/// The time is that of `INSERT_WAITING_ROWS`.
 const INSERT_OPERATIONS: &str = sql!(
     "/* admit.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, approval_ref, priority, \
         expires_at, created_at, updated_at, changes, sequence, requester, reason, clearance) \
-    VALUES (?, ?, ?, ?, ?, {OperationStatus::Waiting}, ?, ?, ?, ?, COALESCE(?, @now), COALESCE(?, @now), ?, ?, ?, ?, ?)"
+    VALUES (?, ?, ?, ?, ?, {OperationStatus::Waiting}, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
 );
 
 const INSERT_BINDING_HISTORY: &str = "/* admit.insert_binding_history */ \
@@ -72,19 +69,19 @@ pub(crate) const EXPECT_READ_PARTITION: &str = sql!(
 );
 
 /// The writes for the admitted requests, in the house order of locks. Rows that may exist already are written in ascending order.
-pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Statement>, StoreError> {
+pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState) -> Result<Vec<Statement>, StoreError> {
     let superseded = Superseded::by(admitted);
-    let mut rows = ground.proposals.rows();
-    rows.extend(ground.pairs.writes());
+    let mut rows = state.proposals.rows();
+    rows.extend(state.pairs.writes());
     rows.extend(superseded.waiting_rows());
     rows.extend(replace::waiting_rows(admitted));
     rows.extend(overtake::waiting_rows(admitted));
-    rows.extend(requests(admitted, &superseded, ground)?);
+    rows.extend(requests(admitted, &superseded, &state.now)?);
     rows.extend(superseded.operations());
     rows.extend(replace::operations(admitted));
-    rows.extend(adopt::operations(admitted, &ground.now));
+    rows.extend(adopt::operations(admitted, &state.now));
     rows.extend(overtake::operations(admitted));
-    rows.extend(first_spellings(admitted, ground));
+    rows.extend(first_spellings(admitted, state));
     rows.extend(bindings::rows(admitted));
     rows.extend(adopt::bindings(admitted));
     rows.extend(records(admitted));
@@ -92,53 +89,64 @@ pub(super) fn rows(admitted: &[Admitted<'_>], ground: &Ground) -> Result<Vec<Sta
     rows.extend(replace::records(admitted));
     rows.extend(overtake::records(admitted));
     rows.extend(superseded.records());
-    rows.extend(ground.proposals.records());
+    rows.extend(state.proposals.records());
     let of_others = [adopt::effects(admitted), replace::effects(admitted), overtake::effects(admitted), superseded.effects()];
-    let effects = [effects(admitted, ground), of_others.concat()].concat();
+    let effects = [effects(admitted, state), of_others.concat()].concat();
     rows.extend(outbox::insert(&effects));
     rows.extend(admitted.iter().filter(|one| one.asks_round).map(|one| outbox::asked_round(&one.partition, &one.member.operation)));
     rows.extend(keys(admitted));
-    rows.extend(guards(admitted, ground));
+    rows.extend(guards(admitted, state));
     Ok(rows)
 }
 
 /// The rows that a round reads. A round claims them in the order of this list.
-fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_, '_>, ground: &Ground) -> Result<Vec<Statement>, StoreError> {
-    // After a read, `turn` is absolute. Otherwise it is added to `@last_turn`.
-    let (now, last_turn) = if ground.is_assumed { (None, None) } else { (Some(ground.now.as_str()), Some(0)) };
+fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_, '_>, now: &str) -> Result<Vec<Statement>, StoreError> {
     let (mut waiting, mut contents, mut paths, mut operations) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for one @ Admitted { member, partition, change, turn, position, .. } in admitted {
         let (operation, request) = (&member.operation, &member.request);
-        let expires_at = request.expires_at.map(Moment::to_sql);
         let bytes = change.bytes();
-        let grant_expires_at = expires_at.as_ref().filter(|_| request.action == Action::Grant);
+        let grant_expires_at = request.expires_at.filter(|_| request.action == Action::Grant).map(Moment::to_sql);
         let admitted_at = position.as_ref().map(|position| position.admitted_at.to_sql());
-        let rank = match position {
-            Some(position) => (Some(position.waits_since.to_sql()), Some(position.rank_at.to_sql()), 0),
-            None => (now.map(str::to_owned), now.map(str::to_owned), u32::from(request.priority) * 5),
+        let (waits_since, rank_at, minutes_ahead) = match position {
+            Some(position) => (position.waits_since.to_sql(), position.rank_at.to_sql(), 0),
+            None => (now.to_owned(), now.to_owned(), u32::from(request.priority) * 5),
         };
         if !superseded.contains(operation) {
             waiting.push(
-                (operation, partition, rank.0, rank.1, rank.2, bytes, grant_expires_at, &member.principal, last_turn, turn, &admitted_at)
+                (operation, partition, waits_since, rank_at, minutes_ahead, bytes, grant_expires_at, &member.principal, turn, &admitted_at)
                     .into(),
             );
         }
         contents.push((operation, serde_json::to_string(change)?).into());
         let row = |row: PathRow| Params::from((operation, row.path, partition, row.deletes, row.places, row.creates));
         paths.extend(one.paths.iter().cloned().map(row));
-        let asked = (&request.subject, &request.target, request.action, &member.principal, request.approval(), request.priority);
-        let at = admitted_at.as_deref().or(now);
-        // The driver converts tuples of at most twelve values.
-        let mut row =
-            Params::from((operation, partition, asked.0, asked.1, asked.2, asked.3, asked.4, asked.5, expires_at, at, at, one.changes()));
-        if let Params::Positional(values) = &mut row {
-            let clearance = one.cleared.clearance.as_ref().map(serde_json::to_string).transpose()?;
-            values.extend([request.sequence.into(), one.cleared.requester.clone().into(), request.reason.clone().into(), clearance.into()]);
-        }
-        operations.push(row);
+        operations.push(operation_row(one, admitted_at.as_deref().unwrap_or(now))?);
     }
     let tables = [(INSERT_WAITING_ROWS, waiting), (INSERT_CONTENTS, contents), (INSERT_PATHS, paths), (INSERT_OPERATIONS, operations)];
     Ok(tables.into_iter().flat_map(|(sql, rows)| insert(sql, rows)).collect())
+}
+
+/// The values of [`INSERT_OPERATIONS`], in the order of its columns.
+fn operation_row(one @ Admitted { member, cleared, .. }: &Admitted<'_>, created_at: &str) -> Result<Params, StoreError> {
+    let (request, updated_at) = (&member.request, created_at);
+    Ok(Params::Positional(vec![
+        (&member.operation).into(),
+        (&one.partition).into(),
+        (&request.subject).into(),
+        (&request.target).into(),
+        request.action.into(),
+        (&member.principal).into(),
+        request.approval().into(),
+        request.priority.into(),
+        request.expires_at.map(Moment::to_sql).into(),
+        created_at.into(),
+        updated_at.into(),
+        one.changes().into(),
+        request.sequence.into(),
+        cleared.requester.clone().into(),
+        request.reason.clone().into(),
+        cleared.clearance.as_ref().map(serde_json::to_string).transpose()?.into(),
+    ]))
 }
 
 fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
@@ -165,7 +173,7 @@ fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     rows
 }
 
-fn effects(admitted: &[Admitted<'_>], ground: &Ground) -> Vec<Effect> {
+fn effects(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Effect> {
     let event = |one: &Admitted<'_>| {
         let request = &one.member.request;
         let admitted = PublishedRequest {
@@ -179,7 +187,7 @@ fn effects(admitted: &[Admitted<'_>], ground: &Ground) -> Vec<Effect> {
             status: OperationStatus::Waiting,
         };
         let rules =
-            ground.rules.get(&one.partition).filter(|_| one.cleared.clearance.as_ref().is_some_and(|cleared| cleared.is_break_glass));
+            state.rules.get(&one.partition).filter(|_| one.cleared.clearance.as_ref().is_some_and(|cleared| cleared.is_break_glass));
         let emergency = rules.map(|set| Effect::publish_break_glass(&admitted, request, &set.rules.owners(&request.target)));
         std::iter::once(Effect::publish_request("request.admitted", &admitted)).chain(emergency)
     };
@@ -194,10 +202,10 @@ fn keys(admitted: &[Admitted<'_>]) -> Vec<Statement> {
 }
 
 /// Guards for the rest of the state that the decision depends on: partitions, and targets with their seats, which are locked last.
-fn guards(admitted: &[Admitted<'_>], ground: &Ground) -> Vec<Statement> {
+fn guards(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Statement> {
     // New seats of each target, and the seats of adopted accesses.
     let mut wanted: BTreeMap<&TargetKey, (u64, u64)> = BTreeMap::new();
-    let mut partitions = ground.proposals.partitions();
+    let mut partitions = state.proposals.partitions();
     for one @ Admitted { member, partition, .. } in admitted {
         let (seats, adopted) = wanted.entry(&member.request.target).or_default();
         *seats += u64::from(one.takes_seat());
@@ -206,7 +214,7 @@ fn guards(admitted: &[Admitted<'_>], ground: &Ground) -> Vec<Statement> {
     }
     let (mut merged, mut guards) = (Vec::new(), Vec::new());
     for (key, (seats, adopted)) in wanted {
-        let Some(target) = ground.targets.get(key) else { continue };
+        let Some(target) = state.targets.get(key) else { continue };
         let partition = &target.partition;
         match target.seats {
             _ if target.is_new => guards.push((INSERT_UNKNOWN_TARGET, (key,).into())),
@@ -222,10 +230,7 @@ fn guards(admitted: &[Admitted<'_>], ground: &Ground) -> Vec<Statement> {
             counted => guards.push((PIN_READ_TARGET, (partition, counted.is_some(), target.is_closed, key).into())),
         }
     }
-    let version = |key| Some((EXPECT_READ_PARTITION, (key, ground.partitions.get(key)?.version).into()));
-    // An assumed partition has the guard `EXPECT_REMEMBERED_PARTITION`.
-    if !ground.is_assumed {
-        guards.extend(partitions.into_iter().filter_map(version));
-    }
+    let version = |key| Some((EXPECT_READ_PARTITION, (key, state.partitions.get(key)?.version).into()));
+    guards.extend(partitions.into_iter().filter_map(version));
     merged.into_iter().chain(guards).collect()
 }

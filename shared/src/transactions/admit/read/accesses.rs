@@ -15,9 +15,9 @@ use crate::packet::Statement;
 use crate::request::Change;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::admit::Member;
-use crate::transactions::admit::ground::{Access, Ground, Underway};
 use crate::transactions::admit::pairs::moment;
 use crate::transactions::admit::replace::FailedGrant;
+use crate::transactions::admit::stored_state::{Access, StoredState, Underway};
 use crate::tx::typed;
 
 /// A request that prolongs an expired access prevents its revoke for this time at most.
@@ -26,7 +26,7 @@ const PROLONGING_US: i64 = 24 * 3_600 * 1_000_000;
 type Key<'n> = (&'n SubjectId, &'n TargetKey);
 
 /// The accesses to read.
-pub(super) struct Asked<'n> {
+pub(super) struct AccessesToRead<'n> {
     /// In the order of the names that the members give, each followed by its other spellings.
     keys: Vec<Key<'n>>,
     /// The accesses of grants and revokes, and whether a member revokes them. A change has no access, and needs only the spelling of one.
@@ -65,7 +65,7 @@ struct GrantRow {
     target_key: String,
 }
 
-impl<'n> Asked<'n> {
+impl<'n> AccessesToRead<'n> {
     pub fn by(members: &[Member], names: &'n [Names]) -> Self {
         let mut asked = Self { keys: Vec::new(), is_revoked: BTreeMap::new() };
         let mut sorted: Vec<_> = members.iter().map(|member| &member.request).zip(names).collect();
@@ -88,23 +88,23 @@ impl<'n> Asked<'n> {
     }
 
     /// Takes the answers to [`Self::reads`].
-    pub fn add(&self, mut next: impl FnMut() -> Vec<Row>, ground: &mut Ground) -> Result<(), StoreError> {
+    pub fn add(&self, mut next: impl FnMut() -> Vec<Row>, state: &mut StoredState) -> Result<(), StoreError> {
         let accesses: Vec<AccessRow> = typed(READ_BINDINGS, next())?;
         let grants: Vec<GrantRow> = if self.is_revoked.is_empty() { Vec::new() } else { typed(READ_GRANTS, next())? };
         let grants: BTreeMap<(&str, &str), &GrantRow> = grants.iter().map(|row| ((&*row.subject_id, &*row.target_key), row)).collect();
         for row in accesses {
-            let mut access = row.access(&ground.now)?;
+            let mut access = row.access(&state.now)?;
             if let Some(is_revoked) = self.is_revoked.get(&(&row.subject_id, &row.target_key)) {
                 let grant = grants.get(&(row.subject_id.as_str(), row.target_key.as_str()));
                 match grant.filter(|grant| grant.version == row.version) {
                     Some(grant) => grant.complete(&mut access, row.status, *is_revoked)?,
-                    None => ground.changed_while_read.push((row.subject_id.clone(), row.target_key.clone())),
+                    None => state.changed_while_read.push((row.subject_id.clone(), row.target_key.clone())),
                 }
             }
             if !access.status.is_reappliable() {
-                ground.spellings.add_live(&row.subject_id, &row.target_key);
+                state.spellings.add_live(&row.subject_id, &row.target_key);
             }
-            ground.accesses.insert((row.subject_id, row.target_key), access);
+            state.accesses.insert((row.subject_id, row.target_key), access);
         }
         Ok(())
     }

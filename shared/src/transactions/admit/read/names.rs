@@ -4,7 +4,7 @@ use crate::error::StoreError;
 use crate::ids::{SubjectId, TargetKey};
 use crate::read::spellings::{SUBJECT, TARGET};
 use crate::request::Request;
-use crate::transactions::admit::ground::Ground;
+use crate::transactions::admit::stored_state::StoredState;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Names {
@@ -19,13 +19,13 @@ impl Names {
     }
 
     /// The target has the request's spelling if such a target exists, and otherwise the spelling that was stored first.
-    pub fn stored(request: &Request, ground: &Ground) -> Result<Self, StoreError> {
+    pub fn stored(request: &Request, state: &StoredState) -> Result<Self, StoreError> {
         let mut names = Self::given(request);
-        let is_exact = ground.targets.get(&request.target).is_some_and(|target| !target.is_new);
-        if !is_exact && let Some(first) = ground.spellings.of_name(TARGET, request.target.folded()).next() {
+        let is_exact = state.targets.get(&request.target).is_some_and(|target| !target.is_new);
+        if !is_exact && let Some(first) = state.spellings.of_name(TARGET, request.target.folded()).next() {
             names.target = TargetKey::parse(first)?;
         }
-        for other in ground.spellings.of_name(SUBJECT, request.subject.folded()).filter(|other| *other != request.subject.as_str()) {
+        for other in state.spellings.of_name(SUBJECT, request.subject.folded()).filter(|other| *other != request.subject.as_str()) {
             names.subjects.push(SubjectId::parse(other)?);
         }
         Ok(names)

@@ -1,6 +1,7 @@
 //! The reads that an admission needs only in a partition with rules.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use mysql_async::Row;
 use serde_json::json;
@@ -13,8 +14,8 @@ use crate::packet::Statement;
 use crate::read::rules::RuleSetRow;
 use crate::sql::sql;
 use crate::transactions::admit::Member;
-use crate::transactions::admit::ground::Ground;
 use crate::transactions::admit::proposing::{Keyed, key_of};
+use crate::transactions::admit::stored_state::StoredState;
 use crate::transactions::proposals::{Heading, access_key, proposal_heading_columns};
 use crate::tx::{Tx, typed};
 
@@ -43,7 +44,7 @@ const READ_PROPOSED_KEYS: &str = sql!(
 );
 
 /// Sends the other reads, and returns the rows of each. If this store has met a partition with rules, the same packet also reads the rules
-/// and the proposals into `ground`.
+/// and the proposals into `state`.
 ///
 /// The open proposals are read before the accesses, so a revoke finds either the proposal or the request that its approval has admitted. The
 /// rules are read after the partitions, so the guard of a partition's version also covers its rules.
@@ -52,10 +53,9 @@ pub(super) async fn look_around(
     members: &[Member],
     targets: &BTreeSet<&TargetKey>,
     others: Vec<Statement>,
-    ground: &mut Ground,
+    state: &mut StoredState,
 ) -> Result<Vec<Vec<Row>>, StoreError> {
-    ground.has_read_rules = tx.has_seen_rules();
-    if !ground.has_read_rules {
+    if !state.has_read_rules {
         return tx.look(others).await;
     }
     let mut reads = vec![
@@ -68,32 +68,32 @@ pub(super) async fn look_around(
     reads.splice(1..1, others);
     let mut answers = tx.look(reads).await?;
     let of_others = answers.drain(inner).collect();
-    add(answers, ground)?;
+    add(answers, state)?;
     Ok(of_others)
 }
 
 /// Whether a partition has rules that were not read. All later admissions of this store then read the rules.
-pub(super) fn are_missing(tx: &Tx<'_>, ground: &Ground) -> bool {
-    let are_missing = !ground.has_read_rules && ground.partitions.values().any(|partition| partition.has_rules);
+pub(super) fn are_missing(has_seen_rules: &AtomicBool, state: &StoredState) -> bool {
+    let are_missing = !state.has_read_rules && state.partitions.values().any(|partition| partition.has_rules);
     if are_missing {
-        tx.note_rules();
+        has_seen_rules.store(true, Ordering::Relaxed);
     }
     are_missing
 }
 
-fn add(answers: Vec<Vec<Row>>, ground: &mut Ground) -> Result<(), StoreError> {
+fn add(answers: Vec<Vec<Row>>, state: &mut StoredState) -> Result<(), StoreError> {
     let mut answers = answers.into_iter();
     let mut next = || answers.next().unwrap_or_default();
     for open in typed::<Heading>(READ_OPEN_PROPOSALS, next())? {
-        ground.proposals.open.insert(access_key(open.action, open.subject_id.as_str(), open.target_key.as_str()), open);
+        state.proposals.open.insert(access_key(open.action, open.subject_id.as_str(), open.target_key.as_str()), open);
     }
     for row in typed::<RuleSetRow>(READ_RULES, next())? {
         let set = row.parsed()?;
-        ground.rules.insert(set.partition.clone(), set);
+        state.rules.insert(set.partition.clone(), set);
     }
-    ground.proposals.of_caller = typed(COUNT_OPEN_PROPOSALS, next())?.into_iter().collect();
+    state.proposals.of_caller = typed(COUNT_OPEN_PROPOSALS, next())?.into_iter().collect();
     for keyed in typed::<Keyed>(READ_PROPOSED_KEYS, next())? {
-        ground.proposals.by_key.insert((keyed.principal.clone(), keyed.request_key.clone()), keyed);
+        state.proposals.by_key.insert((keyed.principal.clone(), keyed.request_key.clone()), keyed);
     }
     Ok(())
 }

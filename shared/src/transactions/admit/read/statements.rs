@@ -3,28 +3,6 @@
 use crate::read::rules::rule_set_columns;
 use crate::sql::sql;
 
-/// Joins the active batch of a partition's `settings`, and the rounds that requests have asked for. Each of these rounds repeats the row.
-macro_rules! join_rounds {
-    () => {
-        concat!(
-            " LEFT JOIN merge_batch active_batch FORCE INDEX (uk_active_slot) \
-                ON active_batch.partition_key = settings.partition_key AND active_batch.active_slot = 1 \
-            LEFT JOIN outbox asked_round FORCE INDEX (idx_undelivered) \
-                ON asked_round.delivered_at IS NULL AND asked_round.given_up_at IS NULL \
-                AND asked_round.effect_of = settings.partition_key AND asked_round.kind = 'start_round'"
-        )
-    };
-}
-
-/// Whether a request must ask for a round, by the tables of `join_rounds!`.
-macro_rules! is_idle {
-    () => {
-        concat!("settings.pause_reason IS NULL AND active_batch.id IS NULL AND asked_round.dedup_key IS NULL")
-    };
-}
-
-pub(in crate::transactions::admit) use {is_idle, join_rounds};
-
 /// The time, and the facts of a `target` and of the `settings` of its partition.
 macro_rules! target_columns {
     () => {
@@ -33,17 +11,23 @@ macro_rules! target_columns {
             target.partition_key, target.capacity, target.used, target.closed_at IS NOT NULL AS is_closed, \
             settings.version AS partition_version, settings.closed_at IS NOT NULL AS partition_is_closed, settings.path_template, \
             settings.entry_template, settings.priority_max, settings.waiting_max, settings.allowed_prefixes, \
-            rule_set.partition_key IS NOT NULL AS has_rules, ",
-            is_idle!(),
-            " AS is_idle"
+            rule_set.partition_key IS NOT NULL AS has_rules, \
+            settings.pause_reason IS NULL AND active_batch.id IS NULL AND asked_round.dedup_key IS NULL AS is_idle"
         )
     };
 }
 
-/// Joins the rules of the partition, and its rounds.
+/// Joins the rules of the partition, its active batch, and the rounds that requests have asked for. Each of these rounds repeats the row.
 macro_rules! join_partition_state {
     () => {
-        concat!(" LEFT JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = settings.partition_key", join_rounds!())
+        concat!(
+            " LEFT JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = settings.partition_key \
+            LEFT JOIN merge_batch active_batch FORCE INDEX (uk_active_slot) \
+                ON active_batch.partition_key = settings.partition_key AND active_batch.active_slot = 1 \
+            LEFT JOIN outbox asked_round FORCE INDEX (idx_undelivered) \
+                ON asked_round.delivered_at IS NULL AND asked_round.given_up_at IS NULL \
+                AND asked_round.effect_of = settings.partition_key AND asked_round.kind = 'start_round'"
+        )
     };
 }
 

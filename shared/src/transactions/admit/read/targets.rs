@@ -5,7 +5,7 @@ use mysql_async::prelude::FromRow;
 use crate::error::StoreError;
 use crate::ids::{PartitionKey, TargetKey};
 use crate::layout::Layout;
-use crate::transactions::admit::ground::{Ground, Partition, Seats, Target};
+use crate::transactions::admit::stored_state::{Partition, Seats, StoredState, Target};
 
 /// The columns of the target are NULL if it is unknown, and those of the partition if that is not set up.
 #[derive(FromRow)]
@@ -27,7 +27,7 @@ pub(super) struct TargetRow {
     has_rules: bool,
 }
 
-pub(super) fn add(rows: Vec<TargetRow>, ground: &mut Ground) -> Result<(), StoreError> {
+pub(super) fn add(rows: Vec<TargetRow>, state: &mut StoredState) -> Result<(), StoreError> {
     for row in rows {
         let target = Target {
             is_new: row.partition_key.is_none(),
@@ -37,17 +37,17 @@ pub(super) fn add(rows: Vec<TargetRow>, ground: &mut Ground) -> Result<(), Store
         };
         if let (Some(version), Some(path_template), Some(prefixes), Some(priority_max), Some(waiting_max)) =
             (row.partition_version, row.path_template, row.allowed_prefixes, row.priority_max, row.waiting_max)
-            && !ground.partitions.contains_key(&target.partition)
+            && !state.partitions.contains_key(&target.partition)
         {
             let corrupt = |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of {}: {why}", target.partition));
             let allowed_prefixes = serde_json::from_str(&prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
             let layout = Layout::stored(&path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
             let (is_closed, is_idle, has_rules) = (row.partition_is_closed, row.is_idle, row.has_rules);
             let partition = Partition { version, is_closed, is_idle, has_rules, layout, allowed_prefixes, priority_max, waiting_max };
-            ground.partitions.insert(target.partition.clone(), partition);
+            state.partitions.insert(target.partition.clone(), partition);
         }
-        ground.targets.insert(row.target_key, target);
-        ground.now = row.now;
+        state.targets.insert(row.target_key, target);
+        state.now = row.now;
     }
     Ok(())
 }

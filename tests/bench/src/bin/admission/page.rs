@@ -11,8 +11,8 @@ const INTRODUCTION: &str = "\
 # Grants of one popular target
 
 Written by `make bench-admission`. Callers ask for access to the same target, which has a capacity, through the real handler of the
-API. Each grant is for a new subject, and the partition is busy and has no rules. All callers have one principal. So single grants and
-small groups are [written in one trip](../reference/SCALING.md#grants-in-one-trip). A caller asks again as soon as it is answered.
+API. Each grant is for a new subject, and the partition is busy and has no rules. All callers have one principal.
+A caller asks again as soon as it is answered.
 A network in between adds a time to each trip to the database.
 
 - *one request a process*: each caller has a process, as with sandboxes that serve one request at a time

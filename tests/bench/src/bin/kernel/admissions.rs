@@ -8,7 +8,7 @@ use muster_bench::server::by_network;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable;
 use shared::hot_row::Limits;
-use shared::transactions::admit::{Admissions, AdmitOutcome};
+use shared::transactions::admit::{Admissions, AdmitOutcome, Terms};
 use shared::{Store, StoreOptions};
 use tokio::task::JoinSet;
 
@@ -50,7 +50,7 @@ pub async fn single_p99_ms(store: &Store, time: Duration) -> Result<f64> {
 
 /// Requests per second of clients in one process, which admits them in groups as `POST /requests` does.
 pub async fn grouped_tps(store: &Store, time: Duration) -> Result<f64> {
-    let admissions = Admissions::new(store.clone(), false, Some(Limits::default()));
+    let admissions = Admissions::new(store.clone(), Terms::default(), Some(Limits::default()));
     let until = Instant::now() + time;
     let mut clients = JoinSet::new();
     for _ in 0..GROUP_CLIENTS {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
 
-use super::{Admit, AdmitAtOnce, AdmitOutcome, MEMBERS_MAX, Member, Remembered, Terms};
+use super::{Admit, AdmitOutcome, MEMBERS_MAX, Member, Terms};
 use crate::error::StoreError;
 use crate::hot_row::{Drawn, Groups, Limits, Rows, Unanswered, Work};
 use crate::ids::TargetKey;
@@ -19,9 +19,8 @@ pub type MemberAnswer = Result<AdmitOutcome, Arc<StoreError>>;
 ///
 /// # Errors
 /// As [`Store::run`].
-pub async fn admit_one(store: &Store, member: Member, terms: impl Into<Terms>) -> Result<AdmitOutcome, StoreError> {
-    let terms = terms.into();
-    let outcomes = store.run(&Admit { members: &[member], terms }).await?;
+pub async fn admit_one(store: &Store, member: Member, terms: Terms) -> Result<AdmitOutcome, StoreError> {
+    let outcomes = store.run(&Admit { members: &[member], terms, has_seen_rules: store.has_seen_rules() }).await?;
     outcomes.into_iter().next().ok_or_else(|| StoreError::corrupt("an admission without an outcome"))
 }
 
@@ -30,18 +29,14 @@ pub async fn admit_one(store: &Store, member: Member, terms: impl Into<Terms>) -
 /// A fault (the database is unreachable) is the result of all members that are left. If the database refuses a row, or another transaction
 /// wins a race, the cause may be one member: the group is halved until that member is alone. Corruption is also the result of all members
 /// that are left, because each half would read the same corrupt data.
-pub async fn admit_all(store: &Store, members: &[Member], terms: impl Into<Terms>) -> Vec<MemberAnswer> {
-    admit_parts(store, members, terms.into(), &Remembered::default()).await
-}
-
-async fn admit_parts(store: &Store, members: &[Member], terms: Terms, remembered: &Remembered) -> Vec<MemberAnswer> {
+pub async fn admit_all(store: &Store, members: &[Member], terms: Terms) -> Vec<MemberAnswer> {
     let mut answers: Vec<MemberAnswer> = members.iter().map(|_| Ok(AdmitOutcome::Preempted)).collect();
     // A stack: the earliest part lies last, so that it is admitted first.
     let mut parts = parts_of(members);
     parts.reverse();
     while let Some(part) = parts.pop() {
         let transaction: Vec<Member> = part.iter().map(|at| members[*at].clone()).collect();
-        let left = match store.run(&AdmitAtOnce { members: transaction, terms, remembered: remembered.clone() }).await {
+        let left = match store.run(&Admit { members: &transaction, terms, has_seen_rules: store.has_seen_rules() }).await {
             Ok(outcomes) => {
                 let is_alone = part.len() == 1;
                 let (lost, decided): (Vec<_>, Vec<_>) =
@@ -93,19 +88,17 @@ fn parts_of(members: &[Member]) -> Vec<Vec<usize>> {
 pub struct Admissions {
     store: Store,
     terms: Terms,
-    remembered: Remembered,
     /// `None`: each request has its own transaction.
-    targets: Option<Rows<OfTarget>>,
+    targets: Option<Rows<TargetAdmissions>>,
 }
 
-/// The groups of one target.
-struct OfTarget {
+/// Admits the groups of one target.
+struct TargetAdmissions {
     store: Store,
     terms: Terms,
-    remembered: Remembered,
 }
 
-impl Work for OfTarget {
+impl Work for TargetAdmissions {
     type Operation = Member;
     type Verdict = MemberAnswer;
     type Error = StoreError;
@@ -115,14 +108,14 @@ impl Work for OfTarget {
         if members.len() > 1 {
             tracing::info!(event = "group_merged", unit = Admit::NAME, operations = members.len(), others = 0);
         }
-        Ok(admit_parts(&self.store, members, self.terms, &self.remembered).await)
+        Ok(admit_all(&self.store, members, self.terms).await)
     }
 }
 
 impl Admissions {
     /// `limits`: limits of the groups; `None`: no groups are made.
-    pub fn new(store: Store, terms: impl Into<Terms>, limits: Option<Limits>) -> Self {
-        Self { store, terms: terms.into(), remembered: Remembered::default(), targets: limits.map(Rows::new) }
+    pub fn new(store: Store, terms: Terms, limits: Option<Limits>) -> Self {
+        Self { store, terms, targets: limits.map(Rows::new) }
     }
 
     pub fn terms(&self) -> Terms {
@@ -137,13 +130,13 @@ impl Admissions {
     pub async fn admit(&self, member: Member, deadline: Instant) -> Result<AdmitOutcome, Unanswered<StoreError>> {
         match self.groups(&member.request.target) {
             Some(groups) => groups.submit(member, deadline).await?.map_err(Unanswered::Failed),
-            None => self.admit_all(&[member]).await.pop().ok_or(Unanswered::Unknown)?.map_err(Unanswered::Failed),
+            None => admit_one(&self.store, member, self.terms).await.map_err(|error| Unanswered::Failed(Arc::new(error))),
         }
     }
 
     /// Admits many requests at once, as [`admit_all`].
     pub async fn admit_all(&self, members: &[Member]) -> Vec<MemberAnswer> {
-        admit_parts(&self.store, members, self.terms, &self.remembered).await
+        admit_all(&self.store, members, self.terms).await
     }
 
     /// Waits until no group of the target is open, because a frozen sandbox must not hold a row lock.
@@ -153,8 +146,8 @@ impl Admissions {
         }
     }
 
-    fn groups(&self, target: &TargetKey) -> Option<Groups<OfTarget>> {
-        let work = || OfTarget { store: self.store.clone(), terms: self.terms, remembered: self.remembered.clone() };
+    fn groups(&self, target: &TargetKey) -> Option<Groups<TargetAdmissions>> {
+        let work = || TargetAdmissions { store: self.store.clone(), terms: self.terms };
         self.targets.as_ref().map(|targets| targets.of(target.to_string(), work))
     }
 }

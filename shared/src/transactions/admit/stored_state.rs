@@ -1,6 +1,7 @@
 //! The stored state on which the decision about requests depends.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::Admission;
 use super::pairs::Pairs;
@@ -16,13 +17,11 @@ use crate::state::{AccessStatus, Action};
 
 /// The rows that were read for the members of one transaction.
 #[derive(Debug, Default)]
-pub(super) struct Ground {
-    /// Nothing was read, and `now` is the time of an earlier read: see [`super::at_once`].
-    pub is_assumed: bool,
+pub(super) struct StoredState {
     /// Time of the database, as DATETIME text: `created_at` of the admitted requests.
     pub now: String,
     /// By the member's position: the earlier request with the same idempotency key.
-    pub known: BTreeMap<usize, Known>,
+    pub known: BTreeMap<usize, KnownKey>,
     /// The targets that the members name.
     pub targets: BTreeMap<TargetKey, Target>,
     /// The partitions of these targets, if they exist.
@@ -43,7 +42,11 @@ pub(super) struct Ground {
     pub proposals: Proposals,
 }
 
-impl Ground {
+impl StoredState {
+    pub fn before_read(has_seen_rules: &AtomicBool) -> Self {
+        Self { has_read_rules: has_seen_rules.load(Ordering::Relaxed), ..Self::default() }
+    }
+
     /// The access in force that this grant changes, with its partition.
     pub fn in_force(&self, request: &Request) -> Option<(&Access, &Partition)> {
         let access = self.accesses.get(&(request.subject.clone(), request.target.clone()));
@@ -60,7 +63,7 @@ pub(super) struct Backlog {
 }
 
 #[derive(Debug)]
-pub(super) struct Known {
+pub(super) struct KnownKey {
     pub payload_hash: [u8; 32],
     pub admission: Admission,
 }
