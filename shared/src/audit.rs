@@ -7,6 +7,8 @@
 
 mod window;
 
+use crate::sql::sql;
+
 pub use window::{Cursor, ROWS, Window};
 
 /// One sentence that must be true of the database at every commit.
@@ -30,8 +32,10 @@ pub const INVARIANTS: &[Invariant] = &[
     Invariant {
         id: "I1",
         sentence: "a partition has at most one batch that is RUNNING or BLOCKED",
-        sql: "/* audit.i1 */ SELECT CAST(partition_key AS CHAR) FROM merge_batch WHERE status IN (1, 4) \
-              GROUP BY partition_key HAVING COUNT(*) > 1",
+        sql: sql!(
+            "/* audit.i1 */ SELECT CAST(partition_key AS CHAR) FROM merge_batch \
+            WHERE status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) GROUP BY partition_key HAVING COUNT(*) > 1"
+        ),
     },
     Invariant {
         id: "I2.open",
@@ -42,8 +46,10 @@ pub const INVARIANTS: &[Invariant] = &[
     Invariant {
         id: "I2.merged",
         sentence: "no request was merged by two batches",
-        sql: "/* audit.i2_merged */ SELECT CAST(operation_id AS CHAR) FROM merge_batch_member WHERE outcome = 1 /*window operation_id*/ \
-              GROUP BY operation_id HAVING COUNT(*) > 1",
+        sql: sql!(
+            "/* audit.i2_merged */ SELECT CAST(operation_id AS CHAR) FROM merge_batch_member \
+            WHERE outcome = {MemberOutcome::Merged} /*window operation_id*/ GROUP BY operation_id HAVING COUNT(*) > 1"
+        ),
     },
     Invariant {
         id: "I2.row",
@@ -76,42 +82,70 @@ pub const INVARIANTS: &[Invariant] = &[
     Invariant {
         id: "I5.held",
         sentence: "a grant or revoke that has not ended is the last request of its access, except a grant in a batch that a revoke has overtaken",
-        sql: "/* audit.i5_held */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
-              LEFT JOIN binding b ON b.subject_id = o.subject_id AND b.target_key = o.target_key \
-              WHERE o.status IN (1, 2, 5) AND o.action <> 3 AND (b.operation_id IS NULL OR b.operation_id <> o.operation_id) \
-                AND NOT (o.action = 1 AND o.status = 2 AND o.withdraw_requested_at IS NOT NULL)",
+        sql: sql!(
+            "/* audit.i5_held */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
+            LEFT JOIN binding b ON b.subject_id = o.subject_id AND b.target_key = o.target_key \
+            WHERE o.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}, {OperationStatus::Failed}) \
+                AND o.action <> {Action::Change} AND (b.operation_id IS NULL OR b.operation_id <> o.operation_id) \
+                AND NOT (o.action = {Action::Grant} AND o.status = {OperationStatus::InBatch} AND o.withdraw_requested_at IS NOT NULL)"
+        ),
     },
     Invariant {
         id: "I5.state",
         sentence: "the state of an access agrees with the state of its last request",
-        sql: "/* audit.i5_state */ SELECT CONCAT(b.subject_id, ' ', b.target_key) FROM binding b \
-              LEFT JOIN operation o ON o.operation_id = b.operation_id \
-              WHERE (o.operation_id IS NULL OR o.action = 3 OR o.subject_id <> b.subject_id OR o.target_key <> b.target_key \
-                 OR b.status <> CASE WHEN o.changes = 1 AND o.status IN (1, 2, 3) THEN 2 WHEN o.action = 1 \
-                      THEN CASE o.status WHEN 1 THEN 1 WHEN 2 THEN 1 WHEN 3 THEN 2 WHEN 4 THEN 4 WHEN 5 THEN 5 ELSE 6 END \
-                      ELSE CASE o.status WHEN 1 THEN 3 WHEN 2 THEN 3 WHEN 3 THEN 6 WHEN 5 THEN 5 ELSE 2 END END) /*window b.subject_id*/",
+        // The cases are: a grant that changes an access in force, any other grant, and a revoke.
+        sql: sql!(
+            "/* audit.i5_state */ SELECT CONCAT(b.subject_id, ' ', b.target_key) FROM binding b \
+            LEFT JOIN operation o ON o.operation_id = b.operation_id \
+            WHERE (o.operation_id IS NULL OR o.action = {Action::Change} OR o.subject_id <> b.subject_id OR o.target_key <> b.target_key \
+            OR b.status <> CASE \
+                WHEN o.changes = 1 AND o.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}, {OperationStatus::Merged}) \
+                    THEN {AccessStatus::Active} \
+                WHEN o.action = {Action::Grant} THEN CASE o.status \
+                    WHEN {OperationStatus::Waiting} THEN {AccessStatus::Applying} \
+                    WHEN {OperationStatus::InBatch} THEN {AccessStatus::Applying} \
+                    WHEN {OperationStatus::Merged} THEN {AccessStatus::Active} \
+                    WHEN {OperationStatus::Rejected} THEN {AccessStatus::Rejected} \
+                    WHEN {OperationStatus::Failed} THEN {AccessStatus::Failed} \
+                    ELSE {AccessStatus::Closed} END \
+                ELSE CASE o.status \
+                    WHEN {OperationStatus::Waiting} THEN {AccessStatus::Revoking} \
+                    WHEN {OperationStatus::InBatch} THEN {AccessStatus::Revoking} \
+                    WHEN {OperationStatus::Merged} THEN {AccessStatus::Closed} \
+                    WHEN {OperationStatus::Failed} THEN {AccessStatus::Failed} \
+                    ELSE {AccessStatus::Active} END END) /*window b.subject_id*/"
+        ),
     },
     Invariant {
         id: "I5.granted",
         sentence: "an access in force was granted by a merged request for the same access, or has expired by a revoke of its grant",
-        sql: "/* audit.i5_granted */ SELECT CONCAT(b.subject_id, ' ', b.target_key) FROM binding b \
-              LEFT JOIN operation o ON o.operation_id = b.granted_by_operation_id \
-              WHERE b.status IN (2, 3) AND (o.operation_id IS NULL OR o.action <> 1 \
-                 OR (o.status <> 3 AND COALESCE(b.expires_at > b.updated_at, 1)) \
-                 OR o.subject_id <> b.subject_id OR o.target_key <> b.target_key) /*window b.subject_id*/",
+        sql: sql!(
+            "/* audit.i5_granted */ SELECT CONCAT(b.subject_id, ' ', b.target_key) FROM binding b \
+            LEFT JOIN operation o ON o.operation_id = b.granted_by_operation_id \
+            WHERE b.status IN ({AccessStatus::Active}, {AccessStatus::Revoking}) \
+                AND (o.operation_id IS NULL OR o.action <> {Action::Grant} \
+               OR (o.status <> {OperationStatus::Merged} AND COALESCE(b.expires_at > b.updated_at, 1)) \
+               OR o.subject_id <> b.subject_id OR o.target_key <> b.target_key) /*window b.subject_id*/"
+        ),
     },
     Invariant {
         id: "I5.history",
         sentence: "the newest history entry of an access shows its state",
-        sql: "/* audit.i5_history */ SELECT CONCAT(b.subject_id, ' ', b.target_key) FROM binding b \
-              WHERE b.status <> COALESCE((SELECT IF(h.to_status = 7, 2, h.to_status) FROM binding_history h \
-                 WHERE h.subject_id = b.subject_id AND h.target_key = b.target_key ORDER BY h.id DESC LIMIT 1), 0) /*window b.subject_id*/",
+        sql: sql!(
+            "/* audit.i5_history */ SELECT CONCAT(b.subject_id, ' ', b.target_key) FROM binding b \
+            WHERE b.status <> COALESCE((SELECT IF(h.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, h.to_status) \
+                FROM binding_history h \
+               WHERE h.subject_id = b.subject_id AND h.target_key = b.target_key ORDER BY h.id DESC LIMIT 1), 0) /*window b.subject_id*/"
+        ),
     },
     Invariant {
         id: "I6",
         sentence: "a settled batch has no open member",
-        sql: "/* audit.i6 */ SELECT CONCAT(m.batch_id, ' ', m.operation_id) FROM merge_batch b \
-              JOIN merge_batch_member m ON m.batch_id = b.id WHERE b.status IN (2, 3) AND m.outcome IS NULL /*window m.operation_id*/",
+        sql: sql!(
+            "/* audit.i6 */ SELECT CONCAT(m.batch_id, ' ', m.operation_id) FROM merge_batch b \
+            JOIN merge_batch_member m ON m.batch_id = b.id \
+            WHERE b.status IN ({BatchStatus::Succeeded}, {BatchStatus::Failed}) AND m.outcome IS NULL /*window m.operation_id*/"
+        ),
     },
     Invariant {
         id: "I7",
@@ -122,33 +156,41 @@ pub const INVARIANTS: &[Invariant] = &[
     Invariant {
         id: "I8.merged",
         sentence: "a MERGED request was merged by a batch, or recovered by an operator",
-        sql: "/* audit.i8_merged */ SELECT CAST(o.operation_id AS CHAR) FROM operation o WHERE o.status = 3 /*window o.operation_id*/ \
-              AND NOT EXISTS (SELECT 1 FROM merge_batch_member m JOIN merge_batch b ON b.id = m.batch_id \
-                 WHERE m.operation_id = o.operation_id AND ((b.status = 2 AND m.outcome = 1) OR b.late_merged_at IS NOT NULL)) \
-              AND NOT EXISTS (SELECT 1 FROM audit_record a WHERE a.operation_id = o.operation_id AND a.action = 'recover')",
+        sql: sql!(
+            "/* audit.i8_merged */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
+            WHERE o.status = {OperationStatus::Merged} /*window o.operation_id*/ \
+            AND NOT EXISTS (SELECT 1 FROM merge_batch_member m JOIN merge_batch b ON b.id = m.batch_id \
+               WHERE m.operation_id = o.operation_id \
+                   AND ((b.status = {BatchStatus::Succeeded} AND m.outcome = {MemberOutcome::Merged}) OR b.late_merged_at IS NOT NULL)) \
+            AND NOT EXISTS (SELECT 1 FROM audit_record a WHERE a.operation_id = o.operation_id AND a.action = 'recover')"
+        ),
     },
     Invariant {
         id: "I8.landed",
         sentence: "a request that a batch merged is MERGED, and the batch SUCCEEDED",
-        sql: "/* audit.i8_landed */ SELECT CAST(m.operation_id AS CHAR) FROM merge_batch_member m \
-              JOIN merge_batch b ON b.id = m.batch_id LEFT JOIN operation o ON o.operation_id = m.operation_id \
-              WHERE m.outcome = 1 AND (b.status <> 2 OR o.status IS NULL OR o.status <> 3) /*window m.operation_id*/",
+        sql: sql!(
+            "/* audit.i8_landed */ SELECT CAST(m.operation_id AS CHAR) FROM merge_batch_member m \
+            JOIN merge_batch b ON b.id = m.batch_id LEFT JOIN operation o ON o.operation_id = m.operation_id \
+            WHERE m.outcome = {MemberOutcome::Merged} AND (b.status <> {BatchStatus::Succeeded} OR o.status IS NULL \
+                OR o.status <> {OperationStatus::Merged}) /*window m.operation_id*/"
+        ),
     },
     Invariant {
         id: "I9.batch",
         sentence: "a settled batch has exactly one event about its end",
-        sql: concat!(
+        sql: sql!(
             "/* audit.i9_batch */ SELECT CAST(b.id AS CHAR) FROM merge_batch b \
-             WHERE b.status IN (2, 3) AND b.settled_at > ",
+             WHERE b.status IN ({BatchStatus::Succeeded}, {BatchStatus::Failed}) AND b.settled_at > ",
             kept_events!(),
             " AND (SELECT COUNT(*) FROM outbox e FORCE INDEX (idx_batch) WHERE e.batch_id = b.id AND e.kind = 'publish' AND e.dedup_key LIKE \
-                 CONCAT(IF(b.status = 2, 'batch.succeeded:', 'batch.failed:'), LOWER(HEX(b.claim_token)), ':%')) <> 1"
+                 CONCAT(IF(b.status = {BatchStatus::Succeeded}, 'batch.succeeded:', 'batch.failed:'), LOWER(HEX(b.claim_token)), \
+                     ':%')) <> 1"
         ),
     },
     Invariant {
         id: "I9.request",
         sentence: "an admitted request has an event about its admission",
-        sql: concat!(
+        sql: sql!(
             "/* audit.i9_request */ SELECT CAST(o.operation_id AS CHAR) FROM operation o WHERE o.created_at > ",
             kept_events!(),
             " AND NOT EXISTS (SELECT 1 FROM outbox e WHERE e.dedup_key = CONCAT('request.admitted:', o.operation_id, ':1')) /*window o.operation_id*/"
@@ -157,83 +199,113 @@ pub const INVARIANTS: &[Invariant] = &[
     Invariant {
         id: "I11.waiting",
         sentence: "a request waits if and only if it has an unclaimed row",
-        sql: "/* audit.i11_waiting */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
-              LEFT JOIN merge_batch_request r ON r.operation_id = o.operation_id \
-              WHERE o.status = 1 AND (r.id IS NULL OR r.batch_id IS NOT NULL) \
-              UNION ALL SELECT CAST(r.operation_id AS CHAR) FROM merge_batch_request r \
-              LEFT JOIN operation o ON o.operation_id = r.operation_id \
-              WHERE r.batch_id IS NULL AND (o.status IS NULL OR o.status <> 1) /*window r.operation_id*/",
+        sql: sql!(
+            "/* audit.i11_waiting */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
+            LEFT JOIN merge_batch_request r ON r.operation_id = o.operation_id \
+            WHERE o.status = {OperationStatus::Waiting} AND (r.id IS NULL OR r.batch_id IS NOT NULL) \
+            UNION ALL SELECT CAST(r.operation_id AS CHAR) FROM merge_batch_request r \
+            LEFT JOIN operation o ON o.operation_id = r.operation_id \
+            WHERE r.batch_id IS NULL AND (o.status IS NULL OR o.status <> {OperationStatus::Waiting}) /*window r.operation_id*/"
+        ),
     },
     Invariant {
         id: "I11.in_batch",
         sentence: "a request is IN_BATCH if and only if an active batch has claimed its row and has it as an open member",
-        sql: "/* audit.i11_in_batch */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
-              LEFT JOIN merge_batch b ON b.id = o.batch_id \
-              LEFT JOIN merge_batch_request r ON r.operation_id = o.operation_id \
-              LEFT JOIN merge_batch_member m ON m.batch_id = o.batch_id AND m.operation_id = o.operation_id \
-              WHERE o.status = 2 AND (b.id IS NULL OR b.status NOT IN (1, 4) OR r.batch_id IS NULL OR r.batch_id <> o.batch_id \
-                 OR m.batch_id IS NULL OR m.outcome IS NOT NULL) \
-              UNION ALL SELECT CAST(m.operation_id AS CHAR) FROM merge_batch_member m \
-              LEFT JOIN operation o ON o.operation_id = m.operation_id \
-              WHERE m.outcome IS NULL AND (o.status IS NULL OR o.status <> 2 OR o.batch_id <> m.batch_id) /*window m.operation_id*/",
+        sql: sql!(
+            "/* audit.i11_in_batch */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
+            LEFT JOIN merge_batch b ON b.id = o.batch_id \
+            LEFT JOIN merge_batch_request r ON r.operation_id = o.operation_id \
+            LEFT JOIN merge_batch_member m ON m.batch_id = o.batch_id AND m.operation_id = o.operation_id \
+            WHERE o.status = {OperationStatus::InBatch} AND (b.id IS NULL \
+                OR b.status NOT IN ({BatchStatus::Running}, {BatchStatus::Blocked}) OR r.batch_id IS NULL OR r.batch_id <> o.batch_id \
+               OR m.batch_id IS NULL OR m.outcome IS NOT NULL) \
+            UNION ALL SELECT CAST(m.operation_id AS CHAR) FROM merge_batch_member m \
+            LEFT JOIN operation o ON o.operation_id = m.operation_id \
+            WHERE m.outcome IS NULL AND (o.status IS NULL OR o.status <> {OperationStatus::InBatch} \
+                OR o.batch_id <> m.batch_id) /*window m.operation_id*/"
+        ),
     },
     Invariant {
         id: "I11.ended",
         sentence: "a request that was rejected, withdrawn or closed has no row in merge_batch_request",
-        sql: "/* audit.i11_ended */ SELECT CAST(r.operation_id AS CHAR) FROM merge_batch_request r \
-              JOIN operation o ON o.operation_id = r.operation_id WHERE o.status IN (4, 6, 7) /*window r.operation_id*/",
+        sql: sql!(
+            "/* audit.i11_ended */ SELECT CAST(r.operation_id AS CHAR) FROM merge_batch_request r \
+            JOIN operation o ON o.operation_id = r.operation_id \
+            WHERE o.status IN ({OperationStatus::Rejected}, {OperationStatus::Withdrawn}, {OperationStatus::Closed}) \
+            /*window r.operation_id*/"
+        ),
     },
     Invariant {
         id: "I11.members",
         sentence: "an active batch has at least one open member",
-        sql: "/* audit.i11_members */ SELECT CAST(b.id AS CHAR) FROM merge_batch b WHERE b.status IN (1, 4) \
-              AND NOT EXISTS (SELECT 1 FROM merge_batch_member m WHERE m.batch_id = b.id AND m.outcome IS NULL)",
+        sql: sql!(
+            "/* audit.i11_members */ SELECT CAST(b.id AS CHAR) FROM merge_batch b \
+            WHERE b.status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) \
+            AND NOT EXISTS (SELECT 1 FROM merge_batch_member m WHERE m.batch_id = b.id AND m.outcome IS NULL)"
+        ),
     },
     Invariant {
         id: "seats",
         sentence: "a target with a capacity has as many used seats as accesses that hold a seat",
-        sql: "/* audit.seats */ SELECT CONCAT(t.target_key, ' used ', t.used) FROM target t WHERE t.capacity IS NOT NULL \
-              AND t.used <> (SELECT COUNT(*) FROM binding b WHERE b.target_key = t.target_key AND b.status IN (1, 2, 3, 5))",
+        sql: sql!(
+            "/* audit.seats */ SELECT CONCAT(t.target_key, ' used ', t.used) FROM target t WHERE t.capacity IS NOT NULL \
+            AND t.used <> (SELECT COUNT(*) FROM binding b WHERE b.target_key = t.target_key \
+            AND b.status IN ({AccessStatus::Applying}, {AccessStatus::Active}, {AccessStatus::Revoking}, {AccessStatus::Failed}))"
+        ),
     },
     Invariant {
         id: "content",
         sentence: "the content of a request that has not ended is stored",
-        sql: "/* audit.content */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
-              LEFT JOIN operation_content c ON c.operation_id = o.operation_id \
-              WHERE o.status IN (1, 2, 5) AND c.operation_id IS NULL",
+        sql: sql!(
+            "/* audit.content */ SELECT CAST(o.operation_id AS CHAR) FROM operation o \
+            LEFT JOIN operation_content c ON c.operation_id = o.operation_id \
+            WHERE o.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}, {OperationStatus::Failed}) \
+                AND c.operation_id IS NULL"
+        ),
     },
     Invariant {
         id: "proposal.admitted",
         sentence: "an APPROVED proposal has a request with the same subject, target and action",
         // The request has the spelling that was stored first, which may have been stored after the proposal.
-        sql: "/* audit.proposal_admitted */ SELECT CONCAT(p.partition_key, ' ', p.proposal_id) FROM proposal p \
-              LEFT JOIN operation o ON o.operation_id = p.operation_id \
-              LEFT JOIN spelling subject ON subject.kind = 1 AND subject.folded = p.folded_subject AND subject.spelled = o.subject_id \
-              LEFT JOIN target asked ON asked.target_key = p.target_key \
-              WHERE p.status = 2 AND (o.operation_id IS NULL OR o.action <> p.action OR asked.target_key <> o.target_key \
-                 OR (subject.spelled IS NULL AND o.subject_id NOT LIKE 'forgotten-%'))",
+        sql: sql!(
+            "/* audit.proposal_admitted */ SELECT CONCAT(p.partition_key, ' ', p.proposal_id) FROM proposal p \
+            LEFT JOIN operation o ON o.operation_id = p.operation_id \
+            LEFT JOIN spelling subject ON subject.kind = {Spelling::Subject} AND subject.folded = p.folded_subject \
+                AND subject.spelled = o.subject_id \
+            LEFT JOIN target asked ON asked.target_key = p.target_key \
+            WHERE p.status = {ProposalStatus::Approved} \
+                AND (o.operation_id IS NULL OR o.action <> p.action OR asked.target_key <> o.target_key \
+               OR (subject.spelled IS NULL AND o.subject_id NOT LIKE 'forgotten-%'))"
+        ),
     },
     Invariant {
         id: "proposal.approved",
         sentence: "an APPROVED proposal has enough approvals of its content, and no denial",
-        sql: "/* audit.proposal_approved */ SELECT CONCAT(p.partition_key, ' ', p.proposal_id) FROM proposal p WHERE p.status = 2 \
-              AND (p.needed > (SELECT COUNT(*) FROM decision d \
-                     WHERE d.proposal_id = p.proposal_id AND d.verdict = 1 AND d.content_hash = p.content_hash \
-                       AND d.person NOT IN (p.folded_requester, p.folded_subject)) \
-                 OR EXISTS (SELECT 1 FROM decision d WHERE d.proposal_id = p.proposal_id AND d.verdict = 2))",
+        sql: sql!(
+            "/* audit.proposal_approved */ SELECT CONCAT(p.partition_key, ' ', p.proposal_id) FROM proposal p \
+            WHERE p.status = {ProposalStatus::Approved} AND (p.needed > (SELECT COUNT(*) FROM decision d \
+                   WHERE d.proposal_id = p.proposal_id AND d.verdict = {OwnerVerdict::Approve} AND d.content_hash = p.content_hash \
+                     AND d.person NOT IN (p.folded_requester, p.folded_subject)) \
+               OR EXISTS (SELECT 1 FROM decision d WHERE d.proposal_id = p.proposal_id AND d.verdict = {OwnerVerdict::Deny}))"
+        ),
     },
     Invariant {
         id: "proposal.clearance",
         sentence: "the request of an APPROVED proposal names enough approvers",
-        sql: "/* audit.proposal_clearance */ SELECT CONCAT(p.partition_key, ' ', p.proposal_id) FROM proposal p \
-              JOIN operation o ON o.operation_id = p.operation_id \
-              WHERE p.status = 2 AND p.needed > COALESCE(JSON_LENGTH(IF(JSON_VALID(o.clearance), o.clearance, NULL), '$.approvers'), 0)",
+        sql: sql!(
+            "/* audit.proposal_clearance */ SELECT CONCAT(p.partition_key, ' ', p.proposal_id) FROM proposal p \
+            JOIN operation o ON o.operation_id = p.operation_id \
+            WHERE p.status = {ProposalStatus::Approved} \
+                AND p.needed > COALESCE(JSON_LENGTH(IF(JSON_VALID(o.clearance), o.clearance, NULL), '$.approvers'), 0)"
+        ),
     },
     Invariant {
         id: "proposal.content",
         sentence: "the content of an OPEN proposal has the hash that its approvers confirm",
-        sql: "/* audit.proposal_content */ SELECT CONCAT(partition_key, ' ', proposal_id) FROM proposal \
-              WHERE status = 1 AND UNHEX(content_hash) <> UNHEX(SHA2(content, 256))",
+        sql: sql!(
+            "/* audit.proposal_content */ SELECT CONCAT(partition_key, ' ', proposal_id) FROM proposal \
+            WHERE status = {ProposalStatus::Open} AND UNHEX(content_hash) <> UNHEX(SHA2(content, 256))"
+        ),
     },
     Invariant {
         id: "proposal.orphans",

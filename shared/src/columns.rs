@@ -5,7 +5,7 @@ use mysql_async::{FromValueError, Value};
 
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal, ProposalId, RequestKey, SubjectId, TargetKey};
 use crate::outbox::LeaseToken;
-use crate::state::{AccessStatus, Action, BatchStatus, FailCause, OperationStatus, ProposalStatus, Verdict};
+use crate::state::{AccessStatus, Action, BatchStatus, FailCause, OperationStatus, OwnerVerdict, ProposalStatus};
 
 macro_rules! columns {
     ($($type:ident: $read:expr),+ $(,)?) => {$(
@@ -41,7 +41,7 @@ columns! {
     LeaseToken: |value| read::<Vec<u8>>(value)?.try_into().ok().map(Self),
     OperationStatus: |value| Self::from_code(read(value)?).ok(),
     ProposalStatus: |value| Self::from_code(read(value)?).ok(),
-    Verdict: |value| Self::from_code(read(value)?).ok(),
+    OwnerVerdict: |value| Self::from_code(read(value)?).ok(),
     AccessStatus: |value| Self::from_code(read(value)?).ok(),
     BatchStatus: |value| Self::from_code(read(value)?).ok(),
     FailCause: |value| Self::from_code(read(value)?).ok(),

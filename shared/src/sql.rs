@@ -2,7 +2,10 @@
 //!
 //! `sql!` replaces the names at compile time, so the server gets a constant text.
 
-use crate::state::{AccessStatus, Action, OperationStatus, ProposalStatus};
+use crate::decide::settlement::Overdue;
+use crate::state::{
+    AccessStatus, Action, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus,
+};
 
 /// A constant text of these parts, with each name of [`NAMES`] replaced. An unknown name does not compile.
 macro_rules! sql {
@@ -37,10 +40,10 @@ pub(crate) fn has_requirement(sql: &str) -> bool {
     sql.contains("EXP(IF(")
 }
 
-/// `("{Action::Grant}", "1")`
-macro_rules! state {
-    ($kind:ident::$state:ident) => {
-        (concat!("{", stringify!($kind), "::", stringify!($state), "}"), digit($kind::$state.code()))
+/// The given pairs, and a pair such as `("{Action::Grant}", "1")` for each state.
+macro_rules! names {
+    ($($pair:expr),+; $($kind:ident: $($state:ident)|+,)+) => {
+        &[$($pair,)+ $($((concat!("{", stringify!($kind), "::", stringify!($state), "}"), digit($kind::$state as i64)),)+)+]
     };
 }
 
@@ -50,7 +53,7 @@ const fn digit(code: i64) -> &'static str {
 
 /// Each name, and its SQL. A column of a list must have the character set and the collation of the stored column that it is compared with.
 /// Otherwise the server does not use the index, or ignores letter case.
-pub const NAMES: &[(&str, &str)] = &[
+pub const NAMES: &[(&str, &str)] = names! {
     // A subject or a target, and its folded form.
     ("{NAME}", "VARCHAR(128) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"),
     ("{FOLDED_NAME}", "VARCHAR(384) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"),
@@ -62,47 +65,46 @@ pub const NAMES: &[(&str, &str)] = &[
     ("{ASCII_TEXT}", "VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin"),
     ("{FILE_PATH}", "VARCHAR(1024) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"),
     ("{Spelling::Subject}", digit(crate::read::spellings::SUBJECT as i64)),
-    ("{Spelling::Target}", digit(crate::read::spellings::TARGET as i64)),
-    state!(Action::Grant),
-    state!(AccessStatus::Applying),
-    state!(AccessStatus::Active),
-    state!(AccessStatus::Revoking),
-    state!(AccessStatus::Rejected),
-    state!(AccessStatus::Failed),
-    state!(AccessStatus::Closed),
-    state!(OperationStatus::Waiting),
-    state!(OperationStatus::InBatch),
-    state!(OperationStatus::Merged),
-    state!(OperationStatus::Failed),
-    state!(OperationStatus::Withdrawn),
-    state!(OperationStatus::Closed),
-    state!(ProposalStatus::Open),
-];
+    ("{Spelling::Target}", digit(crate::read::spellings::TARGET as i64));
+    Action: Grant | Revoke | Change,
+    AccessStatus: Applying | Active | Revoking | Rejected | Failed | Closed | Changing,
+    OperationStatus: Waiting | InBatch | Merged | Rejected | Failed | Withdrawn | Closed,
+    BatchStatus: Running | Succeeded | Failed | Blocked,
+    MemberOutcome: Merged | Requeued | Rejected | Failed | Withdrawn | Expelled,
+    FailCause: Content | Infrastructure | Rejected,
+    Overdue: NotStarted | NoProgress | Total,
+    ForgeState: Closed | Limited | Down,
+    ProposalStatus: Open | Approved | Denied | Withdrawn | Expired | Refused,
+    OwnerVerdict: Approve | Deny,
+};
 
 /// Writes the text with its names replaced, as far as it fits, and returns its whole length.
 ///
 /// # Panics
 /// If a brace and a capital letter begin an unknown name.
 pub(crate) const fn replace_names(written: &str, into: &mut [u8]) -> usize {
-    let (mut rest, mut length) = (written.as_bytes(), 0);
-    while !rest.is_empty() {
-        let (read, mut sql) = match rest {
-            [b'{', b'A'..=b'Z', ..] => name_at(rest),
-            _ => (1, rest.split_at(1).0),
-        };
-        rest = rest.split_at(read).1;
-        while let [byte, others @ ..] = sql {
-            if length < into.len() {
-                into[length] = *byte;
+    // The compiler interprets this loop, so it calls no function for an ordinary byte.
+    let (mut rest, mut sql, mut length, room): (_, &[u8], _, _) = (written.as_bytes(), &[], 0, into.len());
+    loop {
+        let byte;
+        (byte, sql, rest) = match (sql, rest) {
+            ([byte, others @ ..], _) => (*byte, others, rest),
+            ([], [b'{', b'A'..=b'Z', ..]) => {
+                (sql, rest) = name_at(rest);
+                continue;
             }
-            (sql, length) = (others, length + 1);
+            ([], [byte, others @ ..]) => (*byte, sql, others),
+            ([], []) => return length,
+        };
+        if length < room {
+            into[length] = byte;
         }
+        length += 1;
     }
-    length
 }
 
-/// The length of the name with which the text begins, and its SQL.
-const fn name_at(text: &[u8]) -> (usize, &'static [u8]) {
+/// The SQL of the name with which the text begins, and the text after the name.
+const fn name_at(text: &[u8]) -> (&'static [u8], &[u8]) {
     let mut names = NAMES;
     while let [(name, sql), others @ ..] = names {
         let (name, mut same) = (name.as_bytes(), 0);
@@ -110,7 +112,7 @@ const fn name_at(text: &[u8]) -> (usize, &'static [u8]) {
             same += 1;
         }
         if same == name.len() {
-            return (same, sql.as_bytes());
+            return (sql.as_bytes(), text.split_at(same).1);
         }
         names = others;
     }

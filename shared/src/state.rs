@@ -120,7 +120,7 @@ states!(
 
 states!(
     /// An owner's decision about a proposal.
-    Verdict {
+    OwnerVerdict {
         Approve = 1 "approve",
         Deny = 2 "deny",
     }

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use shared::ids::OperationId;
 use shared::request::{BODY_BYTES_MAX, check_reason, text_of};
 use shared::rules::Kind;
-use shared::state::Verdict;
+use shared::state::OwnerVerdict;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::proposals::{Decide, DecideOutcome};
 
@@ -62,14 +62,14 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
 }
 
 /// The verdict, the hash and the comment.
-fn parse(body: &[u8]) -> Result<(Verdict, String, String), Vec<String>> {
+fn parse(body: &[u8]) -> Result<(OwnerVerdict, String, String), Vec<String>> {
     let text = text_of(body).map_err(|why| vec![why])?;
     // serde would also read a list as the members in their order.
     if !text.trim_start().starts_with('{') {
         return Err(vec![format!("the body is not a JSON object; {FORM}")]);
     }
     let sent: Sent = serde_json::from_str(&text).map_err(|why| vec![format!("the body is not a decision: {why}; {FORM}")])?;
-    let verdict = Verdict::from_name(&sent.verdict.trim().to_lowercase());
+    let verdict = OwnerVerdict::from_name(&sent.verdict.trim().to_lowercase());
     let (hash, comment) = (sent.hash.trim().to_lowercase(), sent.comment.unwrap_or_default().trim().to_owned());
     let is_hash = hash.len() == HASH_DIGITS && hash.bytes().all(|digit| digit.is_ascii_hexdigit());
     let errors = [

@@ -10,9 +10,9 @@ use shared::transactions::deliveries::{DeliveryOutcome, RecordDeliveries, Record
 
 /// The rounds that requests asked for and that have not begun, in all partitions. One invocation runs them all.
 #[derive(Default)]
-pub(super) struct Asked(Vec<PendingRound>);
+pub(super) struct AskedRounds(Vec<PendingRound>);
 
-impl Asked {
+impl AskedRounds {
     /// If this read fails, the rounds run without waiting for more requests.
     pub async fn read(store: &Store) -> Self {
         let pending = pending_rounds(store).await;

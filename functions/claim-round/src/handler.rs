@@ -6,8 +6,6 @@ mod asked;
 
 use std::time::{Duration, Instant};
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use pipeline::settlement::{Progress, settle};
 use pipeline::side_by_side::{FutureExt, side_by_side};
@@ -22,7 +20,7 @@ use shared::read::waiting::{Prospect, open_partitions};
 use shared::state::Trigger;
 use shared::transactions::claim::{Claim, ClaimOutcome};
 
-use asked::Asked;
+use asked::AskedRounds;
 
 /// If the gate is locked, the claim is tried again for this long before the answer is `contended`.
 const CONTENDED_FOR: Duration = Duration::from_secs(2);
@@ -43,7 +41,7 @@ struct Manual {
 }
 
 #[derive(Debug, Serialize, PartialEq)]
-pub struct Answer {
+pub struct RoundsReport {
     pub rounds: Vec<Round>,
     /// Problems of the payload. If there are any, no round was run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -88,28 +86,28 @@ struct Order {
 }
 
 /// Runs a round in the partitions that `event` names.
-pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<Answer, lambda_runtime::Error>> {
+pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<RoundsReport, lambda_runtime::Error>> {
     Box::pin(async move {
         let order = match read(event) {
             Ok(order) => order,
-            Err(problem) => return Ok(Answer { rounds: Vec::new(), problems: vec![problem] }),
+            Err(problem) => return Ok(RoundsReport { rounds: Vec::new(), problems: vec![problem] }),
         };
         let relay = &relay.until(stop_at);
         Ok(relay.under_one_circuit(Box::pin(run_all(relay, &order, stop_at))).await)
     })
 }
 
-async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> Answer {
-    let asked = if order.manual.dry_run { Asked::default() } else { Asked::read(&relay.store).await };
+async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport {
+    let asked = if order.manual.dry_run { AskedRounds::default() } else { AskedRounds::read(&relay.store).await };
     let partitions = match &order.manual.partition {
         // Another invocation has begun the round that was asked for.
-        Some(partition) if order.was_asked && !asked.is_for(partition) => return Answer { rounds: Vec::new(), problems: Vec::new() },
+        Some(partition) if order.was_asked && !asked.is_for(partition) => return RoundsReport { rounds: Vec::new(), problems: Vec::new() },
         Some(partition) if order.trigger == Trigger::FollowUp => asked.partitions_and(partition),
         Some(partition) => vec![partition.clone()],
         None => match open_partitions(&relay.store).await {
             Ok(partitions) => partitions,
             Err(error) => {
-                return Answer { rounds: vec![Round::unavailable(&PartitionKey::default_partition(), &error)], problems: Vec::new() };
+                return RoundsReport { rounds: vec![Round::unavailable(&PartitionKey::default_partition(), &error)], problems: Vec::new() };
             }
         },
     };
@@ -131,7 +129,7 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> Answer {
     {
         tracing::warn!(event = "relay_unavailable", %error);
     }
-    Answer { rounds, problems: Vec::new() }
+    RoundsReport { rounds, problems: Vec::new() }
 }
 
 fn tell(round: &Round) {

@@ -6,7 +6,7 @@
 mod facts;
 
 use crate::state::{BatchStatus, FailCause};
-pub use facts::{Asked, BatchState, Jobs, MERGE_UNCERTAIN_S, MergeRequestState, OnTarget, Overdue, Pipeline, Stuck, Target};
+pub use facts::{BatchState, FetchedFacts, Jobs, MERGE_UNCERTAIN_S, MergeRequestState, OnTarget, Overdue, Pipeline, Stuck, Target};
 
 /// Code of a batch that is on the target branch with other content than was rendered: its partition is paused.
 const MERGED_OTHER_CONTENT: &str = "merged_other_content";
@@ -57,7 +57,7 @@ pub enum Next {
 }
 
 /// Decides one step. If the result is a question, call this function again with the answer.
-pub fn decide(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> Next {
+pub fn decide(batch: &BatchState, merge_request: &MergeRequestState, asked: FetchedFacts) -> Next {
     match by_merge_attempt(batch, merge_request, asked) {
         Next::Wait => undecided(batch),
         next => next,
@@ -70,7 +70,7 @@ pub fn undecided(batch: &BatchState) -> Next {
     if is_late { Next::WaitWithAlarm } else { Next::Wait }
 }
 
-fn by_merge_attempt(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> Next {
+fn by_merge_attempt(batch: &BatchState, merge_request: &MergeRequestState, asked: FetchedFacts) -> Next {
     let Some(age_s) = batch.merge_attempt_age_s.filter(|_| batch.status.is_active()) else { return by_status(batch, merge_request, asked) };
     // After a call to merge, the forge can call a merge request open or closed although its commit reaches the target branch.
     match (merge_request, asked.on_target) {
@@ -84,7 +84,7 @@ fn by_merge_attempt(batch: &BatchState, merge_request: &MergeRequestState, asked
     }
 }
 
-fn by_status(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> Next {
+fn by_status(batch: &BatchState, merge_request: &MergeRequestState, asked: FetchedFacts) -> Next {
     match (batch.status, batch.failing) {
         (BatchStatus::Succeeded, _) => Next::Ended,
         (BatchStatus::Failed, _) => after_failure(merge_request, asked),
@@ -94,7 +94,7 @@ fn by_status(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked
     }
 }
 
-fn after_failure(merge_request: &MergeRequestState, asked: Asked) -> Next {
+fn after_failure(merge_request: &MergeRequestState, asked: FetchedFacts) -> Next {
     match (merge_request, asked.on_target) {
         (_, Some(OnTarget::Yes)) => Next::LateMerge,
         (MergeRequestState::Merged, None) => Next::AskTarget,
@@ -103,7 +103,7 @@ fn after_failure(merge_request: &MergeRequestState, asked: Asked) -> Next {
 }
 
 /// A failing batch ends only when its merge request is final and Git has been asked.
-fn finish_failing(merge_request: &MergeRequestState, asked: Asked) -> Next {
+fn finish_failing(merge_request: &MergeRequestState, asked: FetchedFacts) -> Next {
     match merge_request {
         // Our withdrawal is in progress. A merge that is already running can still succeed.
         MergeRequestState::Opened { .. } | MergeRequestState::Locked | MergeRequestState::Unreachable => Next::Wait,
@@ -125,7 +125,7 @@ fn finish_failing(merge_request: &MergeRequestState, asked: Asked) -> Next {
 }
 
 /// Asks Git before a batch is given up. If its commit is on the target branch, the batch has succeeded, even if the verdict was a failure.
-fn confirm(verdict: Next, asked: Asked) -> Next {
+fn confirm(verdict: Next, asked: FetchedFacts) -> Next {
     let waits = matches!(verdict, Next::Wait | Next::WaitForTarget | Next::WaitForPeople | Next::RunAgain);
     if waits || matches!(verdict, Next::AskStart | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions) {
         return verdict;
@@ -146,7 +146,7 @@ fn confirm(verdict: Next, asked: Asked) -> Next {
     }
 }
 
-fn run(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> Next {
+fn run(batch: &BatchState, merge_request: &MergeRequestState, asked: FetchedFacts) -> Next {
     match merge_request {
         MergeRequestState::Unreachable => Next::Wait,
         MergeRequestState::None => within_limits(batch, Next::Wait),
@@ -167,7 +167,7 @@ fn run(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> N
     }
 }
 
-fn opened(batch: &BatchState, pipeline: Pipeline, stuck: Option<Stuck>, asked: Asked) -> Next {
+fn opened(batch: &BatchState, pipeline: Pipeline, stuck: Option<Stuck>, asked: FetchedFacts) -> Next {
     match (pipeline, stuck) {
         // In these cases the pipeline has not tested the batch with the present target branch, so its result does not count.
         (_, Some(Stuck::OtherTarget)) => infrastructure(batch, TARGET_CHANGED),
@@ -214,7 +214,7 @@ pub fn infrastructure(batch: &BatchState, code: &'static str) -> Next {
 }
 
 /// The content is the cause only if a script failed and the target branch's own pipeline passes. `fail` then halves the batch.
-fn failed(batch: &BatchState, asked: Asked) -> Next {
+fn failed(batch: &BatchState, asked: FetchedFacts) -> Next {
     let script_runs = match asked.jobs {
         None => return Next::AskJobs,
         Some(Jobs::Running) => return within_limits(batch, Next::Wait),
@@ -232,7 +232,7 @@ fn failed(batch: &BatchState, asked: Asked) -> Next {
 }
 
 /// Decides about a request that failed alone. A job may fail once by chance, and a pipeline that fails for every request is broken.
-fn convict(batch: &BatchState, asked: Asked, script_runs: u64) -> Next {
+fn convict(batch: &BatchState, asked: FetchedFacts, script_runs: u64) -> Next {
     if script_runs <= batch.job_retries {
         return within_limits(batch, Next::RunAgain);
     }

@@ -37,40 +37,51 @@ pub struct Access {
 }
 
 /// Number of ACTIVE accesses, and the hour by the database's clock.
-const COUNT_ACTIVE: &str = "/* accesses.count_active */ \
-    SELECT COUNT(*), CAST(FLOOR(UNIX_TIMESTAMP(CURRENT_TIMESTAMP) / 3600) AS UNSIGNED) FROM binding FORCE INDEX (idx_status_expires) WHERE status = 2";
+const COUNT_ACTIVE: &str = sql!(
+    "/* accesses.count_active */ \
+    SELECT COUNT(*), CAST(FLOOR(UNIX_TIMESTAMP(CURRENT_TIMESTAMP) / 3600) AS UNSIGNED) FROM binding FORCE INDEX (idx_status_expires) \
+    WHERE status = {AccessStatus::Active}"
+);
 
-const LIST_ACTIVE: &str = "/* accesses.list_active */ \
-    SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, c.content FROM ( \
+const LIST_ACTIVE: &str = sql!(
+    "/* accesses.list_active */ SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, c.content FROM ( \
         SELECT subject_id, target_key, granted_by_operation_id FROM binding FORCE INDEX (idx_status_expires) \
-        WHERE status = 2 ORDER BY expires_at, subject_id, target_key LIMIT ? OFFSET ?) AS b \
+        WHERE status = {AccessStatus::Active} ORDER BY expires_at, subject_id, target_key LIMIT ? OFFSET ?) AS b \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.granted_by_operation_id \
-    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id";
+    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id"
+);
 
 /// Accesses of these targets after the given one, by target and subject.
 const LIST_ACTIVE_OF_TARGETS: &str = sql!(
-    "/* accesses.list_active_of_targets */ \
-    SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, c.content \
+    "/* accesses.list_active_of_targets */ SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, c.content \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS j \
-    STRAIGHT_JOIN binding b FORCE INDEX (idx_target_status) ON b.target_key = j.target_key AND b.status = 2 \
+    STRAIGHT_JOIN binding b FORCE INDEX (idx_target_status) ON b.target_key = j.target_key AND b.status = {AccessStatus::Active} \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.granted_by_operation_id \
     STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id \
     WHERE b.target_key > ? OR (b.target_key = ? AND b.subject_id > ?) ORDER BY b.target_key, b.subject_id LIMIT ?"
 );
 
 /// Accesses of one person that have not ended, each with its last request.
-const LIST_UNENDED_OF_SUBJECT: &str = "/* accesses.list_unended_of_subject */ \
+const LIST_UNENDED_OF_SUBJECT: &str = sql!(
+    "/* accesses.list_unended_of_subject */ \
     SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, o.action, o.status, o.version FROM binding b FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
-    WHERE b.subject_id = ? AND b.status NOT IN (4, 6) ORDER BY b.target_key";
+    WHERE b.subject_id = ? AND b.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) ORDER BY b.target_key"
+);
 
-const READ_NEWER_REVOKE: &str = "/* accesses.read_newer_revoke */ \
+const READ_NEWER_REVOKE: &str = sql!(
+    "/* accesses.read_newer_revoke */ \
     SELECT 1 FROM binding b FORCE INDEX (PRIMARY) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
-    WHERE b.subject_id = ? AND b.target_key = ? AND b.status = 6 AND o.action = 2 AND o.operation_id > ?";
+    WHERE b.subject_id = ? AND b.target_key = ? AND b.status = {AccessStatus::Closed} AND o.action = {Action::Revoke} \
+        AND o.operation_id > ?"
+);
 
-const READ_STILL_ACTIVE: &str = "/* accesses.read_still_active */ \
-    SELECT 1 FROM binding FORCE INDEX (PRIMARY) WHERE subject_id = ? AND target_key = ? AND status = 2 AND granted_by_operation_id = ? \
-      AND NOT EXISTS (SELECT 1 FROM operation o WHERE o.operation_id = binding.operation_id AND o.changes = 1 AND o.status IN (1, 2))";
+const READ_STILL_ACTIVE: &str = sql!(
+    "/* accesses.read_still_active */ SELECT 1 FROM binding FORCE INDEX (PRIMARY) \
+    WHERE subject_id = ? AND target_key = ? AND status = {AccessStatus::Active} AND granted_by_operation_id = ? \
+      AND NOT EXISTS (SELECT 1 FROM operation o WHERE o.operation_id = binding.operation_id AND o.changes = 1 \
+      AND o.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}))"
+);
 
 const READ_ACCESSES: &str = sql!(
     "/* accesses.read_accesses */ \

@@ -8,6 +8,7 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
 use crate::layout::Layout;
 use crate::read::changes::changes;
+use crate::sql::sql;
 use crate::state::BatchStatus;
 use crate::store::Store;
 
@@ -84,15 +85,19 @@ impl Batch {
     }
 }
 
-const READ_BATCH: &str = "/* batch.read_batch */ \
+const READ_BATCH: &str = sql!(
+    "/* batch.read_batch */ \
     SELECT b.partition_key, b.claim_token, b.status, b.fail_code, b.mr_iid, b.mr_url, b.start_sha, b.head_sha, b.step, \
            CASE WHEN LEFT(b.step, 6) = 'waits_' THEN 0 \
-                WHEN b.mr_iid IS NULL AND b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.not_started_s SECOND THEN 1 \
-                WHEN b.progress_at < CURRENT_TIMESTAMP(6) - INTERVAL p.no_progress_s SECOND THEN 2 \
-                WHEN b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.total_s SECOND THEN 3 ELSE 0 END AS overdue, b.version, \
+                WHEN b.mr_iid IS NULL AND b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.not_started_s SECOND \
+                    THEN {Overdue::NotStarted} \
+                WHEN b.progress_at < CURRENT_TIMESTAMP(6) - INTERVAL p.no_progress_s SECOND THEN {Overdue::NoProgress} \
+                WHEN b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.total_s SECOND \
+                    THEN {Overdue::Total} ELSE 0 END AS overdue, b.version, \
            TIMESTAMPDIFF(SECOND, b.progress_at, CURRENT_TIMESTAMP(6)) AS step_age_s, \
            TIMESTAMPDIFF(SECOND, b.merge_attempt_at, CURRENT_TIMESTAMP(6)) AS merge_attempt_age_s \
-    FROM merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?";
+    FROM merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?"
+);
 
 const READ_PROJECT: &str = "/* batch.read_project */ \
     SELECT project, project_id, target_branch, allowed_prefixes, infra_attempts, job_retries, convictions, message_template, \
@@ -108,11 +113,17 @@ const FIND_BY_TOKEN: &str = "/* batch.find_by_token */ \
 const FIND_BY_MERGE_REQUEST: &str = "/* batch.find_by_merge_request */ \
     SELECT b.id FROM merge_partition p JOIN merge_batch b ON b.partition_key = p.partition_key AND b.mr_iid = ? WHERE p.project_id = ?";
 
-const LIST_ACTIVE: &str = "/* batch.list_active */ \
-    SELECT id FROM merge_batch FORCE INDEX (idx_status_updated) WHERE status IN (1, 4) ORDER BY updated_at, id";
+const LIST_ACTIVE: &str = sql!(
+    "/* batch.list_active */ \
+    SELECT id FROM merge_batch FORCE INDEX (idx_status_updated) WHERE status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) \
+    ORDER BY updated_at, id"
+);
 
-const LIST_MEMBERS_NOT_EXPELLED: &str = "/* batch.list_members_not_expelled */ \
-    SELECT operation_id FROM merge_batch_member WHERE batch_id = ? AND (outcome IS NULL OR outcome <> 6) ORDER BY position";
+const LIST_MEMBERS_NOT_EXPELLED: &str = sql!(
+    "/* batch.list_members_not_expelled */ \
+    SELECT operation_id FROM merge_batch_member WHERE batch_id = ? AND (outcome IS NULL OR outcome <> {MemberOutcome::Expelled}) \
+    ORDER BY position"
+);
 
 const NEXT_DUE_OF_BATCH: &str = "/* batch.next_due_of_batch */ \
     SELECT GREATEST(0, TIMESTAMPDIFF(MICROSECOND, CURRENT_TIMESTAMP(6), due_at)) FROM outbox FORCE INDEX (idx_undelivered) \
@@ -192,7 +203,7 @@ pub async fn find(store: &Store, batch: BatchId) -> Result<Option<Batch>, StoreE
         infra_attempts_max: settings.infra_attempts,
         job_retries: settings.job_retries,
         convictions: settings.convictions,
-        overdue: [None, Some(Overdue::NotStarted), Some(Overdue::NoProgress), Some(Overdue::Total)].get(row.overdue).copied().flatten(),
+        overdue: [Overdue::NotStarted, Overdue::NoProgress, Overdue::Total].into_iter().find(|limit| *limit as usize == row.overdue),
     }))
 }
 

@@ -7,8 +7,8 @@ use crate::decide::settlement::PIPELINE_FAILED;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey};
 use crate::read::expiry::Page;
-use crate::state::ALREADY_APPLIED;
-use crate::state::BatchStatus;
+use crate::sql::sql;
+use crate::state::{ALREADY_APPLIED, BatchStatus};
 use crate::store::Store;
 
 /// Newest first. Only these batches are searched for a success.
@@ -24,34 +24,62 @@ struct EndedBatch {
 }
 
 /// Leaves out requests that were already convicted before: they were tried twice, so they say nothing about the pipeline.
-const READ_CONVICTED: &str = "/* convictions.read_convicted */ \
+const READ_CONVICTED: &str = sql!(
+    "/* convictions.read_convicted */ \
     SELECT o.operation_id, o.version FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
-    STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = j.id AND m.outcome = 4 \
+    STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = j.id AND m.outcome = {MemberOutcome::Failed} \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = m.operation_id \
-        AND (o.status = 5 OR (o.status = 4 AND o.changes = 1)) \
+        AND (o.status = {OperationStatus::Failed} OR (o.status = {OperationStatus::Rejected} AND o.changes = 1)) \
     WHERE NOT EXISTS (SELECT 1 FROM merge_batch_member e FORCE INDEX (idx_operation) \
-        WHERE e.operation_id = m.operation_id AND e.batch_id < m.batch_id AND e.outcome = 4)";
+        WHERE e.operation_id = m.operation_id AND e.batch_id < m.batch_id AND e.outcome = {MemberOutcome::Failed})"
+);
 
-/// FAILED grants and changes for which the pipeline may be to blame: it passed no batch between their first failure and their last one. They are due
-/// when the pipeline has passed a batch since. They are also due once after an hour, because there may be no other request that could show
-/// that the pipeline passes. After a day they stay FAILED, because their requesters have dealt with them. Grants that an earlier version of
-/// Muster admitted also stay FAILED.
-const LIST_DOUBTFUL_GRANTS: &str = "/* convictions.list_doubtful_grants */ \
-    SELECT o.operation_id, o.version FROM operation o FORCE INDEX (idx_status_operation) \
-    STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = o.operation_id \
-    STRAIGHT_JOIN merge_partition p FORCE INDEX (PRIMARY) ON p.partition_key = o.partition_key \
-    STRAIGHT_JOIN merge_batch l FORCE INDEX (PRIMARY) ON l.id = o.batch_id \
-    WHERE o.status = 5 AND o.action <> 2 AND o.withdraw_requested_at IS NULL AND p.closed_at IS NULL AND l.code = ? \
-      AND r.requested_by IS NOT NULL AND o.updated_at > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY \
-      AND NOT EXISTS (SELECT 1 FROM merge_batch s FORCE INDEX (idx_partition_created) \
-          WHERE s.partition_key = o.partition_key AND s.status = 2 AND COALESCE(s.code, '') <> ? AND s.created_at < l.created_at \
-            AND s.created_at > (SELECT MIN(f.created_at) FROM merge_batch_member m FORCE INDEX (idx_operation) \
-                STRAIGHT_JOIN merge_batch f FORCE INDEX (PRIMARY) ON f.id = m.batch_id \
-                WHERE m.operation_id = o.operation_id AND f.code = l.code)) \
-      AND ((r.retries = 0 AND o.updated_at <= CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR) \
-          OR EXISTS (SELECT 1 FROM merge_batch s FORCE INDEX (idx_partition_created) \
-              WHERE s.partition_key = o.partition_key AND s.status = 2 AND COALESCE(s.code, '') <> ? AND s.created_at > l.created_at)) \
-    ORDER BY o.operation_id LIMIT ? OFFSET ?";
+/// Whether the pipeline of the request's partition has passed a batch at such a time. The parameter is `ALREADY_APPLIED`: a batch with
+/// that code had no pipeline.
+macro_rules! pipeline_passed {
+    ($when:expr) => {
+        concat!(
+            "EXISTS (SELECT 1 FROM merge_batch passed FORCE INDEX (idx_partition_created) \
+            WHERE passed.partition_key = request.partition_key AND passed.status = {BatchStatus::Succeeded} \
+                AND COALESCE(passed.code, '') <> ? AND ",
+            $when,
+            ")"
+        )
+    };
+}
+
+/// The time between the request's first and last batch that failed in the pipeline.
+macro_rules! between_its_failures {
+    () => {
+        concat!(
+            "passed.created_at < last_failure.created_at AND passed.created_at > (SELECT MIN(failure.created_at) \
+            FROM merge_batch_member membership FORCE INDEX (idx_operation) \
+            STRAIGHT_JOIN merge_batch failure FORCE INDEX (PRIMARY) ON failure.id = membership.batch_id \
+            WHERE membership.operation_id = request.operation_id AND failure.code = last_failure.code)"
+        )
+    };
+}
+
+/// FAILED grants and changes that are tried again, because the pipeline may be to blame. In the order of the conditions:
+///
+/// 1. The request failed in the pipeline, nobody has withdrawn it, and its partition is open.
+/// 2. Its row names the caller, which a row of release 858aef2 does not. It failed less than a day ago: later, its requester has acted.
+/// 3. The pipeline passed no batch between the request's failures.
+/// 4. The pipeline has passed a batch since. Or one hour has passed without a retry, because there may be no other request.
+const LIST_DOUBTFUL_GRANTS: &str = sql!(
+    "/* convictions.list_doubtful_grants */ \
+    SELECT request.operation_id, request.version FROM operation request FORCE INDEX (idx_status_operation) \
+    STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = request.operation_id \
+    STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = request.partition_key \
+    STRAIGHT_JOIN merge_batch last_failure FORCE INDEX (PRIMARY) ON last_failure.id = request.batch_id \
+    WHERE request.status = {OperationStatus::Failed} AND request.action <> {Action::Revoke} \
+        AND request.withdraw_requested_at IS NULL AND settings.closed_at IS NULL AND last_failure.code = ? \
+        AND waiting.requested_by IS NOT NULL AND request.updated_at > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY AND NOT ",
+    pipeline_passed!(between_its_failures!()),
+    " AND ((waiting.retries = 0 AND request.updated_at <= CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR) OR ",
+    pipeline_passed!("passed.created_at > last_failure.created_at"),
+    ") ORDER BY request.operation_id LIMIT ? OFFSET ?"
+);
 
 /// Each grant with its version.
 pub async fn doubtful_grants(store: &Store, page: Page) -> Result<Vec<(OperationId, u64)>, StoreError> {

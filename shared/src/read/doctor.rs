@@ -8,6 +8,7 @@ mod server;
 use serde::Serialize;
 
 use crate::error::StoreError;
+use crate::sql::sql;
 use crate::store::Store;
 use crate::tx::{Decision, Guarded, Tx, refuse};
 
@@ -100,7 +101,7 @@ struct ProbeAffectedRows {
 
 const INSERT_PROBE: &str = "/* doctor.insert_probe */ INSERT INTO forge_circuit (forge_key) VALUES (?)";
 
-const CHANGE_NOTHING: &str = "/* doctor.change_nothing */ UPDATE forge_circuit SET state = 1 WHERE forge_key = ?";
+const CHANGE_NOTHING: &str = sql!("/* doctor.change_nothing */ UPDATE forge_circuit SET state = {ForgeState::Closed} WHERE forge_key = ?");
 
 impl Guarded for ProbeAffectedRows {
     const NAME: &'static str = "doctor";

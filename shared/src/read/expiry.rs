@@ -6,40 +6,48 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, SubjectId, TargetKey};
 use crate::moment::Moment;
 use crate::request::{Change, Earlier};
+use crate::sql::sql;
 use crate::store::Store;
 
 const LIST_EXPIRED_WAITING: &str = "/* expiry.list_expired_waiting */ \
     SELECT operation_id FROM merge_batch_request FORCE INDEX (idx_batch) \
     WHERE batch_id IS NULL AND expires_at <= CURRENT_TIMESTAMP(6) ORDER BY id LIMIT ? OFFSET ?";
 
-const LIST_EXPIRED_BINDINGS: &str = "/* expiry.list_expired_bindings */ \
+const LIST_EXPIRED_BINDINGS: &str = sql!(
+    "/* expiry.list_expired_bindings */ \
     SELECT subject_id, target_key, granted_by_operation_id, version FROM binding FORCE INDEX (idx_status_expires) \
-    WHERE status = 2 AND expires_at <= CURRENT_TIMESTAMP(6) ORDER BY expires_at, subject_id, target_key LIMIT ? OFFSET ?";
+    WHERE status = {AccessStatus::Active} AND expires_at <= CURRENT_TIMESTAMP(6) \
+    ORDER BY expires_at, subject_id, target_key LIMIT ? OFFSET ?"
+);
 
-const READ_EXPIRED_GRANT: &str = "/* expiry.read_expired_grant */ \
-    SELECT content.content, granted.withdraw_requested_at IS NOT NULL, binding.expiry_rejections, \
+const READ_EXPIRED_GRANT: &str = sql!(
+    "/* expiry.read_expired_grant */ SELECT content.content, granted.withdraw_requested_at IS NOT NULL, binding.expiry_rejections, \
         DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d %H:%i:%s.%f') \
     FROM binding FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
     STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
-    WHERE binding.subject_id = ? AND binding.target_key = ? AND binding.version = ? AND granted.status = 3";
+    WHERE binding.subject_id = ? AND binding.target_key = ? AND binding.version = ? AND granted.status = {OperationStatus::Merged}"
+);
 
 /// After so many failed attempts to restore the earlier state, the whole access is revoked.
 const RESTORES_MAX: u64 = 2;
 
-const LIST_FAILED_WITHDRAWN: &str = "/* expiry.list_failed_withdrawn */ \
-    SELECT operation_id, batch_id FROM operation FORCE INDEX (idx_status_operation) \
-    WHERE status = 5 AND withdraw_requested_at IS NOT NULL ORDER BY operation_id LIMIT ? OFFSET ?";
+const LIST_FAILED_WITHDRAWN: &str = sql!(
+    "/* expiry.list_failed_withdrawn */ SELECT operation_id, batch_id FROM operation FORCE INDEX (idx_status_operation) \
+    WHERE status = {OperationStatus::Failed} AND withdraw_requested_at IS NOT NULL ORDER BY operation_id LIMIT ? OFFSET ?"
+);
 
 /// A revoke is due one minute after its first failure. After each further failure the delay doubles, up to six hours.
-const LIST_FAILED_REVOKES: &str = "/* expiry.list_failed_revokes */ \
+const LIST_FAILED_REVOKES: &str = sql!(
+    "/* expiry.list_failed_revokes */ \
     SELECT o.operation_id, o.version, r.retries, GREATEST(0, TIMESTAMPDIFF(SECOND, o.created_at, CURRENT_TIMESTAMP(6))) AS age_s \
     FROM operation o FORCE INDEX (idx_status_operation) \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = o.operation_id \
     STRAIGHT_JOIN merge_partition p FORCE INDEX (PRIMARY) ON p.partition_key = o.partition_key \
-    WHERE o.status = 5 AND o.action = 2 AND o.withdraw_requested_at IS NULL AND p.closed_at IS NULL \
-      AND o.updated_at + INTERVAL LEAST(POW(2, LEAST(r.retries, 9)), 360) MINUTE <= CURRENT_TIMESTAMP(6) \
-    ORDER BY o.operation_id LIMIT ? OFFSET ?";
+    WHERE o.status = {OperationStatus::Failed} AND o.action = {Action::Revoke} AND o.withdraw_requested_at IS NULL \
+        AND p.closed_at IS NULL AND o.updated_at + INTERVAL LEAST(POW(2, LEAST(r.retries, 9)), 360) MINUTE <= CURRENT_TIMESTAMP(6) \
+    ORDER BY o.operation_id LIMIT ? OFFSET ?"
+);
 
 /// A page of `limit` rows after the `skip` rows that earlier pages of this pass left unchanged: handled rows are no longer in the list.
 #[derive(Debug, Clone, Copy)]

@@ -4,6 +4,7 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::read::changes::changes;
 use crate::request::Change;
+use crate::sql::sql;
 use crate::state::OperationStatus;
 use crate::store::Store;
 
@@ -21,9 +22,10 @@ const BATCHES_MAX: u32 = 50;
 
 const READ_STATE: &str = "/* failed.read_state */ SELECT status, version FROM operation WHERE operation_id = ?";
 
-const LIST_CARRIERS: &str = "/* failed.list_carriers */ \
-    SELECT batch_id FROM merge_batch_member FORCE INDEX (idx_operation) \
-    WHERE operation_id = ? AND (outcome IS NULL OR outcome <> 6) ORDER BY batch_id DESC LIMIT ?";
+const LIST_CARRIERS: &str = sql!(
+    "/* failed.list_carriers */ SELECT batch_id FROM merge_batch_member FORCE INDEX (idx_operation) \
+    WHERE operation_id = ? AND (outcome IS NULL OR outcome <> {MemberOutcome::Expelled}) ORDER BY batch_id DESC LIMIT ?"
+);
 
 /// `None`: there is no such request.
 pub async fn carriers(store: &Store, operation: &OperationId) -> Result<Option<Carriers>, StoreError> {

@@ -7,6 +7,7 @@ use time::{Date, Duration};
 
 use crate::error::StoreError;
 use crate::ids::PartitionKey;
+use crate::sql::sql;
 use crate::state::OperationStatus;
 use crate::store::Store;
 
@@ -43,14 +44,17 @@ pub struct Day {
 }
 
 /// `took` groups the requests by duration, in classes that differ by a fifth. So the median does not need a row for each request.
-const COUNT_NEWEST_REQUESTS: &str = "/* history.count_newest_requests */ \
+const COUNT_NEWEST_REQUESTS: &str = sql!(
+    "/* history.count_newest_requests */ \
     SELECT ? IS NULL OR partition_key = ? AS is_wanted, DATE_FORMAT(created_at, '%Y-%m-%d') AS asked, \
         DATE_FORMAT(settled_at, '%Y-%m-%d') AS ended, status, \
         FLOOR(4 * LOG2(1 + GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, settled_at)))) AS took, COUNT(*) AS requests, \
         CAST(COALESCE(AVG(TIMESTAMPDIFF(MICROSECOND, created_at, settled_at)), 0) / 1000000 AS DOUBLE) AS took_s \
-    FROM (SELECT created_at, settled_at, IF(superseded_by IS NULL, status, 6) AS status, partition_key FROM operation FORCE INDEX (PRIMARY) \
+    FROM (SELECT created_at, settled_at, IF(superseded_by IS NULL, status, {OperationStatus::Withdrawn}) AS status, partition_key \
+        FROM operation FORCE INDEX (PRIMARY) \
         WHERE operation_id < ? ORDER BY operation_id DESC LIMIT ?) o \
-    GROUP BY is_wanted, asked, ended, status, took";
+    GROUP BY is_wanted, asked, ended, status, took"
+);
 
 const READ_TODAY: &str = "/* history.read_today */ SELECT DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d')";
 

@@ -2,6 +2,7 @@
 
 use crate::error::StoreError;
 use crate::ids::BatchId;
+use crate::sql::sql;
 use crate::store::Store;
 
 /// A batch that was rendered, has ended, and has no effect left to perform.
@@ -15,12 +16,15 @@ pub struct Landed {
 /// Reads by PRIMARY from the newest batch down, so the length of the history does not matter. Leaves out batches without a commit, because
 /// their changes were already on the branch. Leaves out FAILED batches with a due effect: before their branch is deleted, Muster asks Git
 /// once more, and may find a late merge.
-const LIST_LANDED_BATCHES: &str = "/* landed.list_landed_batches */ \
-    SELECT b.id, b.status = 2 OR b.late_merged_at IS NOT NULL FROM merge_batch b FORCE INDEX (PRIMARY) \
-    WHERE b.id < ? AND b.status IN (2, 3) AND b.start_sha IS NOT NULL AND b.head_sha IS NOT NULL AND NOT (b.code <=> 'already_applied') \
-      AND (b.status = 2 OR NOT EXISTS (SELECT 1 FROM outbox e FORCE INDEX (idx_batch) \
+const LIST_LANDED_BATCHES: &str = sql!(
+    "/* landed.list_landed_batches */ \
+    SELECT b.id, b.status = {BatchStatus::Succeeded} OR b.late_merged_at IS NOT NULL FROM merge_batch b FORCE INDEX (PRIMARY) \
+    WHERE b.id < ? AND b.status IN ({BatchStatus::Succeeded}, {BatchStatus::Failed}) AND b.start_sha IS NOT NULL \
+        AND b.head_sha IS NOT NULL AND NOT (b.code <=> 'already_applied') \
+      AND (b.status = {BatchStatus::Succeeded} OR NOT EXISTS (SELECT 1 FROM outbox e FORCE INDEX (idx_batch) \
           WHERE e.batch_id = b.id AND e.delivered_at IS NULL AND e.given_up_at IS NULL)) \
-    ORDER BY b.id DESC LIMIT ?";
+    ORDER BY b.id DESC LIMIT ?"
+);
 
 /// At most `limit` batches before `before`.
 pub async fn landed(store: &Store, before: Option<BatchId>, limit: u32) -> Result<Vec<Landed>, StoreError> {

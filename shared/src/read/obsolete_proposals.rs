@@ -2,6 +2,7 @@
 
 use crate::error::StoreError;
 use crate::ids::{ProposalId, SubjectId};
+use crate::sql::sql;
 use crate::store::Store;
 use crate::transactions::proposals::Ending;
 
@@ -28,21 +29,27 @@ impl Obsolete<'_> {
     }
 }
 
-const LIST_LATE: &str = "/* obsolete_proposals.list_late */ \
-    SELECT proposal_id FROM proposal FORCE INDEX (idx_proposal_deadline) WHERE status = 1 AND deadline <= CURRENT_TIMESTAMP(6)";
+const LIST_LATE: &str = sql!(
+    "/* obsolete_proposals.list_late */ SELECT proposal_id FROM proposal FORCE INDEX (idx_proposal_deadline) \
+    WHERE status = {ProposalStatus::Open} AND deadline <= CURRENT_TIMESTAMP(6)"
+);
 
-const LIST_OF_CLOSED_TARGETS: &str = "/* obsolete_proposals.list_of_closed_targets */ \
-    SELECT proposal.proposal_id FROM proposal FORCE INDEX (idx_proposal_deadline) \
+const LIST_OF_CLOSED_TARGETS: &str = sql!(
+    "/* obsolete_proposals.list_of_closed_targets */ SELECT proposal.proposal_id FROM proposal FORCE INDEX (idx_proposal_deadline) \
     STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = proposal.target_key \
-    WHERE proposal.status = 1 AND target.closed_at IS NOT NULL";
+    WHERE proposal.status = {ProposalStatus::Open} AND target.closed_at IS NOT NULL"
+);
 
-const LIST_WITHOUT_RULES: &str = "/* obsolete_proposals.list_without_rules */ \
-    SELECT proposal.proposal_id FROM proposal FORCE INDEX (idx_proposal_deadline) \
+const LIST_WITHOUT_RULES: &str = sql!(
+    "/* obsolete_proposals.list_without_rules */ SELECT proposal.proposal_id FROM proposal FORCE INDEX (idx_proposal_deadline) \
     LEFT JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = proposal.partition_key \
-    WHERE proposal.status = 1 AND rule_set.partition_key IS NULL";
+    WHERE proposal.status = {ProposalStatus::Open} AND rule_set.partition_key IS NULL"
+);
 
-const LIST_OF_PERSON: &str = "/* obsolete_proposals.list_of_person */ \
-    SELECT proposal_id FROM proposal FORCE INDEX (idx_proposal_deadline) WHERE status = 1 AND ? IN (folded_subject, folded_requester)";
+const LIST_OF_PERSON: &str = sql!(
+    "/* obsolete_proposals.list_of_person */ SELECT proposal_id FROM proposal FORCE INDEX (idx_proposal_deadline) \
+    WHERE status = {ProposalStatus::Open} AND ? IN (folded_subject, folded_requester)"
+);
 
 /// The list has no pages, because it contains only ids, and each caller can have only a limited number of open proposals.
 pub async fn obsolete_proposals(store: &Store, obsolete: Obsolete<'_>) -> Result<Vec<ProposalId>, StoreError> {

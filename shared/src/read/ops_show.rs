@@ -6,6 +6,7 @@ use crate::decide::words::asked;
 use crate::error::StoreError;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
 use crate::read::{batch, plan};
+use crate::sql::sql;
 use crate::store::Store;
 
 /// Rows of one kind in one answer; a batch has at most 1,000 members.
@@ -120,9 +121,10 @@ const READ_OPERATION: &str = concat!(
     "), subject_id, target_key FROM operation WHERE operation_id = ?"
 );
 
-const READ_BINDING: &str = concat!(
-    "/* ops_show.read_binding */ SELECT JSON_OBJECT('status', IF(status = 2 AND EXISTS (SELECT 1 FROM operation o \
-             WHERE o.operation_id = binding.operation_id AND o.changes = 1 AND o.status IN (1, 2)), 'CHANGING', \
+const READ_BINDING: &str = sql!(
+    "/* ops_show.read_binding */ SELECT JSON_OBJECT('status', IF(status = {AccessStatus::Active} AND EXISTS (SELECT 1 FROM operation o \
+             WHERE o.operation_id = binding.operation_id AND o.changes = 1 \
+                 AND o.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch})), 'CHANGING', \
          ELT(status, 'APPLYING', 'ACTIVE', 'REVOKING', 'REJECTED', 'FAILED', 'CLOSED')), 'operation_id', operation_id, \
      'granted_by_operation_id', granted_by_operation_id, 'expiry_rejections', expiry_rejections, 'version', version, ",
     time!("expires_at"),

@@ -9,7 +9,7 @@ use crate::ids::{OperationId, ProposalId, SubjectId, TargetKey};
 use crate::read::view::{Listed, from_json, from_optional_json};
 use crate::rules::Clearance;
 use crate::sql::sql;
-use crate::state::{Action, ProposalStatus, Verdict};
+use crate::state::{Action, OwnerVerdict, ProposalStatus};
 use crate::store::Store;
 use crate::transactions::proposals::Content;
 
@@ -96,7 +96,7 @@ pub struct DecisionView {
     proposal_id: ProposalId,
     /// Folded.
     pub person: String,
-    pub verdict: Verdict,
+    pub verdict: OwnerVerdict,
     pub comment: String,
     pub decided_at: String,
 }

@@ -4,6 +4,7 @@ use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
+use crate::sql::sql;
 use crate::state::OperationStatus;
 use crate::store::Store;
 
@@ -16,10 +17,11 @@ pub struct Rejected {
     pub status: OperationStatus,
 }
 
-const LIST_REJECTED: &str = "/* rejected.list_of_batch */ \
-    SELECT o.operation_id, o.version, o.status FROM merge_batch_member m FORCE INDEX (PRIMARY) \
+const LIST_REJECTED: &str = sql!(
+    "/* rejected.list_of_batch */ SELECT o.operation_id, o.version, o.status FROM merge_batch_member m FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = m.operation_id \
-    WHERE m.batch_id = ? AND m.outcome = 3 ORDER BY m.position";
+    WHERE m.batch_id = ? AND m.outcome = {MemberOutcome::Rejected} ORDER BY m.position"
+);
 
 pub async fn of_batch(store: &Store, batch: BatchId) -> Result<Vec<Rejected>, StoreError> {
     store.rows(LIST_REJECTED, (batch,)).await

@@ -5,6 +5,7 @@ use mysql_async::prelude::FromRow;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::rules::Clearance;
+use crate::sql::sql;
 use crate::state::Action;
 use crate::store::Store;
 
@@ -38,11 +39,12 @@ impl Requested {
     }
 }
 
-const LIST_REQUESTED: &str = "/* batch.list_requested_not_expelled */ \
-    SELECT o.operation_id, o.action, o.changes, o.subject_id, o.target_key, o.requested_by, \
+const LIST_REQUESTED: &str = sql!(
+    "/* batch.list_requested_not_expelled */ SELECT o.operation_id, o.action, o.changes, o.subject_id, o.target_key, o.requested_by, \
            DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i') AS ends_at, o.approval_ref, o.requester, o.clearance \
     FROM merge_batch_member m JOIN operation o ON o.operation_id = m.operation_id \
-    WHERE m.batch_id = ? AND (m.outcome IS NULL OR m.outcome <> 6) ORDER BY m.position";
+    WHERE m.batch_id = ? AND (m.outcome IS NULL OR m.outcome <> {MemberOutcome::Expelled}) ORDER BY m.position"
+);
 
 /// The members that were not expelled, in their order in the batch.
 pub async fn requested(store: &Store, batch: BatchId) -> Result<Vec<Requested>, StoreError> {

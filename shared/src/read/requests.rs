@@ -4,14 +4,15 @@ use mysql_async::Value as Sql;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::answers::Waits;
 use crate::codes;
-use crate::decide::waits::Waits;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
 use crate::read::origin::Origin;
 use crate::read::scope::{self, Scope};
 use crate::read::spellings;
 use crate::read::view::{Listed, MergeRequestView, Page, action, binding_status, from_json, from_optional_json, operation_status, truth};
+use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::store::Store;
 
@@ -89,6 +90,11 @@ pub struct BindingView {
 }
 
 impl RequestView {
+    /// Whether it passes a freeze, and a pause that spares revokes.
+    pub fn revokes(&self) -> bool {
+        self.action == Action::Revoke || self.requested_by == Principal::expiry().as_str()
+    }
+
     fn next_now(&self) -> Option<&'static str> {
         match (self.status, self.action) {
             (OperationStatus::Failed, _) if self.withdraw_requested => {
@@ -147,7 +153,7 @@ pub struct RequestFilter {
 /// `$rows` chooses rows of `operation o`, in their order, by one index. The joins read one row each by a unique key.
 macro_rules! select_requests {
     ($name:literal, $rows:expr) => {
-        concat!(
+        sql!(
             "/* ",
             $name,
             " */ SELECT JSON_OBJECT('operation_id', o.operation_id, 'status', o.status, 'action', o.action, \
@@ -162,24 +168,29 @@ macro_rules! select_requests {
                 'sequence', o.sequence, 'superseded_by', o.superseded_by, 'requester', o.requester, 'reason', o.reason, \
                 'clearance', o.clearance, 'proposal_id', proposal.proposal_id), \
             CASE WHEN m.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(m.mr_iid AS CHAR), 'url', m.mr_url) END, \
-            CASE WHEN b.operation_id IS NOT NULL THEN JSON_OBJECT('status', IF(b.status = 2 AND EXISTS (SELECT 1 FROM operation l \
-                    WHERE l.operation_id = b.operation_id AND l.changes = 1 AND l.status IN (1, 2)), 7, b.status), 'operation_id', b.operation_id, \
+            CASE WHEN b.operation_id IS NOT NULL \
+                THEN JSON_OBJECT('status', IF(b.status = {AccessStatus::Active} AND EXISTS (SELECT 1 FROM operation l \
+                    WHERE l.operation_id = b.operation_id AND l.changes = 1 \
+                        AND l.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch})), {AccessStatus::Changing}, b.status), \
+                'operation_id', b.operation_id, \
                 'expires_at', DATE_FORMAT(b.expires_at, '%Y-%m-%dT%H:%i:%s.%fZ')) END \
             FROM (SELECT * FROM operation ",
             $rows,
             ") o LEFT JOIN merge_batch m ON m.id = o.batch_id \
             LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = o.operation_id \
-            LEFT JOIN binding b ON o.action <> 3 AND b.subject_id = o.subject_id AND b.target_key = o.target_key ORDER BY o.operation_id DESC"
+            LEFT JOIN binding b ON o.action <> {Action::Change} AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
+            ORDER BY o.operation_id DESC"
         )
     };
 }
 
 const READ_REQUEST: &str = select_requests!("requests.read", "WHERE operation_id = ?");
 
-const FIND_OWN_CHANGE_OF_PAIR: &str = "/* requests.find_own_change_of_pair */ \
-    SELECT 1 FROM operation asked FORCE INDEX (PRIMARY) \
+const FIND_OWN_CHANGE_OF_PAIR: &str = sql!(
+    "/* requests.find_own_change_of_pair */ SELECT 1 FROM operation asked FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN operation own FORCE INDEX (idx_subject_target) ON own.subject_id = asked.subject_id AND own.target_key = asked.target_key \
-    WHERE asked.operation_id = ? AND asked.action = 3 AND own.action = 3 AND own.requested_by = ? LIMIT 1";
+    WHERE asked.operation_id = ? AND asked.action = {Action::Change} AND own.action = {Action::Change} AND own.requested_by = ? LIMIT 1"
+);
 
 /// The end of each list: the conditions of the filter and of its scope, then the page.
 macro_rules! a_page_of_requests {

@@ -16,13 +16,16 @@ const NAMES_A_READ: usize = 1_000;
 pub const SUBJECT: u8 = 1;
 pub const TARGET: u8 = 2;
 
-const READ_SUBJECTS: &str = "/* spellings.read_subjects */ SELECT spelled FROM spelling WHERE kind = 1 AND folded = ? ORDER BY twin";
+const READ_SUBJECTS: &str =
+    sql!("/* spellings.read_subjects */ SELECT spelled FROM spelling WHERE kind = {Spelling::Subject} AND folded = ? ORDER BY twin");
 
 /// The target in the exact spelling, if it exists, else in the spelling that was stored first. The second column says whether any spelling
 /// is stored.
-pub(crate) const READ_TARGET: &str = "/* spellings.read_target */ \
+pub(crate) const READ_TARGET: &str = sql!(
+    "/* spellings.read_target */ \
     SELECT COALESCE((SELECT t.target_key FROM target t WHERE t.target_key = ?), z.spelled, ?), z.spelled IS NOT NULL \
-    FROM (SELECT 1 AS one) o LEFT JOIN spelling z ON z.kind = 2 AND z.folded = ? AND z.twin = 0";
+    FROM (SELECT 1 AS one) o LEFT JOIN spelling z ON z.kind = {Spelling::Target} AND z.folded = ? AND z.twin = 0"
+);
 
 /// All spellings of the [`names`] in a list.
 pub(crate) const READ_STORED: &str = sql!(
@@ -37,20 +40,25 @@ pub(crate) type SpellingRow = (u8, String, u32, String);
 
 /// Pairs of accesses in force that differ only by the subject's spelling: both subjects, and the target. Then pairs of targets that differ
 /// only by spelling: NULL, and both targets.
-const READ_TWINS: &str = "/* spellings.read_twins */ \
-    SELECT f.subject_id, b.subject_id, b.target_key FROM spelling z FORCE INDEX (idx_twin) \
-        STRAIGHT_JOIN spelling y FORCE INDEX (PRIMARY) ON y.kind = 1 AND y.folded = z.folded AND y.twin < z.twin \
-        STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = z.spelled AND b.status NOT IN (4, 6) \
+const READ_TWINS: &str = sql!(
+    "/* spellings.read_twins */ SELECT f.subject_id, b.subject_id, b.target_key FROM spelling z FORCE INDEX (idx_twin) \
+        STRAIGHT_JOIN spelling y FORCE INDEX (PRIMARY) ON y.kind = {Spelling::Subject} AND y.folded = z.folded AND y.twin < z.twin \
+        STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = z.spelled \
+            AND b.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
         STRAIGHT_JOIN binding f FORCE INDEX (PRIMARY) \
-            ON f.subject_id = y.spelled AND f.target_key = b.target_key AND f.status NOT IN (4, 6) \
-        WHERE z.twin > 0 AND z.kind = 1 \
+            ON f.subject_id = y.spelled AND f.target_key = b.target_key \
+            AND f.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
+        WHERE z.twin > 0 AND z.kind = {Spelling::Subject} \
     UNION ALL SELECT NULL, y.spelled, z.spelled FROM spelling z FORCE INDEX (idx_twin) \
-        STRAIGHT_JOIN spelling y FORCE INDEX (PRIMARY) ON y.kind = 2 AND y.folded = z.folded AND y.twin < z.twin \
-        WHERE z.twin > 0 AND z.kind = 2 \
-    LIMIT ?";
+        STRAIGHT_JOIN spelling y FORCE INDEX (PRIMARY) ON y.kind = {Spelling::Target} AND y.folded = z.folded AND y.twin < z.twin \
+        WHERE z.twin > 0 AND z.kind = {Spelling::Target} \
+    LIMIT ?"
+);
 
-const READ_FORGOTTEN: &str = "/* spellings.read_forgotten */ \
-    SELECT spelled FROM spelling FORCE INDEX (PRIMARY) WHERE kind = 1 AND forgotten_as IS NOT NULL LIMIT ?";
+const READ_FORGOTTEN: &str = sql!(
+    "/* spellings.read_forgotten */ \
+    SELECT spelled FROM spelling FORCE INDEX (PRIMARY) WHERE kind = {Spelling::Subject} AND forgotten_as IS NOT NULL LIMIT ?"
+);
 
 /// The folded names of persons and targets, as the JSON list of a statement.
 pub(crate) fn names<'i>(ids: impl Iterator<Item = (&'i SubjectId, &'i TargetKey)>) -> String {

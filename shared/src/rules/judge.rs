@@ -17,12 +17,12 @@ const NAMED_MAX: usize = 3;
 
 /// A request, completed with the attributes and the end that its access keeps, and the time at which it is judged.
 #[derive(Debug, Clone)]
-pub struct Asked<'r> {
+pub struct JudgedRequest<'r> {
     pub request: &'r Request,
     pub now: Moment,
 }
 
-impl<'r> Asked<'r> {
+impl<'r> JudgedRequest<'r> {
     pub fn of(request: &'r Request, now: Moment) -> Self {
         Self { request, now }
     }
@@ -51,7 +51,7 @@ impl Display for Mismatch {
 impl Rules {
     /// The first rule that allows the request. The error is the reason for the refusal. It quotes only the rules and the names in the
     /// request, so it tells nothing about a stored access.
-    pub fn judge(&self, identity: &Identity, asked: &Asked<'_>) -> Result<&Rule, String> {
+    pub fn judge(&self, identity: &Identity, asked: &JudgedRequest<'_>) -> Result<&Rule, String> {
         let request = asked.request;
         let mut near = Vec::new();
         for rule in &self.rules {
@@ -68,7 +68,7 @@ impl Rules {
     }
 
     /// `None`: the request meets all conditions of the rule.
-    pub fn mismatch(&self, rule: &Rule, identity: &Identity, asked: &Asked<'_>) -> Option<Mismatch> {
+    pub fn mismatch(&self, rule: &Rule, identity: &Identity, asked: &JudgedRequest<'_>) -> Option<Mismatch> {
         match rule.mismatch(identity.person.as_ref(), asked) {
             Some(other @ (Mismatch::Action | Mismatch::Target)) => Some(other),
             _ if !self.names(rule, identity, &asked.request.target) => {
@@ -83,7 +83,7 @@ impl Rules {
 
 impl Rule {
     /// Checks all conditions except `callers`.
-    pub fn mismatch(&self, requester: Option<&SubjectId>, asked: &Asked<'_>) -> Option<Mismatch> {
+    pub fn mismatch(&self, requester: Option<&SubjectId>, asked: &JudgedRequest<'_>) -> Option<Mismatch> {
         let request = asked.request;
         if !self.actions.contains(&request.action) {
             return Some(Mismatch::Action);
@@ -148,7 +148,7 @@ impl Rule {
         })
     }
 
-    fn wrong_end(&self, asked: &Asked<'_>) -> Option<String> {
+    fn wrong_end(&self, asked: &JudgedRequest<'_>) -> Option<String> {
         let longest = self.longest?;
         let ends_in_time = asked.request.end(asked.now).is_some_and(|end| end <= asked.now.plus(longest));
         (!ends_in_time).then(|| format!("needs an end within {longest}"))

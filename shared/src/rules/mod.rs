@@ -13,7 +13,7 @@ use crate::ids::{SubjectId, TargetKey};
 use crate::moment::Span;
 use crate::state::Action;
 pub use identity::{Callers, Identity, Kind};
-pub use judge::{Asked, Mismatch};
+pub use judge::{JudgedRequest, Mismatch};
 pub use pattern::Pattern;
 
 /// The file at the root of the target branch. No request may write it.

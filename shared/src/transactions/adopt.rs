@@ -70,20 +70,29 @@ const INSERT_CONTENTS: &str = "/* adopt.insert_contents */ INSERT INTO operation
 const INSERT_PATHS: &str = "/* adopt.insert_paths */ INSERT INTO request_path (operation_id, path, partition_key, deletes, places, creates) \
     VALUES (?, ?, ?, ?, ?, ?)";
 
-const INSERT_OPERATIONS: &str = "/* adopt.insert_operations */ \
+const INSERT_OPERATIONS: &str = sql!(
+    "/* adopt.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, expires_at, code, settled_at) \
-    VALUES (?, ?, ?, ?, 1, 3, ?, ?, 'adopted', CURRENT_TIMESTAMP(6))";
+    VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, ?, 'adopted', CURRENT_TIMESTAMP(6))"
+);
 
-const INSERT_BINDINGS: &str = "/* adopt.insert_absent_bindings */ \
-    INSERT INTO binding (subject_id, target_key, status, operation_id, granted_by_operation_id, expires_at) VALUES (?, ?, 2, ?, ?, ?)";
+const INSERT_BINDINGS: &str = sql!(
+    "/* adopt.insert_absent_bindings */ \
+    INSERT INTO binding (subject_id, target_key, status, operation_id, granted_by_operation_id, expires_at) \
+    VALUES (?, ?, {AccessStatus::Active}, ?, ?, ?)"
+);
 
-const TAKE_ENDED_BINDING: &str = "/* adopt.take_ended_binding */ \
-    UPDATE binding SET status = 2, operation_id = ?, granted_by_operation_id = ?, expires_at = ?, expiry_rejections = 0, \
-        updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE subject_id = ? AND target_key = ? AND status IN (4, 6) AND version = ?";
+const TAKE_ENDED_BINDING: &str = sql!(
+    "/* adopt.take_ended_binding */ \
+    UPDATE binding SET status = {AccessStatus::Active}, operation_id = ?, granted_by_operation_id = ?, expires_at = ?, \
+        expiry_rejections = 0, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE subject_id = ? AND target_key = ? AND status IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) AND version = ?"
+);
 
-const INSERT_HISTORY: &str = "/* adopt.insert_binding_history */ \
-    INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) VALUES (?, ?, ?, ?, 2, ?)";
+const INSERT_HISTORY: &str = sql!(
+    "/* adopt.insert_binding_history */ INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) \
+    VALUES (?, ?, ?, ?, {AccessStatus::Active}, ?)"
+);
 
 /// An operator's statement that the access is on the target branch.
 const INSERT_RECORDS: &str = "/* adopt.insert_records */ \

@@ -8,6 +8,7 @@ use serde_json::json;
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::Effect;
+use crate::sql::sql;
 use crate::state::FailCause;
 use crate::transactions::batch_row::{SettleOutcome, lock_gate_of};
 use crate::tx::{Decision, Guarded, Inserted, Tx, commit, refuse};
@@ -23,10 +24,12 @@ pub struct BeginFail {
     pub message: String,
 }
 
-const BEGIN_FAIL_OF_ACTIVE_BATCH: &str = "/* begin_fail.mark_active_unfailing_batch */ \
+const BEGIN_FAIL_OF_ACTIVE_BATCH: &str = sql!(
+    "/* begin_fail.mark_active_unfailing_batch */ \
     UPDATE merge_batch SET fail_code = ?, fail_cause = ?, message = ?, fail_at = CURRENT_TIMESTAMP(6), step = 'failing', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status IN (1, 4) AND fail_code IS NULL";
+    WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND fail_code IS NULL"
+);
 
 const RECORD_AUDIT: &str = "/* audit.record */ \
     INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, batch_id, before_state, after_state) \

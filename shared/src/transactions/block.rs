@@ -6,6 +6,7 @@
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{Effect, kind};
+use crate::sql::sql;
 use crate::state::BatchStatus;
 use crate::transactions::batch_row::{SettleOutcome, lock_gate_of};
 use crate::tx::{Decision, Guarded, Tx, commit, refuse};
@@ -18,10 +19,12 @@ pub struct Block {
     pub message: String,
 }
 
-const BLOCK_RUNNING_BATCH: &str = "/* block.block_running_unfailing_batch */ \
-    UPDATE merge_batch SET status = 4, code = ?, message = ?, step = 'blocked', \
+const BLOCK_RUNNING_BATCH: &str = sql!(
+    "/* block.block_running_unfailing_batch */ \
+    UPDATE merge_batch SET status = {BatchStatus::Blocked}, code = ?, message = ?, step = 'blocked', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = 1 AND fail_code IS NULL";
+    WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL"
+);
 
 impl Guarded for Block {
     const NAME: &'static str = "block";

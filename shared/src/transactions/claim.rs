@@ -86,8 +86,10 @@ struct Gate {
 
 const READ_PARTITION: &str = "/* claim.read_partition */ SELECT 1 FROM merge_partition WHERE partition_key = ?";
 
-const TAKE_FREE_SLOT: &str = "/* claim.take_free_slot */ \
-    INSERT INTO merge_batch (partition_key, claim_token, status, trigger_kind, requested_by) VALUES (?, ?, 1, ?, ?)";
+const TAKE_FREE_SLOT: &str = sql!(
+    "/* claim.take_free_slot */ \
+    INSERT INTO merge_batch (partition_key, claim_token, status, trigger_kind, requested_by) VALUES (?, ?, {BatchStatus::Running}, ?, ?)"
+);
 
 const READ_MY_BATCH: &str = "/* claim.read_my_batch */ SELECT id FROM merge_batch WHERE claim_token = ?";
 
@@ -96,8 +98,10 @@ const READ_MY_MEMBERS: &str =
 
 const READ_SLOT_HOLDER: &str = "/* claim.read_slot_holder */ SELECT id FROM merge_batch WHERE partition_key = ? AND active_slot = 1";
 
-const MARK_SUSPECTS: &str = "/* claim.mark_suspects_of_new_batch */ \
-    UPDATE merge_batch SET suspect_of = ?, version = version + 1 WHERE id = ? AND status = 1 AND version = 1";
+const MARK_SUSPECTS: &str = sql!(
+    "/* claim.mark_suspects_of_new_batch */ \
+    UPDATE merge_batch SET suspect_of = ?, version = version + 1 WHERE id = ? AND status = {BatchStatus::Running} AND version = 1"
+);
 
 const CLAIM_WAITING_ROWS: &str = "/* claim.claim_waiting_rows */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
@@ -105,10 +109,10 @@ const CLAIM_WAITING_ROWS: &str = "/* claim.claim_waiting_rows */ \
     SET r.batch_id = ?, r.version = r.version + 1 WHERE r.batch_id IS NULL";
 
 const MOVE_WAITING_OPERATIONS: &str = sql!(
-    "/* claim.move_waiting_operations */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
+    "/* claim.move_waiting_operations */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
-    SET o.status = 2, o.batch_id = ?, o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 WHERE o.status = 1"
+    SET o.status = {OperationStatus::InBatch}, o.batch_id = ?, o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
+    WHERE o.status = {OperationStatus::Waiting}"
 );
 
 const RECORD_MEMBERS: &str = "/* claim.record_members */ \

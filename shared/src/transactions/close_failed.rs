@@ -10,6 +10,7 @@ use serde_json::json;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::outbox::{Effect, PublishedRequest};
+use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
 use crate::tx::{Decision, Guarded, Inserted, Tx, commit, refuse, rerun};
@@ -28,21 +29,26 @@ pub enum CloseFailedOutcome {
     Preempted,
 }
 
-const READ_FAILED_REQUEST: &str = "/* close_failed.read_failed_request */ \
-    SELECT partition_key, subject_id, target_key, action, version, batch_id FROM operation \
-    WHERE operation_id = ? AND status = 5 AND withdraw_requested_at IS NOT NULL";
+const READ_FAILED_REQUEST: &str = sql!(
+    "/* close_failed.read_failed_request */ SELECT partition_key, subject_id, target_key, action, version, batch_id FROM operation \
+    WHERE operation_id = ? AND status = {OperationStatus::Failed} AND withdraw_requested_at IS NOT NULL"
+);
 
 const READ_KEPT_ROW: &str = "/* close_failed.read_kept_row */ SELECT id, batch_id FROM merge_batch_request WHERE operation_id = ?";
 
 const DELETE_KEPT_ROW: &str = "/* close_failed.delete_kept_row */ DELETE FROM merge_batch_request WHERE id = ? AND batch_id = ?";
 
-const CLOSE_FAILED_OPERATION: &str = "/* close_failed.close_failed_operation */ \
-    UPDATE operation SET status = 7, settled_at = CURRENT_TIMESTAMP(6), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE operation_id = ? AND status = 5 AND version = ? AND withdraw_requested_at IS NOT NULL";
+const CLOSE_FAILED_OPERATION: &str = sql!(
+    "/* close_failed.close_failed_operation */ \
+    UPDATE operation SET status = {OperationStatus::Closed}, settled_at = CURRENT_TIMESTAMP(6), updated_at = CURRENT_TIMESTAMP(6), \
+        version = version + 1 \
+    WHERE operation_id = ? AND status = {OperationStatus::Failed} AND version = ? AND withdraw_requested_at IS NOT NULL"
+);
 
-const CLOSE_FAILED_BINDING: &str = "/* close_failed.close_failed_binding */ \
-    UPDATE binding SET status = ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE subject_id = ? AND target_key = ? AND status = 5 AND operation_id = ?";
+const CLOSE_FAILED_BINDING: &str = sql!(
+    "/* close_failed.close_failed_binding */ UPDATE binding SET status = ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE subject_id = ? AND target_key = ? AND status = {AccessStatus::Failed} AND operation_id = ?"
+);
 
 const INSERT_BINDING_HISTORY: &str = "/* close_failed.insert_binding_history */ \
     INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, batch_id, actor) VALUES (?, ?, ?, ?, ?, ?, ?)";

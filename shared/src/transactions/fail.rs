@@ -9,6 +9,7 @@ use crate::decide::settlement::{MERGE_UNCERTAIN_S, TARGET_CHANGED, TARGET_REWRIT
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{Effect, kind};
+use crate::sql::sql;
 use crate::state::{Action, BatchStatus, FailCause, MemberOutcome};
 use crate::transactions::batch_row::SettleOutcome;
 use crate::transactions::members::{self, Member, MemberEnd, OfBatch};
@@ -21,11 +22,13 @@ pub struct Fail {
     pub by: String,
 }
 
-const FAIL_FAILING_BATCH: &str = "/* fail.fail_failing_batch */ \
-    UPDATE merge_batch SET status = 3, code = fail_code, settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, step = 'failed', \
-        updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status IN (1, 4) AND fail_code IS NOT NULL \
-      AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)";
+const FAIL_FAILING_BATCH: &str = sql!(
+    "/* fail.fail_failing_batch */ \
+    UPDATE merge_batch SET status = {BatchStatus::Failed}, code = fail_code, settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, \
+        step = 'failed', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND fail_code IS NOT NULL \
+      AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)"
+);
 
 /// Code of a batch whose commit took the forge too long.
 pub const COMMIT_TOO_SLOW: &str = "commit_too_slow";

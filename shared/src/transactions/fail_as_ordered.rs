@@ -11,6 +11,7 @@ use crate::decide::settlement::MERGE_UNCERTAIN_S;
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::Effect;
+use crate::sql::sql;
 use crate::state::FailCause;
 use crate::transactions::batch_row::SettleOutcome;
 use crate::transactions::fail::{Reason, end_members};
@@ -32,12 +33,14 @@ pub struct FailAsOrdered {
     pub message: String,
 }
 
-const FAIL_ACTIVE_BATCH_OF_VERSION: &str = "/* fail_as_ordered.fail_active_batch_of_version */ \
-    UPDATE merge_batch SET status = 3, code = ?, fail_code = ?, fail_cause = ?, message = ?, \
+const FAIL_ACTIVE_BATCH_OF_VERSION: &str = sql!(
+    "/* fail_as_ordered.fail_active_batch_of_version */ \
+    UPDATE merge_batch SET status = {BatchStatus::Failed}, code = ?, fail_code = ?, fail_cause = ?, message = ?, \
         fail_at = COALESCE(fail_at, CURRENT_TIMESTAMP(6)), settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, step = 'failed', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status IN (1, 4) AND version = ? \
-      AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)";
+    WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND version = ? \
+      AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)"
+);
 
 impl Guarded for FailAsOrdered {
     const NAME: &'static str = "fail_as_ordered";

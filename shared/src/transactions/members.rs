@@ -68,17 +68,18 @@ pub struct MemberEnd {
     pub evidence: Option<String>,
 }
 
-const READ_MEMBERS: &str = "/* members.read */ \
-    SELECT r.id, r.operation_id, o.subject_id, o.target_key, o.action, o.requested_by, \
+const READ_MEMBERS: &str = sql!(
+    "/* members.read */ SELECT r.id, r.operation_id, o.subject_id, o.target_key, o.action, o.requested_by, \
            o.withdraw_requested_at IS NOT NULL AS withdraw_requested, o.version, COALESCE(b.expiry_rejections, 0) AS expiry_rejections, r.content_attempts, \
            r.suspect_of IS NOT NULL AS is_suspect, (SELECT SUBSTRING(m.evidence, 6) FROM merge_batch_member m \
                WHERE m.batch_id = r.batch_id AND m.operation_id = r.operation_id AND m.outcome IS NULL AND m.evidence LIKE 'idle%') AS idle, \
-           o.changes, o.action = 1 AND (o.changes = 1 OR o.withdraw_requested_at IS NOT NULL) AND b.operation_id <> o.operation_id AS is_overtaken, \
-           DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at \
+           o.changes, o.action = {Action::Grant} AND (o.changes = 1 OR o.withdraw_requested_at IS NOT NULL) \
+               AND b.operation_id <> o.operation_id AS is_overtaken, DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at \
     FROM merge_batch_request r \
     JOIN operation o ON o.operation_id = r.operation_id \
-    LEFT JOIN binding b ON o.action <> 3 AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
-    WHERE r.batch_id = ? AND o.status = 2 AND (o.action = 3 OR b.status IS NOT NULL) ORDER BY r.id";
+    LEFT JOIN binding b ON o.action <> {Action::Change} AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
+    WHERE r.batch_id = ? AND o.status = {OperationStatus::InBatch} AND (o.action = {Action::Change} OR b.status IS NOT NULL) ORDER BY r.id"
+);
 
 /// A revoke is urgent after its first failed batch, and is claimed before all requests that have not been tried. A revoke that was tried
 /// again automatically is not urgent, because it may fail each time.
@@ -103,15 +104,14 @@ const DELETE_CLAIMED_ROWS: &str = "/* members.delete_claimed_rows */ \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id WHERE r.batch_id = ?";
 
 const MOVE_BATCHED_OPERATIONS: &str = sql!(
-    "/* members.move_batched_operations */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
+    "/* members.move_batched_operations */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
         operation_id {UUID} PATH '$.o', version BIGINT UNSIGNED PATH '$.v', \
         to_status TINYINT PATH '$.s', code VARCHAR(64) PATH '$.c', message VARCHAR(1024) PATH '$.m')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
     SET o.status = j.to_status, o.code = j.code, o.message = j.message, \
-        o.settled_at = IF(j.to_status IN (3, 4, 6, 7), CURRENT_TIMESTAMP(6), NULL), \
-        o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
-    WHERE o.status = 2 AND o.batch_id = ? AND o.version = j.version"
+        o.settled_at = IF(j.to_status IN ({OperationStatus::Merged}, {OperationStatus::Rejected}, {OperationStatus::Withdrawn}, \
+            {OperationStatus::Closed}), CURRENT_TIMESTAMP(6), NULL), o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
+    WHERE o.status = {OperationStatus::InBatch} AND o.batch_id = ? AND o.version = j.version"
 );
 
 const RECORD_OPEN_OUTCOMES: &str = sql!(

@@ -5,6 +5,7 @@
 
 use crate::error::StoreError;
 pub use crate::read::forge::{Budget, ForgeCondition};
+use crate::sql::sql;
 use crate::state::ForgeState;
 use crate::tx::{Decision, Guarded, Inserted, Tx, commit, refuse, rerun};
 
@@ -38,10 +39,12 @@ const HOLD_FORGE_LONGER: &str = "/* note_forge.hold_forge_longer */ \
     WHERE forge_key = ? AND (until_at IS NULL OR until_at < CURRENT_TIMESTAMP(6) + INTERVAL ? SECOND)";
 
 /// Does not end a hold that still runs. The process that set the hold ends it, because its calls find out when the forge answers.
-const RELEASE_FORGE: &str = "/* note_forge.release_forge_that_is_asked_again */ \
-    UPDATE forge_circuit SET state = 1, until_at = NULL, detail = NULL, budget = COALESCE(?, budget), \
+const RELEASE_FORGE: &str = sql!(
+    "/* note_forge.release_forge_that_is_asked_again */ \
+    UPDATE forge_circuit SET state = {ForgeState::Closed}, until_at = NULL, detail = NULL, budget = COALESCE(?, budget), \
         budget_left = COALESCE(?, budget_left), noted_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE forge_key = ? AND (until_at IS NULL OR until_at <= CURRENT_TIMESTAMP(6))";
+    WHERE forge_key = ? AND (until_at IS NULL OR until_at <= CURRENT_TIMESTAMP(6))"
+);
 
 impl Guarded for NoteForge {
     const NAME: &'static str = "note_forge";

@@ -10,6 +10,7 @@ use crate::decide::settlement::MERGE_UNCERTAIN_S;
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::LeaseToken;
+use crate::sql::sql;
 use crate::tx::{Decision, Guarded, Tx, commit, refuse};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,14 +35,18 @@ pub enum NoteMergeAttemptOutcome {
     NotAllowed,
 }
 
-const BEGIN_ONLY_ATTEMPT: &str = "/* note_merge_attempt.begin_only_attempt_of_running_batch */ \
+const BEGIN_ONLY_ATTEMPT: &str = sql!(
+    "/* note_merge_attempt.begin_only_attempt_of_running_batch */ \
     UPDATE merge_batch SET merge_attempt = ?, merge_attempt_at = CURRENT_TIMESTAMP(6), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = 1 AND fail_code IS NULL \
-      AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)";
+    WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL \
+      AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)"
+);
 
-const CLEAR_OWN_ATTEMPT: &str = "/* note_merge_attempt.clear_own_attempt_of_active_batch */ \
+const CLEAR_OWN_ATTEMPT: &str = sql!(
+    "/* note_merge_attempt.clear_own_attempt_of_active_batch */ \
     UPDATE merge_batch SET merge_attempt = NULL, merge_attempt_at = NULL, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status IN (1, 4) AND merge_attempt = ?";
+    WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND merge_attempt = ?"
+);
 
 const FIND_OWN_ATTEMPT: &str = "/* note_merge_attempt.find_own_attempt */ SELECT 1 FROM merge_batch WHERE id = ? AND merge_attempt = ?";
 

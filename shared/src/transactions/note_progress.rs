@@ -4,6 +4,7 @@
 
 use crate::error::StoreError;
 use crate::ids::BatchId;
+use crate::sql::sql;
 use crate::tx::{Decision, Guarded, Tx, commit, refuse};
 
 #[derive(Debug, Clone)]
@@ -21,9 +22,11 @@ pub enum NoteProgressOutcome {
 }
 
 /// In a step `waits_…` the batch waits for people or for the target branch. The limits start again after such a step.
-const NOTE_NEW_STEP: &str = "/* note_progress.note_new_step_of_running_batch */ \
+const NOTE_NEW_STEP: &str = sql!(
+    "/* note_progress.note_new_step_of_running_batch */ \
     UPDATE merge_batch SET runs_since = IF(LEFT(step, 6) = 'waits_', CURRENT_TIMESTAMP(6), runs_since), step = ?, updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = 1 AND fail_code IS NULL AND step <> ?";
+    WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL AND step <> ?"
+);
 
 impl Guarded for NoteProgress {
     const NAME: &'static str = "note_progress";

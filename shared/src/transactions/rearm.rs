@@ -7,6 +7,7 @@
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{Effect, kind};
+use crate::sql::sql;
 use crate::transactions::batch_row::lock_gate_of;
 use crate::tx::{Decision, Guarded, Tx, commit, refuse};
 
@@ -38,17 +39,20 @@ const READ_PENDING_EFFECT: &str = "/* rearm.read_pending_effect */ \
     SELECT 1 FROM outbox FORCE INDEX (idx_batch) \
     WHERE batch_id = ? AND kind = ? AND delivered_at IS NULL AND given_up_at IS NULL LIMIT 1";
 
-const RAISE_RUNNING_BATCH: &str = "/* rearm.raise_running_opened_batch */ \
-    UPDATE merge_batch SET updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = 1 AND fail_code IS NULL AND mr_iid IS NOT NULL";
+const RAISE_RUNNING_BATCH: &str = sql!(
+    "/* rearm.raise_running_opened_batch */ UPDATE merge_batch SET updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL AND mr_iid IS NOT NULL"
+);
 
-const RAISE_BLOCKED_BATCH: &str = "/* rearm.raise_blocked_opened_batch */ \
-    UPDATE merge_batch SET updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = 4 AND fail_code IS NULL AND mr_iid IS NOT NULL";
+const RAISE_BLOCKED_BATCH: &str = sql!(
+    "/* rearm.raise_blocked_opened_batch */ UPDATE merge_batch SET updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE id = ? AND status = {BatchStatus::Blocked} AND fail_code IS NULL AND mr_iid IS NOT NULL"
+);
 
-const RAISE_FAILING_BATCH: &str = "/* rearm.raise_failing_batch */ \
-    UPDATE merge_batch SET updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status IN (1, 4) AND fail_code IS NOT NULL";
+const RAISE_FAILING_BATCH: &str = sql!(
+    "/* rearm.raise_failing_batch */ UPDATE merge_batch SET updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND fail_code IS NOT NULL"
+);
 
 impl Guarded for Rearm {
     const NAME: &'static str = "rearm";

@@ -44,39 +44,42 @@ pub enum ReconcileLateMergeOutcome {
     Preempted,
 }
 
-const MARK_FAILED_BATCH_MERGED: &str = "/* reconcile_late_merge.mark_unmarked_failed_batch */ \
+const MARK_FAILED_BATCH_MERGED: &str = sql!(
+    "/* reconcile_late_merge.mark_unmarked_failed_batch */ \
     UPDATE merge_batch SET late_merged_at = CURRENT_TIMESTAMP(6), merge_sha = ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = 3 AND late_merged_at IS NULL";
+    WHERE id = ? AND status = {BatchStatus::Failed} AND late_merged_at IS NULL"
+);
 
 /// Members that were not expelled, with their present states and those of their accesses.
-const READ_GONE_MEMBERS: &str = "/* reconcile_late_merge.read_gone_members */ \
+const READ_GONE_MEMBERS: &str = sql!(
+    "/* reconcile_late_merge.read_gone_members */ \
     SELECT o.operation_id, o.subject_id, o.target_key, o.action, o.status, o.version, r.id AS waiting_row, \
            b.status AS access_status, b.version AS access_version, b.operation_id <=> o.operation_id AS is_last_request, o.changes, \
            DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at \
     FROM merge_batch_member m \
     JOIN operation o ON o.operation_id = m.operation_id \
-    LEFT JOIN binding b ON o.action <> 3 AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
+    LEFT JOIN binding b ON o.action <> {Action::Change} AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
     LEFT JOIN merge_batch_request r ON r.operation_id = o.operation_id AND r.batch_id IS NULL \
-    WHERE m.batch_id = ? AND m.outcome <> 6 AND o.status NOT IN (2, 3) ORDER BY o.operation_id";
+    WHERE m.batch_id = ? AND m.outcome <> {MemberOutcome::Expelled} \
+        AND o.status NOT IN ({OperationStatus::InBatch}, {OperationStatus::Merged}) ORDER BY o.operation_id"
+);
 
 const DELETE_WAITING_ROWS: &str = "/* reconcile_late_merge.delete_waiting_rows */ \
     DELETE r FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id WHERE r.batch_id IS NULL";
 
 const MERGE_READ_OPERATIONS: &str = sql!(
-    "/* reconcile_late_merge.merge_read_operations */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
+    "/* reconcile_late_merge.merge_read_operations */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
         operation_id {UUID} PATH '$.o', version BIGINT UNSIGNED PATH '$.v', \
         from_status TINYINT PATH '$.f')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
-    SET o.status = 3, o.batch_id = ?, o.code = 'late_merge', o.message = NULL, o.superseded_by = NULL, o.settled_at = CURRENT_TIMESTAMP(6), \
-        o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
+    SET o.status = {OperationStatus::Merged}, o.batch_id = ?, o.code = 'late_merge', o.message = NULL, o.superseded_by = NULL, \
+        o.settled_at = CURRENT_TIMESTAMP(6), o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
     WHERE o.status = j.from_status AND o.version = j.version"
 );
 
 const MOVE_READ_BINDINGS: &str = sql!(
-    "/* reconcile_late_merge.move_read_bindings */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
+    "/* reconcile_late_merge.move_read_bindings */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
         operation_id {UUID} PATH '$.o', \
         subject_id {NAME} PATH '$.u', \
         target_key {NAME} PATH '$.t', \
@@ -84,7 +87,7 @@ const MOVE_READ_BINDINGS: &str = sql!(
         changes TINYINT PATH '$.c', expires_at VARCHAR(26) PATH '$.x')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.status = j.to_status, b.expiry_rejections = 0, \
-        b.granted_by_operation_id = IF(j.to_status = 2, j.operation_id, b.granted_by_operation_id), \
+        b.granted_by_operation_id = IF(j.to_status = {AccessStatus::Active}, j.operation_id, b.granted_by_operation_id), \
         b.expires_at = IF(j.changes = 1, CAST(j.expires_at AS DATETIME(6)), b.expires_at), \
         b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
     WHERE b.status = j.from_status AND b.version = j.version AND b.operation_id = j.operation_id"

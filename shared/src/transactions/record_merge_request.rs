@@ -7,6 +7,7 @@
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{self, Effect, kind};
+use crate::sql::sql;
 use crate::state::BatchStatus;
 use crate::transactions::batch_row::{Written, lock_and_write};
 use crate::transactions::deliveries::{DELIVER_LEASED_ROW, LeaseToken};
@@ -33,10 +34,12 @@ pub enum RecordMergeRequestOutcome {
     UnknownBatch,
 }
 
-const STORE_FIRST_MERGE_REQUEST: &str = "/* record_merge_request.store_first_of_running_batch */ \
+const STORE_FIRST_MERGE_REQUEST: &str = sql!(
+    "/* record_merge_request.store_first_of_running_batch */ \
     UPDATE merge_batch SET mr_iid = ?, mr_url = ?, head_sha = ?, step = 'merge_request_opened', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = 1 AND fail_code IS NULL AND mr_iid IS NULL";
+    WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL AND mr_iid IS NULL"
+);
 
 /// Stores a late merge request with its settled or failing batch, so that the batch is found by it.
 const STORE_LATE_MERGE_REQUEST: &str = "/* record_merge_request.store_late_of_any_batch */ \

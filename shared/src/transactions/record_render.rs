@@ -46,10 +46,11 @@ pub enum RecordRenderOutcome {
     UnknownBatch,
 }
 
-const STORE_START_OF_UNRENDERED_BATCH: &str = "/* record_render.start_running_unrendered_batch */ \
-    UPDATE merge_batch SET start_sha = ?, step = 'rendered', \
+const STORE_START_OF_UNRENDERED_BATCH: &str = sql!(
+    "/* record_render.start_running_unrendered_batch */ UPDATE merge_batch SET start_sha = ?, step = 'rendered', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = 1 AND fail_code IS NULL AND start_sha IS NULL";
+    WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL AND start_sha IS NULL"
+);
 
 const STORE_LEARNT: &str = sql!(
     "/* record_render.store_learnt */ \
@@ -61,10 +62,12 @@ const STORE_LEARNT: &str = sql!(
 /// Contents in one statement.
 const LEARNT_AT_ONCE: usize = 50;
 
-const FAIL_EMPTY_BATCH: &str = "/* record_render.fail_running_empty_batch */ \
-    UPDATE merge_batch SET status = 3, code = 'empty', settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, step = 'failed', \
-        updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = 1 AND version = ?";
+const FAIL_EMPTY_BATCH: &str = sql!(
+    "/* record_render.fail_running_empty_batch */ \
+    UPDATE merge_batch SET status = {BatchStatus::Failed}, code = 'empty', settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, \
+        step = 'failed', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE id = ? AND status = {BatchStatus::Running} AND version = ?"
+);
 
 const READ_START: &str = "/* record_render.read_start */ SELECT start_sha FROM merge_batch WHERE id = ?";
 

@@ -16,6 +16,7 @@ use self::order::Obstacle;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::outbox::{Effect, PublishedRequest, request_event};
+use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
 use crate::tx::{Decision, Guarded, Tx, commit, refuse, rerun};
@@ -119,15 +120,20 @@ const RETRY_KEPT_ROW: &str = "/* recover.retry_kept_row */ \
 
 const DELETE_KEPT_ROW: &str = "/* recover.delete_kept_row */ DELETE FROM merge_batch_request WHERE id = ? AND batch_id = ?";
 
-const MOVE_FAILED_OPERATION: &str = "/* recover.move_failed_operation */ \
+const MOVE_FAILED_OPERATION: &str = sql!(
+    "/* recover.move_failed_operation */ \
     UPDATE operation SET status = ?, code = ?, message = ?, settled_at = IF(?, CURRENT_TIMESTAMP(6), NULL), \
-        updated_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE operation_id = ? AND status = 5 AND version = ?";
+        updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+        WHERE operation_id = ? AND status = {OperationStatus::Failed} AND version = ?"
+);
 
 /// An operator has looked at it, so the rejections of an expiry revoke count from 0 again.
-const MOVE_FAILED_BINDING: &str = "/* recover.move_failed_binding */ \
+const MOVE_FAILED_BINDING: &str = sql!(
+    "/* recover.move_failed_binding */ \
     UPDATE binding SET status = ?, granted_by_operation_id = IF(?, operation_id, granted_by_operation_id), expiry_rejections = 0, \
         updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE subject_id = ? AND target_key = ? AND status = 5 AND operation_id = ?";
+    WHERE subject_id = ? AND target_key = ? AND status = {AccessStatus::Failed} AND operation_id = ?"
+);
 
 const INSERT_BINDING_HISTORY: &str = "/* recover.insert_binding_history */ \
     INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, batch_id, actor) VALUES (?, ?, ?, ?, ?, ?, ?)";

@@ -11,6 +11,7 @@ use crate::error::StoreError;
 use crate::ids::{PartitionKey, TargetKey};
 use crate::read::spellings::READ_TARGET;
 use crate::read::targets::{Target, select_target};
+use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::tx::{Decision, Guarded, Inserted, Tx, refuse, rerun};
 
@@ -70,11 +71,14 @@ const READ_WRITTEN_TARGET: &str = select_target!("set_target.read_written", "WHE
 const READ_PARTITION: &str = "/* set_target.read_partition */ SELECT closed_at IS NOT NULL FROM merge_partition WHERE partition_key = ?";
 
 /// Each transaction that changes seats locks the target until it ends, so the count is exact under this lock.
-const COUNT_SEATS: &str = "/* set_target.count_seats */ \
-    SELECT COUNT(*) FROM binding FORCE INDEX (idx_target_status) WHERE target_key = ? AND status IN (1, 2, 3, 5)";
+const COUNT_SEATS: &str = sql!(
+    "/* set_target.count_seats */ SELECT COUNT(*) FROM binding FORCE INDEX (idx_target_status) WHERE target_key = ? \
+        AND status IN ({AccessStatus::Applying}, {AccessStatus::Active}, {AccessStatus::Revoking}, {AccessStatus::Failed})"
+);
 
 /// The spelling is written before the target, as in an admission.
-const INSERT_FIRST_SPELLING: &str = "/* set_target.insert_first_spelling */ INSERT INTO spelling (kind, folded, spelled) VALUES (2, ?, ?)";
+const INSERT_FIRST_SPELLING: &str =
+    sql!("/* set_target.insert_first_spelling */ INSERT INTO spelling (kind, folded, spelled) VALUES ({Spelling::Target}, ?, ?)");
 
 const INSERT_ABSENT_TARGET: &str = "/* set_target.insert_absent_target */ \
     INSERT INTO target (partition_key, capacity, used, closed_at, target_key) VALUES (?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";

@@ -10,6 +10,7 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, PartitionKey};
 use crate::outbox::{Effect, kind};
 use crate::packet::Statement;
+use crate::sql::sql;
 pub use crate::state::ALREADY_APPLIED;
 use crate::state::{Action, BatchStatus, MemberOutcome};
 use crate::transactions::batch_row::SettleOutcome;
@@ -36,10 +37,12 @@ pub struct Missing {
     pub is_accepted: bool,
 }
 
-const SUCCEED_ACTIVE_BATCH: &str = "/* succeed.succeed_active_batch */ \
-    UPDATE merge_batch SET status = 2, merge_sha = ?, code = ?, settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, step = 'succeeded', \
-        updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status IN (1, 4)";
+const SUCCEED_ACTIVE_BATCH: &str = sql!(
+    "/* succeed.succeed_active_batch */ \
+    UPDATE merge_batch SET status = {BatchStatus::Succeeded}, merge_sha = ?, code = ?, settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, \
+        step = 'succeeded', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked})"
+);
 
 const READ_OTHER_SUSPECTS: &str = "/* succeed.read_other_suspects */ \
     SELECT id FROM merge_batch_request FORCE INDEX (idx_suspects_rank) WHERE partition_key = ? AND batch_id IS NULL AND suspect_of = ?";

@@ -6,6 +6,7 @@
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{Effect, kind};
+use crate::sql::sql;
 use crate::transactions::batch_row::{SettleOutcome, lock_gate_of};
 use crate::tx::{Decision, Guarded, Tx, commit, refuse};
 
@@ -14,10 +15,12 @@ pub struct Unblock {
     pub batch: BatchId,
 }
 
-const UNBLOCK_BLOCKED_BATCH: &str = "/* unblock.run_blocked_unfailing_batch */ \
-    UPDATE merge_batch SET status = 1, code = NULL, message = NULL, step = 'unblocked', \
+const UNBLOCK_BLOCKED_BATCH: &str = sql!(
+    "/* unblock.run_blocked_unfailing_batch */ \
+    UPDATE merge_batch SET status = {BatchStatus::Running}, code = NULL, message = NULL, step = 'unblocked', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), runs_since = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = 4 AND fail_code IS NULL";
+    WHERE id = ? AND status = {BatchStatus::Blocked} AND fail_code IS NULL"
+);
 
 const READ_CLAIMED_ROWS: &str = "/* unblock.read_claimed_rows */ SELECT id FROM merge_batch_request WHERE batch_id = ? ORDER BY id";
 

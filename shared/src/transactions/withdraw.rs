@@ -10,6 +10,7 @@ use serde_json::json;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::outbox::{Effect, PublishedRequest};
+use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
 use crate::tx::{Decision, Guarded, Inserted, Tx, commit, refuse, rerun};
@@ -57,16 +58,22 @@ const READ_WAITING_ROW: &str =
 const DELETE_WAITING_ROW: &str = "/* withdraw.delete_waiting_row */ DELETE FROM merge_batch_request WHERE id = ? AND batch_id IS NULL";
 
 /// A change in a batch that the revoke has overtaken.
-const FIND_OVERTAKEN_CHANGE: &str = "/* withdraw.find_overtaken_change */ \
-    SELECT operation_id FROM operation FORCE INDEX (idx_subject_target) WHERE subject_id = ? AND target_key = ? AND changes = 1 AND status = 2";
+const FIND_OVERTAKEN_CHANGE: &str = sql!(
+    "/* withdraw.find_overtaken_change */ SELECT operation_id FROM operation FORCE INDEX (idx_subject_target) \
+    WHERE subject_id = ? AND target_key = ? AND changes = 1 AND status = {OperationStatus::InBatch}"
+);
 
 /// Locks the change, so that its batch cannot end before this transaction does.
-const HOLD_OVERTAKEN_CHANGE: &str = "/* withdraw.hold_batched_change */ \
-    SELECT operation_id FROM operation FORCE INDEX (PRIMARY) WHERE operation_id = ? AND status = 2 FOR UPDATE";
+const HOLD_OVERTAKEN_CHANGE: &str = sql!(
+    "/* withdraw.hold_batched_change */ \
+    SELECT operation_id FROM operation FORCE INDEX (PRIMARY) WHERE operation_id = ? AND status = {OperationStatus::InBatch} FOR UPDATE"
+);
 
-const END_WAITING_OPERATION: &str = "/* withdraw.end_waiting_operation */ \
+const END_WAITING_OPERATION: &str = sql!(
+    "/* withdraw.end_waiting_operation */ \
     UPDATE operation SET status = ?, code = ?, settled_at = CURRENT_TIMESTAMP(6), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE operation_id = ? AND status = 1 AND version = ?";
+    WHERE operation_id = ? AND status = {OperationStatus::Waiting} AND version = ?"
+);
 
 const NOTE_WISH: &str = "/* withdraw.note_wish_of_unended_operation */ \
     UPDATE operation SET withdraw_requested_at = CURRENT_TIMESTAMP(6), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \

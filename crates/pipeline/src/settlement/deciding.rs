@@ -1,15 +1,14 @@
 //! Reads the facts that the decision asks for, until it can act.
 
 use shared::StoreError;
-use shared::decide::settlement::{Asked, Jobs, Next, OnTarget, Target, decide, undecided};
+use shared::decide::settlement::{FetchedFacts, Jobs, Next, OnTarget, Target, decide, undecided};
 use shared::read::batch::Batch;
 use shared::transactions::record_render::Expelled;
 
 use super::convictions;
 use super::look::{Observed, ask_target, report};
 use super::pause;
-use crate::forge::{Forge, ForgeError, JobFailure, TargetHealth};
-use crate::outbound::Outbound;
+use crate::forge::{ForgeError, JobFailure, TargetHealth};
 use crate::relay::{Relay, project_of};
 
 pub(super) struct Decided {
@@ -23,7 +22,7 @@ pub(super) struct Decided {
 }
 
 pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Decided, StoreError> {
-    let mut asked = Asked::default();
+    let mut asked = FetchedFacts::default();
     let (mut merge_sha, mut missing, mut said) = (None, Vec::new(), None);
     loop {
         match decide(&batch.state(), &observed.merge_request, asked) {

@@ -7,7 +7,7 @@ use shared::ids::SubjectId;
 use shared::moment::Moment;
 use shared::read::proposal_view::{DecisionView, ProposalRow, ProposalView};
 use shared::request::{Base, Change, FileChange};
-use shared::state::{ProposalStatus, Verdict};
+use shared::state::{OwnerVerdict, ProposalStatus};
 use shared::transactions::proposals::Content;
 
 use crate::sight::{About, Sight};
@@ -71,8 +71,10 @@ impl Shown {
             && caller.principal.as_str() != row.requested_by
             && approvers.iter().any(|approver| caller.is(approver.as_str()))
             && !decisions.iter().any(|decision| caller.is(&decision.person));
-        let count =
-            |decision: DecisionView| Counted { counts: decision.verdict == Verdict::Deny || counted.contains(&decision.person), decision };
+        let count = |decision: DecisionView| Counted {
+            counts: decision.verdict == OwnerVerdict::Deny || counted.contains(&decision.person),
+            decision,
+        };
         let decisions: Vec<Counted> = decisions.into_iter().map(count).collect();
         if is_open {
             row.needed = rule.map_or(row.needed, |rule| rule.needed().max(row.needed));

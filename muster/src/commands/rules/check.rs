@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde_json::{Value, json};
-use shared::rules::{Asked, FILE, Rule, Rules};
+use shared::rules::{FILE, JudgedRequest, Rule, Rules};
 use shared::state::Action;
 
 use super::example::{Example, Imagined};
@@ -59,7 +59,7 @@ fn read(check: &Check) -> Result<String, Failure> {
 
 /// The rules that do not fit, up to the one that decides, and the decision.
 fn explained(rules: &Rules, Imagined { identity, request, now }: &Imagined) -> Value {
-    let asked = Asked::of(request, *now);
+    let asked = JudgedRequest::of(request, *now);
     let skip = |rule: &Rule| Some(json!({ "rule": rule.name, "why": rules.mismatch(rule, identity, &asked)?.to_string() }));
     let skipped: Vec<Value> = rules.rules.iter().map_while(skip).collect();
     match rules.judge(identity, &asked) {

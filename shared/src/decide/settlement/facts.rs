@@ -38,7 +38,7 @@ impl BatchState {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Overdue {
     /// No merge request in time.
-    NotStarted,
+    NotStarted = 1,
     /// No new step or pipeline status in time.
     NoProgress,
     Total,
@@ -128,9 +128,9 @@ pub enum Target {
     Recovered,
 }
 
-/// The answers so far.
+/// The facts that a settlement has fetched so far. It fetches a fact only if the decision needs it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Asked {
+pub struct FetchedFacts {
     pub on_target: Option<OnTarget>,
     /// Whether the target branch still contains the batch's start commit.
     pub start_on_target: Option<bool>,

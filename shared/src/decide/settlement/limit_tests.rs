@@ -4,16 +4,16 @@ use super::tests::{ANSWERS, batch, merge_request_states};
 use super::*;
 
 /// Every result that the answers can lead to, with these answers. Each question can also stay without an answer.
-fn results(batch: &BatchState, merge_request: &MergeRequestState, asked: Asked) -> Vec<(Next, Asked)> {
+fn results(batch: &BatchState, merge_request: &MergeRequestState, asked: FetchedFacts) -> Vec<(Next, FetchedFacts)> {
     let jobs = [Jobs::Script { runs: 1 }, Jobs::Script { runs: 2 }, Jobs::Infrastructure, Jobs::Running];
-    let answered: Vec<Asked> = match decide(batch, merge_request, asked) {
-        Next::AskTarget => ANSWERS.map(|answer| Asked { on_target: Some(answer), ..asked }).into(),
-        Next::AskStart => [true, false].map(|answer| Asked { start_on_target: Some(answer), ..asked }).into(),
-        Next::AskJobs => jobs.map(|answer| Asked { jobs: Some(answer), ..asked }).into(),
+    let answered: Vec<FetchedFacts> = match decide(batch, merge_request, asked) {
+        Next::AskTarget => ANSWERS.map(|answer| FetchedFacts { on_target: Some(answer), ..asked }).into(),
+        Next::AskStart => [true, false].map(|answer| FetchedFacts { start_on_target: Some(answer), ..asked }).into(),
+        Next::AskJobs => jobs.map(|answer| FetchedFacts { jobs: Some(answer), ..asked }).into(),
         Next::AskTargetPipeline => {
-            [Target::Green, Target::Red, Target::Recovered].map(|answer| Asked { target: Some(answer), ..asked }).into()
+            [Target::Green, Target::Red, Target::Recovered].map(|answer| FetchedFacts { target: Some(answer), ..asked }).into()
         }
-        Next::AskConvictions => [0, 2].map(|answer| Asked { convicted_in_a_row: Some(answer), ..asked }).into(),
+        Next::AskConvictions => [0, 2].map(|answer| FetchedFacts { convicted_in_a_row: Some(answer), ..asked }).into(),
         next => return vec![(next, asked)],
     };
     assert!(!answered.contains(&asked), "asks twice: {batch:?} {merge_request:?} {asked:?}");
@@ -42,7 +42,7 @@ fn running(overdue: Option<Overdue>) -> Vec<BatchState> {
 fn past_its_limit_no_decision_leaves_a_batch_running_without_an_alarm() {
     for batch in [Overdue::NotStarted, Overdue::NoProgress, Overdue::Total].map(Some).into_iter().flat_map(running) {
         for merge_request in merge_request_states() {
-            for (next, asked) in results(&batch, &merge_request, Asked::default()) {
+            for (next, asked) in results(&batch, &merge_request, FetchedFacts::default()) {
                 let is_allowed = match next {
                     Next::Succeed | Next::BeginFail { .. } | Next::HoldPartition | Next::Block { .. } | Next::WaitWithAlarm => true,
                     // These two waits stop the limits, so the batch is no longer past them.
@@ -60,7 +60,7 @@ fn past_its_limit_no_decision_leaves_a_batch_running_without_an_alarm() {
 fn within_its_limits_a_waiting_batch_raises_no_alarm() {
     for batch in running(None) {
         for merge_request in merge_request_states() {
-            let results = results(&batch, &merge_request, Asked::default());
+            let results = results(&batch, &merge_request, FetchedFacts::default());
             assert!(results.iter().all(|(next, _)| *next != Next::WaitWithAlarm), "{batch:?} {merge_request:?}");
         }
     }

@@ -46,7 +46,7 @@ pub(super) fn merge_request_states() -> Vec<MergeRequestState> {
 }
 
 /// Answers that convict a request: its script failed twice, the target is green, and no request was convicted directly before it.
-const CONVICTED: Asked = Asked {
+const CONVICTED: FetchedFacts = FetchedFacts {
     on_target: None,
     start_on_target: Some(true),
     jobs: Some(Jobs::Script { runs: 2 }),
@@ -56,11 +56,11 @@ const CONVICTED: Asked = Asked {
 
 /// Answers the questions until the decision is an action.
 fn act(batch: &BatchState, merge_request: &MergeRequestState, on_target: OnTarget) -> Next {
-    act_on(batch, merge_request, Asked { on_target: Some(on_target), ..CONVICTED })
+    act_on(batch, merge_request, FetchedFacts { on_target: Some(on_target), ..CONVICTED })
 }
 
-fn act_on(batch: &BatchState, merge_request: &MergeRequestState, answers: Asked) -> Next {
-    let mut asked = Asked::default();
+fn act_on(batch: &BatchState, merge_request: &MergeRequestState, answers: FetchedFacts) -> Next {
+    let mut asked = FetchedFacts::default();
     for _ in 0..6 {
         match decide(batch, merge_request, asked) {
             Next::AskTarget => asked.on_target = answers.on_target,
@@ -140,7 +140,7 @@ const CONVICT: Next = Next::BeginFail { cause: FailCause::Content, code: PIPELIN
 #[test]
 fn only_a_failed_script_on_a_green_target_convicts_a_request() {
     let said = |jobs, target| {
-        let answers = Asked { on_target: Some(OnTarget::No), jobs: Some(jobs), target: Some(target), ..CONVICTED };
+        let answers = FetchedFacts { on_target: Some(OnTarget::No), jobs: Some(jobs), target: Some(target), ..CONVICTED };
         act_on(&batch(BatchStatus::Running, false), &FAILED, answers)
     };
     let script = Jobs::Script { runs: 2 };
@@ -157,7 +157,7 @@ fn only_a_failed_script_on_a_green_target_convicts_a_request() {
 
 #[test]
 fn a_single_request_gets_a_second_run_before_its_conviction() {
-    let once = Asked { on_target: Some(OnTarget::No), jobs: Some(Jobs::Script { runs: 1 }), ..CONVICTED };
+    let once = FetchedFacts { on_target: Some(OnTarget::No), jobs: Some(Jobs::Script { runs: 1 }), ..CONVICTED };
     let one = batch(BatchStatus::Running, false);
     assert_eq!(act_on(&one, &FAILED, once), Next::RunAgain);
     assert_eq!(act_on(&BatchState { job_retries: 0, ..one.clone() }, &FAILED, once), CONVICT);
@@ -166,7 +166,7 @@ fn a_single_request_gets_a_second_run_before_its_conviction() {
 
 #[test]
 fn three_convictions_in_a_row_pause_the_partition() {
-    let after = |before| Asked { on_target: Some(OnTarget::No), convicted_in_a_row: Some(before), ..CONVICTED };
+    let after = |before| FetchedFacts { on_target: Some(OnTarget::No), convicted_in_a_row: Some(before), ..CONVICTED };
     let one = batch(BatchStatus::Running, false);
     assert_eq!(act_on(&one, &FAILED, after(1)), CONVICT);
     assert_eq!(act_on(&one, &FAILED, after(2)), Next::HoldPartition);

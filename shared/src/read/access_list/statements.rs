@@ -38,13 +38,14 @@ macro_rules! a_page {
 /// A relationship without a merged grant is no access. So a FAILED relationship is an access only if its revoke failed.
 macro_rules! in_force {
     ($name:literal, $bindings:literal, $where:literal) => {
-        concat!(
+        sql!(
             shown!($name),
             "b.status, b.expires_at FROM ",
             $bindings,
             " STRAIGHT_JOIN operation g FORCE INDEX (PRIMARY) ON g.operation_id = b.granted_by_operation_id WHERE ",
             $where,
-            " AND b.status NOT IN (4, 6) AND (? IS NULL OR b.status = ?) AND (? IS NULL OR b.expires_at < ?)",
+            " AND b.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) AND (? IS NULL OR b.status = ?) \
+                AND (? IS NULL OR b.expires_at < ?)",
             a_page!()
         )
     };
@@ -54,18 +55,21 @@ macro_rules! in_force {
 /// by then gives all other data.
 macro_rules! in_force_at {
     ($name:literal, $bindings:literal, $where:literal) => {
-        concat!(
+        sql!(
             shown!($name),
-            "IF(h.to_status = 7, 2, h.to_status) AS status, g.expires_at FROM ",
+            "IF(h.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, h.to_status) AS status, g.expires_at FROM ",
             $bindings,
             " STRAIGHT_JOIN binding_history h FORCE INDEX (PRIMARY) ON h.id = (SELECT l.id FROM binding_history l FORCE INDEX (idx_relationship) \
                 WHERE l.subject_id = b.subject_id AND l.target_key = b.target_key AND l.at <= ? ORDER BY l.id DESC LIMIT 1) \
             STRAIGHT_JOIN operation g FORCE INDEX (PRIMARY) ON g.operation_id = (SELECT o.operation_id FROM operation o \
-                FORCE INDEX (idx_subject_target) WHERE o.subject_id = b.subject_id AND o.target_key = b.target_key AND o.action = 1 \
-                AND o.status = 3 AND o.settled_at <= ? ORDER BY o.operation_id DESC LIMIT 1) WHERE ",
+                FORCE INDEX (idx_subject_target) \
+                WHERE o.subject_id = b.subject_id AND o.target_key = b.target_key AND o.action = {Action::Grant} \
+                AND o.status = {OperationStatus::Merged} AND o.settled_at <= ? ORDER BY o.operation_id DESC LIMIT 1) WHERE ",
             $where,
-            " AND b.created_at <= ? AND h.to_status NOT IN (1, 4, 6) AND NOT (h.to_status = 5 AND h.from_status = 1) \
-              AND (? IS NULL OR IF(h.to_status = 7, 2, h.to_status) = ?) AND (? IS NULL OR g.expires_at < ?)",
+            " AND b.created_at <= ? AND h.to_status NOT IN ({AccessStatus::Applying}, {AccessStatus::Rejected}, {AccessStatus::Closed}) \
+                AND NOT (h.to_status = {AccessStatus::Failed} AND h.from_status = {AccessStatus::Applying}) \
+              AND (? IS NULL OR IF(h.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, h.to_status) = ?) \
+              AND (? IS NULL OR g.expires_at < ?)",
             a_page!()
         )
     };
@@ -80,13 +84,13 @@ pub const OF_TARGET: &str =
     in_force!("access_list.of_target", "binding b FORCE INDEX (idx_target_subject)", "b.target_key = ? AND b.subject_id > ?");
 pub const OF_ALL: &str =
     in_force!("access_list.of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
-pub const OF_KEYS: &str = sql!(in_force!(
+pub const OF_KEYS: &str = in_force!(
     "access_list.of_keys",
     "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
         target_key {NAME} PATH '$.t')) AS j \
      STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key",
     "TRUE"
-));
+);
 
 pub const AT_OF_SUBJECT: &str = in_force_at!(
     "access_list.at_of_subject",
@@ -97,13 +101,13 @@ pub const AT_OF_TARGET: &str =
     in_force_at!("access_list.at_of_target", "binding b FORCE INDEX (idx_target_subject)", "b.target_key = ? AND b.subject_id > ?");
 pub const AT_OF_ALL: &str =
     in_force_at!("access_list.at_of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
-pub const AT_OF_KEYS: &str = sql!(in_force_at!(
+pub const AT_OF_KEYS: &str = in_force_at!(
     "access_list.at_of_keys",
     "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
         target_key {NAME} PATH '$.t')) AS j \
      STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key",
     "TRUE"
-));
+);
 
 /// The end of the present day is allowed.
 pub const READ_IS_TO_COME: &str = "/* access_list.read_is_to_come */ SELECT CAST(? AS DATETIME(6)) > CURRENT_TIMESTAMP(6) + INTERVAL 1 DAY";

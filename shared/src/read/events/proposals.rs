@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::error::StoreError;
 use crate::ids::ProposalId;
 use crate::sql::sql;
-use crate::state::Verdict;
+use crate::state::OwnerVerdict;
 use crate::store::Store;
 use crate::transactions::proposals::Content;
 
@@ -52,6 +52,6 @@ pub async fn proposals(store: &Store, ids: &[ProposalId]) -> Result<BTreeMap<Pro
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let rows: Vec<ProposalNow> = store.rows(READ_PROPOSALS_OF_EVENTS, (json!(ids).to_string(), Verdict::Deny)).await?;
+    let rows: Vec<ProposalNow> = store.rows(READ_PROPOSALS_OF_EVENTS, (json!(ids).to_string(), OwnerVerdict::Deny)).await?;
     Ok(rows.into_iter().map(|row| (row.proposal_id.clone(), row)).collect())
 }

@@ -22,11 +22,12 @@ const ACCESSES: u32 = 50;
 const CHUNK: usize = 500;
 
 /// The targets of the person's accesses and changes, and whether each has an access.
-const FIND_ACCESSES: &str = "/* forget.find_accesses */ \
-    SELECT target_key, MAX(has_access) FROM ( \
+const FIND_ACCESSES: &str = sql!(
+    "/* forget.find_accesses */ SELECT target_key, MAX(has_access) FROM ( \
         SELECT target_key, 1 AS has_access FROM binding FORCE INDEX (PRIMARY) WHERE subject_id = ? AND target_key > ? \
-        UNION ALL SELECT target_key, 0 FROM operation FORCE INDEX (idx_subject_target) WHERE subject_id = ? AND target_key > ? AND action = 3) AS named \
-    GROUP BY target_key ORDER BY target_key LIMIT ?";
+        UNION ALL SELECT target_key, 0 FROM operation FORCE INDEX (idx_subject_target) \
+        WHERE subject_id = ? AND target_key > ? AND action = {Action::Change}) AS named GROUP BY target_key ORDER BY target_key LIMIT ?"
+);
 
 const DELETE_PAIRS: &str = sql!(
     "/* forget.delete_pairs */ \

@@ -10,6 +10,7 @@ use super::tables::{next_window, window};
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::OperationId;
+use crate::sql::sql;
 use crate::transactions::purge::{DELETE_CONTENTS, DELETE_KEPT_ROWS, DELETE_PATHS};
 use crate::tx::{Tx, typed};
 
@@ -19,11 +20,13 @@ const WINDOW_OF_CONTENTS: &str = "/* forget.window_of_contents */ \
         WHERE operation_id > ? ORDER BY operation_id LIMIT 200) AS w";
 
 /// The condition of `has_ended` is that of the purge, without its 30 days.
-const FIND_CONTENTS: &str = "/* forget.find_contents */ \
-    SELECT c.operation_id, c.content, r.id AS waiting_row, \
+const FIND_CONTENTS: &str = sql!(
+    "/* forget.find_contents */ SELECT c.operation_id, c.content, r.id AS waiting_row, \
         (SELECT COUNT(*) FROM request_path p WHERE p.operation_id = c.operation_id) AS paths, \
-        COALESCE(((o.status = 3 AND (o.action = 3 OR b.status IN (4, 6) \
-                OR (b.operation_id <> o.operation_id AND NOT b.granted_by_operation_id <=> o.operation_id))) OR o.status IN (4, 6, 7)) \
+        COALESCE(((o.status = {OperationStatus::Merged} \
+            AND (o.action = {Action::Change} OR b.status IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
+                OR (b.operation_id <> o.operation_id AND NOT b.granted_by_operation_id <=> o.operation_id))) \
+                OR o.status IN ({OperationStatus::Rejected}, {OperationStatus::Withdrawn}, {OperationStatus::Closed})) \
             AND COALESCE(o.batch_id, 0) NOT IN (SELECT x.batch_id FROM outbox x FORCE INDEX (idx_due) \
                 WHERE x.delivered_at IS NULL AND x.given_up_at IS NULL AND x.kind <> 'publish' AND x.batch_id IS NOT NULL), 0) AS has_ended \
     FROM operation_content c FORCE INDEX (PRIMARY) \
@@ -32,7 +35,8 @@ const FIND_CONTENTS: &str = "/* forget.find_contents */ \
     LEFT JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = c.operation_id AND r.batch_id IS NOT NULL \
     WHERE c.operation_id > ? AND c.operation_id <= ? \
       AND (c.content COLLATE utf8mb4_unicode_ci LIKE ? OR c.content COLLATE utf8mb4_unicode_ci LIKE ? OR c.content COLLATE utf8mb4_unicode_ci LIKE ?) \
-    ORDER BY c.operation_id";
+    ORDER BY c.operation_id"
+);
 
 #[derive(FromRow)]
 struct ContentRow {

@@ -22,6 +22,7 @@ use serde_json::{Value, json};
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::SubjectId;
+use crate::sql::sql;
 use crate::state::AccessStatus;
 use crate::store::Store;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
@@ -91,50 +92,68 @@ const MAY_CHANGE_RECORDS: &str = "/* forget.may_change_records */ \
 const MAY_CHANGE_HISTORY: &str =
     "/* forget.may_change_history */ UPDATE binding_history SET subject_id = subject_id, actor = actor WHERE id = 0";
 
-const MAY_DELETE_NAMES: &str = "/* forget.may_delete_names */ DELETE FROM spelling WHERE kind = 1 AND folded = '' AND twin = 0";
+const MAY_DELETE_NAMES: &str =
+    sql!("/* forget.may_delete_names */ DELETE FROM spelling WHERE kind = {Spelling::Subject} AND folded = '' AND twin = 0");
 
-const LOCK_NAME: &str = "/* forget.lock_name */ \
-    SELECT forgotten_as FROM spelling FORCE INDEX (PRIMARY) WHERE kind = 1 AND folded = ? AND twin = 0 FOR UPDATE";
+const LOCK_NAME: &str = sql!(
+    "/* forget.lock_name */ \
+    SELECT forgotten_as FROM spelling FORCE INDEX (PRIMARY) WHERE kind = {Spelling::Subject} AND folded = ? AND twin = 0 FOR UPDATE"
+);
 
 /// For a person who never had an access, but made requests for other persons.
-const INSERT_MARKED_NAME: &str =
-    "/* forget.insert_marked_name */ INSERT INTO spelling (kind, folded, spelled, forgotten_as) VALUES (1, ?, ?, ?)";
+const INSERT_MARKED_NAME: &str = sql!(
+    "/* forget.insert_marked_name */ INSERT INTO spelling (kind, folded, spelled, forgotten_as) VALUES ({Spelling::Subject}, ?, ?, ?)"
+);
 
-const MARK_NAME: &str = "/* forget.mark_unmarked_name */ \
-    UPDATE spelling SET forgotten_as = ? WHERE kind = 1 AND folded = ? AND twin = 0 AND forgotten_as IS NULL";
+const MARK_NAME: &str = sql!(
+    "/* forget.mark_unmarked_name */ \
+    UPDATE spelling SET forgotten_as = ? WHERE kind = {Spelling::Subject} AND folded = ? AND twin = 0 AND forgotten_as IS NULL"
+);
 
-const FIND_LIVE_ACCESSES: &str = "/* forget.find_live_accesses */ \
-    SELECT b.target_key, b.status FROM spelling z FORCE INDEX (PRIMARY) \
-    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = z.spelled AND b.status NOT IN (4, 6) \
-    WHERE z.kind = 1 AND z.folded = ? ORDER BY b.target_key LIMIT ?";
+const FIND_LIVE_ACCESSES: &str = sql!(
+    "/* forget.find_live_accesses */ SELECT b.target_key, b.status FROM spelling z FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = z.spelled \
+        AND b.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
+    WHERE z.kind = {Spelling::Subject} AND z.folded = ? ORDER BY b.target_key LIMIT ?"
+);
 
-const FIND_OPEN_REQUESTS: &str = "/* forget.find_open_requests */ \
-    SELECT operation_id, requested_by, requester FROM operation FORCE INDEX (idx_status_operation) \
-    WHERE status IN (1, 2) \
-        AND (CONVERT(requested_by USING utf8mb4) COLLATE utf8mb4_unicode_ci LIKE ? OR requester COLLATE utf8mb4_unicode_ci LIKE ?) ORDER BY operation_id";
+const FIND_OPEN_REQUESTS: &str = sql!(
+    "/* forget.find_open_requests */ SELECT operation_id, requested_by, requester FROM operation FORCE INDEX (idx_status_operation) \
+    WHERE status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}) \
+        AND (CONVERT(requested_by USING utf8mb4) COLLATE utf8mb4_unicode_ci LIKE ? OR requester COLLATE utf8mb4_unicode_ci LIKE ?) \
+    ORDER BY operation_id"
+);
 
 /// A change has no access that would show that it has not ended.
-const FIND_OPEN_CHANGES: &str = "/* forget.find_open_changes */ \
-    SELECT o.operation_id FROM spelling z FORCE INDEX (PRIMARY) \
-    STRAIGHT_JOIN operation o FORCE INDEX (idx_subject_target) ON o.subject_id = z.spelled AND o.action = 3 AND o.settled_at IS NULL \
-    WHERE z.kind = 1 AND z.folded = ? LIMIT ?";
+const FIND_OPEN_CHANGES: &str = sql!(
+    "/* forget.find_open_changes */ SELECT o.operation_id FROM spelling z FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN operation o FORCE INDEX (idx_subject_target) ON o.subject_id = z.spelled AND o.action = {Action::Change} \
+        AND o.settled_at IS NULL \
+    WHERE z.kind = {Spelling::Subject} AND z.folded = ? LIMIT ?"
+);
 
 /// To perform the effects of a batch, the relay may ask the forge about the files of its members.
-const FIND_UNDELIVERED: &str = "/* forget.find_undelivered */ \
+const FIND_UNDELIVERED: &str = sql!(
+    "/* forget.find_undelivered */ \
     SELECT DISTINCT CONCAT_WS(' ', x.kind, 'of batch', x.batch_id), DATE_FORMAT(x.due_at, '%Y-%m-%dT%H:%i:%sZ') FROM outbox x FORCE INDEX \
     (idx_undelivered) \
     LEFT JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = x.batch_id AND x.kind <> 'publish' \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = COALESCE(m.operation_id, x.operation_id) \
-    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = 1 AND z.folded = ? AND z.spelled = o.subject_id \
-    WHERE x.delivered_at IS NULL AND x.given_up_at IS NULL LIMIT ?";
+    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = {Spelling::Subject} AND z.folded = ? AND z.spelled = o.subject_id \
+    WHERE x.delivered_at IS NULL AND x.given_up_at IS NULL LIMIT ?"
+);
 
-const DELETE_NAME: &str = "/* forget.delete_name */ DELETE FROM spelling WHERE kind = 1 AND folded = ?";
+const DELETE_NAME: &str = sql!("/* forget.delete_name */ DELETE FROM spelling WHERE kind = {Spelling::Subject} AND folded = ?");
 
-const READ_NAMES: &str =
-    "/* forget.read_names */ SELECT spelled FROM spelling FORCE INDEX (PRIMARY) WHERE kind = 1 AND folded = ? ORDER BY twin";
+const READ_NAMES: &str = sql!(
+    "/* forget.read_names */ SELECT spelled FROM spelling FORCE INDEX (PRIMARY) WHERE kind = {Spelling::Subject} AND folded = ? \
+    ORDER BY twin"
+);
 
-const READ_LONGER_NAMES: &str = "/* forget.read_longer_names */ \
-    SELECT spelled FROM spelling FORCE INDEX (PRIMARY) WHERE kind = 1 AND folded <> ? AND INSTR(folded, ?) > 0";
+const READ_LONGER_NAMES: &str = sql!(
+    "/* forget.read_longer_names */ \
+    SELECT spelled FROM spelling FORCE INDEX (PRIMARY) WHERE kind = {Spelling::Subject} AND folded <> ? AND INSTR(folded, ?) > 0"
+);
 
 impl Guarded for Forget {
     const NAME: &'static str = "forget";

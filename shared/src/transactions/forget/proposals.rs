@@ -11,6 +11,7 @@ use super::tables::{next_window, window};
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::ProposalId;
+use crate::sql::sql;
 use crate::transactions::purge::proposals::{DELETE_DECISIONS, DELETE_PROPOSALS};
 use crate::tx::{Tx, typed};
 
@@ -19,9 +20,11 @@ const WINDOW_OF_PROPOSALS: &str = "/* forget.window_of_proposals */ \
     SELECT MAX(proposal_id) FROM (SELECT proposal_id FROM proposal FORCE INDEX (PRIMARY) \
         WHERE proposal_id > ? ORDER BY proposal_id LIMIT 50) AS w";
 
-const READ_PROPOSALS: &str = "/* forget.read_proposals */ \
-    SELECT proposal_id, status = 1 AS is_open, principal, requester, subject_id, request_key, message, content \
-    FROM proposal FORCE INDEX (PRIMARY) WHERE proposal_id > ? AND proposal_id <= ? ORDER BY proposal_id";
+const READ_PROPOSALS: &str = sql!(
+    "/* forget.read_proposals */ \
+    SELECT proposal_id, status = {ProposalStatus::Open} AS is_open, principal, requester, subject_id, request_key, message, content \
+    FROM proposal FORCE INDEX (PRIMARY) WHERE proposal_id > ? AND proposal_id <= ? ORDER BY proposal_id"
+);
 
 const READ_DECISIONS: &str = "/* forget.read_decisions */ \
     SELECT proposal_id, person, comment FROM decision FORCE INDEX (PRIMARY) WHERE proposal_id > ? AND proposal_id <= ?";

@@ -100,15 +100,17 @@ pub(super) struct Found {
     pub after: Option<String>,
 }
 
-const READ_MARK: &str = "/* forget.read_mark */ \
-    SELECT 1 FROM spelling FORCE INDEX (PRIMARY) WHERE kind = 1 AND folded = ? AND twin = 0 AND forgotten_as = ?";
+const READ_MARK: &str = sql!(
+    "/* forget.read_mark */ \
+    SELECT 1 FROM spelling FORCE INDEX (PRIMARY) WHERE kind = {Spelling::Subject} AND folded = ? AND twin = 0 AND forgotten_as = ?"
+);
 
 /// Locks the name. A call that ends the forgetting waits for this lock, so no row of a new person with this name is changed.
 const EXPECT_MARK: &str = sql!(
     "/* forget.expect_mark */ SELECT ",
     require!("COUNT(*) = 1"),
     " FROM spelling FORCE INDEX (PRIMARY) \
-    WHERE kind = 1 AND folded = ? AND twin = 0 AND forgotten_as = ? LOCK IN SHARE MODE"
+    WHERE kind = {Spelling::Subject} AND folded = ? AND twin = 0 AND forgotten_as = ? LOCK IN SHARE MODE"
 );
 
 impl Guarded for ForgetRows {

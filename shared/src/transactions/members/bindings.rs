@@ -32,15 +32,15 @@ const MOVE_APPLIED_BINDINGS: &str = sql!(
 /// A change that was merged although its access has a newer request: the access now belongs to the change. An access whose grant was merged
 /// later stays.
 const RENEW_OLDER_GRANTS: &str = sql!(
-    "/* members.renew_older_grants */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
+    "/* members.renew_older_grants */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
         operation_id {UUID} PATH '$.o', \
         subject_id {NAME} PATH '$.u', \
         target_key {NAME} PATH '$.t', expires_at VARCHAR(26) PATH '$.x')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.granted_by_operation_id = j.operation_id, b.expires_at = CAST(j.expires_at AS DATETIME(6)), \
         b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
-    WHERE b.status IN (2, 3, 5) AND b.granted_by_operation_id < j.operation_id"
+    WHERE b.status IN ({AccessStatus::Active}, {AccessStatus::Revoking}, {AccessStatus::Failed}) \
+        AND b.granted_by_operation_id < j.operation_id"
 );
 
 const RECORD_BINDING_HISTORY: &str = "/* members.record_binding_history */ \

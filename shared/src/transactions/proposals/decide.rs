@@ -13,8 +13,8 @@ use crate::error::StoreError;
 use crate::ids::{OperationId, Principal, ProposalId, SubjectId};
 use crate::packet::{EXPECT_CHANGED, Statement};
 use crate::read::rules::RuleSet;
-use crate::rules::{Asked, Rule};
-use crate::state::{OperationStatus, ProposalStatus, Verdict};
+use crate::rules::{JudgedRequest, Rule};
+use crate::state::{OperationStatus, OwnerVerdict, ProposalStatus};
 use crate::transactions::admit::{Admission, Approved, EXPECT_READ_PARTITION, Member, Terms};
 use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun};
 
@@ -44,7 +44,7 @@ pub struct Decide {
     /// The principal of the person's token.
     pub actor: Principal,
     pub person: SubjectId,
-    pub verdict: Verdict,
+    pub verdict: OwnerVerdict,
     /// `content_hash` of the proposal that the person saw.
     pub hash: String,
     pub comment: String,
@@ -102,17 +102,18 @@ impl Guarded for Decide {
         let State { heading, proposal, .. } = &state;
         // A rule that now needs more approvals also applies to open proposals.
         let needed = proposal.needed.max(rule.needed());
-        let approved = |owner: &&SubjectId| owner.folded() == self.person.folded() || state.verdict_of(owner) == Some(Verdict::Approve);
+        let approved =
+            |owner: &&SubjectId| owner.folded() == self.person.folded() || state.verdict_of(owner) == Some(OwnerVerdict::Approve);
         let owners = rule.approvers_of(&proposal.folded_requester, &heading.subject_id);
         let approvers: Vec<String> = owners.into_iter().filter(approved).map(ToString::to_string).collect();
         let given = u8::try_from(approvers.len()).unwrap_or(u8::MAX);
         let (outcome, ending, rest) = match self.verdict {
-            Verdict::Deny => {
+            OwnerVerdict::Deny => {
                 let closing = Closing { status: ProposalStatus::Denied, ..Closing::new(heading.clone(), &self.actor, Ending::Withdrawn) };
                 (DecideOutcome::Denied, closing.guarded().into(), closing.records())
             }
-            Verdict::Approve if given < needed => (DecideOutcome::Counted { given, needed }, Vec::new(), Vec::new()),
-            Verdict::Approve => self.admit(tx, &state, rules, rule, approvers).await?,
+            OwnerVerdict::Approve if given < needed => (DecideOutcome::Counted { given, needed }, Vec::new(), Vec::new()),
+            OwnerVerdict::Approve => self.admit(tx, &state, rules, rule, approvers).await?,
         };
         let id = &self.proposal;
         let mut rows: Vec<Statement> = vec![
@@ -120,7 +121,7 @@ impl Guarded for Decide {
             (EXPECT_CHANGED, (1,).into()),
             (INSERT_OWNERS_DECISION, (self.verdict, &self.comment, &rules.commit_sha, id, self.person.folded()).into()),
             (EXPECT_CHANGED, (1,).into()),
-            (COUNT_OWNERS_APPROVALS, (&heading.partition_key, &rule.name, id, Verdict::Approve, id).into()),
+            (COUNT_OWNERS_APPROVALS, (&heading.partition_key, &rule.name, id, OwnerVerdict::Approve, id).into()),
         ];
         rows.extend(ending);
         let comment = Some(self.comment.as_str()).filter(|comment| !comment.is_empty());
@@ -177,7 +178,7 @@ impl Decide {
             None => Err(DecideOutcome::NotAnOwner),
             Some(_) if earlier.is_some() => Err(DecideOutcome::AlreadyDecided),
             Some(_) if self.hash != proposal.content_hash => Err(DecideOutcome::OtherContent),
-            Some((set, _)) if set.is_stale && self.verdict == Verdict::Approve => Err(DecideOutcome::RulesStale),
+            Some((set, _)) if set.is_stale && self.verdict == OwnerVerdict::Approve => Err(DecideOutcome::RulesStale),
             Some(found) => Ok(found),
         }
     }
@@ -194,7 +195,7 @@ impl Decide {
                     asks_round: None,
                 })
             }
-            (_, Verdict::Deny) => DecideOutcome::Denied,
+            (_, OwnerVerdict::Deny) => DecideOutcome::Denied,
             (ProposalStatus::Refused, _) if proposal.given >= proposal.needed => DecideOutcome::Refused {
                 code: proposal.code.clone().unwrap_or_default(),
                 message: proposal.message.clone().unwrap_or_default(),
@@ -218,7 +219,7 @@ impl Decide {
             let outcome = DecideOutcome::Refused { code: closing.code.unwrap_or_default().to_owned(), message };
             (outcome, closing.guarded().into(), closing.records())
         };
-        if let Some(mismatch) = rule.mismatch(proposal.requester.as_ref(), &Asked::of(&content.request, *now)) {
+        if let Some(mismatch) = rule.mismatch(proposal.requester.as_ref(), &JudgedRequest::of(&content.request, *now)) {
             return Ok(refused(Ending::RuleChanged, format!("the rule {} now {mismatch}", rule.name)));
         }
         let approved = Approved {

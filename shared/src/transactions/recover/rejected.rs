@@ -7,6 +7,7 @@ use super::{Known, Recover, RecoverOutcome};
 use crate::error::StoreError;
 use crate::ids::folded;
 use crate::request::Change;
+use crate::sql::sql;
 use crate::state::{AccessStatus, Action};
 use crate::tx::{Decision, Inserted, Tx, commit, refuse, rerun};
 
@@ -19,27 +20,37 @@ const READ_KEPT_CONTENT: &str = "/* recover.read_kept_content */ \
       AND (o.expires_at IS NULL OR o.expires_at > CURRENT_TIMESTAMP(6))";
 
 /// A shared lock until the transaction ends, as in an admission. So no request for a person who is being forgotten can wait again.
-const HOLD_REMEMBERED_SUBJECT: &str = "/* recover.hold_remembered_subject */ \
-    SELECT 1 FROM spelling FORCE INDEX (PRIMARY) WHERE kind = 1 AND folded = ? AND twin = 0 AND forgotten_as IS NULL LOCK IN SHARE MODE";
+const HOLD_REMEMBERED_SUBJECT: &str = sql!(
+    "/* recover.hold_remembered_subject */ SELECT 1 FROM spelling FORCE INDEX (PRIMARY) \
+    WHERE kind = {Spelling::Subject} AND folded = ? AND twin = 0 AND forgotten_as IS NULL LOCK IN SHARE MODE"
+);
 
-const INSERT_WAITING_ROW: &str = "/* recover.insert_waiting_row */ \
+const INSERT_WAITING_ROW: &str = sql!(
+    "/* recover.insert_waiting_row */ \
     INSERT INTO merge_batch_request (operation_id, partition_key, created_at, rank_at, bytes, expires_at, admitted_at, cleared) \
-    SELECT operation_id, partition_key, created_at, created_at - INTERVAL priority * 5 MINUTE, ?, IF(action = 1, expires_at, NULL), \
-        IF(action = 3, created_at, NULL), 1 \
-    FROM operation WHERE operation_id = ?";
+    SELECT operation_id, partition_key, created_at, created_at - INTERVAL priority * 5 MINUTE, ?, \
+        IF(action = {Action::Grant}, expires_at, NULL), IF(action = {Action::Change}, created_at, NULL), 1 \
+    FROM operation WHERE operation_id = ?"
+);
 
-const MOVE_REJECTED_OPERATION: &str = "/* recover.move_rejected_operation */ \
-    UPDATE operation SET status = 1, code = NULL, message = NULL, settled_at = NULL, updated_at = CURRENT_TIMESTAMP(6), \
-        version = version + 1 WHERE operation_id = ? AND status = 4 AND version = ?";
+const MOVE_REJECTED_OPERATION: &str = sql!(
+    "/* recover.move_rejected_operation */ \
+    UPDATE operation SET status = {OperationStatus::Waiting}, code = NULL, message = NULL, settled_at = NULL, \
+        updated_at = CURRENT_TIMESTAMP(6), \
+        version = version + 1 WHERE operation_id = ? AND status = {OperationStatus::Rejected} AND version = ?"
+);
 
 const MOVE_UNCHANGED_BINDING: &str = "/* recover.move_unchanged_binding */ \
     UPDATE binding SET status = ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE subject_id = ? AND target_key = ? AND status = ? AND operation_id = ?";
 
 /// No other request has changed the access since, and none is in progress.
-const CHANGE_UNCHANGED_BINDING: &str = "/* recover.change_unchanged_binding */ \
-    UPDATE binding SET status = 2, operation_id = ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE subject_id = ? AND target_key = ? AND status = 2 AND operation_id = granted_by_operation_id AND granted_by_operation_id < ?";
+const CHANGE_UNCHANGED_BINDING: &str = sql!(
+    "/* recover.change_unchanged_binding */ \
+    UPDATE binding SET status = {AccessStatus::Active}, operation_id = ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE subject_id = ? AND target_key = ? AND status = {AccessStatus::Active} AND operation_id = granted_by_operation_id \
+        AND granted_by_operation_id < ?"
+);
 
 const FIND_OPEN_TARGET: &str = "/* recover.find_open_target */ \
     SELECT 1 FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? AND closed_at IS NULL LOCK IN SHARE MODE";

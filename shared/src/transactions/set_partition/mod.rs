@@ -117,11 +117,14 @@ const HOLD_READ_TARGETS: &str = sql!(
     SET t.version = t.version + 1 WHERE t.partition_key = ?"
 );
 
-const COUNT_USES: &str = "/* set_partition.count_uses */ SELECT \
+const COUNT_USES: &str = sql!(
+    "/* set_partition.count_uses */ SELECT \
     (SELECT COUNT(*) FROM merge_batch_request WHERE partition_key = ? AND batch_id IS NULL), \
     (SELECT MAX(id) FROM merge_batch WHERE partition_key = ? AND active_slot = 1), \
     (SELECT COUNT(*) FROM target t JOIN binding b ON b.target_key = t.target_key \
-     WHERE t.partition_key = ? AND b.status IN (1, 2, 3, 5))";
+     WHERE t.partition_key = ? \
+         AND b.status IN ({AccessStatus::Applying}, {AccessStatus::Active}, {AccessStatus::Revoking}, {AccessStatus::Failed}))"
+);
 
 impl Guarded for SetPartition {
     const NAME: &'static str = "set_partition";

@@ -6,7 +6,7 @@ use crate::error::StoreError;
 use crate::ids::{OperationId, ProposalId, RequestKey, SubjectId};
 use crate::moment::Moment;
 use crate::read::rules::{RuleSet, RuleSetRow, rule_set_columns};
-use crate::state::Verdict;
+use crate::state::OwnerVerdict;
 use crate::transactions::proposals::end::READ_HEADING;
 use crate::transactions::proposals::{Content, Heading};
 use crate::tx::{Tx, typed};
@@ -52,13 +52,13 @@ pub(super) struct State {
     pub proposal: Proposal,
     pub content: Content,
     /// By the folded person.
-    verdicts: Vec<(String, Verdict)>,
+    verdicts: Vec<(String, OwnerVerdict)>,
     pub rules: Option<RuleSet>,
     pub now: Moment,
 }
 
 impl State {
-    pub fn verdict_of(&self, person: &SubjectId) -> Option<Verdict> {
+    pub fn verdict_of(&self, person: &SubjectId) -> Option<OwnerVerdict> {
         self.verdicts.iter().find(|(known, _)| *known == person.folded()).map(|(_, verdict)| *verdict)
     }
 }
