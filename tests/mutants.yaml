@@ -441,7 +441,7 @@
 - id: R-admit-changed-while-read
   what: "nothing is decided about an access without its grant"
   file: shared/src/transactions/admit/checks.rs
-  text: "ground.changed_while_read.contains(&access)"
+  text: "state.changed_while_read.contains(&access)"
   replacement: "false"
   killers: [admit_reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
 
@@ -469,21 +469,21 @@
 - id: R-short-read-limit
   what: "near the limit the waiting requests are counted"
   file: shared/src/transactions/admit/read/new_grant.rs
-  text: "waiting >= uncounted_max(member, partition)"
+  text: "waiting + MEMBERS_MAX as u64 >= partition.waiting_max"
   replacement: "false"
   killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
 
 - id: R-short-read-own-change
   what: "the files of an own change are checked"
   file: shared/src/transactions/admit/read/new_grant.rs
-  text: "request.change.is_none()"
-  replacement: "true"
+  text: "request.change.is_some()"
+  replacement: "false"
   killers: [neighbours::a_file_belongs_to_its_access_until_the_revoke]
 
 - id: R-short-read-rules
   what: "the short read does not pass over rules"
   file: shared/src/transactions/admit/read/new_grant.rs
-  text: "rules::are_missing(tx, &ground)"
+  text: "rules::are_missing(has_seen_rules, &state)"
   replacement: "false"
   killers: [approvals::asking::a_grant_of_muster_ends_the_open_proposal_in_a_process_that_has_met_no_rules]
 
@@ -494,117 +494,12 @@
   replacement: "reads > 0"
   killers: [admit_reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
 
-- id: S-at-once-end
-  what: "a decision without a read is still valid"
-  statement: admit.take_time_and_turn
-  text: "> CURRENT_TIMESTAMP(6)"
-  replacement: "IS NULL OR TRUE"
-  killers: [admit_at_once::remembered_settings_and_the_end_of_a_grant_follow_the_clock_of_the_database]
-
-- id: S-at-once-limit
-  what: "a caller near the limit needs the read"
-  statement: admit.take_time_and_turn
-  text: "+ 1 < ?"
-  replacement: "+ 1 <= ?"
-  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
-
-- id: S-at-once-turn
-  what: "a grant without a read has its caller's next turn"
-  statement: admit.take_time_and_turn
-  text: "COALESCE(MAX(turn), 0)"
-  replacement: "0"
-  killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
-
-- id: S-at-once-version
-  what: "the partition is as remembered"
-  statement: admit.expect_remembered_partition
-  text: "settings.version = ?"
-  replacement: "settings.version >= ?"
-  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
-
-- id: S-at-once-idle
-  what: "an idle partition gets its round"
-  statement: admit.expect_remembered_partition
-  text: "NOT (? AND"
-  replacement: "NOT (? AND FALSE AND"
-  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
-
-- id: S-at-once-spelling
-  what: "the subject of a grant without a read has one spelling"
-  statement: admit.expect_new_access
-  text: "spelling.spelled = ?"
-  replacement: "? IS NOT NULL"
-  killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
-
-- id: S-at-once-forgotten
-  what: "no grant without a read is for a person who is being forgotten"
-  statement: admit.expect_new_access
-  text: " AND spelling.forgotten_as IS NULL"
-  replacement: ""
-  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
-
-- id: R-at-once-duration
-  what: "a duration needs the read"
-  file: shared/src/transactions/admit/at_once.rs
-  text: "request.duration_s.is_none()"
-  replacement: "true"
-  killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
-
-- id: R-at-once-own-change
-  what: "an own change needs the read"
-  file: shared/src/transactions/admit/at_once.rs
-  text: "read::is_plain_grant(request)"
-  replacement: "true"
-  killers: [admit_at_once::each_request_gets_the_same_result_with_remembered_settings]
-
-- id: R-at-once-rules
-  what: "rules and proposals need the read"
-  file: shared/src/transactions/admit/at_once.rs
-  text: "!tx.has_seen_rules()"
-  replacement: "true"
-  killers: [admit_at_once::a_process_that_has_met_rules_finds_the_key_of_a_proposal]
-
-- id: R-at-once-roll-back
-  what: "the rows of a wrong assumption are rolled back"
-  file: shared/src/transactions/admit/at_once.rs
-  text: "tx.abandon()"
-  replacement: "()"
-  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
-
-- id: R-at-once-caller
-  what: "the turns are those of one caller"
-  file: shared/src/transactions/admit/at_once.rs
-  text: "(principal, is_operator) == (&first.principal, &first.is_operator)"
-  replacement: "is_operator == &first.is_operator"
-  killers: [admit_at_once::a_group_is_written_at_once_only_with_one_caller_one_target_and_different_accesses]
-
-- id: R-at-once-refusal
-  what: "a refusal needs the read"
-  file: shared/src/transactions/admit/at_once.rs
-  text: "admitted.len() == self.members.len()"
-  replacement: "true"
-  killers: [admit_at_once::a_group_is_written_at_once_only_with_one_caller_one_target_and_different_accesses]
-
-- id: R-at-once-ends
-  what: "a grant without a read has not ended"
-  file: shared/src/transactions/admit/at_once.rs
-  text: "member.request.expires_at"
-  replacement: "member.request.expires_at.filter(|_| false)"
-  killers: [admit_at_once::remembered_settings_and_the_end_of_a_grant_follow_the_clock_of_the_database]
-
-- id: S-at-once-locked-access
-  what: "a stored access is found without a lock"
-  statement: admit.expect_new_access
-  text: " AND binding.subject_id IS NULL"
-  replacement: ""
-  killers: [admit_at_once::a_replay_does_not_wait_for_a_settlement_of_its_access]
-
 - id: S-admit-pin-exists
   what: "the pinned target exists"
   statement: admit.pin_read_target
   text: ") = 1"
   replacement: ") IS NOT FALSE"
-  killers: [admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect]
+  killers: [target_races::a_target_that_is_deleted_during_an_admission_is_created_again]
 
 - id: S-set-target-first-spelling
   what: "an operator's new target has its spelling"
@@ -944,7 +839,7 @@
 
 - id: R-admit-vanished
   what: "only whose file is gone is granted what is ACTIVE"
-  file: shared/src/transactions/admit/ground.rs
+  file: shared/src/transactions/admit/stored_state.rs
   text: "self.status == AccessStatus::Active && self.is_gone"
   replacement: "false"
   killers: [neighbours::foreign::a_manually_removed_access_can_be_granted_again]
@@ -1386,7 +1281,7 @@
 - id: R-admit-expiry-past
   what: "an expiry in the past is refused"
   file: shared/src/transactions/admit/checks.rs
-  text: "at.to_sql() <= ground.now"
+  text: "at.to_sql() <= state.now"
   replacement: "false"
   killers: [admit_refusals::an_expiry_in_the_past_is_refused]
 
@@ -1525,7 +1420,7 @@
 
 - id: R-change-prolonging
   what: "an access that is being prolonged does not end for having run out"
-  file: shared/src/transactions/admit/ground.rs
+  file: shared/src/transactions/admit/stored_state.rs
   text: "!underway.is_prolonging || *by != Principal::expiry()"
   replacement: "true"
   killers: [changes::states::a_waiting_extension_delays_the_expiry_by_a_day]
@@ -1918,21 +1813,21 @@
 - id: S-doubt-success
   what: "who fails while others pass is not tried again"
   statement: convictions.list_doubtful_grants
-  text: " AND s.created_at < l.created_at "
+  text: " AND passed.created_at < last_failure.created_at "
   replacement: " AND FALSE "
   killers: [verdicts::a_request_that_fails_while_others_pass_stays_convicted]
 
 - id: S-doubt-later
   what: "a success before the conviction says nothing of it"
   statement: convictions.list_doubtful_grants
-  text: " AND s.created_at > l.created_at"
+  text: " AND passed.created_at > last_failure.created_at"
   replacement: ""
   killers: [verdicts::a_single_request_is_retried_after_a_broken_pipeline]
 
 - id: S-doubt-once
   what: "without a success it is tried again once"
   statement: convictions.list_doubtful_grants
-  text: "r.retries = 0 AND "
+  text: "waiting.retries = 0 AND "
   replacement: ""
   killers: [verdicts::a_single_request_is_retried_after_a_broken_pipeline]
 
@@ -2312,8 +2207,8 @@
 - id: R-poisoned
   what: "a transaction takes no further statement after a failed one"
   file: shared/src/tx.rs
-  within: "if self.failed || self.is_committed || self.is_abandoned {"
-  text: "self.failed"
+  within: "if self.phase == Phase::Failed || self.phase == Phase::Committed {"
+  text: "self.phase == Phase::Failed"
   replacement: "false"
   killers: [runner::a_transaction_cannot_continue_after_an_ignored_error]
 
@@ -2327,8 +2222,8 @@
 - id: R-after-commit
   what: "a transaction takes no further statement after its COMMIT"
   file: shared/src/tx.rs
-  within: "if self.failed || self.is_committed || self.is_abandoned {"
-  text: "self.is_committed"
+  within: "if self.phase == Phase::Failed || self.phase == Phase::Committed {"
+  text: "self.phase == Phase::Committed"
   replacement: "false"
   killers: [runner::the_last_statements_stop_at_the_first_failure]
 
@@ -2343,23 +2238,21 @@
 - id: R-last-unanswered
   what: "whether a transaction was committed is open when the answer of what commits it is lost"
   file: shared/src/tx.rs
-  within: "StoreError::Unreachable(why) if self.is_ending"
-  text: "self.is_ending"
+  text: "self.may_have_committed()"
   replacement: "false"
   killers: [runner::the_last_statements_return_the_real_outcome_after_a_lost_response]
 
 - id: R-alone-is-open
   what: "a statement by itself may have been done when its answer is lost"
   file: shared/src/tx.rs
-  within: ", is_ending: true"
-  text: "true"
-  replacement: "false"
+  within: "phase: Phase::Committing, ..self"
+  text: "Phase::Committing"
+  replacement: "Phase::Open"
   killers: [runner::a_single_statement_returns_the_real_outcome_after_a_lost_response]
 
 - id: R-alone-is-one
   what: "a transaction of one statement runs no second"
   file: shared/src/tx.rs
-  within: "self.is_alone && self.statements > 1"
   text: "self.statements > 1"
   replacement: "false"
   killers: [runner::a_single_statement_returns_the_real_outcome_after_a_lost_response]
@@ -2375,8 +2268,8 @@
 - id: R-ending-is-open
   what: "a transaction whose time ends while its last statements are under way may be committed"
   file: shared/src/store/runner.rs
-  within: "Err(if is_ending {"
-  text: "is_ending"
+  within: "Err(if may_have_committed {"
+  text: "may_have_committed"
   replacement: "false"
   killers: [runner::a_transaction_that_times_out_during_commit_has_an_unknown_outcome]
 
@@ -3098,3 +2991,75 @@
   text: "is_of_project && is_active(relay, batch).await?"
   replacement: "is_of_project"
   killers: [hints::a_status_of_an_ended_batch_starts_no_settlement]
+
+- id: S-pause-past
+  what: "the end of a pause is in the future"
+  statement: pause.is_past
+  text: "<= CURRENT_TIMESTAMP(6)"
+  replacement: "IS NULL"
+  killers: [ops::partitions::a_paused_partition_claims_nothing_until_it_is_resumed]
+
+- id: S-doctor-probe
+  what: "the probe of the doctor matches a row without a change"
+  statement: doctor.change_nothing
+  text: "state = 1"
+  replacement: "detail = 'probed'"
+  killers: [ops::doctoring::the_doctor_checks_the_forge_and_writes_nothing]
+
+- id: S-counter-exists
+  what: "a counter that exists is not created again"
+  statement: counters.insert_absent_counter
+  text: "INSERT INTO"
+  replacement: "REPLACE INTO"
+  killers: [hot_row_library::a_counter_is_created_once]
+
+- id: R-purge-dated-dry-run
+  what: "a dry run keeps old keys and events"
+  file: shared/src/transactions/purge.rs
+  within: "decide(dated(tx).await?, self.dry_run)"
+  text: "self.dry_run"
+  replacement: "false"
+  killers: [ops::retention::a_dry_run_of_purge_removes_nothing]
+
+- id: R-purge-contents-dry-run
+  what: "a dry run keeps old contents"
+  file: shared/src/transactions/purge.rs
+  within: "decide(contents_after(tx, after).await?, self.dry_run)"
+  text: "self.dry_run"
+  replacement: "false"
+  killers: [ops::retention::a_dry_run_of_purge_removes_nothing]
+
+- id: R-end-forgetting-own
+  what: "a call ends only its own forgetting"
+  file: shared/src/transactions/forget/mod.rs
+  text: "pseudonym == self.pseudonym"
+  replacement: "!pseudonym.is_empty()"
+  killers: [ops::forgetting::only_its_own_pseudonym_ends_a_forgetting]
+
+- id: R-end-proposal-late
+  what: "a proposal expires only after its deadline"
+  file: shared/src/transactions/proposals/end.rs
+  text: "!proposal.is_late"
+  replacement: "false"
+  killers: [approvals::ending::a_late_approval_fails_before_any_sweep]
+
+- id: R-record-lease-lost
+  what: "a relay learns that it has lost its lease"
+  file: shared/src/transactions/deliveries/record.rs
+  text: "changed == 0"
+  replacement: "false"
+  killers: [deliveries::the_holder_of_an_expired_lease_cannot_record_a_result]
+
+- id: R-record-command
+  what: "a recorded command is in the audit"
+  file: shared/src/transactions/record_command.rs
+  text: "self.command.conclude(tx, &self.concerns, self.change.clone()).await"
+  replacement: "Command { dry_run: true, ..self.command.clone() }.conclude(tx, &self.concerns, self.change.clone()).await"
+  killers: [already_recorded::a_command_is_recorded_once]
+
+- id: R-commanded-refusal
+  what: "the operator gets the refusal of the ordered transaction"
+  file: shared/src/transactions/commanded.rs
+  text: "CommandOutcome::Refused(outcome)"
+  replacement: "{ drop(outcome); CommandOutcome::Preempted }"
+  killers: [ops::requests::a_waiting_request_is_withdrawn_once]

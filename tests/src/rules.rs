@@ -5,7 +5,7 @@ use std::sync::Arc;
 use shared::ids::{OperationId, ProposalId};
 use shared::request::{Request, blob_id};
 use shared::rules::{Identity, Kind, Rules};
-use shared::state::Verdict;
+use shared::state::OwnerVerdict;
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::proposals::{Decide, DecideOutcome, EndProposal, Ending};
@@ -26,7 +26,7 @@ pub fn asking(caller: &Identity, request: Request) -> Member {
     Member { principal, is_operator, caller: Some(Arc::new(caller.clone())), ..admit(request).member() }
 }
 
-pub fn deciding(proposal: &ProposalId, hash: &str, name: &str, verdict: Verdict) -> Decide {
+pub fn deciding(proposal: &ProposalId, hash: &str, name: &str, verdict: OwnerVerdict) -> Decide {
     Decide {
         proposal: proposal.clone(),
         actor: person(name).principal,
@@ -66,7 +66,7 @@ impl World {
     }
 
     pub async fn ask_as(&self, member: Member) -> AdmitOutcome {
-        admit_one(&self.store(), member, false).await.expect("an outcome")
+        admit_one(&self.store(), member, Terms::default()).await.expect("an outcome")
     }
 
     /// Sends a request that must need approval.
@@ -82,11 +82,11 @@ impl World {
     }
 
     /// This person's decision about the content that the proposal has.
-    pub async fn decision(&self, proposal: &ProposalId, name: &str, verdict: Verdict) -> Decide {
+    pub async fn decision(&self, proposal: &ProposalId, name: &str, verdict: OwnerVerdict) -> Decide {
         deciding(proposal, &self.hash_of(proposal).await, name, verdict)
     }
 
     pub async fn approve(&self, proposal: &ProposalId, name: &str) -> DecideOutcome {
-        self.run(&self.decision(proposal, name, Verdict::Approve).await).await
+        self.run(&self.decision(proposal, name, OwnerVerdict::Approve).await).await
     }
 }

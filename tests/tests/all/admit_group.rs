@@ -10,7 +10,7 @@ use serde_json::json;
 use shared::ids::OperationId;
 use shared::request::Request;
 use shared::state::FailCause;
-use shared::transactions::admit::{Admission, AdmitOutcome, Member, MemberAnswer};
+use shared::transactions::admit::{Admission, AdmitOutcome, Member, MemberAnswer, Terms};
 use shared::{Store, StoreError};
 
 /// Lists of members that are also admitted one by one, for comparison.
@@ -25,7 +25,7 @@ fn group(members: Vec<Member>) -> AdmitGroup {
 }
 
 async fn admit_all(store: &Store, transaction: &AdmitGroup) -> Vec<MemberAnswer> {
-    shared::transactions::admit::admit_all(store, &transaction.members, transaction.strict_targets).await
+    shared::transactions::admit::admit_all(store, &transaction.members, transaction.terms()).await
 }
 
 /// Removes the time, which differs between two runs of one command.
@@ -114,7 +114,7 @@ async fn a_group_gives_the_same_results_as_single_admissions() {
         }
         let together = begun(capacity, change).await;
         let before = together.snapshot().await;
-        let answers = shared::transactions::admit::admit_all(&together.store(), &members, false).await;
+        let answers = shared::transactions::admit::admit_all(&together.store(), &members, Terms::default()).await;
         let at_once: Vec<AdmitOutcome> = answers.into_iter().map(|answer| undated(answer.expect("an outcome"))).collect();
         let here = format!("{wishes:?} with {capacity:?} seats, {change}");
         assert_eq!(at_once, one_by_one, "{here}");

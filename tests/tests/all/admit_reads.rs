@@ -4,7 +4,7 @@ use muster_tests::probes::{At, Meddle};
 use muster_tests::proxy::{Harm, Moment};
 use muster_tests::*;
 use shared::request::Request;
-use shared::transactions::admit::{AdmitOutcome, admit_all, admit_one};
+use shared::transactions::admit::{AdmitOutcome, Terms, admit_all, admit_one};
 
 /// The access of `Ann` is stored under a second spelling, as release 858aef2 could write it.
 const SECOND_SPELLING: &str = "UPDATE spelling SET twin = 1 WHERE folded = 'ann'; \
@@ -99,7 +99,7 @@ async fn the_trips_of_an_admission_depend_on_what_is_stored() {
     let (store, network) = world.store_harmed(Moment::Commit, Harm::Reset, 0, |_| {}).await;
     let trips = async |request: Request| {
         let before = network.trips();
-        let outcome = admit_one(&store, admit(request).member(), false).await.expect("an outcome");
+        let outcome = admit_one(&store, admit(request).member(), Terms::default()).await.expect("an outcome");
         (outcome.name(), network.trips() - before)
     };
     trips(grant("connects", "db")).await;
@@ -126,7 +126,7 @@ async fn an_admission_does_not_read_the_waiting_requests_of_its_caller() {
     for subjects in [&["ann"][..], &["bob", "cy"]] {
         let members: Vec<_> = subjects.iter().map(|subject| admit(grant(subject, "db")).member()).collect();
         let before = read().await;
-        assert!(admit_all(&store, &members, false).await.iter().all(|answer| matches!(answer, Ok(AdmitOutcome::Admitted(_)))));
+        assert!(admit_all(&store, &members, Terms::default()).await.iter().all(|answer| matches!(answer, Ok(AdmitOutcome::Admitted(_)))));
         let rows = read().await - before;
         assert!(rows < WAITING / 2, "{rows} rows were read for {subjects:?}");
     }

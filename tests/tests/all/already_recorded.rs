@@ -1,8 +1,11 @@
 //! An existing audit record stays unchanged, and the command that would write it again does the rest of its work.
 
-use muster_tests::World;
 use muster_tests::catalog::Command;
 use muster_tests::prepared::Prepared;
+use muster_tests::{OPERATOR, World, principal};
+use serde_json::json;
+use shared::transactions::command::{Change, Command as Order, Concerns};
+use shared::transactions::record_command::RecordCommand;
 
 /// One command for each transaction that writes an audit record; every operator's command does it as `Pause` does. An
 /// admission writes it with a new id.
@@ -30,5 +33,17 @@ async fn a_rerun_command_writes_no_second_audit_record() {
         let done = world.shape().await;
         let others = |shape: &str| shape.lines().filter(|line| !line.starts_with("audit_record ")).map(str::to_owned).collect::<Vec<_>>();
         assert_eq!(others(&done), others(&prepared.done), "{command:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_command_is_recorded_once() {
+    let world = World::new().await;
+    let command = Order::new("purge", principal(OPERATOR), "a test", false);
+    let change = Change { before: json!(1), after: json!(2) };
+    let transaction = RecordCommand { command, concerns: Concerns::default(), change };
+    for _ in 0..2 {
+        let _ = world.run(&transaction).await;
+        assert_eq!(world.count("audit_record WHERE action = 'purge'").await, 1);
     }
 }

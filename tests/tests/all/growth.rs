@@ -7,7 +7,7 @@ use muster_tests::{World, statements};
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Params, Value};
 use shared::audit::INVARIANTS;
-use shared::transactions::admit::{Member, admit_one};
+use shared::transactions::admit::{Member, Terms, admit_one};
 
 /// Number of rows that the session has read so far.
 async fn read_so_far(session: &mut Conn) -> u64 {
@@ -122,7 +122,7 @@ async fn waiting_requests_are_counted_only_for_a_caller_with_a_limit() {
     };
     for (request, is_operator) in [(grant("ann", "db"), true), (grant("ann", "new"), true), (revoke("bob", "db"), false)] {
         let before = read().await;
-        let _ = admit_one(&store, Member { is_operator, ..admit(request).member() }, false).await.expect("an outcome");
+        let _ = admit_one(&store, Member { is_operator, ..admit(request).member() }, Terms::default()).await.expect("an outcome");
         let rows = read().await.saturating_sub(before);
         assert!(rows < WAITING / 2, "{rows} rows were read; the caller is an operator: {is_operator}");
     }

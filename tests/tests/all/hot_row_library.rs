@@ -175,3 +175,13 @@ async fn operations_on_other_tables_can_be_merged() {
     }
     assert_eq!(world.count("account_log").await, 30);
 }
+
+#[tokio::test]
+async fn a_counter_is_created_once() {
+    let world = World::empty().await;
+    let (counters, stock) = (Counters::new(world.store(), Merging::default()), CounterKey::parse("stock").expect("a key"));
+    let first = Counter { value: 1, low: 0, high: 9, sequence: 0 };
+    assert!(counters.create(&stock, first).await.expect("an outcome"));
+    assert!(!counters.create(&stock, Counter { value: 5, ..first }).await.expect("an outcome"));
+    assert_eq!(counters.read(&stock).await.expect("read"), Some(first));
+}

@@ -59,31 +59,56 @@ fn every_killer_is_a_test() {
     assert!(missing.is_empty(), "{missing:#?}");
 }
 
-#[test]
-fn the_list_has_a_mutant_for_every_transaction_with_a_guard() {
-    let all = mutants::all().expect("the list is of its form");
-    assert!(all.len() >= 25, "only {} mutants", all.len());
-    let places: String = all.iter().map(|one| format!("{:?} ", one.place())).collect();
-    for transaction in [
-        "admit.",
-        "claim.",
-        "succeed.",
-        "fail.",
-        "begin_fail.",
-        "block.",
-        "unblock.",
-        "record_render.",
-        "record_merge_request.",
-        "withdraw.",
-        "close_failed.",
-        "recover.",
-        "reconcile_late_merge.",
-        "deliveries.",
-        "members.",
-        "seats.",
-    ] {
-        assert!(places.contains(&format!("Statement(\"{transaction}")), "no mutant of a statement {transaction}…");
+/// A type that implements `Guarded`.
+struct Transaction<'s> {
+    type_name: &'s str,
+    file: &'s str,
+    source: &'s str,
+    /// Its `impl` blocks.
+    code: String,
+}
+
+fn transactions(sources: &[(String, String)]) -> Vec<Transaction<'_>> {
+    let mut found = Vec::new();
+    for (file, source) in sources {
+        let blocks: Vec<&str> = source.split("\nimpl").skip(1).filter_map(|rest| rest.split("\n}\n").next()).collect();
+        for (_, rest) in blocks.iter().filter_map(|block| block.lines().next()?.split_once(" Guarded for ")) {
+            let type_name = words(rest).next().expect("a type");
+            let is_own = |block: &&str| block.lines().take(1).flat_map(words).any(|word| word == type_name);
+            found.push(Transaction { type_name, file, source, code: blocks.iter().copied().filter(is_own).collect() });
+        }
     }
+    found
+}
+
+fn words(code: &str) -> impl Iterator<Item = &str> {
+    code.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
+}
+
+impl Transaction<'_> {
+    /// Whether the mutant changes its code, a statement that its code names, or a statement that is named after it.
+    fn is_changed_by(&self, mutant: &Mutant) -> bool {
+        match mutant.place() {
+            Place::File { path, within } => path == self.file && self.code.contains(within.unwrap_or(&mutant.text)),
+            Place::Statement(name) => {
+                let prefix = name.split('.').next().unwrap_or(name);
+                let before = self.source.split_once(&format!("/* {name} */")).map(|(before, _)| before);
+                let constant = before.and_then(|before| words(before.rsplit_once("const ")?.1).next());
+                self.code.contains(&format!("const NAME: &'static str = \"{prefix}\";"))
+                    || words(&self.code).any(|word| Some(word) == constant)
+            }
+        }
+    }
+}
+
+#[test]
+fn every_transaction_has_a_mutant_with_a_killer() {
+    let (all, sources) = (mutants::all().expect("the list is of its form"), statements::sources());
+    let transactions = transactions(&sources);
+    assert!(transactions.len() >= 38, "only {} transactions were found", transactions.len());
+    let has_mutant = |one: &Transaction<'_>| all.iter().any(|mutant| !mutant.killers.is_empty() && one.is_changed_by(mutant));
+    let without: Vec<_> = transactions.iter().filter(|one| !has_mutant(one)).map(|one| (one.type_name, one.file)).collect();
+    assert!(without.is_empty(), "add a mutant for each of these to tests/mutants.yaml: {without:#?}");
 }
 
 /// If the server refused a mutant, every test would fail with it and show nothing.

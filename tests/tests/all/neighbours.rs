@@ -12,7 +12,7 @@ use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use shared::request::Request;
-use shared::transactions::admit::{AdmitOutcome, Member, admit_one};
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 
 /// Lands one round with all waiting requests.
 async fn landed(journey: &Journey) {
@@ -60,7 +60,7 @@ async fn a_request_cannot_change_the_file_of_another_access() {
     // An operator may delete the file, and so may the caller who owns it.
     let change = changing("eve", "mail", "grant", &json!([{ "path": "access/own/ben.txt", "delete": true }]));
     let member = Member { is_operator: true, ..admit(change).member() };
-    assert!(matches!(admit_one(&journey.world.store(), member, false).await, Ok(AdmitOutcome::Admitted(_))));
+    assert!(matches!(admit_one(&journey.world.store(), member, Terms::default()).await, Ok(AdmitOutcome::Admitted(_))));
     journey.world.admitted(changing("ben", "web", "revoke", &json!([{ "path": "access/own/ben.txt", "delete": true }]))).await;
     journey.world.assert_invariants().await;
 }

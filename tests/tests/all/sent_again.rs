@@ -8,7 +8,7 @@ use serde_json::json;
 use shared::ids::{BatchId, OperationId};
 use shared::request::Request;
 use shared::state::{FailCause, OperationStatus};
-use shared::transactions::admit::AdmitOutcome;
+use shared::transactions::admit::{AdmitOutcome, Terms};
 use shared::transactions::reconcile_late_merge::{ReconcileLateMerge, ReconcileLateMergeOutcome};
 
 /// Operation and access in one line.
@@ -59,7 +59,7 @@ async fn one_call_can_replace_several_failed_grants() {
         convicted(&world, world.claimed(subject).await).await;
     }
     let members: Vec<_> = ["ben", "ann"].map(|subject| admit(grant(subject, "db")).member()).into();
-    let answers = shared::transactions::admit::admit_all(&world.store(), &members, false).await;
+    let answers = shared::transactions::admit::admit_all(&world.store(), &members, Terms::default()).await;
     assert!(answers.iter().all(|answer| matches!(answer, Ok(AdmitOutcome::Admitted(_)))), "{answers:?}");
     for one in &failed {
         assert_eq!(state(&world, one).await, "CLOSED pipeline_failed is replaced");

@@ -3,7 +3,9 @@
 use std::fmt::Write as _;
 
 use muster_tests::reviewed::{assert_reviewed, with_section};
-use shared::decide::settlement::{Asked, BatchState, Jobs, MergeRequestState, Next, OnTarget, Overdue, Pipeline, Stuck, Target, decide};
+use shared::decide::settlement::{
+    BatchState, FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Overdue, Pipeline, Stuck, Target, decide,
+};
 use shared::state::BatchStatus;
 
 const DOCUMENT: &str = "docs/internals/SETTLEMENT_TABLE.md";
@@ -50,7 +52,7 @@ fn merge_request_states() -> Vec<(&'static str, MergeRequestState)> {
 }
 
 /// A script of the project failed, the pipeline of the target branch passed, and no request was convicted before.
-const ANSWERS: Asked = Asked {
+const ANSWERS: FetchedFacts = FetchedFacts {
     on_target: None,
     start_on_target: Some(true),
     jobs: Some(Jobs::Script { runs: 2 }),
@@ -74,8 +76,8 @@ fn plain(status: BatchStatus, failing: bool) -> BatchState {
 }
 
 /// Answers questions until the decision is an action, and returns whether Git was asked.
-fn act(batch: &BatchState, merge_request: &MergeRequestState, on_target: OnTarget, answers: Asked) -> (Next, bool) {
-    let mut asked = Asked::default();
+fn act(batch: &BatchState, merge_request: &MergeRequestState, on_target: OnTarget, answers: FetchedFacts) -> (Next, bool) {
+    let mut asked = FetchedFacts::default();
     for _ in 0..6 {
         match decide(batch, merge_request, asked) {
             Next::AskTarget => asked.on_target = Some(on_target),
@@ -134,7 +136,7 @@ fn table() -> String {
     text
 }
 
-type Also = (&'static str, fn(&mut BatchState, &mut Asked));
+type Also = (&'static str, fn(&mut BatchState, &mut FetchedFacts));
 
 const ALSO: [Also; 9] = [
     ("its start commit is no longer on the target branch", |_, answers| answers.start_on_target = Some(false)),

@@ -7,7 +7,7 @@ use serde_json::json;
 use shared::ids::OperationId;
 use shared::request::Request;
 use shared::rules::{Identity, Kind};
-use shared::transactions::admit::{AdmitOutcome, Member, admit_all, admit_one};
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_one};
 
 use super::{ANN, BOB, CY, DEE, RULES, approved, asked, clearance, merge, role, state, with_rules};
 use crate::places::{CORE, end_of, finish, grant_with, organization, teams, with_places};
@@ -55,7 +55,9 @@ async fn every_way_to_write_is_checked_alone_and_in_a_batch() {
     let before = world.snapshot().await;
     for caller in [person(ANN), Identity { is_operator: true, ..person(ANN) }] {
         let members: Vec<Member> = misuses.iter().map(|(request, _)| asking(&caller, request.clone())).collect();
-        for ((member, (_, cause)), in_batch) in members.iter().zip(&misuses).zip(admit_all(&world.store(), &members, false).await) {
+        for ((member, (_, cause)), in_batch) in
+            members.iter().zip(&misuses).zip(admit_all(&world.store(), &members, Terms::default()).await)
+        {
             let alone = reason(world.ask_as(member.clone()).await);
             assert!(alone.contains(cause), "{alone}");
             assert_eq!(reason(in_batch.expect("an outcome")), alone);
@@ -189,7 +191,8 @@ async fn an_access_has_one_open_proposal_which_no_automatic_approval_passes() {
     }
     assert_eq!(world.ask(&person(BOB), role(ANN, "reader", 1)).await, AdmitOutcome::ProposalOpen { proposal: None });
     let twice = [asking(&person(CY), role(CY, "reader", 1)), asking(&person(CY), role(CY, "guest", 1))];
-    let names: Vec<_> = admit_all(&world.store(), &twice, false).await.into_iter().map(|one| one.expect("an outcome").name()).collect();
+    let names: Vec<_> =
+        admit_all(&world.store(), &twice, Terms::default()).await.into_iter().map(|one| one.expect("an outcome").name()).collect();
     assert_eq!(names, ["proposed", "proposal_open"]);
     assert_eq!((world.count("operation").await, world.count("merge_batch_request").await, world.count("binding").await), (0, 0, 0));
 }
@@ -198,7 +201,7 @@ async fn an_access_has_one_open_proposal_which_no_automatic_approval_passes() {
 async fn a_grant_of_muster_ends_the_open_proposal_in_a_process_that_has_met_no_rules() {
     let world = with_rules().await;
     let open = asked(&world).await;
-    operation(admit_one(&world.store_patient(1), admit(role(ANN, "guest", 1)).member(), false).await.expect("an outcome"));
+    operation(admit_one(&world.store_patient(1), admit(role(ANN, "guest", 1)).member(), Terms::default()).await.expect("an outcome"));
     assert_eq!(state(&world, &open).await, "REFUSED access_changed");
 }
 
@@ -222,7 +225,7 @@ async fn a_key_answers_with_its_proposal_and_later_with_its_request() {
 async fn a_person_has_a_limited_number_of_open_proposals() {
     let world = with_rules().await;
     let members: Vec<Member> = (0..101).map(|number| asking(&person(ANN), grant(&format!("p{number}"), "vault"))).collect();
-    let last = admit_all(&world.store(), &members, false).await.pop().expect("answers").expect("an outcome");
+    let last = admit_all(&world.store(), &members, Terms::default()).await.pop().expect("answers").expect("an outcome");
     let full = AdmitOutcome::TooManyProposals { open_max: 100 };
     assert_eq!((&last, &world.ask(&person(ANN), grant(ANN, "vault")).await, world.count("proposal").await), (&full, &full, 100));
 }
@@ -261,8 +264,21 @@ async fn unconfirmed_rules_stop_grants_and_approvals_but_no_revokes() {
 async fn a_request_without_approval_takes_two_trips() {
     let world = with_rules().await;
     let (store, network) = world.store_harmed(Moment::Commit, Harm::Reset, 0, |_| {}).await;
-    operation(admit_one(&store, asking(&person(BOB), role(BOB, "guest", 1)), false).await.expect("an outcome"));
+    operation(admit_one(&store, asking(&person(BOB), role(BOB, "guest", 1)), Terms::default()).await.expect("an outcome"));
     let before = network.trips();
-    operation(admit_one(&store, asking(&person(ANN), role(ANN, "guest", 1)), false).await.expect("an outcome"));
+    operation(admit_one(&store, asking(&person(ANN), role(ANN, "guest", 1)), Terms::default()).await.expect("an outcome"));
     assert_eq!(network.trips() - before, 2);
+}
+
+/// The key of a proposal stays in use for a target in a partition without rules.
+#[tokio::test]
+async fn a_process_that_has_met_rules_finds_the_key_of_a_proposal() {
+    let world = World::new().await.with_partition("second").await;
+    let world = world.with_target("db", "default", None).await.with_target("plain", "second", None).await;
+    world.set_rules("rules: [{name: db, actions: [grant], targets: [db], callers: [everyone], approvers: [olga]}]").await;
+    let store = world.store_patient(1);
+    for (target, expected) in [("db", "proposed"), ("plain", "key_of_proposal")] {
+        let member = Member { key: key("used"), ..asking(&person("cy"), grant("cy", target)) };
+        assert_eq!(admit_one(&store, member, Terms::default()).await.expect("an outcome").name(), expected);
+    }
 }

@@ -4,7 +4,7 @@ use muster_tests::rules::{deciding, ending, person};
 use muster_tests::*;
 use serde_json::json;
 use shared::rules::Identity;
-use shared::state::{ProposalStatus, Verdict};
+use shared::state::{OwnerVerdict, ProposalStatus};
 use shared::transactions::proposals::{DecideOutcome, EndOutcome, Ending};
 
 use super::{ANN, BOB, CY, DEE, RULES, approved, asked, clearance, merge, role, state, with_rules};
@@ -47,7 +47,7 @@ async fn a_person_counts_once_in_any_spelling() {
     let world = with_rules().await;
     let proposal = world.proposed(&person(ANN), grant(ANN, "vault")).await;
     assert_eq!(world.approve(&proposal, BOB).await, DecideOutcome::Counted { given: 1, needed: 2 });
-    for verdict in Verdict::ALL {
+    for verdict in OwnerVerdict::ALL {
         assert_eq!(world.run(&world.decision(&proposal, "BOB@example.com", *verdict).await).await, DecideOutcome::AlreadyDecided);
     }
     let again = "INSERT INTO decision SELECT * FROM decision";
@@ -87,7 +87,7 @@ async fn a_decision_names_the_content_that_was_shown() {
     let shown = world.hash_of(&first).await;
     assert_eq!(world.run(&ending(&first, Ending::Withdrawn)).await, EndOutcome::Ended);
     let second = world.proposed(&person(ANN), role(ANN, "reader", 700)).await;
-    assert_eq!(world.run(&deciding(&second, &shown, BOB, Verdict::Approve)).await, DecideOutcome::OtherContent);
+    assert_eq!(world.run(&deciding(&second, &shown, BOB, OwnerVerdict::Approve)).await, DecideOutcome::OtherContent);
     assert_eq!(world.count("decision").await, 0);
 }
 
@@ -100,7 +100,7 @@ async fn a_duration_starts_at_the_last_approval_and_a_fixed_end_stays() {
     world.sql("UPDATE rule_set SET confirmed_at = confirmed_at + INTERVAL 5 HOUR", ()).await;
     let later = world.store_in(5 * 3_600).await;
     for proposal in &proposals {
-        let outcome = later.run(&world.decision(proposal, BOB, Verdict::Approve).await).await.expect("an outcome");
+        let outcome = later.run(&world.decision(proposal, BOB, OwnerVerdict::Approve).await).await.expect("an outcome");
         assert!(matches!(outcome, DecideOutcome::Approved(_)), "{outcome:?}");
     }
     let lasts = "SELECT TIMESTAMPDIFF(SECOND, created_at, expires_at) FROM operation WHERE subject_id = ?";

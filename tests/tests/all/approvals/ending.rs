@@ -3,8 +3,8 @@
 use muster_tests::rules::{asking, ending, person};
 use muster_tests::*;
 use shared::ids::OperationId;
-use shared::state::{ProposalStatus, Verdict};
-use shared::transactions::admit::{AdmitOutcome, Member, admit_all, admit_one};
+use shared::state::{OwnerVerdict, ProposalStatus};
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_one};
 use shared::transactions::proposals::{DecideOutcome, EndOutcome, Ending};
 
 use super::{ANN, BOB, CY, DEE, asked, merge, role, state, with_rules};
@@ -16,7 +16,7 @@ async fn one_denial_ends_a_proposal_and_its_key_stays_denied() {
     let AdmitOutcome::Proposed(proposed) = world.ask_as(member.clone()).await else { panic!("not proposed") };
     let proposal = proposed.proposal;
     let _ = world.approve(&proposal, BOB).await;
-    assert_eq!(world.run(&world.decision(&proposal, CY, Verdict::Deny).await).await, DecideOutcome::Denied);
+    assert_eq!(world.run(&world.decision(&proposal, CY, OwnerVerdict::Deny).await).await, DecideOutcome::Denied);
     let status = ProposalStatus::Denied;
     assert_eq!(world.approve(&proposal, DEE).await, DecideOutcome::Ended { status });
     assert_eq!(world.ask_as(Member { operation: OperationId::new(), ..member }).await, AdmitOutcome::ProposalEnded { proposal, status });
@@ -31,9 +31,9 @@ async fn a_late_approval_fails_before_any_sweep() {
     assert_eq!(world.run(&ending(&proposal, Ending::Expired)).await, EndOutcome::NotLate);
     world.sql("UPDATE rule_set SET confirmed_at = confirmed_at + INTERVAL 25 HOUR", ()).await;
     let later = world.store_in(25 * 3_600).await;
-    let late = later.run(&world.decision(&proposal, BOB, Verdict::Approve).await).await.expect("an outcome");
+    let late = later.run(&world.decision(&proposal, BOB, OwnerVerdict::Approve).await).await.expect("an outcome");
     assert_eq!((late, state(&world, &proposal).await), (DecideOutcome::Ended { status: ProposalStatus::Expired }, "OPEN".into()));
-    let again = admit_one(&later, asking(&person(ANN), role(ANN, "reader", 1)), false).await.expect("an outcome");
+    let again = admit_one(&later, asking(&person(ANN), role(ANN, "reader", 1)), Terms::default()).await.expect("an outcome");
     assert_eq!((again.name(), state(&world, &proposal).await), ("proposed", "EXPIRED".into()));
 }
 
@@ -77,11 +77,11 @@ async fn two_hundred_races_of_approve_deny_and_withdraw_end_exactly_once() {
         (0..200).map(|number| format!("p{number}")).map(|name| asking(&person(&name), role(&name, "reader", 1))).collect();
     let store = world.store_patient(4);
     let mut approvals = 0;
-    for (number, outcome) in admit_all(&store, &members, false).await.into_iter().enumerate() {
+    for (number, outcome) in admit_all(&store, &members, Terms::default()).await.into_iter().enumerate() {
         let Ok(AdmitOutcome::Proposed(proposed)) = outcome else { panic!("not proposed: {outcome:?}") };
         let proposal = &proposed.proposal;
         // Each kind of decision starts first in some races.
-        let mut verdicts = [Verdict::Approve, Verdict::Approve, Verdict::Deny];
+        let mut verdicts = [OwnerVerdict::Approve, OwnerVerdict::Approve, OwnerVerdict::Deny];
         verdicts.rotate_left(number % 3);
         let (a, b) = (world.decision(proposal, BOB, verdicts[0]).await, world.decision(proposal, CY, verdicts[1]).await);
         let (c, withdrawal) = (world.decision(proposal, DEE, verdicts[2]).await, ending(proposal, Ending::Withdrawn));

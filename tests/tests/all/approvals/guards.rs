@@ -4,7 +4,7 @@ use muster_tests::probes::{At, Pause};
 use muster_tests::rules::{asking, ending, person};
 use muster_tests::*;
 use shared::Guarded;
-use shared::state::{ProposalStatus, Verdict};
+use shared::state::{OwnerVerdict, ProposalStatus};
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::proposals::{DecideOutcome, EndOutcome, Ending};
 
@@ -28,7 +28,7 @@ async fn around<G: Guarded>(world: &World, transaction: &G, statement: &'static 
 async fn two_approvals_at_once_admit_the_request() {
     let world = with_rules().await;
     let proposal = world.proposed(&person(ANN), grant(ANN, "vault")).await;
-    let first = world.decision(&proposal, BOB, Verdict::Approve).await;
+    let first = world.decision(&proposal, BOB, OwnerVerdict::Approve).await;
     let outcome = around(&world, &first, TAKE, world.approve(&proposal, CY)).await;
     assert!(matches!(outcome, DecideOutcome::Approved(_)), "{outcome:?}");
     assert_eq!(world.count("merge_batch_request").await, 1);
@@ -45,7 +45,7 @@ async fn a_decision_is_refused_if_the_proposal_or_its_owners_change_after_the_re
         ("DELETE FROM owner WHERE person = 'bob@example.com'", DecideOutcome::Preempted),
     ] {
         let world = with_rules().await;
-        let decision = world.decision(&asked(&world).await, BOB, Verdict::Deny).await;
+        let decision = world.decision(&asked(&world).await, BOB, OwnerVerdict::Deny).await;
         assert_eq!((around(&world, &decision, TAKE, world.sql(change, ())).await, world.count("decision").await), (outcome, 0), "{change}");
     }
 }
@@ -54,7 +54,7 @@ async fn a_decision_is_refused_if_the_proposal_or_its_owners_change_after_the_re
 async fn an_approval_follows_rules_that_change_after_its_read() {
     let world = with_rules().await;
     let proposal = asked(&world).await;
-    let (approval, stricter) = (world.decision(&proposal, BOB, Verdict::Approve).await, RULES.replace("longest: 30d", "longest: 2h"));
+    let (approval, stricter) = (world.decision(&proposal, BOB, OwnerVerdict::Approve).await, RULES.replace("longest: 30d", "longest: 2h"));
     // The admission inside the decision reads the new version of the partition, but the decision has read the old rules.
     let _ = around(&world, &approval, "admit.read_target", world.set_rules(&stricter)).await;
     assert_eq!(state(&world, &proposal).await, "REFUSED rule_changed");
@@ -65,7 +65,7 @@ async fn the_database_counts_the_approvals_itself() {
     let world = with_rules().await;
     let proposal = world.proposed(&person(ANN), grant(ANN, "vault")).await;
     let _ = world.approve(&proposal, CY).await;
-    let last = world.decision(&proposal, BOB, Verdict::Approve).await;
+    let last = world.decision(&proposal, BOB, OwnerVerdict::Approve).await;
     let removed = world.sql("DELETE FROM owner WHERE person = 'cy@example.com'", ());
     assert_eq!((around(&world, &last, TAKE, removed).await, world.count("operation").await), (DecideOutcome::Preempted, 0));
 }
@@ -74,7 +74,7 @@ async fn the_database_counts_the_approvals_itself() {
 async fn an_approval_does_not_admit_a_proposal_that_is_withdrawn_after_the_read() {
     let world = with_rules().await;
     let proposal = asked(&world).await;
-    let approval = world.decision(&proposal, BOB, Verdict::Approve).await;
+    let approval = world.decision(&proposal, BOB, OwnerVerdict::Approve).await;
     let outcome = around(&world, &approval, TAKE, world.run(&ending(&proposal, Ending::Withdrawn))).await;
     assert_eq!((outcome, world.count("operation").await), (DecideOutcome::Ended { status: ProposalStatus::Withdrawn }, 0));
 }

@@ -4,7 +4,7 @@ use muster_tests::journey::stop_at;
 use muster_tests::{admit, grant};
 use serde_json::json;
 use shared::rules::FILE;
-use shared::state::Verdict;
+use shared::state::OwnerVerdict;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::proposals::DecideOutcome;
 
@@ -20,9 +20,9 @@ async fn each_function_has_its_rights_for_rules_and_proposals() {
     push(journey, "main", FILE, Some(&rules("bob"))).await;
     all.ordered(json!({"action": "set_rules", "partition": "default", "on": true})).await;
     let approved = proposed(store, "ann", grant("ann", "db")).await;
-    assert!(matches!(decided(store, &approved, "bob", Verdict::Approve, "").await, DecideOutcome::Approved(_)));
+    assert!(matches!(decided(store, &approved, "bob", OwnerVerdict::Approve, "").await, DecideOutcome::Approved(_)));
     let denied = proposed(store, "ben", grant("ben", "db")).await;
-    assert_eq!(decided(store, &denied, "bob", Verdict::Deny, "").await, DecideOutcome::Denied);
+    assert_eq!(decided(store, &denied, "bob", OwnerVerdict::Deny, "").await, DecideOutcome::Denied);
     // Each function admits Muster's own requests, and such a request ends the open proposal of its access.
     for user in USERS {
         proposed(store, "ann", grant(user, "db")).await;

@@ -4,7 +4,7 @@ use muster_tests::*;
 use serde_json::json;
 use shared::ids::OperationId;
 use shared::request::Request;
-use shared::transactions::admit::{AdmitOutcome, Member, admit_one};
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::claim::ClaimOutcome;
 
 fn by(caller: &str, request: Request) -> Admit {
@@ -68,7 +68,7 @@ async fn a_partition_limits_waiting_requests_and_priority_per_caller() {
     assert!(matches!(world.run(&by("ben", grant("b1", "db"))).await, AdmitOutcome::Admitted(_)));
     assert!(matches!(world.run(&by("ann", revoke("leaver", "db"))).await, AdmitOutcome::Admitted(_)));
     let operator = Member { is_operator: true, ..by("ann", urgent("a4")).member() };
-    assert!(matches!(admit_one(&world.store(), operator, false).await, Ok(AdmitOutcome::Admitted(_))));
+    assert!(matches!(admit_one(&world.store(), operator, Terms::default()).await, Ok(AdmitOutcome::Admitted(_))));
     let _ = next_round(&world, "round-2").await;
     assert!(matches!(world.run(&by("ann", grant("a3", "db"))).await, AdmitOutcome::Admitted(_)));
     // If several requests come at once, as many are admitted as the limit allows.

@@ -18,7 +18,7 @@ use shared::transactions::begin_fail::BeginFail;
 use shared::transactions::claim::{Claim, ClaimOutcome};
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::forget::rows::{ForgetRows, ForgetRowsOutcome, Place};
-use shared::transactions::forget::{EndForgetting, Forget, forgotten};
+use shared::transactions::forget::{EndForgetting, EndForgettingOutcome, Forget, forgotten};
 use shared::transactions::withdraw::{Withdraw, WithdrawOutcome};
 
 use super::{already, ask, order, refused, rehearsed_then_done};
@@ -417,4 +417,15 @@ async fn forget_reports_files_of_other_accesses_that_keep_the_name() {
     assert_eq!(done["kept"], json!([carols]), "{done}");
     assert_eq!(columns_with(world, RARE).await, ["operation_content.content"]);
     world.admitted(revoke("carol", "db")).await;
+}
+
+#[tokio::test]
+async fn only_its_own_pseudonym_ends_a_forgetting() {
+    let world = World::new().await;
+    ended_access(&world).await;
+    let transaction = begin();
+    let _ = world.run(&transaction).await;
+    let end = |pseudonym: String| EndForgetting { subject: subject(ZARA), pseudonym };
+    assert!(matches!(world.run(&end("forgotten-000000000000".into())).await, EndForgettingOutcome::Over));
+    assert!(matches!(world.run(&end(transaction.pseudonym())).await, EndForgettingOutcome::Ended));
 }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use shared::Store;
 use shared::ids::OperationId;
 use shared::state::FailCause;
-use shared::transactions::purge::{Purge, PurgeContents, Purged};
+use shared::transactions::purge::{Purge, PurgeContents, PurgeDated, Purged};
 
 use super::{already, order_by, rehearsed_then_done};
 
@@ -181,4 +181,15 @@ async fn many_active_accesses_do_not_hide_ended_ones_from_purge() {
         }
     }
     assert_eq!((removed, world.count("operation_content").await), (3, 2_050));
+}
+
+#[tokio::test]
+async fn a_dry_run_of_purge_removes_nothing() {
+    let world = World::with_waiting(1).await;
+    let _ = world.run(&withdraw(&world.waiting[0])).await;
+    let (later, before) = (world.store_in(31 * DAY_S).await, world.snapshot().await);
+    let dated = later.run(&PurgeDated { dry_run: true }).await.expect("an outcome");
+    let contents = later.run(&PurgeContents { after: None, dry_run: true }).await.expect("an outcome");
+    assert_eq!((dated.idempotency, contents.contents), (1, 1));
+    assert_eq!(world.snapshot().await, before);
 }

@@ -151,7 +151,7 @@ async fn an_older_read_changes_nothing() {
     let (world, store) = (&journey.world, journey.world.store());
     let is_refused = async |read: &RulesFile| {
         let before = world.snapshot().await;
-        let refreshed = refresh(&store, &journey.relay.forge, read).await.expect("the database answers");
+        let refreshed = refresh(&store, &*journey.relay.forge, read).await.expect("the database answers");
         matches!(refreshed, Refreshed::ReadIsOld) && world.snapshot().await == before
     };
     let before_a_confirmation = stored(world).await;

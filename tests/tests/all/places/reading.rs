@@ -5,7 +5,7 @@ use std::time::Instant;
 use muster_tests::journey::Journey;
 use muster_tests::{OPERATOR, admit, revoke, with_role};
 use serde_json::{Value, json};
-use shared::transactions::admit::AdmitOutcome;
+use shared::transactions::admit::{AdmitOutcome, Terms};
 
 use super::{CORE, adopt, drift, ended, file, order, push, teams, with_places};
 
@@ -95,7 +95,7 @@ async fn a_whole_file_of_the_layout_and_its_entries_land_in_separate_batches() {
     let journey = with_places(teams(), &[("teams/web.yaml", "reader: []\n")]).await;
     let created = muster_tests::grant_of_file("ann", "core", CORE, "reader: [ann]\n");
     let member = shared::transactions::admit::Member { is_operator: true, ..admit(created).member() };
-    let _ = shared::transactions::admit::admit_one(&journey.relay.store, member, false).await.expect("the database answers");
+    let _ = shared::transactions::admit::admit_one(&journey.relay.store, member, Terms::default()).await.expect("the database answers");
     assert_eq!(ended(&journey, with_role("ben", "core", "reader")).await, "MERGED");
     assert_eq!((file(&journey, CORE).as_str(), journey.forge.merge_requests().len()), ("reader: [ann, ben]\n", 2));
     assert_eq!(journey.binding_of("ann", "core").await, "ACTIVE");

@@ -9,7 +9,7 @@ use muster_tests::{admit, grant, request, revoke, with_role, withdraw};
 use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::request::Request;
-use shared::transactions::admit::AdmitOutcome;
+use shared::transactions::admit::{AdmitOutcome, Terms};
 
 use super::{
     CORE, adopt, assert_agree, end_of, ended, expire, file, finish, grant_with, order, organization, push, set_places, teams, with_places,
@@ -72,7 +72,8 @@ async fn a_revoke_with_its_own_change_removes_the_access_or_is_rejected() {
     assert!(ended(&journey, write(OWN_FILE)).await.starts_with("REJECTED entry_stays"));
     let as_operator = shared::transactions::admit::Member { is_operator: true, ..admit(write("access/db/ben.json")).member() };
     let adding = as_operator.operation.clone();
-    let _ = shared::transactions::admit::admit_one(&journey.relay.store, as_operator, false).await.expect("the database answers");
+    let _ =
+        shared::transactions::admit::admit_one(&journey.relay.store, as_operator, Terms::default()).await.expect("the database answers");
     finish(&journey).await;
     assert!(end_of(&journey, &adding).await.starts_with("REJECTED revoke_adds_access"));
     assert_eq!(ended(&journey, write("access/notes.txt")).await, "MERGED");

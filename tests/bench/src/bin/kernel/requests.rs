@@ -7,7 +7,7 @@ use serde_json::json;
 use shared::Store;
 use shared::ids::{OperationId, Principal, RequestKey};
 use shared::request::Request;
-use shared::transactions::admit::{self, AdmitOutcome, Member};
+use shared::transactions::admit::{self, AdmitOutcome, Member, Terms};
 
 /// The popular target of all requests.
 const TARGET: &str = "database";
@@ -36,13 +36,13 @@ pub fn member() -> Result<Member> {
 }
 
 pub async fn admit_one(store: &Store) -> Result<()> {
-    let outcome = admit::admit_one(store, member()?, false).await?;
+    let outcome = admit::admit_one(store, member()?, Terms::default()).await?;
     ensure!(matches!(outcome, AdmitOutcome::Admitted(_)), "not admitted: {outcome:?}");
     Ok(())
 }
 
 pub async fn admit_many(store: &Store, members: Vec<Member>) -> Result<()> {
-    for answer in admit::admit_all(store, &members, false).await {
+    for answer in admit::admit_all(store, &members, Terms::default()).await {
         let outcome = answer?;
         ensure!(matches!(outcome, AdmitOutcome::Admitted(_)), "not admitted: {outcome:?}");
     }

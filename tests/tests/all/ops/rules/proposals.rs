@@ -7,8 +7,8 @@ use serde_json::json;
 use shared::Store;
 use shared::ids::ProposalId;
 use shared::request::Request;
-use shared::state::Verdict;
-use shared::transactions::admit::{AdmitOutcome, admit_one};
+use shared::state::OwnerVerdict;
+use shared::transactions::admit::{AdmitOutcome, Terms, admit_one};
 use shared::transactions::proposals::{Decide, DecideOutcome};
 
 use super::super::forgetting::columns_with;
@@ -16,13 +16,13 @@ use super::super::{order, rehearsed_then_done};
 use super::{switch, with_rules};
 
 pub(crate) async fn proposed(store: &Store, requester: &str, request: Request) -> ProposalId {
-    match admit_one(store, asking(&person(requester), request), false).await.expect("the database answers") {
+    match admit_one(store, asking(&person(requester), request), Terms::default()).await.expect("the database answers") {
         AdmitOutcome::Proposed(proposed) => proposed.proposal,
         other => panic!("not proposed: {other:?}"),
     }
 }
 
-pub(crate) async fn decided(store: &Store, proposal: &ProposalId, owner: &str, verdict: Verdict, comment: &str) -> DecideOutcome {
+pub(crate) async fn decided(store: &Store, proposal: &ProposalId, owner: &str, verdict: OwnerVerdict, comment: &str) -> DecideOutcome {
     let read = store.first::<(String,)>("/* test.hash */ SELECT content_hash FROM proposal WHERE proposal_id = ?", (proposal,)).await;
     let (hash,) = read.expect("the database answers").expect("a proposal");
     store.run(&Decide { comment: comment.to_owned(), ..deciding(proposal, &hash, owner, verdict) }).await.expect("the database answers")
@@ -66,7 +66,7 @@ async fn the_sweep_ends_obsolete_proposals_and_removes_them_after_30_days() {
     proposed(store, "ann", grant("ben", "db")).await;
     proposed(store, "ann", grant("cleo", "db")).await;
     let denied = proposed(store, "ann", grant("dan", "db")).await;
-    assert_eq!(decided(store, &denied, "bob", Verdict::Deny, "").await, DecideOutcome::Denied);
+    assert_eq!(decided(store, &denied, "bob", OwnerVerdict::Deny, "").await, DecideOutcome::Denied);
     world.sql("UPDATE target SET closed_at = CURRENT_TIMESTAMP(6) WHERE target_key = 'old'", ()).await;
     world.sql("UPDATE proposal SET deadline = CURRENT_TIMESTAMP(6) WHERE subject_id = 'ben'", ()).await;
     assert_eq!(journey.sweep().await["ended_proposals"], 2);
@@ -85,7 +85,7 @@ async fn forget_waits_for_a_persons_request_and_keeps_the_proposal_of_a_longer_n
     let (world, store) = (&journey.world, &journey.world.store());
     proposed(store, "jo.ann@example.com", grant("jo.ann@example.com", "db")).await;
     let own = proposed(store, "ann@example.com", grant("cleo", "db")).await;
-    let DecideOutcome::Approved(admitted) = decided(store, &own, "bob", Verdict::Approve, "").await else { panic!("not approved") };
+    let DecideOutcome::Approved(admitted) = decided(store, &own, "bob", OwnerVerdict::Approve, "").await else { panic!("not approved") };
     let forget = async || order(&journey, "forget", json!({ "subject_id": "ann@example.com" })).await;
     let refused = forget().await;
     assert!(refused["outcome"] == "refused" && refused.to_string().contains(admitted.operation.as_str()), "{refused}");
@@ -105,11 +105,11 @@ async fn forget_removes_a_subject_a_requester_and_an_approver_from_all_but_the_r
     let longest = format!("{ZARA} {}", "x".repeat(999 - ZARA.len()));
     for (requester, request, approver) in [(ZARA, with_reason("ann", &longest), "bob"), ("ben", grant("ben", "db"), ZARA)] {
         let proposal = proposed(store, requester, request).await;
-        assert!(matches!(decided(store, &proposal, approver, Verdict::Approve, "").await, DecideOutcome::Approved(_)));
+        assert!(matches!(decided(store, &proposal, approver, OwnerVerdict::Approve, "").await, DecideOutcome::Approved(_)));
     }
     let _ = world.run(&muster_tests::succeed(world.claimed("round").await, "settler")).await;
     let commented = proposed(store, "cleo", grant("cleo", "db")).await;
-    assert_eq!(decided(store, &commented, "bob", Verdict::Deny, &format!("ask {ZARA}")).await, DecideOutcome::Denied);
+    assert_eq!(decided(store, &commented, "bob", OwnerVerdict::Deny, &format!("ask {ZARA}")).await, DecideOutcome::Denied);
     proposed(store, "ann", grant(ZARA, "db")).await;
     proposed(store, "dan", with_reason("dan", &format!("replaces {}", ZARA.to_lowercase()))).await;
     proposed(store, "eve", grant("eve", "db")).await;
