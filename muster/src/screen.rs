@@ -2,9 +2,10 @@
 
 use std::io::{IsTerminal, Write};
 
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::client::failure::Failure;
+use crate::client::failure::{Failure, Kind};
 use crate::environment::variable;
 
 /// Blanks between two columns on a terminal.
@@ -33,6 +34,16 @@ impl Screen {
     /// The whole answer with `--json`, else what `show` prints of it.
     pub fn answer(&self, answer: &Value, show: impl FnOnce(&Self)) {
         if self.json { put(&format!("{answer:#}\n")) } else { show(self) }
+    }
+
+    /// As [`Self::answer`], but `show` gets a type of `shared::answers`.
+    ///
+    /// # Errors
+    /// If the answer lacks a member of that type. `--json` prints every answer.
+    pub fn typed_answer<T: DeserializeOwned>(&self, answer: &Value, show: impl FnOnce(T, &Self)) -> Result<(), Failure> {
+        let mut read = Ok(());
+        self.answer(answer, |screen| read = T::deserialize(answer).map(|typed| show(typed, screen)));
+        read.map_err(|why| Failure::new(Kind::Usage, format!("this version of muster cannot read the answer ({why}); --json prints it")))
     }
 
     /// A sentence for a person. With `--json` it is left out, because the document already contains it.

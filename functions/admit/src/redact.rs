@@ -1,10 +1,10 @@
 //! Removes from an answer what its caller may not read of other callers' requests.
 
 use adapters::problem::Problem;
+use shared::answers::{Paused, StatusView};
 use shared::read::access_list::AccessView;
 use shared::read::batches::BatchView;
 use shared::read::requests::{self, RequestView};
-use shared::read::status::{Paused, StatusView};
 use shared::state::{AccessStatus, Action};
 use shared::transactions::admit::{Admission, AdmitOutcome};
 use shared::transactions::fail::FORGE_CODES;

@@ -2,8 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::{Relay, signature};
 use pipeline::settlement::{Held, PATIENCE, held_now, look};
 use shared::StoreError;
@@ -11,7 +9,7 @@ use shared::decide::settlement::OnTarget;
 use shared::read::batch;
 use shared::transactions::succeed::{Missing, Succeed};
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::batches::{batch_command, explain, run, snapshot, unfinished};
 use crate::fields::Fields;
 
@@ -21,14 +19,14 @@ const FORGE_LIMIT: Duration = Duration::from_secs(20);
 /// Code of a batch whose members an operator accepted as they are on the branch.
 const ACCEPTED: &str = "accepted";
 
-pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let (command, batch) = match batch_command(fields, "accept") {
         Ok(understood) => understood,
-        Err(problems) => return Ok(Answer::malformed(problems)),
+        Err(problems) => return Ok(OpsAnswer::malformed(problems)),
     };
     let state = snapshot(relay, batch).await?;
     let Some(stored) = batch::find(&relay.store, batch).await? else {
-        return Ok(Answer::refused(format!("there is no batch {batch}; status shows the active batches"), state));
+        return Ok(OpsAnswer::refused(format!("there is no batch {batch}; status shows the active batches"), state));
     };
     if !stored.status.is_active() {
         let is_accepted = state["code"] == ACCEPTED;
@@ -36,7 +34,7 @@ pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<A
             "batch {batch} is {}, but accept needs an active batch; to continue a FAILED request, use recover",
             stored.status.name()
         );
-        return Ok(if is_accepted { Answer::already(state) } else { Answer::refused(reason, state) });
+        return Ok(if is_accepted { OpsAnswer::already(state) } else { OpsAnswer::refused(reason, state) });
     }
     let asking = async {
         let seen = look(relay, &stored).await?;
@@ -44,23 +42,23 @@ pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<A
     };
     let (seen, held) = match tokio::time::timeout(FORGE_LIMIT, asking).await {
         Ok(found) => found?,
-        Err(_) => return Ok(Answer::refused(unknown(&format!("no answer within {} s", FORGE_LIMIT.as_secs())), state)),
+        Err(_) => return Ok(OpsAnswer::refused(unknown(&format!("no answer within {} s", FORGE_LIMIT.as_secs())), state)),
     };
     let held = match (seen.on_target, held) {
         (OnTarget::Yes | OnTarget::OtherContent, Ok(held)) => held,
         (OnTarget::No, _) => {
             let reason = format!("batch {batch} is not on the target branch, so there is nothing to accept; requeue or abort it");
-            return Ok(Answer::refused(reason, state));
+            return Ok(OpsAnswer::refused(reason, state));
         }
-        (OnTarget::Unknown, _) => return Ok(Answer::refused(unknown("the forge did not answer"), state)),
-        (_, Err(error)) => return Ok(Answer::refused(unknown(&error.to_string()), state)),
+        (OnTarget::Unknown, _) => return Ok(OpsAnswer::refused(unknown("the forge did not answer"), state)),
+        (_, Err(error)) => return Ok(OpsAnswer::refused(unknown(&error.to_string()), state)),
     };
     let Held { head_sha, missing } = held;
     let missing = Missing { members: missing, is_accepted: true };
     let merge_sha = seen.commit.or(Some(head_sha));
     let transaction = Succeed { batch, by: signature("accept"), merge_sha, code: Some(ACCEPTED), missing };
     let (outcome, state) = run(relay, transaction, batch, command).await?;
-    let answer = Answer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, |now| now.code() == Some(ACCEPTED)));
+    let answer = OpsAnswer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, |now| now.code() == Some(ACCEPTED)));
     if !answer.is("done") {
         return Ok(answer);
     }

@@ -5,8 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -17,7 +15,7 @@ use shared::transactions::record_command::RecordCommand;
 use shared::transactions::set_target::SetTarget;
 
 use crate::adoption::{self, Adoption};
-use crate::answer::{Answer, Shown};
+use crate::answer::{OpsAnswer, Shown};
 use crate::branch::{self, Branch, Scope, Wanted};
 use crate::differing::{self, Difference, record_gone};
 use crate::fields::Fields;
@@ -39,16 +37,16 @@ struct Done {
     unreadable: Shown,
 }
 
-pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("adopt");
     let (wanted, cursor) = (Wanted::taken(&mut fields), branch::after(&mut fields));
     let problems = fields.end(Vec::new());
     let (Some(command), Some(wanted), true) = (command, wanted, problems.is_empty()) else {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     };
     let scope = match wanted.scope(relay).await? {
         Ok(scope) => scope,
-        Err(missing) => return Ok(Answer::refused(missing, Value::Null)),
+        Err(missing) => return Ok(OpsAnswer::refused(missing, Value::Null)),
     };
     let (mut reader, stored) = (scope.reader(cursor), scope.targets(relay).await?);
     let (mut done, mut files_left, mut is_first) = (Done::default(), 0, true);
@@ -65,7 +63,7 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
                 files_left = branch.found.files_left;
                 reader.pass(&branch);
             }
-            Err(why) if is_first => return Ok(Answer::refused(why, Value::Null)),
+            Err(why) if is_first => return Ok(OpsAnswer::refused(why, Value::Null)),
             // The next order begins with this part.
             Err(_) => break,
         }
@@ -84,7 +82,7 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
     };
     let mut refused = Shown::default();
     refused.extend(adoption.refused.into_values());
-    let answer = Answer::from_outcome(outcome, |never| match never {})
+    let answer = OpsAnswer::from_outcome(outcome, |never| match never {})
         .with("held", json!(held))
         .with("targets", json!(targets))
         .with("vanished", json!(vanished))

@@ -5,11 +5,11 @@ use shared::transactions::command::{Change, CommandOutcome};
 
 /// The answer to one event, without the name of its action.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Answer(Map<String, Value>);
+pub struct OpsAnswer(Map<String, Value>);
 
 const TRY_AGAIN: &str = "the state changed during each attempt; nothing was written; check the state and try again";
 
-impl Answer {
+impl OpsAnswer {
     fn of(outcome: &str, change: Change, audit_id: Option<String>) -> Self {
         let mut answer = Map::new();
         answer.insert("outcome".into(), outcome.into());
@@ -38,6 +38,11 @@ impl Answer {
     /// The answer of an action that only reads.
     pub fn read(name: &str, found: Value) -> Self {
         Self(Map::new()).with("outcome", "done".into()).with(name, found)
+    }
+
+    /// As [`Self::read`], with the members of a type of `shared::answers`.
+    pub fn done(found: &impl serde::Serialize) -> Self {
+        Self(serde_json::from_value(json!(found)).unwrap_or_default()).with("outcome", "done".into())
     }
 
     /// The outcome of a command; `explain` makes the answer to a refusal.

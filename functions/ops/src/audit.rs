@@ -9,8 +9,6 @@ pub(crate) mod rewritten;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -24,7 +22,7 @@ use shared::transactions::command::{Change, Command, CommandOutcome, Concerns, R
 use shared::transactions::pause::{Pause, Rounds};
 use shared::transactions::record_command::RecordCommand;
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
 /// Time between the two looks: a transaction that was in flight has ended by then.
@@ -39,7 +37,7 @@ const IDS_MAX: usize = 100;
 /// Ids of breaches by the position of their invariant; invariants of the forge come after those of the database.
 type Breaches = BTreeMap<usize, BTreeSet<String>>;
 
-pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("audit");
     let before = fields.batch_named("before_batch");
     let after = fields.text("after");
@@ -53,7 +51,7 @@ pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
     }
     let problems = fields.end(Vec::new());
     let (Some(command), true) = (command, problems.is_empty()) else {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     };
     let store = &relay.store;
     let window = if newest { Window::newest(store, ROWS).await? } else { Window::after(store, cursor.as_ref(), ROWS).await? };
@@ -69,7 +67,7 @@ pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
     };
     if first.is_empty() {
         tracing::info!(event = "audited", broken = 0);
-        return Ok(reported(Answer::read("breaches", json!([])), &Breaches::new(), &[]));
+        return Ok(reported(OpsAnswer::read("breaches", json!([])), &Breaches::new(), &[]));
     }
     tokio::time::sleep(SECOND_LOOK_AFTER).await;
     let mut second = look(store, &window).await?;
@@ -79,7 +77,7 @@ pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
     tracing::info!(event = "audited", broken = confirmed.len());
     let passing = first.keys().filter(|at| !confirmed.contains_key(at)).map(|at| invariant(*at).0).collect::<Vec<_>>();
     if confirmed.is_empty() {
-        return Ok(reported(Answer::read("breaches", json!([])), &confirmed, &passing));
+        return Ok(reported(OpsAnswer::read("breaches", json!([])), &confirmed, &passing));
     }
     for (at, ids) in &confirmed {
         // The caller gets the ids. The log does not, because some of them contain names of people.
@@ -91,12 +89,12 @@ pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
     let (stopped, is_new) = stop_rounds(store, &confirmed, &command).await?;
     let after = json!({ "broken": names(&confirmed), "paused": stopped });
     if !is_new {
-        return Ok(reported(Answer::already(after), &confirmed, &passing).with("paused", json!(stopped)));
+        return Ok(reported(OpsAnswer::already(after), &confirmed, &passing).with("paused", json!(stopped)));
     }
     let change = Change { before: Value::Null, after };
     let outcome: CommandOutcome<std::convert::Infallible> =
         store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?;
-    Ok(reported(Answer::from_outcome(outcome, |never| match never {}), &confirmed, &passing).with("paused", json!(stopped)))
+    Ok(reported(OpsAnswer::from_outcome(outcome, |never| match never {}), &confirmed, &passing).with("paused", json!(stopped)))
 }
 
 async fn look(store: &Store, window: &Window) -> Result<Breaches, StoreError> {
@@ -175,7 +173,7 @@ async fn concerned(store: &Store, breaches: &Breaches) -> Result<Option<BTreeSet
     Ok(Some(all))
 }
 
-fn with_breaches(answer: Answer, breaches: &Breaches, passing: &[&str], words: ForgeWords) -> Answer {
+fn with_breaches(answer: OpsAnswer, breaches: &Breaches, passing: &[&str], words: ForgeWords) -> OpsAnswer {
     let shown: Vec<Value> = breaches
         .iter()
         .map(|(at, ids)| {

@@ -4,8 +4,6 @@ mod confirmed;
 
 use std::time::Instant;
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use pipeline::settlement::{PATIENCE, settle};
 use serde_json::{Value, json};
@@ -19,7 +17,7 @@ use shared::transactions::commanded::{Commanded, Subject};
 use shared::transactions::unblock::Unblock;
 use shared::{Guarded, StoreError};
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
 /// How an operator ends a batch, and the result for its members.
@@ -45,11 +43,11 @@ impl Ending {
 /// checked that the batch's change is not merged.
 const NOT_MERGED: &str = "confirm_not_merged";
 
-pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let is_confirmed = fields.flag(NOT_MERGED).unwrap_or(false);
     let (command, batch) = match batch_command(fields, ending.action) {
         Ok(understood) => understood,
-        Err(problems) => return Ok(Answer::malformed(problems)),
+        Err(problems) => return Ok(OpsAnswer::malformed(problems)),
     };
     if is_confirmed && let Some(answer) = confirmed::end(relay, batch, &command, ending, stop_at).await? {
         return Ok(answer);
@@ -63,7 +61,7 @@ pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Ins
         message: ending.message(&command),
     };
     let (outcome, state) = run(relay, transaction, batch, command).await?;
-    let answer = Answer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, |now| now.code() == Some(ending.code)));
+    let answer = OpsAnswer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, |now| now.code() == Some(ending.code)));
     if !answer.is("done") {
         return Ok(answer);
     }
@@ -83,14 +81,14 @@ pub(crate) fn unfinished(error: &StoreError) -> Value {
     json!(format!("the sweep finishes this, because it could not be finished now: {error}"))
 }
 
-pub async fn unblock(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn unblock(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let (command, batch) = match batch_command(fields, "unblock") {
         Ok(understood) => understood,
-        Err(problems) => return Ok(Answer::malformed(problems)),
+        Err(problems) => return Ok(OpsAnswer::malformed(problems)),
     };
     let (outcome, state) = run(relay, Unblock { batch }, batch, command).await?;
     let is_running = |now: &State<'_>| now.status() == Some(BatchStatus::Running.name()) && now.fail_code().is_none();
-    let answer = Answer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, is_running));
+    let answer = OpsAnswer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, is_running));
     if !answer.is("done") {
         return Ok(answer);
     }
@@ -151,13 +149,15 @@ impl<'v> State<'v> {
     }
 }
 
-pub(crate) fn explain(refusal: &SettleOutcome, batch: BatchId, state: &Value, is_so_already: impl Fn(&State<'_>) -> bool) -> Answer {
+pub(crate) fn explain(refusal: &SettleOutcome, batch: BatchId, state: &Value, is_so_already: impl Fn(&State<'_>) -> bool) -> OpsAnswer {
     match refusal {
-        SettleOutcome::UnknownBatch => Answer::refused(format!("there is no batch {batch}; status shows the active batches"), Value::Null),
+        SettleOutcome::UnknownBatch => {
+            OpsAnswer::refused(format!("there is no batch {batch}; status shows the active batches"), Value::Null)
+        }
         SettleOutcome::Settled | SettleOutcome::Preempted { .. } => {
             let now = State(state);
             if is_so_already(&now) {
-                return Answer::already(state.clone());
+                return OpsAnswer::already(state.clone());
             }
             let status = now.status().unwrap_or("gone");
             let reason = match now.fail_code() {
@@ -175,7 +175,7 @@ pub(crate) fn explain(refusal: &SettleOutcome, batch: BatchId, state: &Value, is
                     format!("batch {batch} is {status}, but this action needs an active batch; show prints the states of its requests")
                 }
             };
-            Answer::refused(reason, state.clone())
+            OpsAnswer::refused(reason, state.clone())
         }
     }
 }

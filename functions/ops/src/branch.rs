@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use adapters::forge::{Forge, ForgeError, ProjectRef};
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use pipeline::survey::{Found, Only, Part, Survey};
 use places::Places;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use adapters::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::contents::base;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use pipeline::survey::Found;
 use places::Places;

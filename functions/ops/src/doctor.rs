@@ -5,7 +5,6 @@ mod rules;
 use std::time::{Duration, Instant};
 
 use adapters::forge::{Forge, ProjectRef};
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -13,7 +12,7 @@ use shared::read::doctor::{self, Check};
 use shared::read::partitions::{Partition, partitions};
 use shared::read::spellings::being_forgotten;
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 use crate::stalls;
 
@@ -23,12 +22,12 @@ const QUEUE_LIMIT: Duration = Duration::from_secs(10);
 /// Persons that an answer names.
 const FORGOTTEN_MAX: u32 = 10;
 
-pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     let has_sign_in = fields.flag("sign_in").unwrap_or(false);
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     }
     let mut checks = doctor::examine(&relay.store).await?;
     checks.extend(queues(relay).await);
@@ -54,7 +53,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Res
         "unseen": checks.iter().filter(|check| check.ok.is_none()).count(),
         "checks": sorted(&checks),
     });
-    Ok(Answer::read("doctor", found))
+    Ok(OpsAnswer::read("doctor", found))
 }
 
 /// Failed checks first, then those that could not be made, then warnings.

@@ -2,14 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use adapters::forge::{Forge, ForgeError};
-use pipeline::outbound::Outbound;
+use adapters::forge::ForgeError;
 use pipeline::relay::Relay;
 use serde_json::{Map, Value, json};
 use shared::StoreError;
 use shared::read::partitions::{Partition, partitions};
 
-use crate::answer::{Answer, Shown};
+use crate::answer::{OpsAnswer, Shown};
 use crate::branch::{self, Branch, Cursor, Scope, Wanted};
 use crate::differing::{self, described};
 use crate::fields::Fields;
@@ -40,14 +39,14 @@ impl Counted {
     }
 }
 
-pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     let (wanted, cursor) = (Wanted::taken(&mut fields), branch::after(&mut fields));
     let problems = fields.end(Vec::new());
-    let (Some(wanted), true) = (wanted, problems.is_empty()) else { return Ok(Answer::malformed(problems)) };
+    let (Some(wanted), true) = (wanted, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
     let scope = match wanted.scope(relay).await? {
         Ok(scope) => scope,
-        Err(missing) => return Ok(Answer::refused(missing, Value::Null)),
+        Err(missing) => return Ok(OpsAnswer::refused(missing, Value::Null)),
     };
     let (mut reader, targets) = (scope.reader(cursor), scope.targets(relay).await?);
     let (mut differing, mut without_access, mut unreadable) = (Counted::default(), Counted::default(), Shown::default());
@@ -59,7 +58,7 @@ pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
         };
         let (branch, compared) = match read {
             Ok(read) => read,
-            Err(error) if is_first => return Ok(Answer::refused(format!("the target branch could not be read: {error}"), Value::Null)),
+            Err(error) if is_first => return Ok(OpsAnswer::refused(format!("the target branch could not be read: {error}"), Value::Null)),
             // The next order begins with this part.
             Err(_) => break,
         };
@@ -70,7 +69,7 @@ pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
         reader.pass(&branch);
         is_first = false;
     }
-    Ok(Answer::read(
+    Ok(OpsAnswer::read(
         "drift",
         json!({
             "partition": scope.partition.key, "target_key": scope.target,

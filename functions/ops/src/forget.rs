@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -17,7 +15,7 @@ use shared::transactions::forget::rows::{ForgetRows, ForgetRowsOutcome, Place};
 use shared::transactions::forget::{EndForgetting, Forget, forgotten};
 use shared::transactions::proposals::{EndProposal, Ending};
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 use crate::rules;
 
@@ -34,13 +32,13 @@ struct Done {
 }
 
 impl Done {
-    fn tell(&self, answer: Answer) -> Answer {
+    fn tell(&self, answer: OpsAnswer) -> OpsAnswer {
         let kept: Vec<&OperationId> = self.kept.iter().take(SHOWN_MAX).collect();
         answer.with("rows", json!(self.rows)).with("kept", json!(kept)).with("next", json!(self.next.as_ref().map(ToString::to_string)))
     }
 }
 
-pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("forget");
     let subject = fields.needed_id("subject_id", SubjectId::parse);
     let after = fields.text("after");
@@ -61,7 +59,7 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resu
     }
     let problems = fields.end(Vec::new());
     let (Some(command), Some(subject), true) = (command, subject, problems.is_empty()) else {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     };
     let store = &relay.store;
     let (dry_run, goes_on) = (command.dry_run, place.is_some());
@@ -74,7 +72,7 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resu
             // No access had this name. It may still be the name of an operator or a requester, or a typing error.
             let found = walk(store, person, place.clone(), true, &actor, stop_at).await?;
             if found.next.is_none() && found.rows.is_empty() {
-                return Ok(found.tell(Answer::already(Value::Null)).with("named_in_rules", named_in_rules));
+                return Ok(found.tell(OpsAnswer::already(Value::Null)).with("named_in_rules", named_in_rules));
             }
         }
     }
@@ -90,7 +88,7 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resu
         CommandOutcome::Done { change, .. } | CommandOutcome::WouldDo { change } => change.after["pseudonym"].as_str().map(str::to_owned),
         _ => None,
     };
-    let answer = Answer::from_outcome(outcome, |held| Answer::refused(held, Value::Null));
+    let answer = OpsAnswer::from_outcome(outcome, |held| OpsAnswer::refused(held, Value::Null));
     let Some(pseudonym) = pseudonym else { return Ok(answer) };
     let (person, _) = forgotten(store, &subject, &pseudonym).await?;
     let done = walk(store, person, place, dry_run, &actor, stop_at).await?;
@@ -138,11 +136,11 @@ async fn walk(
     Ok(done)
 }
 
-fn missing_right(error: StoreError) -> Result<Answer, StoreError> {
+fn missing_right(error: StoreError) -> Result<OpsAnswer, StoreError> {
     let Some(right) = error.missing_right() else { return Err(error) };
     let reason = format!(
         "the database user of the function ops lacks a right that docs/sql/grants.sql grants ({right}); run the grants again as described \
          in docs/guides/INSTALL.md under \"Upgrade\""
     );
-    Ok(Answer::refused(reason, Value::Null))
+    Ok(OpsAnswer::refused(reason, Value::Null))
 }

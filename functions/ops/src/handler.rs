@@ -32,14 +32,12 @@ mod why;
 
 use std::time::{Duration, Instant};
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
 
-use answer::Answer;
+use answer::OpsAnswer;
 use fields::Fields;
 
 /// Whether an action changes anything.
@@ -62,7 +60,7 @@ macro_rules! actions {
             action: &str,
             $fields: Fields,
             $stop_at: Instant,
-        ) -> Result<Answer, StoreError> {
+        ) -> Result<OpsAnswer, StoreError> {
             match action {
                 $($name => $call.await,)+
                 other => Ok(unknown(&shortened(other))),
@@ -115,12 +113,12 @@ const EVENTS_LIMIT: Duration = Duration::from_secs(2);
 pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<Value, lambda_runtime::Error>> {
     Box::pin(async move {
         let Value::Object(mut event) = event else {
-            return Ok(Answer::malformed(vec![format!("the event is not a JSON object; {}", known())]).into_value(None));
+            return Ok(OpsAnswer::malformed(vec![format!("the event is not a JSON object; {}", known())]).into_value(None));
         };
         let action = match event.remove("action") {
             Some(Value::String(action)) => action,
             Some(other) => return Ok(unknown(&shortened(&other.to_string())).into_value(None)),
-            None => return Ok(Answer::malformed(vec![format!("action is missing; {}", known())]).into_value(None)),
+            None => return Ok(OpsAnswer::malformed(vec![format!("action is missing; {}", known())]).into_value(None)),
         };
         let relay = &relay.until(stop_at);
         // Boxed, because the states of all actions nest too deeply for the compiler to lay them out as one value.
@@ -148,8 +146,8 @@ fn publishes_events(action: &str) -> bool {
     ACTIONS.contains(&(action, Kind::Writes)) && action != "audit"
 }
 
-fn unknown(action: &str) -> Answer {
-    Answer::malformed(vec![format!("there is no action {action}; {}", known())])
+fn unknown(action: &str) -> OpsAnswer {
+    OpsAnswer::malformed(vec![format!("there is no action {action}; {}", known())])
 }
 
 fn known() -> String {

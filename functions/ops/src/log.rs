@@ -1,7 +1,5 @@
 //! log: lists audit records, newest first. Writes nothing.
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::json;
 use shared::StoreError;
@@ -9,10 +7,10 @@ use shared::ids::{OperationId, PartitionKey, Principal};
 use shared::moment::Moment;
 use shared::read::audit_log::{Cursor, Filter, PAGE_MAX, page};
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
-pub async fn list(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn list(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     // `actor` and `action` belong to the event itself.
     let filter = Filter {
@@ -34,10 +32,10 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreErro
     }
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     }
     let found = page(&relay.store, &filter, after, limit as u32).await?;
-    Ok(Answer::read("records", found.records.into()).with("next_after", json!(found.next.map(|next| next.to_string()))))
+    Ok(OpsAnswer::read("records", found.records.into()).with("next_after", json!(found.next.map(|next| next.to_string()))))
 }
 
 fn parsed<T>(fields: &mut Fields, name: &str, parse: impl FnOnce(&str) -> Result<T, String>) -> Option<T> {

@@ -1,29 +1,27 @@
 //! Reads for operators: the whole status, one batch, or one request.
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::ids::OperationId;
 use shared::read::{hot_rows, ops_show, status};
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
-pub async fn status(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn status(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     }
     let mut seen = json!(status::status(&relay.store).await?);
     // This list contains names of targets, so only operators get it.
     seen["hot_rows"] = json!(hot_rows::hot_rows(&relay.store).await?);
-    Ok(Answer::read("status", seen))
+    Ok(OpsAnswer::read("status", seen))
 }
 
-pub async fn show(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn show(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     let names_both = fields.has("batch_id") && fields.has("operation_id");
     if names_both || !fields.has("batch_id") && !fields.has("operation_id") {
@@ -33,14 +31,14 @@ pub async fn show(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreErro
     let operation = fields.id("operation_id", OperationId::parse);
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     }
     let (name, found, unknown) = match (batch, operation) {
         (Some(batch), None) => ("batch", ops_show::batch(&relay.store, batch).await?, format!("there is no batch {batch}")),
         (None, Some(operation)) => {
             ("operation", ops_show::operation(&relay.store, &operation).await?, format!("there is no request {operation}"))
         }
-        _ => return Ok(Answer::malformed(vec!["show needs either batch_id or operation_id".into()])),
+        _ => return Ok(OpsAnswer::malformed(vec!["show needs either batch_id or operation_id".into()])),
     };
-    Ok(found.map_or_else(|| Answer::refused(unknown, Value::Null), |found| Answer::read(name, found)))
+    Ok(found.map_or_else(|| OpsAnswer::refused(unknown, Value::Null), |found| OpsAnswer::read(name, found)))
 }

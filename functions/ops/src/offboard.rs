@@ -7,8 +7,6 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
 use serde::{Deserialize, Serialize};
@@ -20,13 +18,13 @@ use shared::read::obsolete_proposals::Obsolete;
 use shared::read::partitions::partitions;
 use shared::request::{self, Entries, Request};
 use shared::state::{Action, OperationStatus};
-use shared::transactions::admit::{AdmitOutcome, Member, admit_all, admit_one};
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_one};
 use shared::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use shared::transactions::record_command::RecordCommand;
 use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
 
 use crate::adoption::{self, Adoption};
-use crate::answer::{Answer, Shown};
+use crate::answer::{OpsAnswer, Shown};
 use crate::branch::{self, Cursor, Scope};
 use crate::fields::Fields;
 use crate::rules;
@@ -53,11 +51,11 @@ struct Report {
     parts_read: usize,
 }
 
-pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("offboard");
     let (subject, from) = (fields.needed_id("subject_id", SubjectId::parse), branch::after::<Position>(&mut fields));
     let problems = fields.end(Vec::new());
-    let (Some(command), Some(subject), true) = (command, subject, problems.is_empty()) else { return Ok(Answer::malformed(problems)) };
+    let (Some(command), Some(subject), true) = (command, subject, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
     // Proposals end first. One that is approved meanwhile has become an access, which the revokes then find.
     let ended = match command.dry_run {
         true => Vec::new(),
@@ -82,7 +80,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Re
         let change = Change { before: Value::Null, after: state };
         relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?
     };
-    Ok(Answer::from_outcome(outcome, |never| match never {})
+    Ok(OpsAnswer::from_outcome(outcome, |never| match never {})
         .with("requests", requests.into())
         .with("entries", entries.into())
         .with("mentions", mentions.into())
@@ -177,13 +175,13 @@ async fn revoke_all(
         return Ok(());
     }
     let members: Vec<Member> = others.iter().map(|access| revoke(access, command, None)).collect::<Result<_, _>>()?;
-    for (access, answer) in others.iter().zip(admit_all(&relay.store, &members, true).await) {
+    for (access, answer) in others.iter().zip(admit_all(&relay.store, &members, Terms::STRICT_TARGETS).await) {
         let is_listed = report.entries.iter().any(|entry| entry["target_key"] == access.target.as_str());
         let answer = match answer {
             // Muster cannot undo the grant, but the layout finds the entries.
             Ok(AdmitOutcome::PathRefused { .. }) if is_listed => {
                 let entries = request::Change { entries: Some(Entries::Removed), ..request::Change::default() };
-                Ok(admit_one(&relay.store, revoke(access, command, Some(entries))?, true).await?)
+                Ok(admit_one(&relay.store, revoke(access, command, Some(entries))?, Terms::STRICT_TARGETS).await?)
             }
             other => other,
         };

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use adapters::forge::{Forge, ForgeError, ProjectRef};
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -18,7 +17,7 @@ use shared::transactions::command::CommandOutcome;
 use shared::transactions::pause::{Pause, Rounds};
 use shared::transactions::set_partition::{PartitionRefusal, SetPartition, moves};
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::audit::rewritten;
 use crate::fields::Fields;
 use crate::rules;
@@ -30,7 +29,7 @@ const NEW_TARGETS: &str = "a grant for an unknown target creates the target in t
 /// Time for all calls of one preflight together: a hanging forge must not use up the time of the order itself.
 const PREFLIGHT_LIMIT: Duration = Duration::from_secs(20);
 
-pub async fn set(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn set(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("set_partition");
     let key = fields.needed_id("partition", PartitionKey::parse);
     let mut wish = wish_from(&mut fields);
@@ -42,7 +41,7 @@ pub async fn set(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError
     let settings = wish.over(current.as_ref().map(|now| &now.settings));
     let problems = fields.end(settings.as_ref().err().cloned().unwrap_or_default());
     let (Some(command), Some(key), Ok(settings), true) = (command, key, settings, problems.is_empty()) else {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     };
     let mut warnings = Vec::new();
     if !settings.closed {
@@ -52,7 +51,7 @@ pub async fn set(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError
                 warnings = problems;
             }
             Preflighted::Unknown { warning } => warnings.push(warning),
-            Preflighted::Refused { reason } => return Ok(Answer::refused(reason, json!(current.map(|now| now.to_json())))),
+            Preflighted::Refused { reason } => return Ok(OpsAnswer::refused(reason, json!(current.map(|now| now.to_json())))),
         }
     }
     let takes_new_targets = key == PartitionKey::default_partition() && !settings.closed;
@@ -62,10 +61,10 @@ pub async fn set(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError
         warnings.extend(rules::read_after_move(relay, &key).await?);
     }
     let now = json!(current.map(|now| now.to_json()));
-    let answer = Answer::from_outcome(outcome, |refusal| match refusal {
-        PartitionRefusal::Invalid(problems) => Answer::malformed(problems),
+    let answer = OpsAnswer::from_outcome(outcome, |refusal| match refusal {
+        PartitionRefusal::Invalid(problems) => OpsAnswer::malformed(problems),
         PartitionRefusal::BranchTaken { .. } | PartitionRefusal::BatchActive { .. } | PartitionRefusal::StillInUse(_) => {
-            Answer::refused(refusal, now)
+            OpsAnswer::refused(refusal, now)
         }
     });
     let notes: &[&str] = if takes_new_targets { &[NEW_TARGETS] } else { &[] };
@@ -159,7 +158,7 @@ impl Preflighted {
     }
 }
 
-pub async fn pause(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn pause(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     let until = fields.text("until").and_then(|text| Moment::parse(&text).map_err(|why| fields.wrong(format!("until {why}"))).ok());
     let except = fields.text("except");
     if except.as_deref().is_some_and(|except| except != EXCEPT_REVOKES) {
@@ -168,30 +167,30 @@ pub async fn pause(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreErr
     set_rounds(relay, fields, "pause", Rounds::Paused { until, spares_revokes: except.is_some() }).await
 }
 
-pub async fn resume(relay: &Relay, fields: Fields) -> Result<Answer, StoreError> {
+pub async fn resume(relay: &Relay, fields: Fields) -> Result<OpsAnswer, StoreError> {
     set_rounds(relay, fields, "resume", Rounds::Resumed).await
 }
 
-async fn set_rounds(relay: &Relay, mut fields: Fields, action: &'static str, rounds: Rounds) -> Result<Answer, StoreError> {
+async fn set_rounds(relay: &Relay, mut fields: Fields, action: &'static str, rounds: Rounds) -> Result<OpsAnswer, StoreError> {
     let command = fields.command(action);
     let key = fields.needed_id("partition", PartitionKey::parse);
     let problems = fields.end(Vec::new());
     let (Some(command), Some(partition), true) = (command, key, problems.is_empty()) else {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     };
     // This comes first, so that an audit between the two steps does not pause the partition again.
     let accepted = if rounds == Rounds::Resumed { rewritten::accept(relay, &command, &partition).await? } else { Vec::new() };
     let outcome = relay.store.run(&Pause { partition, rounds, command }).await?;
-    let answer = Answer::from_outcome(outcome, |refusal| Answer::refused(refusal, Value::Null));
+    let answer = OpsAnswer::from_outcome(outcome, |refusal| OpsAnswer::refused(refusal, Value::Null));
     Ok(if accepted.is_empty() { answer } else { answer.with("accepted_batches", json!(accepted)) })
 }
 
-pub async fn list(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn list(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     }
     let found: Vec<Value> = partitions(&relay.store).await?.iter().map(|one| one.to_json()).collect();
-    Ok(Answer::read("partitions", found.into()))
+    Ok(OpsAnswer::read("partitions", found.into()))
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use adapters::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::contents::first_rendering;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -18,19 +17,19 @@ use shared::read::partitions::unknown_partition;
 use shared::read::plan::{Plan, plan};
 use shared::request::Change;
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
 /// Time for all calls to the forge together.
 const FORGE_LIMIT: Duration = Duration::from_secs(20);
 
-pub async fn show(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn show(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     let key = fields.needed_id("partition", PartitionKey::parse);
     let problems = fields.end(Vec::new());
-    let (Some(key), true) = (key, problems.is_empty()) else { return Ok(Answer::malformed(problems)) };
+    let (Some(key), true) = (key, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
     let Some(plan) = plan(&relay.store, &key).await? else {
-        return Ok(Answer::refused(unknown_partition(&key), Value::Null));
+        return Ok(OpsAnswer::refused(unknown_partition(&key), Value::Null));
     };
     let chosen: Vec<&OperationId> = plan.seen.chosen.members.iter().map(|one| &one.operation).collect();
     let members = changes::changes(&relay.store, &chosen).await?;
@@ -39,7 +38,7 @@ pub async fn show(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreErro
         Ok(Err(error)) => json!({ "unknown": error.to_string() }),
         Err(_) => json!({ "unknown": format!("the forge did not answer within {} s; ask again", FORGE_LIMIT.as_secs()) }),
     };
-    Ok(Answer::read("plan", shown(&plan, &members, changes)))
+    Ok(OpsAnswer::read("plan", shown(&plan, &members, changes)))
 }
 
 fn shown(plan: &Plan, members: &Members, changes: Value) -> Value {

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use adapters::forge::{Carried, Containment, Forge, ForgeError};
+use adapters::forge::{Carried, Containment, ForgeError};
 use pipeline::contents::missing;
-use pipeline::outbound::Outbound;
 use pipeline::relay::{Relay, project_of};
 use serde_json::Value;
 use shared::StoreError;
@@ -18,7 +17,7 @@ use shared::transactions::command::CommandOutcome;
 use shared::transactions::commanded::{Commanded, Subject};
 use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
 /// Time for all questions to Git together: a hanging forge must not use up the time of the order itself.
@@ -51,16 +50,16 @@ impl Wish {
     }
 }
 
-pub async fn recover(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn recover(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("recover");
     let operation = fields.needed_id("operation_id", OperationId::parse);
     let wish = wish_from(&mut fields);
     let problems = fields.end(Vec::new());
     let (Some(command), Some(operation), Some(wish), true) = (command, operation, wish, problems.is_empty()) else {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     };
     let Some(known) = failed::carriers(&relay.store, &operation).await? else {
-        return Ok(Answer::refused(format!("there is no request {operation}"), Value::Null));
+        return Ok(OpsAnswer::refused(format!("there is no request {operation}"), Value::Null));
     };
     let to = match wish {
         Wish::Waiting => RecoverTo::Waiting,
@@ -68,7 +67,7 @@ pub async fn recover(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreE
         _ if known.status != OperationStatus::Failed => RecoverTo::Closed,
         Wish::Closed | Wish::Merged => match verdict(relay, &operation, &known, wish).await? {
             Ok(to) => to,
-            Err(reason) => return Ok(Answer::refused(reason, snapshot(relay, &operation).await?)),
+            Err(reason) => return Ok(OpsAnswer::refused(reason, snapshot(relay, &operation).await?)),
         },
     };
     let transaction = Recover { operation: operation.clone(), version: known.version, to, actor: command.actor.clone() };
@@ -77,7 +76,7 @@ pub async fn recover(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreE
         CommandOutcome::Refused(_) => snapshot(relay, &operation).await?,
         _ => Value::Null,
     };
-    Ok(Answer::from_outcome(outcome, |refusal| explain(refusal, &operation, wish, now)))
+    Ok(OpsAnswer::from_outcome(outcome, |refusal| explain(refusal, &operation, wish, now)))
 }
 
 fn wish_from(fields: &mut Fields) -> Option<Wish> {
@@ -169,44 +168,44 @@ fn paths_of(change: &Change) -> Vec<String> {
     change.all_files().map(|file| file.path.clone()).chain(edited).chain(listed).collect()
 }
 
-fn explain(refusal: RecoverOutcome, operation: &OperationId, wish: Wish, now: Value) -> Answer {
+fn explain(refusal: RecoverOutcome, operation: &OperationId, wish: Wish, now: Value) -> OpsAnswer {
     match refusal {
-        RecoverOutcome::NotFailed { status } if status == wish.status() => Answer::already(now),
-        RecoverOutcome::NotFailed { status } => Answer::refused(
+        RecoverOutcome::NotFailed { status } if status == wish.status() => OpsAnswer::already(now),
+        RecoverOutcome::NotFailed { status } => OpsAnswer::refused(
             format!("request {operation} is {status}; recover accepts FAILED requests, and REJECTED requests only to waiting"),
             now,
         ),
-        RecoverOutcome::WithdrawalWanted => Answer::refused(
+        RecoverOutcome::WithdrawalWanted => OpsAnswer::refused(
             format!(
                 "request {operation} was withdrawn by its requester, so it cannot wait again; the sweep closes it, or recover it to closed"
             ),
             now,
         ),
-        RecoverOutcome::PartitionClosed { partition } => Answer::refused(
+        RecoverOutcome::PartitionClosed { partition } => OpsAnswer::refused(
             format!(
                 "the partition {partition} is closed; open it with set_partition and \"closed\": false, or recover the request to closed"
             ),
             now,
         ),
         RecoverOutcome::TooLate => {
-            Answer::refused(format!("request {operation} has expired, or ended too long ago; send a new request"), now)
+            OpsAnswer::refused(format!("request {operation} has expired, or ended too long ago; send a new request"), now)
         }
-        RecoverOutcome::Outdated { by } => Answer::refused(
+        RecoverOutcome::Outdated { by } => OpsAnswer::refused(
             format!(
                 "the newer request {by} sets a place of request {operation}, and an older value must not replace it; send a new request"
             ),
             now,
         ),
         RecoverOutcome::RelationshipTaken => {
-            Answer::refused(format!("another request has changed the access of request {operation} since it was rejected"), now)
+            OpsAnswer::refused(format!("another request has changed the access of request {operation} since it was rejected"), now)
         }
         RecoverOutcome::NoSeat => {
-            Answer::refused(format!("the target of request {operation} is closed or has no free seat; set_target opens it"), now)
+            OpsAnswer::refused(format!("the target of request {operation} is closed or has no free seat; set_target opens it"), now)
         }
-        RecoverOutcome::Unknown => Answer::refused(format!("there is no request {operation}"), Value::Null),
-        RecoverOutcome::Recovered => Answer::already(now),
+        RecoverOutcome::Unknown => OpsAnswer::refused(format!("there is no request {operation}"), Value::Null),
+        RecoverOutcome::Recovered => OpsAnswer::already(now),
         RecoverOutcome::Preempted => {
-            Answer::refused(format!("request {operation} changed during this action; nothing was written, try again"), now)
+            OpsAnswer::refused(format!("request {operation} changed during this action; nothing was written, try again"), now)
         }
     }
 }

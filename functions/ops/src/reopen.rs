@@ -1,7 +1,5 @@
 //! Brings back the requests of a batch that a person rejected by mistake: each waits again, under its own id.
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -11,23 +9,23 @@ use shared::transactions::command::{Change, Command, Concerns};
 use shared::transactions::record_command::RecordCommand;
 use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
-pub async fn reopen(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn reopen(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("reopen");
     let batch = fields.needed_batch();
     let problems = fields.end(Vec::new());
     let (Some(command), Some(batch), true) = (command, batch, problems.is_empty()) else {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     };
     let rejected = rejected::of_batch(&relay.store, batch).await?;
     if rejected.is_empty() {
-        return Ok(Answer::refused(format!("batch {batch} has no rejected request; for FAILED requests, use recover"), Value::Null));
+        return Ok(OpsAnswer::refused(format!("batch {batch} has no rejected request; for FAILED requests, use recover"), Value::Null));
     }
     let before: Value = rejected.iter().map(|one| json!({ "operation_id": one.operation, "status": one.status.name() })).collect();
     if command.dry_run {
-        return Ok(Answer::read("requests", before).with("outcome", "dry_run".into()));
+        return Ok(OpsAnswer::read("requests", before).with("outcome", "dry_run".into()));
     }
     let (mut after, mut brought_back) = (Vec::new(), 0);
     for one in &rejected {
@@ -41,7 +39,7 @@ pub async fn reopen(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreEr
         let (concerns, change) = (Concerns { batch: Some(batch), ..Concerns::default() }, Change { before, after: after.clone() });
         let _ = relay.store.run(&RecordCommand { command, concerns, change }).await?;
     }
-    Ok(Answer::read("requests", after).with("outcome", if brought_back > 0 { "done" } else { "already" }.into()))
+    Ok(OpsAnswer::read("requests", after).with("outcome", if brought_back > 0 { "done" } else { "already" }.into()))
 }
 
 /// The result for the request, and whether it waits because of this order.

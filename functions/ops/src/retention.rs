@@ -2,8 +2,6 @@
 
 use std::time::Instant;
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::json;
 use shared::StoreError;
@@ -11,14 +9,14 @@ use shared::transactions::command::{Change, CommandOutcome, Concerns};
 use shared::transactions::purge::{PurgeContents, PurgeDated, Purged};
 use shared::transactions::record_command::RecordCommand;
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
-pub async fn purge(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn purge(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("purge");
     let problems = fields.end(Vec::new());
     let (Some(command), true) = (command, problems.is_empty()) else {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     };
     let (purged, finished) = all(relay, command.dry_run, stop_at).await?;
     let after = json!({
@@ -29,13 +27,13 @@ pub async fn purge(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
         "finished": finished,
     });
     if purged.total() == 0 {
-        return Ok(Answer::already(after));
+        return Ok(OpsAnswer::already(after));
     }
     let change = Change { before: json!(null), after };
     // Each transaction is committed separately, and so is the record of all of them.
     let outcome: CommandOutcome<std::convert::Infallible> =
         relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?;
-    Ok(Answer::from_outcome(outcome, |never| match never {}))
+    Ok(OpsAnswer::from_outcome(outcome, |never| match never {}))
 }
 
 /// `true` if nothing is left to remove. A dry run counts at most one transaction of rows that are removed by their date.

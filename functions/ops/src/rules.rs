@@ -2,8 +2,7 @@
 
 use std::time::Instant;
 
-use adapters::forge::{Forge, ProjectRef};
-use pipeline::outbound::Outbound;
+use adapters::forge::ProjectRef;
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
 use pipeline::rules_file::{self, Found, Refreshed};
@@ -21,13 +20,13 @@ use shared::store::Store;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::store_rules::{NoteRules, ReadIsOld, Snapshot, StoreRules};
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
 /// A sweep may confirm the rules while this action reads the file. The action then begins again.
 const ATTEMPTS: usize = 3;
 
-pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("set_rules");
     let key = fields.needed_id("partition", PartitionKey::parse);
     if !fields.has("on") {
@@ -36,7 +35,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
     let on = fields.flag("on");
     let problems = fields.end(Vec::new());
     let (Some(command), Some(key), Some(on), true) = (command, key, on, problems.is_empty()) else {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     };
     let mut outcome = CommandOutcome::Preempted;
     for _ in 0..ATTEMPTS {
@@ -45,8 +44,8 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
         }
     }
     let is_off = !on && !command.dry_run && matches!(outcome, CommandOutcome::Done { .. } | CommandOutcome::Already { .. });
-    let answer = Answer::from_outcome(outcome, |obstacles| {
-        Answer::refused(format!("the rules stay as they are: {}", obstacles.join("; ")), Value::Null).with("obstacles", json!(obstacles))
+    let answer = OpsAnswer::from_outcome(outcome, |obstacles| {
+        OpsAnswer::refused(format!("the rules stay as they are: {}", obstacles.join("; ")), Value::Null).with("obstacles", json!(obstacles))
     });
     if !is_off {
         return Ok(answer);
@@ -102,21 +101,21 @@ async fn usable_file(relay: &Relay, partition: &Partition) -> Result<Result<Snap
     Ok(Err(obstacles))
 }
 
-pub async fn list(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn list(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     let key = fields.id("partition", PartitionKey::parse);
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     }
     if let Some(key) = &key
         && partition(&relay.store, key).await?.is_none()
     {
-        return Ok(Answer::refused(unknown_partition(key), Value::Null));
+        return Ok(OpsAnswer::refused(unknown_partition(key), Value::Null));
     }
     let sets = rule_sets(&relay.store).await?;
     let found = sets.iter().filter(|set| key.as_ref().is_none_or(|key| set.partition == *key)).map(shown).collect();
-    Ok(Answer::read("rule_sets", found).with("fenced", is_fenced(&relay.store).await?.into()))
+    Ok(OpsAnswer::read("rule_sets", found).with("fenced", is_fenced(&relay.store).await?.into()))
 }
 
 fn shown(set: &RuleSet) -> Value {

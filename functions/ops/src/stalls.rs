@@ -1,9 +1,10 @@
 //! The checks of `doctor` for work that does not continue without an operator.
 
+use shared::answers::{ActiveBatch, PartitionStatus};
+use shared::decide::waits::Wait;
 use shared::read::doctor::Check;
-use shared::read::status::{ActiveBatch, PartitionStatus, status};
+use shared::read::status::status;
 use shared::read::why;
-use shared::state::BatchStatus;
 use shared::{Store, StoreError, codes, outbox};
 
 /// One passed check for each partition without a problem, else one failed check for each problem.
@@ -27,18 +28,21 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
 /// The problem, and what to do.
 async fn of_batch(store: &Store, batch: &ActiveBatch) -> Result<Option<(String, String)>, StoreError> {
     let id = batch.batch_id;
-    if batch.status == BatchStatus::Blocked {
-        let cause = codes::explained(batch.code.as_deref(), None).unwrap_or_default();
-        let todo = format!("read `muster why {id}`, remove the cause, and then unblock, requeue or abort the batch");
-        return Ok(Some((format!("batch {id} is BLOCKED: {cause}"), todo)));
-    }
-    if !batch.cannot_open {
-        return Ok(None);
-    }
-    let opening = why::pending(store, id).await?.into_iter().filter(|effect| effect.kind == outbox::kind::OPEN_MERGE_REQUEST);
-    let todo = "remove the cause on the forge; Muster tries again by itself";
-    let problem = |error| format!("Muster cannot commit or open batch {id} on the forge: {error}");
-    Ok(opening.filter_map(|effect| effect.last_error).next_back().map(|error| (problem(error), todo.to_owned())))
+    Ok(match Wait::of_batch(batch) {
+        Wait::Operator { .. } => {
+            let cause = codes::explained(batch.code.as_deref(), None).unwrap_or_default();
+            let todo = format!("read `muster why {id}`, remove the cause, and then unblock, requeue or abort the batch");
+            Some((format!("batch {id} is BLOCKED: {cause}"), todo))
+        }
+        // A batch that fails because it could not be opened is still reported.
+        Wait::Opening { .. } | Wait::Withdrawal if batch.cannot_open => {
+            let opening = why::pending(store, id).await?.into_iter().filter(|effect| effect.kind == outbox::kind::OPEN_MERGE_REQUEST);
+            let todo = "remove the cause on the forge; Muster tries again by itself";
+            let problem = |error| format!("Muster cannot commit or open batch {id} on the forge: {error}");
+            opening.filter_map(|effect| effect.last_error).next_back().map(|error| (problem(error), todo.to_owned()))
+        }
+        _ => None,
+    })
 }
 
 fn of_revokes(partition: &PartitionStatus) -> Option<(String, String)> {

@@ -2,8 +2,6 @@
 
 use std::time::Instant;
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
@@ -15,13 +13,13 @@ use shared::read::targets::{PAGE_MAX, target, targets};
 use shared::transactions::command::CommandOutcome;
 use shared::transactions::set_target::SetTarget;
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
 /// Largest value of `capacity` and `used`: far above any real count, and far below the limit of the column.
 const CAPACITY_MAX: u64 = 1_000_000_000;
 
-pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("set_target");
     let key = fields.needed_id("target_key", TargetKey::parse);
     let partition = fields.id("partition", PartitionKey::parse);
@@ -32,7 +30,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
     let closed = fields.flag("closed");
     let problems = fields.end(Vec::new());
     let (Some(command), Some(key), true) = (command, key, problems.is_empty()) else {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     };
     let actor = command.actor.clone();
     let outcome = relay.store.run(&SetTarget { target: key.clone(), partition, capacity, closed, command }).await?;
@@ -41,14 +39,14 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
         _ => None,
     };
     let now = json!(now.map(|now| now.to_json()));
-    let answer = Answer::from_outcome(outcome, |refusal| Answer::refused(refusal, now));
+    let answer = OpsAnswer::from_outcome(outcome, |refusal| OpsAnswer::refused(refusal, now));
     if closed != Some(true) || !answer.is("done") {
         return Ok(answer);
     }
     Ok(answer.with("ended_proposals", json!(end_obsolete(&relay.store, Obsolete::TargetClosed, &actor, stop_at).await?)))
 }
 
-pub async fn list(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn list(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     let partition = fields.id("partition", PartitionKey::parse);
     let after = fields.id("after", TargetKey::parse);
@@ -58,10 +56,10 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreErro
     }
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     }
     let found = targets(&relay.store, partition.as_ref(), after.as_ref(), limit as u32).await?;
     let next = found.last().filter(|_| found.len() as u64 == limit).map(|last| last.key.clone());
     let shown: Vec<Value> = found.iter().map(|one| one.to_json()).collect();
-    Ok(Answer::read("targets", shown.into()).with("next_after", json!(next)))
+    Ok(OpsAnswer::read("targets", shown.into()).with("next_after", json!(next)))
 }

@@ -8,8 +8,6 @@ mod steps;
 use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -18,7 +16,7 @@ use shared::read::partitions::partition;
 use shared::transactions::command::{Change, CommandOutcome, Concerns};
 use shared::transactions::record_command::RecordCommand;
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 use scratch::{SCRATCH_ROOT, Trial};
 
@@ -27,7 +25,7 @@ const CLEANING_TAKES: Duration = Duration::from_secs(7);
 const CLOSE: &str = "close";
 const MERGE: &str = "merge";
 
-pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<Answer, StoreError> {
+pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("trial");
     let key = fields.needed_id("partition", PartitionKey::parse);
     let part = fields.text("part").unwrap_or_else(|| CLOSE.to_owned());
@@ -35,14 +33,14 @@ pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
         fields.wrong(format!("part can only be {CLOSE:?} or {MERGE:?}"));
     }
     let problems = fields.end(Vec::new());
-    let (Some(command), Some(key), true) = (command, key, problems.is_empty()) else { return Ok(Answer::malformed(problems)) };
+    let (Some(command), Some(key), true) = (command, key, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
     let Some(found) = partition(&relay.store, &key).await? else {
-        return Ok(Answer::refused(format!("there is no partition {key}; create it with set_partition"), Value::Null));
+        return Ok(OpsAnswer::refused(format!("there is no partition {key}; create it with set_partition"), Value::Null));
     };
     let mut after = json!({ "project": found.settings.project, "branches": format!("{SCRATCH_ROOT}*"), "part": part });
     if command.dry_run {
         let outcome = CommandOutcome::<Infallible>::WouldDo { change: Change { before: Value::Null, after } };
-        return Ok(Answer::from_outcome(outcome, |never| match never {}));
+        return Ok(OpsAnswer::from_outcome(outcome, |never| match never {}));
     }
     let mut trial = Trial::new(&*relay.forge, &found);
     let steps = async { if part == CLOSE { trial.commit_and_close().await } else { trial.merge().await } };
@@ -52,6 +50,6 @@ pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
     after["unseen"] = json!(checks.iter().filter(|check| check.ok.is_none()).count());
     let concerns = Concerns { partition: Some(key), ..Concerns::default() };
     let outcome = relay.store.run(&RecordCommand { command, concerns, change: Change { before: Value::Null, after } }).await?;
-    let answer = Answer::from_outcome(outcome, |never| match never {});
+    let answer = OpsAnswer::from_outcome(outcome, |never| match never {});
     Ok(answer.with("checks", json!(checks)).with("next", json!((part == CLOSE).then_some(MERGE))))
 }

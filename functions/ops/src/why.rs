@@ -5,83 +5,29 @@ mod request;
 
 use std::time::Duration;
 
-use adapters::forge::{Forge, MrFacts};
-use pipeline::outbound::Outbound;
+use adapters::forge::MrFacts;
 use pipeline::relay::{Relay, project_of};
-use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use shared::StoreError;
-use shared::forge_words::ForgeWords;
+use shared::answers::{Why, WhyAnswer};
+use shared::decide::waits::Wait;
 use shared::ids::{BatchId, OperationId};
 use shared::read;
 use shared::read::plan::asked;
-use shared::read::why::PendingEffect;
 
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
 /// Time for one call to the forge.
 const FORGE_LIMIT: Duration = Duration::from_secs(5);
 
-/// The parts of an explanation that depend on the forge.
-#[derive(Clone, Copy)]
-struct Wording {
-    words: ForgeWords,
-    has_auto_merge: bool,
+/// An explanation without its status, which the caller adds.
+fn held(name: &str, holder: Value, since: Option<&str>, reason: String, next: impl Into<String>) -> Why {
+    Why { code: name.to_owned(), holder, since: since.map(str::to_owned), reason, next: next.into(), ..Why::default() }
 }
 
-impl Wording {
-    fn of(forge: &dyn Forge) -> Self {
-        Self { words: forge.words(), has_auto_merge: forge.has_auto_merge() }
-    }
-
-    /// Who starts the merge.
-    fn merger(self) -> &'static str {
-        if self.has_auto_merge { "the forge" } else { "Muster" }
-    }
-}
-
-/// Why a request or batch is in its current state.
-#[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct Why {
-    pub status: String,
-    /// Stable name of the reason.
-    pub code: &'static str,
-    /// The holder: a batch, the forge, an operator, the next round or the sweep; `null` if it has ended.
-    pub holder: Value,
-    /// RFC 3339, in UTC.
-    pub since: Option<String>,
-    pub reason: String,
-    pub next: String,
-    /// The remaining effects on the forge, with their attempts and last errors.
-    pub pending: Value,
-    /// The changes of a request in words, one line for each file.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub changes: Vec<String>,
-}
-
-impl Why {
-    fn of(
-        status: &str,
-        code: &'static str,
-        holder: Value,
-        since: Option<&str>,
-        reason: impl Into<String>,
-        next: impl Into<String>,
-    ) -> Self {
-        let since = since.map(str::to_owned);
-        let (reason, next) = (reason.into(), next.into());
-        Self { status: status.to_owned(), code, holder, since, reason, next, pending: json!([]), changes: Vec::new() }
-    }
-
-    fn ended(status: &str, since: Option<&str>, reason: impl Into<String>) -> Self {
-        Self::of(status, "ended", Value::Null, since, reason, "nothing: it has ended")
-    }
-
-    fn with_pending(mut self, pending: &[PendingEffect]) -> Self {
-        self.pending = json!(pending);
-        self
-    }
+fn ended(since: Option<&str>, reason: String) -> Why {
+    held("ended", Value::Null, since, reason, "nothing: it has ended")
 }
 
 fn cause_of(code: Option<&str>, message: Option<&str>) -> String {
@@ -106,7 +52,7 @@ async fn awaited(relay: &Relay, batch: BatchId) -> Result<String, StoreError> {
     Ok(format!("; it is merged when {what}{who}"))
 }
 
-pub async fn why(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError> {
+pub async fn why(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     if fields.has("batch_id") == fields.has("operation_id") {
         fields.wrong("why needs either batch_id or operation_id");
@@ -115,16 +61,17 @@ pub async fn why(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError
     let operation = fields.id("operation_id", OperationId::parse);
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
-        return Ok(Answer::malformed(problems));
+        return Ok(OpsAnswer::malformed(problems));
     }
     let (found, unknown) = match (batch, operation) {
         (Some(batch), _) => {
-            let mut found = batch::why(&relay.store, Wording::of(&*relay.forge), batch).await?;
-            if let Some(found) = found.as_mut().filter(|found| found.code == batch::WAITS_FOR_PEOPLE) {
+            let mut found = batch::why(relay, batch).await?;
+            if let Some(found) = found.as_mut().filter(|found| found.code == Wait::People.operator_code()) {
                 found.reason += &awaited(relay, batch).await?;
             }
             // Muster itself waits for named checks, and only the forge has their names.
-            if let Some(found) = found.as_mut().filter(|found| found.code == batch::OPEN && !relay.forge.has_auto_merge())
+            if let Some(found) =
+                found.as_mut().filter(|found| found.code == Wait::Pipeline.operator_code() && !relay.forge.has_auto_merge())
                 && let Some(note) = facts(relay, batch).await?.and_then(|facts| facts.pipeline_note)
             {
                 found.reason += &format!("; {note}");
@@ -132,13 +79,13 @@ pub async fn why(relay: &Relay, mut fields: Fields) -> Result<Answer, StoreError
             (found, format!("there is no batch {batch}"))
         }
         (None, Some(operation)) => {
-            let mut found = request::why(&relay.store, Wording::of(&*relay.forge), &operation).await?;
+            let mut found = request::why(relay, &operation).await?;
             if let Some(found) = &mut found {
                 found.changes = asked(&relay.store, &operation).await?;
             }
             (found, format!("there is no request {operation}"))
         }
-        (None, None) => return Ok(Answer::malformed(vec!["why needs either batch_id or operation_id".into()])),
+        (None, None) => return Ok(OpsAnswer::malformed(vec!["why needs either batch_id or operation_id".into()])),
     };
-    Ok(found.map_or_else(|| Answer::refused(unknown, Value::Null), |why| Answer::read("why", json!(why))))
+    Ok(found.map_or_else(|| OpsAnswer::refused(unknown, Value::Null), |why| OpsAnswer::done(&WhyAnswer { why })))
 }

@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use adapters::forge::Forge;
 use shared::StoreError;
+use shared::answers::ActiveBatch;
 use shared::read::rules_files::rules_files;
 use shared::read::status::status;
-use shared::state::BatchStatus;
 use shared::store::Store;
 
 /// A failing batch is withdrawn and checked each minute. If it has not ended after this long, it needs a person.
@@ -24,7 +24,7 @@ pub(crate) async fn tell(store: &Store) -> Result<(), StoreError> {
             waiting = partition.waiting,
             oldest_waiting_s = partition.longest_wait_s,
             oldest_active_s = partition.active_batch.as_ref().map_or(0, |batch| batch.age_s),
-            blocked = u64::from(partition.active_batch.as_ref().is_some_and(|batch| batch.status == BatchStatus::Blocked)),
+            blocked = u64::from(partition.active_batch.as_ref().is_some_and(ActiveBatch::is_blocked)),
             paused = partition.paused.is_some(),
             frozen = partition.frozen.is_some(),
         );

@@ -3,10 +3,10 @@
 use clap::Args;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
+use shared::answers::{Reasons, Waits};
 use shared::forge_words::ForgeWords;
 
 use super::proposals::{self, Found};
-use super::trouble::reason;
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::moment::{age, ago};
@@ -116,7 +116,7 @@ fn show_request(one: &Value, commit: Option<String>, screen: &Screen) {
         ("status", fact("status")),
         ("why", reason(one)),
         ("superseded by", fact("superseded_by")),
-        ("waits", waits(one)),
+        ("waits", Reasons::of(one).waits.map(|waits| format!("{}{}", waits.reason, time_left(&waits)))),
         ("next", fact("next")),
         ("action", fact("action")),
         ("subject", fact("subject_id")),
@@ -156,11 +156,14 @@ pub fn forge_words(one: &Value) -> ForgeWords {
     ForgeWords::of_url(one["merge_request"]["url"].as_str().unwrap_or_default())
 }
 
-/// Why a request waits, and for about how long; `None`: it does not wait, or the server is too old to say why.
-pub fn waits(request: &Value) -> Option<String> {
-    let reason = given(&request["waits"]["reason"])?;
-    let about = request["waits"]["about_s"].as_u64().map(|seconds| format!(" (merged in about {})", ago(seconds)));
-    Some(reason + &about.unwrap_or_default())
+/// Why a request, a proposal or a batch is in its state.
+pub fn reason(one: &Value) -> Option<String> {
+    Reasons::of(one).explained()
+}
+
+/// The server's estimate, to follow a sentence; empty if there is none.
+pub fn time_left(waits: &Waits) -> String {
+    waits.about_s.map(|seconds| format!(" (merged in about {})", ago(seconds))).unwrap_or_default()
 }
 
 /// Joins several texts to one, such as the changes of a request in each file.

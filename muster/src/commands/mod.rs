@@ -20,7 +20,6 @@ mod rules;
 mod status;
 mod token;
 mod trial;
-mod trouble;
 mod watch;
 mod withdraw;
 

@@ -5,11 +5,11 @@ use std::time::Duration;
 use clap::Args;
 use serde_json::{Value, json};
 
-use super::look::{cells, given, text};
+use super::look::{cells, given, reason, text};
 use super::operate::{event, with};
 use super::orders::Signed;
 use super::paged::{Parts, items};
-use super::{report, trouble, watch};
+use super::{report, watch};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::moment::duration;
@@ -57,8 +57,7 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
     let done = verdict(&left, &["entries", "requests", "unreadable", "refused"], format!("{subject} may still have access"));
     screen.answer(&left, |screen| {
         if !ended.is_empty() {
-            let row =
-                |one| [cells(one, &["operation_id", "status", "target_key"]), vec![trouble::reason(one).unwrap_or_default()]].concat();
+            let row = |one| [cells(one, &["operation_id", "status", "target_key"]), vec![reason(one).unwrap_or_default()]].concat();
             let rows: Vec<_> = ended.iter().map(row).collect();
             screen.table(&["REQUEST", "STATUS", "TARGET", ""], &rows);
         }

@@ -55,8 +55,7 @@ pub async fn plan(client: &Client, plan: Plan, screen: &Screen) -> Done {
 pub async fn why(client: &Client, why: Why, screen: &Screen) -> Done {
     let name = if why.id.bytes().all(|b| b.is_ascii_digit()) { "batch_id" } else { "operation_id" };
     let answer = client.order(event("why", &[(name, json!(why.id))])).await?;
-    screen.answer(&answer, |screen| report::why(&answer["why"], screen));
-    Ok(())
+    screen.typed_answer(&answer, report::why)
 }
 
 pub async fn pause(client: &Client, pause: Pause, screen: &Screen) -> Done {

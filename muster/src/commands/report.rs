@@ -1,6 +1,7 @@
 //! Prints the answers to operators' actions for people.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
+use shared::answers::WhyAnswer;
 
 use super::look::{cells, given, lines, text};
 use super::paged::items;
@@ -101,16 +102,15 @@ pub fn reopened(requests: &Value, screen: &Screen) {
     screen.table(&["REQUEST", "", "", "REJECTED AS"], &rows);
 }
 
-pub fn why(why: &Value, screen: &Screen) {
-    let fact = |name: &str| given(&why[name]);
+pub fn why(WhyAnswer { why }: WhyAnswer, screen: &Screen) {
     screen.facts(&[
-        ("status", fact("status")),
-        ("since", fact("since")),
-        ("reason", fact("reason")),
-        ("next", fact("next")),
-        ("changes", lines(&why["changes"])),
+        ("status", Some(why.status)),
+        ("since", why.since),
+        ("reason", Some(why.reason)),
+        ("next", Some(why.next)),
+        ("changes", (!why.changes.is_empty()).then(|| why.changes.join("; "))),
     ]);
-    for effect in why["pending"].as_array().into_iter().flatten() {
+    for effect in why.pending.iter().map(|effect| json!(effect)) {
         let facts = effect.as_object().into_iter().flatten().filter_map(|(name, value)| Some(format!("{name} {}", given(value)?)));
         screen.say(&format!("pending effect: {}", facts.collect::<Vec<_>>().join(", ")));
     }

@@ -1,9 +1,10 @@
 //! `muster status`: each partition, and what stops it.
 
-use serde_json::Value;
+use shared::answers::{ActiveBatch, PartitionStatus, StatusView};
+use shared::codes::explained;
+use shared::decide::waits::Wait;
+use shared::state::ForgeState;
 
-use super::look::{given, text};
-use super::trouble::notes;
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::moment::ago;
@@ -14,43 +15,70 @@ use crate::screen::Screen;
 const LATE_S: u64 = 300;
 
 pub async fn status(client: &Client, screen: &Screen) -> Result<(), Failure> {
-    let status = client.call(Call::get("/status")).await?;
-    screen.answer(&status, |screen| {
-        let partitions = status["partitions"].as_array().cloned().unwrap_or_default();
-        let rows: Vec<Vec<String>> = partitions.iter().map(partition_row).collect();
-        screen.table(&["PARTITION", "WAITING", "SINCE", "BATCH", "STEP", "SINCE", "LANDS ON", ""], &rows);
-        let outbox = &status["outbox"];
-        if let Some(lag) = outbox["lag_s"].as_u64().filter(|lag| *lag > LATE_S) {
-            screen.say(&format!("Calls to the forge or messages to other programs are {} late", ago(lag)));
-        }
-        if outbox["given_up"].as_u64().is_some_and(|count| count > 0) {
-            screen.say(&format!(
-                "Muster gave up {} calls to the forge or messages to other programs: an operator must check them",
-                outbox["given_up"]
-            ));
-        }
-        for forge in status["forges"].as_array().into_iter().flatten().filter(|forge| forge["state"] != "CLOSED") {
-            screen.say(&format!("{} is {}: {}", text(&forge["forge"]), text(&forge["state"]), text(&forge["detail"])));
-        }
-        if partitions.is_empty() {
-            screen.say("There is no partition yet. An operator creates one with `muster partition set`.");
-        }
-    });
-    Ok(())
+    screen.typed_answer(&client.call(Call::get("/status")).await?, show)
 }
 
-fn partition_row(one: &Value) -> Vec<String> {
-    let seconds = |value: &Value| value.as_u64().map(ago).unwrap_or_default();
-    let batch = &one["active_batch"];
-    let batch_name = given(&batch["batch_id"]).map(|id| format!("{} {id}", text(&batch["status"]))).unwrap_or_default();
+fn show(StatusView { partitions, outbox, forges }: StatusView, screen: &Screen) {
+    let rows: Vec<Vec<String>> = partitions.iter().map(partition_row).collect();
+    screen.table(&["PARTITION", "WAITING", "SINCE", "BATCH", "STEP", "SINCE", "LANDS ON", ""], &rows);
+    if outbox.lag_s > LATE_S {
+        screen.say(&format!("Calls to the forge or messages to other programs are {} late", ago(outbox.lag_s)));
+    }
+    if let count @ 1.. = outbox.given_up {
+        screen.say(&format!("Muster gave up {count} calls to the forge or messages to other programs: an operator must check them"));
+    }
+    for forge in forges.into_iter().filter(|forge| forge.state != ForgeState::Closed.name()) {
+        screen.say(&format!("{} is {}: {}", forge.forge, forge.state, forge.detail.unwrap_or_default()));
+    }
+    if partitions.is_empty() {
+        screen.say("There is no partition yet. An operator creates one with `muster partition set`.");
+    }
+}
+
+fn partition_row(one: &PartitionStatus) -> Vec<String> {
+    let of_batch = |cell: fn(&ActiveBatch) -> String| one.active_batch.as_ref().map(cell).unwrap_or_default();
     vec![
-        text(&one["partition"]),
-        text(&one["waiting"]),
-        seconds(&one["oldest_waiting_age_s"]),
-        batch_name,
-        text(&batch["step"]),
-        seconds(&batch["progress_age_s"]),
-        format!("{} {}", text(&one["project"]), text(&one["target_branch"])),
+        one.partition.clone(),
+        one.waiting.to_string(),
+        one.oldest_waiting_age_s.map(ago).unwrap_or_default(),
+        of_batch(|batch| format!("{} {}", batch.status, batch.batch_id)),
+        of_batch(|batch| batch.step.clone()),
+        of_batch(|batch| ago(batch.progress_age_s)),
+        format!("{} {}", one.project, one.target_branch),
         notes(one),
     ]
+}
+
+/// Everything that stops the requests of a partition, on one line.
+fn notes(one: &PartitionStatus) -> String {
+    let paused = one.paused.as_ref().map(|paused| format!("paused: {}", paused.reason));
+    let closed = one.closed_at.as_ref().map(|_| "closed".to_owned());
+    let frozen = one.frozen.as_ref().map(|frozen| format!("frozen until {}", frozen.until_local));
+    let of_batch = one.active_batch.as_ref().and_then(|batch| match Wait::of_batch(batch) {
+        Wait::Operator { .. } => Some(format!("BLOCKED until an operator acts: {}", explained(batch.cause(), None)?)),
+        Wait::Withdrawal => Some(format!("the batch is failing: {}", explained(batch.cause(), None)?)),
+        Wait::Opening { has_failed: true } => Some("the forge refuses the batch or does not answer; `muster why` has its answer".into()),
+        _ => None,
+    });
+    let failed = |age_s| format!("FAILED revokes: {}, the oldest from {} ago; their accesses still exist", one.revokes.failed, ago(age_s));
+    [paused.or(closed), frozen, of_batch, one.revokes.oldest_failed_age_s.map(failed)].into_iter().flatten().collect::<Vec<_>>().join("; ")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    #[test]
+    fn the_notes_say_what_stops_the_batch() {
+        for (name, value, said) in [
+            ("status", json!("BLOCKED"), "BLOCKED until an operator acts: a_code"),
+            ("fail_code", json!("a_failure"), "the batch is failing: a_failure"),
+            ("cannot_open", json!(true), "the forge refuses the batch or does not answer; `muster why` has its answer"),
+        ] {
+            let mut batch = json!({ "batch_id": "7", "status": "RUNNING", "step": "", "age_s": 1, "progress_age_s": 1, "code": "a_code" });
+            batch[name] = value;
+            let partition = json!({ "partition": "default", "project": "a/b", "target_branch": "main", "active_batch": batch });
+            assert_eq!(super::notes(&serde_json::from_value(partition).expect("a partition")), said);
+        }
+    }
 }

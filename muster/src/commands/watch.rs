@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use clap::Args;
 use serde_json::{Value, json};
+use shared::answers::Reasons;
+use shared::decide::waits::FORGE_AWAY;
 use tokio::time::{Instant, sleep};
 
-use super::look::{encoded, forge_words, given, merge_commit, pages, text};
+use super::look::{encoded, forge_words, given, merge_commit, pages, reason, text, time_left};
 use super::proposals::{self, Found};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
@@ -66,13 +68,12 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
         if is_ended(&status) {
             return end(&request, &status, screen);
         }
-        let reason = given(&request["waits"]["reason"]);
         let now = state(client, &request).await;
         if now != shown {
-            let estimate = match request["waits"]["about_s"].as_u64() {
-                Some(seconds) => format!(" (merged in about {})", ago(seconds)),
+            let estimate = match Reasons::of(&request).waits {
+                Some(waits) => time_left(&waits),
                 // An older server reports neither the reason nor the time.
-                None if reason.is_none() && !screen.is_json() => estimate(client, &request).await,
+                None if !screen.is_json() => estimate(client, &request).await,
                 None => String::new(),
             };
             screen.state(&format!("{now}{estimate}"));
@@ -115,8 +116,8 @@ pub async fn all(client: &Client, ids: &[String], timeout: Option<Duration>, scr
 /// The status of a request that has not ended, and what it waits for.
 async fn state(client: &Client, request: &Value) -> String {
     let status = text(&request["status"]);
-    match given(&request["waits"]["reason"]) {
-        Some(reason) if status == "WAITING" || request["waits"]["for"] == "forge_away" => format!("{status}: {reason}"),
+    match Reasons::of(request).waits {
+        Some(waits) if status == "WAITING" || waits.code == FORGE_AWAY => format!("{status}: {}", waits.reason),
         _ => format!("{status}{}", step(client, request).await),
     }
 }
@@ -131,13 +132,12 @@ fn end(request: &Value, status: &str, screen: &Screen) -> Result<(), Failure> {
     if status == "MERGED" {
         let took = between(&request["created_at"], &request["settled_at"]).map(|s| format!(" after {}", ago(s))).unwrap_or_default();
         // For example, a revoke that found nothing to remove.
-        let note =
-            super::trouble::reason(request).filter(|_| !request["code"].is_null()).map(|note| format!(": {note}")).unwrap_or_default();
+        let note = reason(request).filter(|_| Reasons::of(request).code.is_some()).map(|note| format!(": {note}")).unwrap_or_default();
         let commit = given(&request["merge_sha"]).map(|commit| format!("\nMerge commit: {commit}")).unwrap_or_default();
         screen.answer(request, |screen| screen.state(&format!("{status}{took}{url}{note}{commit}")));
         return Ok(());
     }
-    let why = super::trouble::reason(request).map(|why| format!(": {why}")).unwrap_or_default();
+    let why = reason(request).map(|why| format!(": {why}")).unwrap_or_default();
     let url =
         given(&request["merge_request"]["url"]).filter(|url| !why.contains(&**url)).map(|url| format!(" ({url})")).unwrap_or_default();
     let next = match status {
@@ -163,7 +163,7 @@ async fn step(client: &Client, request: &Value) -> String {
     let url = given(&request["merge_request"]["url"]).map(|url| format!(", {url}")).unwrap_or_default();
     match client.call(Call::get(format!("/batches/{id}"))).await {
         Ok(batch) if batch["status"] == "BLOCKED" => {
-            let why = super::trouble::reason(&batch).map(|why| format!(": {why}")).unwrap_or_default();
+            let why = reason(&batch).map(|why| format!(": {why}")).unwrap_or_default();
             format!(" {id}, which is BLOCKED: an operator must check it{url}{why}")
         }
         Ok(batch) => format!(" {id}: {}{url}", in_words(&batch)),

@@ -36,7 +36,7 @@ pub struct Handlers {
     pub background: Arc<Background>,
 }
 
-type Answer = Response<Body>;
+type HttpAnswer = Response<Body>;
 
 /// All routes. Other paths go to `admit`, which has the routes of the API and explains what is wrong with an unknown path.
 pub fn router(handlers: Arc<Handlers>) -> Router {
@@ -65,7 +65,7 @@ pub async fn serve(listener: tokio::net::TcpListener, handlers: Arc<Handlers>, s
     }
 }
 
-async fn ask(State(handlers): State<Arc<Handlers>>, request: Request) -> Answer {
+async fn ask(State(handlers): State<Arc<Handlers>>, request: Request) -> HttpAnswer {
     let (parts, body) = request.into_parts();
     match handlers.sign_in.caller(&parts.headers).await {
         Ok(caller) => to_admit(handlers, parts, body, Some(caller)).await,
@@ -73,12 +73,12 @@ async fn ask(State(handlers): State<Arc<Handlers>>, request: Request) -> Answer 
     }
 }
 
-async fn ask_without_token(State(handlers): State<Arc<Handlers>>, request: Request) -> Answer {
+async fn ask_without_token(State(handlers): State<Arc<Handlers>>, request: Request) -> HttpAnswer {
     let (parts, body) = request.into_parts();
     to_admit(handlers, parts, body, None).await
 }
 
-async fn to_admit(handlers: Arc<Handlers>, parts: Parts, body: Body, caller: Option<Identity>) -> Answer {
+async fn to_admit(handlers: Arc<Handlers>, parts: Parts, body: Body, caller: Option<Identity>) -> HttpAnswer {
     match as_lambda(parts, body, caller).await {
         Ok(request) => carried_through(async move { admit::handle(&handlers.admit, request).await }).await,
         Err(problem) => refusal(&problem),
@@ -86,11 +86,11 @@ async fn to_admit(handlers: Arc<Handlers>, parts: Parts, body: Body, caller: Opt
 }
 
 /// The page for people. It contains no data, so it needs no sign-in.
-async fn page(State(handlers): State<Arc<Handlers>>) -> Answer {
+async fn page(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
     from_lambda(admit::page::page(handlers.admit.sign_in.as_ref(), true))
 }
 
-async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> Answer {
+async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> HttpAnswer {
     let (parts, body) = request.into_parts();
     match as_lambda(parts, body, None).await {
         Ok(request) => carried_through(async move { webhook::handle(&handlers.webhook, request).await }).await,
@@ -98,7 +98,7 @@ async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> Ans
     }
 }
 
-async fn order(State(handlers): State<Arc<Handlers>>, request: Request) -> Answer {
+async fn order(State(handlers): State<Arc<Handlers>>, request: Request) -> HttpAnswer {
     let (parts, body) = request.into_parts();
     let ordered = async {
         let caller = handlers.sign_in.caller(&parts.headers).await?;
@@ -114,7 +114,7 @@ async fn order(State(handlers): State<Arc<Handlers>>, request: Request) -> Answe
 }
 
 /// For load balancers and supervisors: whether the API can answer.
-async fn health(State(handlers): State<Arc<Handlers>>) -> Answer {
+async fn health(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
     let mut question = lambda_http::http::Request::new(lambda_http::Body::Empty).with_raw_http_path("/status");
     if let Ok(caller) = named(LOCAL_CALLER, false) {
         question.extensions_mut().insert(Arc::new(caller));
@@ -125,27 +125,29 @@ async fn health(State(handlers): State<Arc<Handlers>>) -> Answer {
 }
 
 /// For Prometheus. It reads no database, so it also answers during an outage.
-async fn scrape(State(handlers): State<Arc<Handlers>>, headers: HeaderMap) -> Answer {
+async fn scrape(State(handlers): State<Arc<Handlers>>, headers: HeaderMap) -> HttpAnswer {
     match handlers.sign_in.may_scrape(&headers).await {
         Ok(()) => json(StatusCode::OK, PROMETHEUS_TEXT, handlers.background.metrics.render()),
         Err(problem) => refusal(&problem),
     }
 }
 
-async fn counted(State(handlers): State<Arc<Handlers>>, answer: Answer) -> Answer {
+async fn counted(State(handlers): State<Arc<Handlers>>, answer: HttpAnswer) -> HttpAnswer {
     handlers.background.metrics.count_answer(answer.status());
     answer
 }
 
 /// Completes the work even if the caller has closed the connection, because the same transaction may admit requests of other callers.
-async fn carried_through(work: impl Future<Output = Result<Response<lambda_http::Body>, lambda_http::Error>> + Send + 'static) -> Answer {
+async fn carried_through(
+    work: impl Future<Output = Result<Response<lambda_http::Body>, lambda_http::Error>> + Send + 'static,
+) -> HttpAnswer {
     match tokio::spawn(work).await {
         Ok(Ok(answer)) => from_lambda(answer),
         Ok(Err(_)) | Err(_) => refusal(&panicked()),
     }
 }
 
-pub fn from_lambda(answer: Response<lambda_http::Body>) -> Answer {
+pub fn from_lambda(answer: Response<lambda_http::Body>) -> HttpAnswer {
     answer.map(|body| match body {
         lambda_http::Body::Text(text) => Body::from(text),
         other => Body::from(other.as_ref().to_vec()),
@@ -186,7 +188,7 @@ async fn read(path: &str, body: Body) -> Result<Vec<u8>, Problem> {
     })
 }
 
-pub fn refusal(problem: &Problem) -> Answer {
+pub fn refusal(problem: &Problem) -> HttpAnswer {
     let status = StatusCode::from_u16(problem.kind.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let mut answer = json(status, PROBLEM_JSON, problem.to_json().to_string());
     if let Some(seconds) = problem.retry_after_s {
@@ -198,7 +200,7 @@ pub fn refusal(problem: &Problem) -> Answer {
     answer
 }
 
-pub fn json(status: StatusCode, content_type: &'static str, body: String) -> Answer {
+pub fn json(status: StatusCode, content_type: &'static str, body: String) -> HttpAnswer {
     let mut answer = Response::new(Body::from(body));
     *answer.status_mut() = status;
     answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));

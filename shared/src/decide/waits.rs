@@ -1,156 +1,220 @@
-//! Explains to a requester why a request waits, and for about how long. The text contains no names and no content of other requests.
+//! Decides what a request or a batch waits for, and names it for requesters and for operators.
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
+use crate::answers::{ActiveBatch, Paused, Waits};
 use crate::codes;
 use crate::forge_words::ForgeWords;
 use crate::freeze::Frozen;
+use crate::read::view::truth;
 
-/// Why a request waits.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Waits {
-    /// Stable name of the reason.
-    #[serde(rename = "for")]
-    pub code: &'static str,
-    pub reason: String,
-    /// Estimated seconds until it is merged, from the last batches of the partition; `None`: there is no estimate.
-    pub about_s: Option<u64>,
-}
-
-/// The stored state on which the answer depends. Truth values are 1 or 0.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
-pub struct Met {
-    pub is_paused: u8,
+/// The stored state of a partition and of one of its requests. Times are RFC 3339, in UTC.
+#[derive(Debug, Clone, Default, Deserialize)]
+pub struct Situation {
+    pub paused: Option<Paused>,
     /// Seconds until the pause ends; `None`: an operator ends it.
     pub pause_s: Option<i64>,
-    pub spares_revokes: u8,
-    #[serde(skip)]
     pub frozen: Option<Frozen>,
     /// The forge limits the calls, or does not answer.
-    pub is_forge_away: u8,
-    /// A batch with this request has failed, and smaller batches find out which request is the cause.
-    pub is_suspect: u8,
+    #[serde(deserialize_with = "truth")]
+    pub is_forge_away: bool,
     /// The batch that holds the partition's slot.
-    pub batch_id: Option<String>,
-    pub is_blocked: u8,
-    /// Why it is BLOCKED.
-    pub code: Option<String>,
-    pub is_failing: u8,
-    /// The last attempt to make its commit and open its merge request has failed.
-    pub cannot_open: u8,
-    pub step: Option<String>,
-    /// Address of its merge request, which shows the kind of the forge.
-    pub mr_url: Option<String>,
-    /// Seconds since it was claimed.
-    pub age_s: Option<u64>,
-    /// Whether this batch contains the request.
-    pub holds_it: u8,
-    /// Usual duration of a batch in this partition, in seconds.
-    #[serde(skip)]
-    pub usual_s: Option<u64>,
+    pub batch: Option<(ActiveBatch, BatchDetails)>,
+    /// This batch contains the request.
+    #[serde(deserialize_with = "truth")]
+    pub is_member: bool,
+    /// A batch with the request has failed, and smaller batches find out which request is the cause.
+    #[serde(deserialize_with = "truth")]
+    pub is_suspect: bool,
+    /// The request was admitted at this very moment, so a round does not see it yet.
+    #[serde(deserialize_with = "truth")]
+    pub is_too_new: bool,
+    /// The end of the request, if it has passed.
+    pub expired_at: Option<String>,
 }
 
-/// `in_batch`: the request is itself in the batch that holds the slot.
-pub fn waits(met: &Met, in_batch: bool, revokes: bool) -> Waits {
-    let say = |code, reason: String, about_s| Waits { code, reason, about_s };
-    let left = met.usual_s.map(|usual| usual.saturating_sub(met.age_s.unwrap_or_default()));
-    let is_paused = met.is_paused == 1 && !(revokes && met.spares_revokes == 1);
-    let frozen = met.frozen.as_ref().filter(|_| !in_batch && !revokes);
-    if !in_batch && is_paused {
-        let until = met.pause_s.and_then(|seconds| u64::try_from(seconds).ok());
-        let end = if until.is_some() { "the pause ends by itself" } else { "until an operator resumes it" };
-        let reason = format!("an operator paused the partition of this target; {end}");
-        // A freeze may last longer than the pause.
-        let until = until.map(|until| until.max(frozen.map_or(0, |frozen| frozen.left_s)));
-        return say("paused", reason, until.zip(met.usual_s).map(|(until, usual)| until + usual));
+/// What only operators are told about an active batch.
+#[derive(Debug, Clone, Default, Deserialize)]
+pub struct BatchDetails {
+    pub message: Option<String>,
+    pub created_at: String,
+    pub progress_at: String,
+    pub fail_at: Option<String>,
+    /// When each of the three limits runs out.
+    pub not_started_until: String,
+    pub no_progress_until: String,
+    pub total_until: String,
+}
+
+/// What must happen before a request or a batch continues.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Wait<'s> {
+    Pause(&'s Paused),
+    Freeze(&'s Frozen),
+    /// The slot is free. `muster why` also says whether the next round takes the request.
+    Round,
+    /// The batch is BLOCKED.
+    Operator {
+        is_failing: bool,
+    },
+    /// The batch fails, and Muster withdraws its merge request.
+    Withdrawal,
+    /// The batch has no merge request yet. `has_failed`: the last attempt to open it has failed.
+    Opening {
+        has_failed: bool,
+    },
+    /// The pipeline of the target branch fails.
+    TargetBranch,
+    /// The merge request lacks an approval, or has an open thread.
+    People,
+    Pipeline,
+}
+
+impl<'s> Wait<'s> {
+    /// A request waits for the same as the batch in the slot, unless a pause or a freeze keeps it out of the next batch.
+    pub fn of_request(situation: &'s Situation, revokes: bool) -> Self {
+        let paused = situation.paused.as_ref().filter(|paused| !(revokes && paused.except.is_some()));
+        let frozen = situation.frozen.as_ref().filter(|_| !revokes);
+        let stopped = paused.map(Self::Pause).or(frozen.map(Self::Freeze)).filter(|_| !situation.is_member);
+        stopped.or(situation.batch.as_ref().map(|(batch, _)| Self::of_batch(batch))).unwrap_or(Self::Round)
     }
-    if let Some(frozen) = frozen {
-        return say("frozen", frozen.reason(), met.usual_s.map(|usual| frozen.left_s + usual));
-    }
-    let words = met.mr_url.as_deref().map(ForgeWords::of_url);
-    if met.is_forge_away == 1 {
-        let forge = words.map_or("the forge", |words| words.name);
-        return say(
-            "forge_away",
-            format!("{forge} does not answer, or limits the calls; Muster continues when {forge} accepts calls again"),
-            None,
-        );
-    }
-    let Some(batch) = &met.batch_id else {
-        if met.is_suspect == 1 {
-            return say("division", divided("the next round tries some of the requests"), None);
+
+    pub fn of_batch(batch: &ActiveBatch) -> Self {
+        let is_failing = batch.fail_code.is_some();
+        match batch.step.as_str() {
+            _ if batch.is_blocked() => Self::Operator { is_failing },
+            _ if is_failing => Self::Withdrawal,
+            "waits_for_target" => Self::TargetBranch,
+            step if step.starts_with("waits_for_") => Self::People,
+            _ if batch.merge_request.is_none() => Self::Opening { has_failed: batch.cannot_open },
+            _ => Self::Pipeline,
         }
-        return say("next_round", "the next round takes the request".into(), met.usual_s);
+    }
+
+    /// The released codes: `waits.for` of a request, and `code` of the action `why`.
+    const fn codes(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Pause(_) => ("paused", "paused"),
+            Self::Freeze(_) => ("frozen", "frozen"),
+            Self::Round => ("next_round", "next_round"),
+            Self::Operator { is_failing: false } => ("operator", "blocked"),
+            Self::Operator { is_failing: true } => ("operator", "failing"),
+            Self::Withdrawal => ("failing_batch", "failing"),
+            Self::Opening { has_failed: false } => ("pipeline", "not_started"),
+            Self::Opening { has_failed: true } => (FORGE_AWAY, "not_started"),
+            Self::TargetBranch => ("target_red", "target_red"),
+            Self::People => ("people", "waits_for_people"),
+            Self::Pipeline => ("pipeline", "merge_request_open"),
+        }
+    }
+
+    pub const fn operator_code(self) -> &'static str {
+        self.codes().1
+    }
+}
+
+/// A requester's code if the forge does not answer, limits the calls, or refuses the commit.
+pub const FORGE_AWAY: &str = "forge_away";
+
+/// The text contains no names and no content of other requests. `usual_s`: the usual duration of a batch in this partition.
+pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>) -> Waits {
+    let wait = Wait::of_request(situation, revokes);
+    let coded = |name: &str, reason: String, about_s| Waits { code: name.to_owned(), reason, about_s };
+    let say = |reason, about_s| coded(wait.codes().0, reason, about_s);
+    let after = |seconds: Option<u64>| Some(seconds? + usual_s?);
+    let divided = |who: &str| {
+        let cause = "a batch with this request failed, and the cause may be another request; smaller batches find the cause";
+        coded("division", format!("{cause}, and {who} tries some of the requests"), None)
     };
-    let what = if in_batch { format!("its batch {batch}") } else { format!("batch {batch} must end first. It") };
-    let step = met.step.as_deref().unwrap_or_default();
-    match step {
-        _ if met.is_blocked == 1 => {
-            let cause = codes::sentence(met.code.as_deref()).map(|sentence| format!(": {sentence}")).unwrap_or_default();
-            say("operator", format!("{what} is blocked until an operator has checked it{cause}"), None)
+    let batch = situation.batch.as_ref().map(|(batch, _)| batch);
+    let words = batch.and_then(|batch| batch.merge_request.as_ref()?.url.as_deref()).map(ForgeWords::of_url);
+    let id = batch.map(|batch| batch.batch_id.to_string()).unwrap_or_default();
+    let what = if situation.is_member { format!("its batch {id}") } else { format!("batch {id} must end first. It") };
+    let left_s = batch.zip(usual_s).map(|(batch, usual_s)| usual_s.saturating_sub(batch.age_s));
+    match wait {
+        Wait::Pause(_) => {
+            let pause_s = situation.pause_s.and_then(|seconds| u64::try_from(seconds).ok());
+            let end = if pause_s.is_some() { "the pause ends by itself" } else { "until an operator resumes it" };
+            // A freeze may last longer than the pause.
+            let freeze_s = situation.frozen.as_ref().filter(|_| !revokes).map_or(0, |frozen| frozen.left_s);
+            say(format!("an operator paused the partition of this target; {end}"), after(pause_s.map(|seconds| seconds.max(freeze_s))))
         }
-        "waits_for_target" => say(
-            "target_red",
-            format!("{what} waits until the pipeline of the target branch passes again; a person must repair the branch"),
-            None,
-        ),
-        _ if step.starts_with("waits_for_") => {
+        Wait::Freeze(frozen) => say(frozen.reason(), after(Some(frozen.left_s))),
+        _ if situation.is_forge_away => {
+            let forge = words.map_or("the forge", |words| words.name);
+            let reason = format!("{forge} does not answer, or limits the calls; Muster continues when {forge} accepts calls again");
+            coded(FORGE_AWAY, reason, None)
+        }
+        Wait::Round if situation.is_suspect => divided("the next round"),
+        Wait::Round => say("the next round takes the request".into(), usual_s),
+        Wait::Operator { .. } => {
+            let cause = codes::sentence(batch.and_then(|batch| batch.code.as_deref())).map(|sentence| format!(": {sentence}"));
+            say(format!("{what} is blocked until an operator has checked it{}", cause.unwrap_or_default()), None)
+        }
+        Wait::Withdrawal => say(format!("{what} has failed and is being withdrawn; then the next round begins"), None),
+        Wait::TargetBranch => {
+            say(format!("{what} waits until the pipeline of the target branch passes again; a person must repair the branch"), None)
+        }
+        Wait::People => {
             let merge_request = words.unwrap_or(ForgeWords::GITLAB).merge_request;
-            say("people", format!("{what} waits for people: its {merge_request} lacks an approval, or has an open thread"), None)
+            say(format!("{what} waits for people: its {merge_request} lacks an approval, or has an open thread"), None)
         }
-        _ if met.is_failing == 1 => {
-            say("failing_batch", format!("{what} has failed and is being withdrawn; then the next round begins"), None)
+        Wait::Opening { has_failed: true } => {
+            say(format!("{what} has not started, because the forge refuses it or does not answer; Muster tries again"), None)
         }
-        _ if met.cannot_open == 1 => {
-            say("forge_away", format!("{what} has not started, because the forge refuses it or does not answer; Muster tries again"), None)
+        Wait::Opening { .. } | Wait::Pipeline if situation.is_member => {
+            say(format!("{what} merges when its pipeline passes"), left_s.filter(|left_s| *left_s > 0))
         }
-        _ if in_batch => say("pipeline", format!("{what} merges when its pipeline passes"), left.filter(|left| *left > 0)),
-        _ if met.is_suspect == 1 => say("division", divided(&format!("batch {batch} tries some of the requests")), None),
-        _ => {
-            let about_s = left.zip(met.usual_s).map(|(left, usual)| left + usual);
-            say("batch_before", format!("batch {batch} must end first; then the next batch takes the request"), about_s)
+        Wait::Opening { .. } | Wait::Pipeline if situation.is_suspect => divided(&format!("batch {id}")),
+        Wait::Opening { .. } | Wait::Pipeline => {
+            coded("batch_before", format!("batch {id} must end first; then the next batch takes the request"), after(left_s))
         }
     }
-}
-
-fn divided(now: &str) -> String {
-    format!("a batch with this request failed, and the cause may be another request; smaller batches find the cause, and {now}")
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
 
-    fn batch(step: &str) -> Met {
-        Met { batch_id: Some("7".into()), step: Some(step.into()), age_s: Some(100), usual_s: Some(300), ..Met::default() }
+    /// A batch in this step, with these other members.
+    fn with(step: &str, members: Value) -> Situation {
+        let mut batch = json!({ "batch_id": "7", "status": "RUNNING", "step": step, "age_s": 100, "progress_age_s": 0 });
+        members.as_object().into_iter().flatten().for_each(|(name, value)| batch[name] = value.clone());
+        Situation { batch: Some((serde_json::from_value(batch).expect("a batch"), BatchDetails::default())), ..Situation::default() }
     }
 
     #[test]
     fn a_requester_sees_why_and_how_long_a_request_waits() {
-        let on_gitea = |step| Met { mr_url: Some("https://git.example/a/b/pulls/12".into()), ..batch(step) };
-        let paused = Met { is_paused: 1, spares_revokes: 1, pause_s: Some(60), usual_s: Some(300), ..Met::default() };
-        for (met, in_batch, code, said, about_s) in [
-            (Met { usual_s: Some(300), ..Met::default() }, false, "next_round", "the next round", Some(300)),
-            (Met::default(), false, "next_round", "the next round", None),
+        let batch = |step| with(step, json!({}));
+        let on_gitea = |step| with(step, json!({ "merge_request": { "iid": "12", "url": "https://git.example/a/b/pulls/12" } }));
+        let pause = Paused { reason: "a test".into(), by: "olga".into(), until: None, except: Some("revokes".into()) };
+        let paused = Situation { paused: Some(pause), pause_s: Some(60), ..Situation::default() };
+        for (situation, is_member, code, said, about_s) in [
+            (Situation::default(), false, "next_round", "the next round", Some(300)),
             (paused.clone(), false, "paused", "ends by itself", Some(360)),
-            (Met { pause_s: None, ..paused.clone() }, false, "paused", "until an operator resumes it", None),
+            (Situation { pause_s: None, ..paused.clone() }, false, "paused", "until an operator resumes it", None),
             (batch("armed"), false, "batch_before", "the next batch takes the request", Some(500)),
             (batch("armed"), true, "pipeline", "merges when its pipeline passes", Some(200)),
-            (Met { age_s: Some(400), ..batch("armed") }, true, "pipeline", "its batch 7", None),
-            (Met { is_paused: 1, ..batch("armed") }, true, "pipeline", "its batch 7", Some(200)),
+            (with("armed", json!({ "age_s": 400 })), true, "pipeline", "its batch 7", None),
+            (Situation { paused: paused.paused.clone(), ..batch("armed") }, true, "pipeline", "its batch 7", Some(200)),
             (batch("waits_for_target"), false, "target_red", "batch 7 must end first. It waits", None),
             (batch("waits_for_approval"), true, "people", "approval", None),
-            (Met { is_blocked: 1, ..batch("armed") }, true, "operator", "until an operator has checked it", None),
-            (Met { is_failing: 1, ..batch("failing") }, false, "failing_batch", "being withdrawn", None),
-            (Met { is_forge_away: 1, ..batch("claimed") }, true, "forge_away", "the forge", None),
-            (Met { is_forge_away: 1, ..on_gitea("armed") }, true, "forge_away", "Gitea does not answer", None),
+            (with("armed", json!({ "status": "BLOCKED" })), true, "operator", "until an operator has checked it", None),
+            (with("failing", json!({ "fail_code": "aborted" })), false, "failing_batch", "being withdrawn", None),
+            (Situation { is_forge_away: true, ..batch("claimed") }, true, "forge_away", "the forge", None),
+            (Situation { is_forge_away: true, ..on_gitea("armed") }, true, "forge_away", "Gitea does not answer", None),
             (on_gitea("waits_for_approval"), true, "people", "its pull request lacks", None),
-            (Met { is_suspect: 1, ..batch("armed") }, false, "division", "batch 7 tries some of the requests", None),
-            (Met { is_suspect: 1, ..Met::default() }, false, "division", "the cause may be another request", None),
+            (Situation { is_suspect: true, ..batch("armed") }, false, "division", "batch 7 tries some of the requests", None),
+            (Situation { is_suspect: true, ..Situation::default() }, false, "division", "the cause may be another request", None),
         ] {
-            let shown = waits(&met, in_batch, false);
-            assert!(shown.code == code && shown.reason.contains(said) && shown.about_s == about_s, "{met:?}: {shown:?}");
+            let situation = Situation { is_member, ..situation };
+            let shown = tell_requester(&situation, false, Some(300));
+            assert!(shown.code == code && shown.reason.contains(said) && shown.about_s == about_s, "{situation:?}: {shown:?}");
         }
-        assert_eq!(waits(&paused, false, true).code, "next_round", "a revoke passes this pause");
+        let first = tell_requester(&Situation::default(), false, None);
+        assert!(first.code == "next_round" && first.reason.contains("the next round") && first.about_s.is_none(), "{first:?}");
+        assert_eq!(tell_requester(&paused, true, Some(300)).code, "next_round", "a revoke passes this pause");
     }
 }

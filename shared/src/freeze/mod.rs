@@ -5,7 +5,7 @@ mod window;
 
 use std::ops::Range;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::error::StoreError;
 use calendar::Calendar;
@@ -32,7 +32,7 @@ pub struct FreezeWish {
 }
 
 /// A freeze that is in force. Times are RFC 3339, in UTC.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Frozen {
     pub since: String,
     pub until: String,

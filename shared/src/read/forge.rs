@@ -3,8 +3,9 @@
 use mysql_async::prelude::FromRow;
 use serde::{Deserialize, Serialize};
 
+pub use crate::answers::ForgeView;
 use crate::error::StoreError;
-use crate::read::view::from_json;
+use crate::sql::sql;
 use crate::state::ForgeState;
 use crate::store::Store;
 
@@ -32,23 +33,6 @@ pub struct Budget {
     pub limit: u32,
 }
 
-/// One forge in the answer of `GET /status`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ForgeView {
-    /// Its base URL.
-    pub forge: String,
-    /// `CLOSED`: calls are made. `LIMITED`: it asked us to wait. `DOWN`: several calls in a row failed.
-    #[serde(deserialize_with = "crate::read::view::forge_state")]
-    pub state: ForgeState,
-    /// Muster makes no call before this time. Then one call finds out whether the forge answers.
-    pub until: Option<String>,
-    pub detail: Option<String>,
-    /// The rest of its rate limit, if the forge reports it.
-    #[serde(default)]
-    pub budget: Option<Budget>,
-    pub noted_at: String,
-}
-
 /// The state that a process applies before its first call, and its age in seconds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KnownForge {
@@ -59,19 +43,19 @@ pub struct KnownForge {
 /// An expired hold is shown as CLOSED: the next caller may call the forge.
 macro_rules! state_now {
     () => {
-        concat!("CASE WHEN until_at > CURRENT_TIMESTAMP(6) THEN state ", "ELSE 1 END")
+        concat!("CASE WHEN until_at > CURRENT_TIMESTAMP(6) THEN state ", "ELSE {ForgeState::Closed} END")
     };
 }
 
-const LIST_FORGES: &str = concat!(
-    "/* forge.list */ SELECT JSON_OBJECT('forge', forge_key, 'state', ",
+const LIST_FORGES: &str = sql!(
+    "/* forge.list */ SELECT forge_key, ",
     state_now!(),
-    ", 'until', DATE_FORMAT(CASE WHEN until_at > CURRENT_TIMESTAMP(6) THEN until_at END, '%Y-%m-%dT%H:%i:%s.%fZ'), 'detail', detail, \
-        'noted_at', DATE_FORMAT(noted_at, '%Y-%m-%dT%H:%i:%s.%fZ')), budget, budget_left \
+    ", DATE_FORMAT(CASE WHEN until_at > CURRENT_TIMESTAMP(6) THEN until_at END, '%Y-%m-%dT%H:%i:%s.%fZ'), detail, \
+        DATE_FORMAT(noted_at, '%Y-%m-%dT%H:%i:%s.%fZ'), budget, budget_left \
     FROM forge_circuit ORDER BY forge_key"
 );
 
-const READ_FORGE: &str = concat!(
+const READ_FORGE: &str = sql!(
     "/* forge.read */ SELECT ",
     state_now!(),
     " AS state, CEILING(GREATEST(0, COALESCE(TIMESTAMPDIFF(MICROSECOND, CURRENT_TIMESTAMP(6), until_at), 0)) / 1000000) AS hold_s, detail, \
@@ -90,9 +74,10 @@ struct ForgeRow {
 }
 
 pub async fn forges(store: &Store) -> Result<Vec<ForgeView>, StoreError> {
-    let rows = store.rows::<(String, Option<u32>, Option<u32>)>(LIST_FORGES, ()).await?;
-    let view = |(json, limit, left): (String, _, _)| Ok(ForgeView { budget: budget(limit, left), ..from_json("forge.list", &json)? });
-    rows.into_iter().map(view).collect()
+    let view = |(forge, state, until, detail, noted_at, limit, left)| {
+        Ok(ForgeView { forge, state: ForgeState::from_code(state)?.to_string(), until, detail, budget: budget(limit, left), noted_at })
+    };
+    store.rows::<(_, _, _, _, _, _, _)>(LIST_FORGES, ()).await?.into_iter().map(view).collect()
 }
 
 /// `None` until a process has stored something about it.

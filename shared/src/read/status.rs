@@ -2,120 +2,51 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
+pub use crate::answers::{ActiveBatch, OutboxStatus, PartitionStatus, Paused, Revokes, StatusView};
 use crate::codes;
 use crate::error::StoreError;
-use crate::freeze::{Freeze, Frozen};
-use crate::ids::BatchId;
-use crate::read::forge::{ForgeView, forges};
-use crate::read::view::{MergeRequestView, batch_status, from_json, from_optional_json, truth};
-use crate::state::{BatchStatus, OperationStatus};
+use crate::freeze::Freeze;
+use crate::read::forge::forges;
+use crate::read::view::{from_json, from_optional_json};
+use crate::sql::sql;
+use crate::state::OperationStatus;
 use crate::store::Store;
 
-/// Answer of `GET /status`.
-#[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct StatusView {
-    /// By key.
-    pub partitions: Vec<PartitionStatus>,
-    pub outbox: OutboxStatus,
-    /// By base URL. A forge is listed after it limited us, was down, or sent its rate limit.
-    pub forges: Vec<ForgeView>,
+/// Four columns of `merge_partition`: the [`Paused`] that is in force, the two parts of its [`Freeze`], and the time.
+macro_rules! pause_and_freeze {
+    () => {
+        concat!(
+            "CASE WHEN pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) THEN \
+                JSON_OBJECT('reason', pause_reason, 'by', pause_by, 'until', DATE_FORMAT(pause_until, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+                    'except', IF(pause_spares_revokes = 1, 'revokes', NULL)) END, \
+            freeze_windows, freeze_time_zone, UNIX_TIMESTAMP()"
+        )
+    };
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct PartitionStatus {
-    pub partition: String,
-    pub project: String,
-    pub target_branch: String,
-    /// Requests in the waiting set.
-    #[serde(default)]
-    pub waiting: u64,
-    /// Seconds; `None` if nothing waits.
-    #[serde(default)]
-    pub oldest_waiting_age_s: Option<u64>,
-    #[serde(default)]
-    pub revokes: Revokes,
-    #[serde(default)]
-    pub active_batch: Option<ActiveBatch>,
-    /// `None` while rounds may run.
-    #[serde(default)]
-    pub paused: Option<Paused>,
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    pub frozen: Option<Frozen>,
-    pub closed_at: Option<String>,
-    /// The longest wait in seconds that no freeze explains, for alarms. During a freeze only revokes count.
-    #[serde(skip)]
-    pub longest_wait_s: u64,
+/// The two columns for [`active_batch_from`]. The statement names the row `batch`.
+macro_rules! active_batch {
+    () => {
+        concat!(
+            "JSON_OBJECT('batch_id', CAST(batch.id AS CHAR), 'status', IF(batch.status = {BatchStatus::Blocked}, 'BLOCKED', 'RUNNING'), \
+            'step', batch.step, 'fail_code', batch.fail_code, 'code', batch.code, \
+            'cannot_open', batch.mr_iid IS NULL AND EXISTS (SELECT 1 FROM outbox FORCE INDEX (idx_batch) WHERE outbox.batch_id = batch.id \
+                AND outbox.kind = 'open_merge_request' AND outbox.delivered_at IS NULL AND outbox.last_error IS NOT NULL), \
+            'age_s', GREATEST(0, TIMESTAMPDIFF(SECOND, batch.created_at, CURRENT_TIMESTAMP(6))), \
+            'progress_age_s', GREATEST(0, TIMESTAMPDIFF(SECOND, batch.progress_at, CURRENT_TIMESTAMP(6)))), \
+            CASE WHEN batch.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(batch.mr_iid AS CHAR), 'url', batch.mr_url) END"
+        )
+    };
 }
 
-/// Accesses that are to be revoked and still exist. Ages are seconds since the revoke was requested.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Revokes {
-    pub waiting: u64,
-    pub oldest_waiting_age_s: Option<u64>,
-    /// These are retried automatically.
-    pub failed: u64,
-    pub oldest_failed_age_s: Option<u64>,
-}
+pub(super) use {active_batch, pause_and_freeze};
 
-/// The batch that holds the slot.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct ActiveBatch {
-    pub batch_id: BatchId,
-    #[serde(deserialize_with = "batch_status")]
-    pub status: BatchStatus,
-    /// The last step, or the last known pipeline status.
-    pub step: String,
-    /// Seconds since it was claimed.
-    pub age_s: u64,
-    /// Seconds since its last new step or pipeline status.
-    pub progress_age_s: u64,
-    /// Set from the decision that the batch fails until it has failed.
-    pub fail_code: Option<String>,
-    /// Why it is BLOCKED.
-    pub code: Option<String>,
-    /// What `fail_code`, or else `code`, means.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    pub explanation: Option<String>,
-    /// The last attempt to make its commit and open its merge request has failed.
-    #[serde(deserialize_with = "truth", skip_serializing_if = "std::ops::Not::not")]
-    pub cannot_open: bool,
-    #[serde(default)]
-    pub merge_request: Option<MergeRequestView>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Paused {
-    pub reason: String,
-    pub by: String,
-    /// `None`: until an operator resumes it.
-    pub until: Option<String>,
-    /// `revokes` if revokes are still claimed during the pause.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub except: Option<String>,
-}
-
-/// Intended effects that are not performed yet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-pub struct OutboxStatus {
-    /// Includes effects that are not due yet.
-    pub undelivered: u64,
-    pub overdue: u64,
-    /// Seconds since the oldest overdue effect was due; 0 if there is none.
-    pub lag_s: u64,
-    /// Given up after too many attempts: an operator must check them.
-    pub given_up: u64,
-}
-
-const READ_PARTITIONS: &str = "/* status.read_partitions */ \
-    SELECT JSON_OBJECT('partition', partition_key, 'project', project, 'target_branch', target_branch, \
-            'closed_at', DATE_FORMAT(closed_at, '%Y-%m-%dT%H:%i:%s.%fZ')), \
-        CASE WHEN pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) THEN \
-            JSON_OBJECT('reason', pause_reason, 'by', pause_by, 'until', DATE_FORMAT(pause_until, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-                'except', IF(pause_spares_revokes = 1, 'revokes', NULL)) END, \
-        freeze_windows, freeze_time_zone, UNIX_TIMESTAMP() \
-    FROM merge_partition ORDER BY partition_key";
+const READ_PARTITIONS: &str = concat!(
+    "/* status.read_partitions */ SELECT JSON_OBJECT('partition', partition_key, 'project', project, 'target_branch', target_branch, \
+        'closed_at', DATE_FORMAT(closed_at, '%Y-%m-%dT%H:%i:%s.%fZ')), ",
+    pause_and_freeze!(),
+    " FROM merge_partition ORDER BY partition_key"
+);
 
 /// Reads only the waiting set, not the rows that were claimed before.
 const COUNT_WAITING_ROWS: &str = "/* status.count_waiting_rows */ \
@@ -123,20 +54,19 @@ const COUNT_WAITING_ROWS: &str = "/* status.count_waiting_rows */ \
     FROM merge_batch_request FORCE INDEX (idx_batch) WHERE batch_id IS NULL GROUP BY partition_key";
 
 /// Finds revokes by their accesses, because few of the waiting and failed requests are revokes.
-const COUNT_OPEN_REVOKES: &str = "/* status.count_open_revokes */ \
+const COUNT_OPEN_REVOKES: &str = sql!(
+    "/* status.count_open_revokes */ \
     SELECT o.partition_key, o.status, COUNT(*), GREATEST(0, TIMESTAMPDIFF(SECOND, MIN(o.created_at), CURRENT_TIMESTAMP(6))) \
     FROM binding b FORCE INDEX (idx_status_expires) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
-    WHERE b.status IN (3, 5) AND o.action = 2 AND o.status IN (1, 5) GROUP BY o.partition_key, o.status";
+    WHERE b.status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) AND o.action = {Action::Revoke} \
+        AND o.status IN ({OperationStatus::Waiting}, {OperationStatus::Failed}) GROUP BY o.partition_key, o.status"
+);
 
-const READ_ACTIVE_BATCHES: &str = "/* status.read_active_batches */ \
-    SELECT partition_key, \
-        JSON_OBJECT('batch_id', CAST(id AS CHAR), 'status', status, 'step', step, 'fail_code', fail_code, 'code', code, \
-            'cannot_open', mr_iid IS NULL AND EXISTS (SELECT 1 FROM outbox x FORCE INDEX (idx_batch) WHERE x.batch_id = merge_batch.id \
-                AND x.kind = 'open_merge_request' AND x.delivered_at IS NULL AND x.last_error IS NOT NULL), \
-            'age_s', GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6))), \
-            'progress_age_s', GREATEST(0, TIMESTAMPDIFF(SECOND, progress_at, CURRENT_TIMESTAMP(6)))), \
-        CASE WHEN mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(mr_iid AS CHAR), 'url', mr_url) END \
-    FROM merge_batch FORCE INDEX (idx_status_updated) WHERE status IN (1, 4)";
+const READ_ACTIVE_BATCHES: &str = sql!(
+    "/* status.read_active_batches */ SELECT batch.partition_key, ",
+    active_batch!(),
+    " FROM merge_batch batch FORCE INDEX (idx_status_updated) WHERE batch.status IN ({BatchStatus::Running}, {BatchStatus::Blocked})"
+);
 
 const COUNT_UNDELIVERED_EFFECTS: &str = "/* status.count_undelivered_effects */ \
     SELECT COUNT(*), COUNT(CASE WHEN due_at <= CURRENT_TIMESTAMP(6) THEN 1 END), \
@@ -145,11 +75,13 @@ const COUNT_UNDELIVERED_EFFECTS: &str = "/* status.count_undelivered_effects */ 
 
 /// Does not count effects that do not matter any more: the batch has ended, or the same effect was performed later. A lost event is always
 /// counted.
-const COUNT_GIVEN_UP_EFFECTS: &str = "/* status.count_given_up_effects */ \
+const COUNT_GIVEN_UP_EFFECTS: &str = sql!(
+    "/* status.count_given_up_effects */ \
     SELECT COUNT(*) FROM outbox g FORCE INDEX (idx_due) LEFT JOIN merge_batch b ON b.id = g.batch_id \
     WHERE g.delivered_at IS NULL AND g.given_up_at IS NOT NULL AND (g.kind IN ('publish', 'delete_branch') \
-        OR b.status IN (1, 4) AND NOT EXISTS (SELECT 1 FROM outbox d FORCE INDEX (idx_batch) \
-            WHERE d.batch_id = g.batch_id AND d.kind = g.kind AND d.delivered_at >= g.given_up_at))";
+        OR b.status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND NOT EXISTS (SELECT 1 FROM outbox d FORCE INDEX (idx_batch) \
+            WHERE d.batch_id = g.batch_id AND d.kind = g.kind AND d.delivered_at >= g.given_up_at))"
+);
 
 /// The state of every partition and of the outbox. Several statements read it, so its parts may differ by moments.
 pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
@@ -193,14 +125,13 @@ async fn open_revokes(store: &Store) -> Result<BTreeMap<String, Revokes>, StoreE
 
 async fn active_batches(store: &Store) -> Result<BTreeMap<String, ActiveBatch>, StoreError> {
     let rows = store.rows::<(String, String, Option<String>)>(READ_ACTIVE_BATCHES, ()).await?;
-    rows.into_iter()
-        .map(|(partition, batch, merge_request)| {
-            let merge_request = from_optional_json("status.read_active_batches", merge_request)?;
-            let batch: ActiveBatch = from_json("status.read_active_batches", &batch)?;
-            let explanation = codes::sentence(batch.fail_code.as_deref().or(batch.code.as_deref())).map(str::to_owned);
-            Ok((partition, ActiveBatch { merge_request, explanation, ..batch }))
-        })
-        .collect()
+    rows.into_iter().map(|(partition, batch, merge_request)| Ok((partition, active_batch_from(&batch, merge_request)?))).collect()
+}
+
+pub(super) fn active_batch_from(batch: &str, merge_request: Option<String>) -> Result<ActiveBatch, StoreError> {
+    let batch: ActiveBatch = from_json("status.read_active_batches", batch)?;
+    let explanation = codes::sentence(batch.cause()).map(str::to_owned);
+    Ok(ActiveBatch { merge_request: from_optional_json("status.read_active_batches", merge_request)?, explanation, ..batch })
 }
 
 async fn outbox(store: &Store) -> Result<OutboxStatus, StoreError> {

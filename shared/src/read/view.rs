@@ -4,7 +4,7 @@ use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::error::StoreError;
-use crate::state::{AccessStatus, Action, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, Trigger};
+use crate::state::{AccessStatus, Action, BatchStatus, FailCause, MemberOutcome, OperationStatus, Trigger};
 
 /// A merge request with the forge's number and address.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,7 +68,7 @@ pub(super) fn from_optional_json<View: DeserializeOwned>(
 }
 
 /// In JSON, MySQL writes the result of a comparison as a boolean, and MariaDB writes it as a number.
-pub(super) fn truth<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+pub(crate) fn truth<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
     enum Spelling {
@@ -98,7 +98,6 @@ by_code! {
     action: Action,
     batch_status: BatchStatus,
     binding_status: AccessStatus,
-    forge_state: ForgeState,
     operation_status: OperationStatus,
     trigger: Trigger,
 }

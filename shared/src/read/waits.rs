@@ -1,50 +1,69 @@
-//! What a request that has not ended waits for.
+//! What a request or a batch that has not ended waits for.
 
-use crate::decide::waits::{Met, Waits, waits};
+use crate::answers::Waits;
+use crate::decide::waits::{Situation, tell_requester};
 use crate::error::StoreError;
-use crate::ids::Principal;
-use crate::read::freeze::frozen;
+use crate::freeze::Freeze;
+use crate::ids::OperationId;
 use crate::read::requests::RequestView;
-use crate::read::view::from_json;
-use crate::state::{Action, OperationStatus};
+use crate::read::status::{active_batch, active_batch_from, pause_and_freeze};
+use crate::read::view::{from_json, from_optional_json};
+use crate::sql::sql;
+use crate::state::OperationStatus;
 use crate::store::Store;
 
-const READ_MET: &str = "/* waits.read_met */ \
-    SELECT JSON_OBJECT( \
-        'is_paused', IF(p.pause_reason IS NOT NULL AND (p.pause_until IS NULL OR p.pause_until > CURRENT_TIMESTAMP(6)), 1, 0), \
-        'pause_s', TIMESTAMPDIFF(SECOND, CURRENT_TIMESTAMP(6), p.pause_until), 'spares_revokes', IF(p.pause_spares_revokes = 1, 1, 0), \
-        'is_forge_away', IF(EXISTS (SELECT 1 FROM forge_circuit f WHERE f.state <> 1 AND f.until_at > CURRENT_TIMESTAMP(6)), 1, 0), \
-        'is_suspect', IF(EXISTS (SELECT 1 FROM merge_batch_request r WHERE r.operation_id = ? AND r.suspect_of IS NOT NULL), 1, 0), \
-        'batch_id', CAST(b.id AS CHAR), 'is_blocked', IF(b.status = 4, 1, 0), 'is_failing', IF(b.fail_code IS NOT NULL, 1, 0), 'step', b.step, \
-        'code', b.code, 'cannot_open', IF(b.mr_iid IS NULL AND EXISTS (SELECT 1 FROM outbox x FORCE INDEX (idx_batch) WHERE x.batch_id = b.id \
-            AND x.kind = 'open_merge_request' AND x.delivered_at IS NULL AND x.last_error IS NOT NULL), 1, 0), \
-        'mr_url', b.mr_url, 'age_s', GREATEST(0, TIMESTAMPDIFF(SECOND, b.created_at, CURRENT_TIMESTAMP(6))), \
-        'holds_it', IF(EXISTS (SELECT 1 FROM merge_batch_member m WHERE m.batch_id = b.id AND m.operation_id = ? AND m.outcome IS NULL), 1, 0)) \
-    FROM merge_partition p LEFT JOIN merge_batch b FORCE INDEX (uk_active_slot) ON b.partition_key = p.partition_key AND b.active_slot = 1 \
-    WHERE p.partition_key = ?";
+const READ_SITUATION: &str = sql!(
+    "/* waits.read_situation */ SELECT JSON_OBJECT('pause_s', TIMESTAMPDIFF(SECOND, CURRENT_TIMESTAMP(6), settings.pause_until), \
+        'is_forge_away', EXISTS (SELECT 1 FROM forge_circuit WHERE state <> {ForgeState::Closed} AND until_at > CURRENT_TIMESTAMP(6)), \
+        'is_member', EXISTS (SELECT 1 FROM merge_batch_member claim \
+            WHERE claim.batch_id = batch.id AND claim.operation_id = ? AND claim.outcome IS NULL), \
+        'is_suspect', waiting.suspect_of IS NOT NULL, 'is_too_new', IF(waiting.created_at >= CURRENT_TIMESTAMP(6), 1, 0), \
+        'expired_at', DATE_FORMAT(IF(waiting.expires_at <= CURRENT_TIMESTAMP(6), waiting.expires_at, NULL), '%Y-%m-%dT%H:%i:%s.%fZ')), \
+    CASE WHEN batch.id IS NOT NULL THEN JSON_OBJECT('message', batch.message, \
+        'created_at', DATE_FORMAT(batch.created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+        'progress_at', DATE_FORMAT(batch.progress_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+        'fail_at', DATE_FORMAT(batch.fail_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+        'not_started_until', DATE_FORMAT(batch.runs_since + INTERVAL settings.not_started_s SECOND, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+        'no_progress_until', DATE_FORMAT(batch.progress_at + INTERVAL settings.no_progress_s SECOND, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+        'total_until', DATE_FORMAT(batch.runs_since + INTERVAL settings.total_s SECOND, '%Y-%m-%dT%H:%i:%s.%fZ')) END, ",
+    active_batch!(),
+    ", ",
+    pause_and_freeze!(),
+    " FROM merge_partition settings \
+    LEFT JOIN merge_batch batch FORCE INDEX (uk_active_slot) ON batch.partition_key = settings.partition_key AND batch.active_slot = 1 \
+    LEFT JOIN merge_batch_request waiting ON waiting.operation_id = ? WHERE settings.partition_key = ?"
+);
 
 /// Durations of the batches that succeeded, among the newest ones.
-const LIST_DURATIONS: &str = "/* waits.list_durations */ \
-    SELECT CAST(GREATEST(0, TIMESTAMPDIFF(SECOND, b.created_at, b.settled_at)) AS UNSIGNED) \
+const LIST_DURATIONS: &str = sql!(
+    "/* waits.list_durations */ SELECT CAST(GREATEST(0, TIMESTAMPDIFF(SECOND, b.created_at, b.settled_at)) AS UNSIGNED) \
     FROM (SELECT created_at, settled_at, status FROM merge_batch FORCE INDEX (idx_partition_created) \
-        WHERE partition_key = ? ORDER BY created_at DESC LIMIT 50) b WHERE b.status = 2";
+        WHERE partition_key = ? ORDER BY created_at DESC LIMIT 50) b WHERE b.status = {BatchStatus::Succeeded}"
+);
+
+/// The situation of a partition, and of one of its requests if `operation` names one.
+pub async fn situation(store: &Store, partition: &str, operation: Option<&OperationId>) -> Result<Situation, StoreError> {
+    const NAME: &str = "waits.read_situation";
+    let row = store.first::<(String, _, String, _, _, _, _, _)>(READ_SITUATION, (operation, operation, partition)).await?;
+    let Some((facts, details, batch, merge_request, paused, windows, time_zone, now_s)) = row else {
+        return Err(StoreError::corrupt(format!("the partition {partition} does not exist")));
+    };
+    let batch = match from_optional_json(NAME, details)? {
+        Some(details) => Some((active_batch_from(&batch, merge_request)?, details)),
+        None => None,
+    };
+    let frozen = Freeze { windows, time_zone }.at(now_s)?;
+    Ok(Situation { paused: from_optional_json(NAME, paused)?, frozen, batch, ..from_json(NAME, &facts)? })
+}
 
 /// `None`: the request has ended, or waits for its requester.
 pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Waits>, StoreError> {
-    let is_in_batch = match request.status {
-        OperationStatus::Waiting => false,
-        OperationStatus::InBatch => true,
-        _ => return Ok(None),
-    };
-    let Some((met,)) = store.first::<(String,)>(READ_MET, (&request.operation_id, &request.operation_id, &request.partition)).await? else {
+    if !matches!(request.status, OperationStatus::Waiting | OperationStatus::InBatch) {
         return Ok(None);
-    };
-    let mut durations: Vec<u64> =
-        store.rows::<(u64,)>(LIST_DURATIONS, (&request.partition,)).await?.into_iter().map(|(seconds,)| seconds).collect();
+    }
+    let situation = situation(store, &request.partition, Some(&request.operation_id)).await?;
+    let mut durations = store.rows::<(u64,)>(LIST_DURATIONS, (&request.partition,)).await?;
     durations.sort_unstable();
-    let frozen = if is_in_batch { None } else { frozen(store, &request.partition).await? };
-    let met = Met { usual_s: durations.get(durations.len() / 2).copied(), frozen, ..from_json("waits.read_met", &met)? };
-    // A round may have claimed the request since it was read.
-    let revokes = request.action == Action::Revoke || request.requested_by == Principal::expiry().as_str();
-    Ok(Some(waits(&met, is_in_batch || met.holds_it == 1, revokes)))
+    let usual_s = durations.get(durations.len() / 2).map(|(seconds,)| *seconds);
+    Ok(Some(tell_requester(&situation, request.revokes(), usual_s)))
 }

@@ -5,8 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use adapters::forge::{Forge, ForgeError};
-use pipeline::outbound::Outbound;
+use adapters::forge::ForgeError;
 use pipeline::relay::Relay;
 use pipeline::settlement::{Held, Look, PATIENCE, held_now, look};
 use shared::StoreError;
@@ -17,7 +16,7 @@ use shared::transactions::command::Command;
 use shared::transactions::fail_as_ordered::FailAsOrdered;
 
 use super::{Ending, NOT_MERGED, explain, run, snapshot, unfinished};
-use crate::answer::Answer;
+use crate::answer::OpsAnswer;
 
 /// Time for all calls to the forge together. A forge that does not answer is a reason for this action.
 const FORGE_LIMIT: Duration = Duration::from_secs(20);
@@ -29,7 +28,7 @@ pub(super) async fn end(
     command: &Command,
     ending: Ending,
     stop_at: Instant,
-) -> Result<Option<Answer>, StoreError> {
+) -> Result<Option<OpsAnswer>, StoreError> {
     let Some(stored) = batch::find(&relay.store, batch).await?.filter(|stored| stored.status.is_active()) else { return Ok(None) };
     let seen = match tokio::time::timeout(FORGE_LIMIT, look(relay, &stored)).await {
         Ok(seen) => seen?,
@@ -44,10 +43,10 @@ pub(super) async fn end(
     if seen.on_target == OnTarget::OtherContent
         && let Some(reason) = still_held(&held_now(relay, &stored).await?, stored.members)
     {
-        return Ok(Some(Answer::refused(reason, snapshot(relay, batch).await?)));
+        return Ok(Some(OpsAnswer::refused(reason, snapshot(relay, batch).await?)));
     }
     if let Some(reason) = refusal(batch, ending, &seen, relay.forge.words().merge_request) {
-        return Ok(Some(Answer::refused(reason, snapshot(relay, batch).await?)));
+        return Ok(Some(OpsAnswer::refused(reason, snapshot(relay, batch).await?)));
     }
     let transaction = FailAsOrdered {
         batch,
@@ -58,7 +57,7 @@ pub(super) async fn end(
         message: ending.message(command),
     };
     let (outcome, state) = run(relay, transaction, batch, command.clone()).await?;
-    let answer = Answer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, |now| now.code() == Some(ending.code)));
+    let answer = OpsAnswer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, |now| now.code() == Some(ending.code)));
     if !answer.is("done") {
         return Ok(Some(answer));
     }

@@ -24,8 +24,8 @@ impl From<ForgeError> for Stop {
     }
 }
 
-pub struct Trial<'t, F> {
-    pub forge: &'t F,
+pub struct Trial<'t> {
+    pub forge: &'t dyn Forge,
     /// The partition's project. The trial only reads its target branch.
     real: ProjectRef,
     /// The same project, with a scratch branch as its target.
@@ -43,8 +43,8 @@ pub struct Trial<'t, F> {
     checks: Vec<Check>,
 }
 
-impl<'t, F: Forge> Trial<'t, F> {
-    pub fn new(forge: &'t F, partition: &Partition) -> Self {
+impl<'t> Trial<'t> {
+    pub fn new(forge: &'t dyn Forge, partition: &Partition) -> Self {
         let (settings, name) = (&partition.settings, ClaimToken::random().hex());
         let real = ProjectRef { path: settings.project.clone(), id: settings.project_id, target_branch: settings.target_branch.clone() };
         let allowed = settings.allowed_prefixes.iter().find(|prefix| prefix.ends_with('/')).map_or("", String::as_str);

@@ -1,7 +1,7 @@
 //! The steps of a trial, with the assumptions of each.
 
 use adapters::forge::{
-    ArmAnswer, Carried, CommitPlan, Containment, Depth, FileAction, FileContent, Forge, ForgeError, MergeAnswer, MergeRequestPlan, MrFacts,
+    ArmAnswer, Carried, CommitPlan, Containment, Depth, FileAction, FileContent, ForgeError, MergeAnswer, MergeRequestPlan, MrFacts,
     MrState, PathQuery, ProjectRef,
 };
 use shared::decide::message::title;
@@ -20,7 +20,7 @@ struct Proposal {
     iid: u64,
 }
 
-impl<F: Forge> Trial<'_, F> {
+impl Trial<'_> {
     fn path(&self, name: &str) -> String {
         format!("{}/{name}.json", self.folder)
     }

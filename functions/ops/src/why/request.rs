@@ -1,61 +1,62 @@
-//! Finds out what a request waits for.
+//! Explains to an operator what a request waits for.
 
+use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::answers::Why;
 use shared::decide::claim_set::Candidate;
 use shared::decide::reserved::Reserved;
 use shared::decide::settlement::PIPELINE_FAILED;
-use shared::ids::{BatchId, OperationId, Principal};
+use shared::decide::waits::Wait;
+use shared::ids::{OperationId, PartitionKey};
 use shared::read::plan::{Plan, plan};
-use shared::read::why::{self, RequestFacts};
+use shared::read::requests::{self, RequestView};
+use shared::read::waits::situation;
+use shared::read::why;
+use shared::state::{Action, OperationStatus};
 use shared::store::Store;
 
-use super::{Why, Wording, batch, cause_of};
+use super::{batch, cause_of, ended, held};
 
 /// `None` if there is no such request.
-pub(super) async fn why(store: &Store, wording: Wording, operation: &OperationId) -> Result<Option<Why>, StoreError> {
-    let Some(request) = why::request(store, operation).await? else { return Ok(None) };
-    Ok(Some(match request.status.as_str() {
-        "WAITING" => waiting(store, wording, &request).await?,
-        "IN_BATCH" => in_batch(store, wording, &request).await?,
-        "FAILED" => failed(&request),
+pub(super) async fn why(relay: &Relay, operation: &OperationId) -> Result<Option<Why>, StoreError> {
+    let Some(request) = requests::request(&relay.store, operation).await? else { return Ok(None) };
+    let why = match request.status {
+        OperationStatus::Waiting => waiting(relay, &request).await?,
+        OperationStatus::InBatch => in_batch(relay, &request).await?,
+        OperationStatus::Failed => failed(&request),
         status => {
-            let cause = cause_of(request.code.as_deref(), request.message.as_deref());
-            let reason = if request.code.is_none() && request.message.is_none() { status.to_owned() } else { format!("{status}, {cause}") };
-            Why::ended(status, request.settled_at.as_deref(), format!("request {operation} is {reason}"))
+            let cause = shared::codes::explained(request.code.as_deref(), request.message.as_deref()).map(|cause| format!(", {cause}"));
+            ended(request.settled_at.as_deref(), format!("request {operation} is {status}{}", cause.unwrap_or_default()))
         }
-    }))
+    };
+    Ok(Some(Why { status: request.status.to_string(), ..why }))
 }
 
-async fn in_batch(store: &Store, wording: Wording, request: &RequestFacts) -> Result<Why, StoreError> {
-    let Some(id) = request.batch_id else {
-        return Err(StoreError::corrupt(format!("request {} is IN_BATCH and names no batch", request.operation_id)));
-    };
-    let Some(mut why) = batch::why(store, wording, id).await? else {
-        return Err(StoreError::corrupt(format!("the batch {id} of request {} does not exist", request.operation_id)));
-    };
-    why.status.clone_from(&request.status);
-    why.holder = json!({ "batch_id": id });
+async fn in_batch(relay: &Relay, request: &RequestView) -> Result<Why, StoreError> {
+    let missing = || StoreError::corrupt(format!("request {} is IN_BATCH, and its batch does not exist", request.operation_id));
+    let id = request.batch_id.ok_or_else(missing)?;
+    let mut why = batch::why(relay, id).await?.ok_or_else(missing)?;
     if let Some(at) = &request.withdraw_requested_at {
         why.next += &format!("; its requester withdrew it at {at}, so it does not wait again if the batch fails");
     }
-    Ok(why)
+    Ok(Why { holder: json!({ "batch_id": id }), ..why })
 }
 
-fn failed(request: &RequestFacts) -> Why {
+fn failed(request: &RequestView) -> Why {
     let (id, cause) = (&request.operation_id, cause_of(request.code.as_deref(), request.message.as_deref()));
     let batch = request.batch_id.map_or(String::new(), |batch| format!(" in batch {batch}"));
     let reason = format!("request {id} failed{batch}, {cause}");
     if let Some(at) = &request.withdraw_requested_at {
         let next = "the sweep closes it when Git confirms that its change is not on the target branch";
-        return Why::of(&request.status, "closing", json!("the sweep"), Some(at), format!("{reason}; its requester withdrew it"), next);
+        return held("closing", json!("the sweep"), Some(at), format!("{reason}; its requester withdrew it"), next);
     }
-    let close = match request.action.as_str() {
-        "revoke" => "`closed` leaves the access as it was",
-        "grant" => "`closed` frees its seat",
-        _ => "`closed` ends it",
+    let close = match request.action {
+        Action::Revoke => "`closed` leaves the access as it was",
+        Action::Grant => "`closed` frees its seat",
+        Action::Change => "`closed` ends it",
     };
-    let doubt = if request.action != "revoke" && request.code.as_deref() == Some(PIPELINE_FAILED) {
+    let doubt = if request.action != Action::Revoke && request.code.as_deref() == Some(PIPELINE_FAILED) {
         "if no batch passed the pipeline while this request was tried, the sweep tries it again: after an hour, and when another batch \
          has passed the pipeline; otherwise "
     } else {
@@ -65,66 +66,50 @@ fn failed(request: &RequestFacts) -> Why {
         "{doubt}an operator recovers it: `waiting` tries it again, {close} (only if its change is not on the target branch), `merged` \
          marks it as done (only if its change is on the target branch)"
     );
-    Why::of(&request.status, "failed", json!("an operator"), Some(&request.updated_at), reason, next)
+    held("failed", json!("an operator"), Some(&request.updated_at), reason, next)
 }
 
-async fn waiting(store: &Store, wording: Wording, request: &RequestFacts) -> Result<Why, StoreError> {
-    let id = &request.operation_id;
-    let Some(plan) = plan(store, &request.partition).await? else {
-        return Err(StoreError::corrupt(format!("the partition {} of request {id} does not exist", request.partition)));
-    };
-    let say = |code, holder: Value, since: Option<&str>, reason: String, next: String| {
-        Why::of(&request.status, code, holder, since, reason, next)
-    };
-    let since = Some(request.created_at.as_str());
-    if request.is_expired == 1 {
-        let at = request.expires_at.as_deref();
+async fn waiting(relay: &Relay, request: &RequestView) -> Result<Why, StoreError> {
+    let (store, id, partition) = (&relay.store, &request.operation_id, &request.partition);
+    let situation = situation(store, partition, Some(id)).await?;
+    if let Some(at) = &situation.expired_at {
         let reason = format!("request {id} expired before a round took it");
-        return Ok(say("expired", json!("the sweep"), at, reason, "the next sweep rejects it with the code expired".into()));
+        return Ok(held("expired", json!("the sweep"), Some(at), reason, "the next sweep rejects it with the code expired"));
     }
-    if let Some(pause) = plan.partition.pause.as_ref().filter(|pause| pause.holds) {
-        let until = pause
-            .until
-            .as_ref()
-            .map_or_else(|| "an operator resumes it".to_owned(), |until| format!("it ends at {until}, or an operator resumes it"));
-        let reason = format!("the rounds of partition {} are paused by {}: {}", request.partition, pause.by, pause.reason);
-        let began = why::paused_since(store, &request.partition).await?;
-        // Paused by hand in the database: the last write of the row is the best known time.
-        let since = began.as_deref().unwrap_or(&plan.partition.updated_at);
-        return Ok(say("paused", json!({ "paused_by": pause.by }), Some(since), reason, until));
-    }
-    if let Some(frozen) =
-        plan.frozen.as_ref().filter(|_| request.action != "revoke" && request.requested_by != Principal::expiry().as_str())
-    {
-        let reason = format!("partition {} is frozen: {}", request.partition, frozen.reason());
-        let next = format!("the first scheduled round after {} may take it, unless an operator removes the window before", frozen.until);
-        return Ok(say("frozen", json!("a freeze window"), Some(&frozen.since), reason, next));
-    }
-    if let Some(holder) = plan.holder {
-        return occupied(store, wording, request, holder).await;
-    }
-    if request.is_too_new == 1 {
-        let reason = format!("request {id} was admitted at this moment, and a round takes only older requests");
-        return Ok(say("same_instant", json!("the clock"), since, reason, "the next round may take it".into()));
-    }
-    if plan.seen.chosen.members.iter().any(|one| one.operation == *id) {
-        return next_round(store, request, &plan).await;
-    }
-    Ok(passed_over(request, &plan))
+    let wait = Wait::of_request(&situation, request.revokes());
+    Ok(match (wait, &situation.batch) {
+        (Wait::Pause(pause), _) => {
+            let end = pause.until.as_ref().map(|until| format!("it ends at {until}, or ")).unwrap_or_default();
+            let reason = format!("the rounds of partition {partition} are paused by {}: {}", pause.by, pause.reason);
+            let since = why::paused_since(store, partition).await?;
+            held(wait.operator_code(), json!({ "paused_by": pause.by }), since.as_deref(), reason, end + "an operator resumes it")
+        }
+        (Wait::Freeze(frozen), _) => {
+            let reason = format!("partition {partition} is frozen: {}", frozen.reason());
+            let next =
+                format!("the first scheduled round after {} may take it, unless an operator removes the window before", frozen.until);
+            held(wait.operator_code(), json!("a freeze window"), Some(&frozen.since), reason, next)
+        }
+        (_, Some((holder, details))) => {
+            let why = batch::active(relay, holder, details).await?;
+            let reason = format!("the slot of partition {partition} is occupied: {}", why.reason);
+            let occupied = held("slot_occupied", json!({ "batch_id": holder.batch_id }), why.since.as_deref(), reason, why.next);
+            Why { pending: why.pending, ..occupied }
+        }
+        (_, None) if situation.is_too_new => {
+            let reason = format!("request {id} was admitted at this moment, and a round takes only older requests");
+            held("same_instant", json!("the clock"), Some(&request.created_at), reason, "the next round may take it")
+        }
+        (_, None) => {
+            let missing = || StoreError::corrupt(format!("the partition {partition} of request {id} does not exist"));
+            let plan = plan(store, &PartitionKey::parse(partition).map_err(|_| missing())?).await?.ok_or_else(missing)?;
+            let is_taken = plan.seen.chosen.members.iter().any(|one| one.operation == *id);
+            if is_taken { next_round(store, request, &plan).await? } else { passed_over(request, &plan) }
+        }
+    })
 }
 
-async fn occupied(store: &Store, wording: Wording, request: &RequestFacts, holder: BatchId) -> Result<Why, StoreError> {
-    let Some(of_batch) = batch::why(store, wording, holder).await? else {
-        return Err(StoreError::corrupt(format!("the batch {holder} that holds the slot of {} does not exist", request.partition)));
-    };
-    let reason = format!("the slot of partition {} is occupied: {}", request.partition, of_batch.reason);
-    let mut why =
-        Why::of(&request.status, "slot_occupied", json!({ "batch_id": holder }), of_batch.since.as_deref(), reason, of_batch.next);
-    why.pending = of_batch.pending;
-    Ok(why)
-}
-
-async fn next_round(store: &Store, request: &RequestFacts, plan: &Plan) -> Result<Why, StoreError> {
+async fn next_round(store: &Store, request: &RequestView, plan: &Plan) -> Result<Why, StoreError> {
     let limits = &plan.partition.settings.limits;
     let since = Some(request.created_at.as_str());
     let Some(oldest) = plan.seen.chosen.members.iter().max_by_key(|one| one.waited_s).filter(|_| plan.is_held_back()) else {
@@ -137,7 +122,7 @@ async fn next_round(store: &Store, request: &RequestFacts, plan: &Plan) -> Resul
             plan.seen.chosen.members.len()
         );
         let next = "the schedule starts a round, or an operator invokes claim-round; if no round starts, check the schedule";
-        return Ok(Why::of(&request.status, "next_round", json!("the next round"), since, reason, next));
+        return Ok(held(Wait::Round.operator_code(), json!("the next round"), since, reason, next));
     };
     let at = why::has_waited_at(store, oldest.row, limits.max_wait_s).await?;
     let reason = format!(
@@ -151,13 +136,13 @@ async fn next_round(store: &Store, request: &RequestFacts, plan: &Plan) -> Resul
         "the round starts when more requests arrive, or at {}; a manual claim-round starts it now",
         at.as_deref().unwrap_or("any moment")
     );
-    Ok(Why::of(&request.status, "held_back", json!("min_requests"), since, reason, next))
+    Ok(held("held_back", json!("min_requests"), since, reason, next))
 }
 
 /// The request waits and nothing stops the round, but the round does not take it.
-fn passed_over(request: &RequestFacts, plan: &Plan) -> Why {
+fn passed_over(request: &RequestView, plan: &Plan) -> Why {
     let (id, since) = (&request.operation_id, Some(request.created_at.as_str()));
-    let say = |code, holder: Value, reason: String, next: &str| Why::of(&request.status, code, holder, since, reason, next);
+    let say = |code, holder: Value, reason: String, next: &str| held(code, holder, since, reason, next);
     let Some(place) = plan.seen.candidates.iter().position(|one| one.operation == *id) else {
         let reason = format!("more requests are before request {id} than a round considers ({})", plan.seen.candidates.len());
         return say(

@@ -9,8 +9,7 @@ use clap::Args;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
-use super::look::{cells, encoded, given, names, pages, requester, text};
-use super::trouble;
+use super::look::{cells, encoded, given, names, pages, reason, requester, text};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::screen::Screen;
@@ -109,7 +108,7 @@ pub fn request_id(proposal: &Value) -> Result<String, Failure> {
         let denial = proposal["decisions"].as_array().into_iter().flatten().find(|one| one["verdict"] == "deny");
         let why = match denial {
             Some(denial) => Some(show::decision(denial)),
-            None => trouble::reason(proposal),
+            None => reason(proposal),
         };
         let message = format!("the proposal is {}{}", text(&proposal["status"]), why.map(|why| format!(": {why}")).unwrap_or_default());
         Failure::new(Kind::No, message).with(proposal.clone())

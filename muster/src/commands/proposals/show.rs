@@ -4,9 +4,8 @@ use serde_json::Value;
 use shared::moment::Span;
 
 use super::approvals;
-use crate::commands::look::{given, names, requester, text};
+use crate::commands::look::{given, names, reason, requester, text};
 use crate::commands::paged::items;
-use crate::commands::trouble;
 use crate::screen::Screen;
 
 /// With `--json` the lines go to standard error, because a person may have to confirm them.
@@ -33,7 +32,7 @@ fn facts(one: &Value) -> Vec<(&'static str, Option<String>)> {
     let mut facts = vec![
         ("proposal", fact("proposal_id")),
         ("status", fact("status")),
-        ("why", trouble::reason(one)),
+        ("why", reason(one)),
         ("action", fact("action")),
         ("subject", fact("subject_id")),
         ("target", fact("target_key")),

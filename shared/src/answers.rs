@@ -1,0 +1,240 @@
+//! Answers that the server writes and the command reads.
+//!
+//! The command also calls older and newer servers. So a member that a release lacks has a default, unknown members are ignored, and
+//! states and codes are texts. Times are RFC 3339, in UTC.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::codes;
+use crate::freeze::Frozen;
+use crate::ids::BatchId;
+use crate::read::forge::Budget;
+use crate::read::view::{MergeRequestView, truth};
+use crate::state::BatchStatus;
+
+/// Answer of `GET /status`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StatusView {
+    /// By key.
+    pub partitions: Vec<PartitionStatus>,
+    pub outbox: OutboxStatus,
+    /// By base URL. A forge is listed after it limited us, was down, or sent its rate limit.
+    pub forges: Vec<ForgeView>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PartitionStatus {
+    pub partition: String,
+    pub project: String,
+    pub target_branch: String,
+    /// Requests in the waiting set.
+    #[serde(default)]
+    pub waiting: u64,
+    /// Seconds; `None` if nothing waits.
+    pub oldest_waiting_age_s: Option<u64>,
+    #[serde(default)]
+    pub revokes: Revokes,
+    pub active_batch: Option<ActiveBatch>,
+    /// `None` while rounds may run.
+    pub paused: Option<Paused>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub frozen: Option<Frozen>,
+    pub closed_at: Option<String>,
+    /// The longest wait in seconds that no freeze explains, for alarms. During a freeze only revokes count.
+    #[serde(skip)]
+    pub longest_wait_s: u64,
+}
+
+/// Accesses that are to be revoked and still exist. Ages are seconds since the revoke was requested.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Revokes {
+    pub waiting: u64,
+    pub oldest_waiting_age_s: Option<u64>,
+    /// These are retried automatically.
+    pub failed: u64,
+    pub oldest_failed_age_s: Option<u64>,
+}
+
+/// The batch that holds the slot.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ActiveBatch {
+    pub batch_id: BatchId,
+    /// `RUNNING` or `BLOCKED`.
+    pub status: String,
+    /// The last step, or the last known pipeline status.
+    pub step: String,
+    /// Seconds since it was claimed.
+    pub age_s: u64,
+    /// Seconds since its last new step or pipeline status.
+    pub progress_age_s: u64,
+    /// Set from the decision that the batch fails until it has failed.
+    pub fail_code: Option<String>,
+    /// Why it is BLOCKED.
+    pub code: Option<String>,
+    /// What `fail_code`, or else `code`, means.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub explanation: Option<String>,
+    /// The last attempt to make its commit and open its merge request has failed.
+    #[serde(default, deserialize_with = "truth", skip_serializing_if = "std::ops::Not::not")]
+    pub cannot_open: bool,
+    pub merge_request: Option<MergeRequestView>,
+}
+
+impl ActiveBatch {
+    pub fn is_blocked(&self) -> bool {
+        self.status == BatchStatus::Blocked.name()
+    }
+
+    /// The code of its failure, or else why it is BLOCKED.
+    pub fn cause(&self) -> Option<&str> {
+        self.fail_code.as_deref().or(self.code.as_deref())
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Paused {
+    pub reason: String,
+    pub by: String,
+    /// `None`: until an operator resumes it.
+    pub until: Option<String>,
+    /// `revokes` if revokes are still claimed during the pause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub except: Option<String>,
+}
+
+/// Intended effects that are not performed yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OutboxStatus {
+    /// Includes effects that are not due yet.
+    pub undelivered: u64,
+    pub overdue: u64,
+    /// Seconds since the oldest overdue effect was due; 0 if there is none.
+    pub lag_s: u64,
+    /// Given up after too many attempts: an operator must check them.
+    pub given_up: u64,
+}
+
+/// One forge in the answer of `GET /status`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ForgeView {
+    /// Its base URL.
+    pub forge: String,
+    /// `CLOSED`: calls are made. `LIMITED`: it asked us to wait. `DOWN`: several calls in a row failed.
+    pub state: String,
+    /// Muster makes no call before this time. Then one call finds out whether the forge answers.
+    pub until: Option<String>,
+    pub detail: Option<String>,
+    /// The rest of its rate limit, if the forge reports it.
+    pub budget: Option<Budget>,
+    pub noted_at: String,
+}
+
+/// Tells a requester why a request waits.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Waits {
+    /// Stable name of the reason.
+    #[serde(rename = "for")]
+    pub code: String,
+    pub reason: String,
+    /// Estimated seconds until it is merged, from the last batches of the partition; `None`: there is no estimate.
+    pub about_s: Option<u64>,
+}
+
+/// The members of a request, a proposal or a batch that explain its state.
+#[derive(Debug, Default, Deserialize)]
+pub struct Reasons {
+    pub code: Option<String>,
+    pub fail_code: Option<String>,
+    pub message: Option<String>,
+    pub settled_at: Option<String>,
+    /// `None`: it does not wait, or the server is too old to say why.
+    pub waits: Option<Waits>,
+}
+
+impl Reasons {
+    pub fn of(answer: &Value) -> Self {
+        Self::deserialize(answer).unwrap_or_default()
+    }
+
+    pub fn explained(&self) -> Option<String> {
+        let failing = self.fail_code.as_deref().filter(|_| self.settled_at.is_none());
+        codes::explained(failing.or(self.code.as_deref()), self.message.as_deref())
+    }
+}
+
+/// Answer of the action `why`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct WhyAnswer {
+    pub why: Why,
+}
+
+/// Tells an operator why a request or a batch is in its state.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Why {
+    pub status: String,
+    /// Stable name of the reason.
+    pub code: String,
+    /// The holder: a batch, the forge, an operator, the next round or the sweep; `null` if it has ended.
+    pub holder: Value,
+    pub since: Option<String>,
+    pub reason: String,
+    pub next: String,
+    /// The remaining effects on the forge, the next one first.
+    pub pending: Vec<PendingEffect>,
+    /// The changes of a request in words, one line for each file.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub changes: Vec<String>,
+}
+
+/// An intended effect that is not performed yet, or was given up.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PendingEffect {
+    pub kind: String,
+    pub due_at: String,
+    pub attempts: u64,
+    pub last_error: Option<String>,
+    pub given_up_at: Option<String>,
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// The status has the members of release 858aef2, and the given ones.
+    fn status(of_partition: Value, batch_status: &str, forge_state: &str) -> StatusView {
+        let mut partition = json!({
+            "partition": "default", "project": "a/b", "target_branch": "main", "waiting": 2, "oldest_waiting_age_s": 5, "closed_at": null,
+            "paused": { "reason": "a test", "by": "olga", "until": null },
+            "active_batch": {
+                "batch_id": "7", "status": batch_status, "step": "armed", "age_s": 9, "progress_age_s": 3, "fail_code": null,
+                "code": null, "merge_request": { "iid": "1", "url": null },
+            },
+        });
+        of_partition.as_object().into_iter().flatten().for_each(|(name, value)| partition[name] = value.clone());
+        let forge = json!({ "forge": "http://forge", "state": forge_state, "until": null, "detail": null, "budget": null, "noted_at": "" });
+        let outbox = json!({ "undelivered": 0, "overdue": 0, "lag_s": 0, "given_up": 0 });
+        serde_json::from_value(json!({ "partitions": [partition], "outbox": outbox, "forges": [forge] })).expect("a status")
+    }
+
+    #[test]
+    fn answers_of_the_first_release_are_read() {
+        let partition = status(json!({}), "BLOCKED", "DOWN").partitions.remove(0);
+        assert!(partition.revokes == Revokes::default() && partition.frozen.is_none());
+        assert!(partition.active_batch.is_some_and(|batch| batch.is_blocked() && !batch.cannot_open));
+        let why = json!({ "status": "MERGED", "code": "ended", "holder": null, "since": null, "reason": "a", "next": "b", "pending": [] });
+        assert!(WhyAnswer::deserialize(json!({ "outcome": "done", "why": why })).is_ok_and(|answer| answer.why.changes.is_empty()));
+        assert_eq!(Reasons::of(&json!({ "status": "WAITING", "code": null, "message": null })).waits, None);
+    }
+
+    #[test]
+    fn new_members_states_and_codes_are_read() {
+        let frozen = json!({ "since": "", "until": "", "until_local": "Monday", "window": "weekend" });
+        let read = status(json!({ "frozen": frozen, "owner": "olga" }), "QUEUED", "SLOW");
+        assert!(read.partitions[0].frozen.as_ref().is_some_and(|frozen| frozen.until_local == "Monday") && read.forges[0].state == "SLOW");
+        let request = json!({ "waits": { "for": "a_queue", "reason": "a queue is full", "about_s": null, "place": 3 } });
+        assert!(Reasons::of(&request).waits.is_some_and(|waits| waits.reason == "a queue is full"));
+    }
+}
