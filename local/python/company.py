@@ -111,4 +111,4 @@ class Person:
 
     def api(self, method: str, path: str, body: Any = None) -> tuple[int, Any]:
         """Calls Muster with the token of the page, as a person can who avoids the page's forms."""
-        return call(method, self.url + path, self.page.evaluate("signedInToken()"), body)
+        return call(method, self.url + path, self.page.evaluate("sessionStorage.getItem('muster-token')"), body)

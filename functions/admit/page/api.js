@@ -1,10 +1,21 @@
 // Calls of the API that this page is served with.
-"use strict";
+
+import { withQuery } from "muster/address.js";
+import { sentence } from "muster/words.js";
+
+/** @import { Problem, Reads, Writes } from "muster/answers.js" */
 
 /** The page's own folder: a stage's path belongs to the address of the API. */
-const ROOT = location.pathname.replace(/\/?$/, "/");
+export const ROOT = location.pathname.replace(/\/?$/, "/");
+/** Key of the token in the storage of this tab. */
+export const TOKEN = "muster-token";
 
-class Refusal extends Error {
+/** @returns {string | null} */
+export function signedInToken() {
+  return sessionStorage.getItem(TOKEN);
+}
+
+export class Refusal extends Error {
   /**
    * @param {number} status 0 where no answer came
    * @param {string} message
@@ -21,7 +32,7 @@ class Refusal extends Error {
  * @param {{method?: string, body?: string, headers?: Record<string, string>}} [options]
  * @returns {Promise<Response>}
  */
-async function call(path, options = {}) {
+export async function call(path, options = {}) {
   const token = signedInToken();
   const headers = { accept: "application/json", ...options.headers, ...(token ? { authorization: `Bearer ${token}` } : {}) };
   let answer;
@@ -31,58 +42,54 @@ async function call(path, options = {}) {
     throw new Refusal(0, "Muster does not answer. Is it running, and is this machine online?");
   }
   if (answer.ok) return answer;
+  /** @type {Problem | null} */
   const body = await answer.json().catch(() => null);
   const errors = Array.isArray(body?.errors) ? body.errors : [];
-  throw new Refusal(answer.status, [body?.detail ?? body?.message ?? `Muster answers ${answer.status}.`, ...errors].map(sentence).join(" "));
-}
-
-/**
- * @param {string} path
- * @param {Record<string, string | null | undefined>} query empty values are left out
- * @returns {string}
- */
-function withQuery(path, query) {
-  const wanted = Object.entries(query).flatMap(([name, value]) => (value ? [[name, value]] : []));
-  return path + (wanted.length > 0 ? `?${new URLSearchParams(wanted)}` : "");
+  throw new Refusal(answer.status,
+    [body?.detail ?? body?.message ?? `Muster answers ${answer.status}.`, ...errors].map(sentence).join(" "));
 }
 
 /**
  * Reads one resource.
- * @param {string} path below the API's root
+ * @template {keyof Reads} Path
+ * @param {Path} path below the API's root
  * @param {Record<string, string | null | undefined>} [query]
- * @returns {Promise<any>}
+ * @returns {Promise<Reads[Path]>}
  */
-async function read(path, query = {}) {
+export async function read(path, query = {}) {
   return (await call(withQuery(path, query))).json();
 }
 
-const KEPT_MS = 60_000;
-/** @type {Map<string, {readAt: number, answer: Promise<any>}>} */
-const kept = new Map();
+export const KEPT_MS = 60_000;
+/** @type {Map<string, {readAt: number, answer: Promise<unknown>}>} */
+export const kept = new Map();
 
 /**
  * As `read`, for a resource that changes slowly or costs much. The answer is up to a minute old.
- * @param {string} path
+ * @template {keyof Reads} Path
+ * @param {Path} path
  * @param {Record<string, string | null | undefined>} query
  */
-function readSeldom(path, query) {
+export function readSeldom(path, query) {
   const address = withQuery(path, query);
   const known = kept.get(address);
-  if (known && Date.now() - known.readAt < KEPT_MS) return known.answer;
-  const answer = read(address);
+  if (known && Date.now() - known.readAt < KEPT_MS) return /** @type {Promise<Reads[Path]>} */ (known.answer);
+  const answer = read(path, query);
   kept.set(address, { readAt: Date.now(), answer });
   answer.catch(() => kept.delete(address));
   return answer;
 }
 
 /**
- * @param {string} path
+ * @template {keyof Writes} Path
+ * @param {Path} path
  * @param {object} body
  * @param {Record<string, string>} [headers]
- * @returns {Promise<any>}
+ * @returns {Promise<Writes[Path]>}
  */
-async function post(path, body, headers = {}) {
-  return (await call(path, { method: "POST", body: JSON.stringify(body), headers: { "content-type": "application/json", ...headers } })).json();
+export async function post(path, body, headers = {}) {
+  const options = { method: "POST", body: JSON.stringify(body), headers: { "content-type": "application/json", ...headers } };
+  return (await call(path, options)).json();
 }
 
 /** The last request that got no clear answer. It keeps its key, so that a second try cannot make a second request. */
@@ -91,9 +98,8 @@ let unanswered = { body: "", key: "" };
 /**
  * Sends a grant or a revoke.
  * @param {object} request
- * @returns {Promise<any>}
  */
-async function postRequest(request) {
+export async function postRequest(request) {
   const body = JSON.stringify(request);
   if (body !== unanswered.body) unanswered = { body, key: `page-${crypto.getRandomValues(new Uint32Array(4)).join("-")}` };
   try {
@@ -110,7 +116,7 @@ async function postRequest(request) {
  * Gives an operator's order, as `POST /ops` takes it.
  * @param {Record<string, string>} event
  */
-async function order(event) {
+export async function order(event) {
   const answer = await post("ops", event);
   if (answer.outcome === "refused") throw new Refusal(409, sentence(answer.reason));
 }

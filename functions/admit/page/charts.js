@@ -1,10 +1,10 @@
 // Pictures of the last days: small SVG charts, each with its numbers in words for those who cannot see it.
-"use strict";
 
-/**
- * @typedef {{name: string, colour: string, values: (number | null)[]}} Series
- * @typedef {{day: string, open: number, median_merge_s: number | null, merged: number, rejected: number, failed: number, withdrawn: number}} Day
- */
+import { duration, element } from "muster/elements.js";
+
+/** @import { History } from "muster/answers.js" */
+
+/** @typedef {{name: string, colour: string, values: (number | null)[]}} Series */
 
 const WIDTH = 340;
 const HEIGHT = 130;
@@ -35,7 +35,8 @@ function barChart(title, days, series, inWords) {
   const totals = days.map((_, at) => series.reduce((sum, one) => sum + (one.values[at] ?? 0), 0));
   const top = Math.max(...totals, 0);
   const picture = shape("svg", { class: "chart", viewBox: `0 0 ${WIDTH} ${HEIGHT}`, role: "img" });
-  const spoken = days.map((day, at) => `${day}: ${series.map((one) => `${one.name} ${one.values[at] === null ? "none" : inWords(one.values[at] ?? 0)}`).join(", ")}`);
+  const said = (/** @type {number | null} */ value) => (value === null ? "none" : inWords(value));
+  const spoken = days.map((day, at) => `${day}: ${series.map((one) => `${one.name} ${said(one.values[at])}`).join(", ")}`);
   picture.append(shape("title", {}, `${title}. ${spoken.join("; ")}`));
   const step = WIDTH / Math.max(days.length, 1);
   days.forEach((day, at) => {
@@ -50,30 +51,32 @@ function barChart(title, days, series, inWords) {
   });
   picture.append(shape("line", { x1: 0, x2: WIDTH, y1: FLOOR, y2: FLOOR, stroke: "currentcolor", "stroke-opacity": 0.4 }));
   picture.append(shape("text", { x: 2, y: 11 }, `most: ${inWords(top)}`));
-  picture.append(shape("text", { x: 0, y: HEIGHT - 4 }, days[0] ?? ""), shape("text", { x: WIDTH, y: HEIGHT - 4, "text-anchor": "end" }, days.at(-1) ?? ""));
-  const legend = series.length > 1 && element("ul", { class: "legend" }, series.map((one) => element("li", {}, element("span", { class: one.colour, "aria-hidden": "true" }, "■ "), one.name)));
+  picture.append(shape("text", { x: 0, y: HEIGHT - 4 }, days[0] ?? ""));
+  picture.append(shape("text", { x: WIDTH, y: HEIGHT - 4, "text-anchor": "end" }, days.at(-1) ?? ""));
+  const legend = series.length > 1 && element("ul", { class: "legend" },
+    series.map((one) => element("li", {}, element("span", { class: one.colour, "aria-hidden": "true" }, "■ "), one.name)));
   return element("figure", { class: "card" }, element("figcaption", {}, title), picture, legend);
 }
 
 /**
- * @param {{days: Day[], complete: boolean}} history
+ * @param {History} history
  * @returns {HTMLElement}
  */
-function historyCharts(history) {
+export function historyCharts(history) {
   const names = history.days.map((day) => day.day);
   const count = (/** @type {number} */ value) => String(value);
-  /** @param {"merged" | "rejected" | "failed" | "withdrawn"} outcome */
-  const outcomes = (outcome) => history.days.map((day) => day[outcome]);
+  /** @param {"open" | "median_merge_s" | "merged" | "rejected" | "failed" | "withdrawn"} member */
+  const daily = (member) => history.days.map((day) => day[member]);
   return element("section", { "aria-label": "The last days" },
     element("h2", {}, "The last days"),
     !history.complete && element("p", { class: "quiet" }, "Only the newest 50,000 requests are counted."),
     element("div", { class: "cards" },
-      barChart("Open requests at the end of the day", names, [{ name: "open", colour: "run", values: history.days.map((day) => day.open) }], count),
-      barChart("Median time from request to merge", names, [{ name: "median", colour: "run", values: history.days.map((day) => day.median_merge_s) }], duration),
+      barChart("Open requests at the end of the day", names, [{ name: "open", colour: "run", values: daily("open") }], count),
+      barChart("Median time from request to merge", names, [{ name: "median", colour: "run", values: daily("median_merge_s") }], duration),
       barChart("Outcomes", names, [
-        { name: "merged", colour: "good", values: outcomes("merged") },
-        { name: "rejected", colour: "wait", values: outcomes("rejected") },
-        { name: "failed", colour: "bad", values: outcomes("failed") },
-        { name: "withdrawn", colour: "none", values: outcomes("withdrawn") },
+        { name: "merged", colour: "good", values: daily("merged") },
+        { name: "rejected", colour: "wait", values: daily("rejected") },
+        { name: "failed", colour: "bad", values: daily("failed") },
+        { name: "withdrawn", colour: "none", values: daily("withdrawn") },
       ], count)));
 }

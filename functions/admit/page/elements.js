@@ -1,5 +1,4 @@
 // Elements of the page. Text from people is set as text and never read as HTML.
-"use strict";
 
 /** @typedef {Node | string | number | null | undefined | false} Part */
 
@@ -10,7 +9,7 @@
  * @param {...(Part | Part[])} parts
  * @returns {HTMLElement}
  */
-function element(name, attributes, ...parts) {
+export function element(name, attributes, ...parts) {
   const made = document.createElement(name);
   for (const [key, value] of Object.entries(attributes)) made.setAttribute(key, value);
   for (const part of parts.flat()) {
@@ -22,10 +21,10 @@ function element(name, attributes, ...parts) {
 /** Characters that change the order in which a text is shown. With them, an approver would read another text than Muster writes. */
 const REORDERING = /[\u202a-\u202e\u2066-\u2069]/g;
 /** All characters without a shape, except line breaks and tabs. */
-const HIDDEN = /[^\P{C}\n\r\t]|[\u2028\u2029]/gu;
+export const HIDDEN = /[^\P{C}\n\r\t]|[\u2028\u2029]/gu;
 
 /** @param {string} text @param {RegExp} characters */
-function escaped(text, characters) {
+export function escaped(text, characters) {
   return text.replace(characters, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`);
 }
 
@@ -35,7 +34,7 @@ function escaped(text, characters) {
  * @param {string} text
  * @returns {Node}
  */
-function outside(address, text) {
+export function outside(address, text) {
   const isWeb = /^https?:\/\//i.test(address ?? "");
   return isWeb ? element("a", { href: String(address), rel: "noreferrer" }, text) : document.createTextNode(text);
 }
@@ -46,7 +45,7 @@ function outside(address, text) {
  * @param {string} text
  * @param {Record<string, string>} [attributes]
  */
-function link(address, text, attributes = {}) {
+export function link(address, text, attributes = {}) {
   return element("a", { href: address, ...attributes }, text);
 }
 
@@ -55,20 +54,10 @@ function link(address, text, attributes = {}) {
  * @param {string | null | undefined} text
  * @returns {HTMLElement | null}
  */
-function linked(text) {
+export function linked(text) {
   if (!text) return null;
   const parts = text.split(/(https?:\/\/[!#-;=?-~]*[\w/#=-])/);
   return element("span", { class: "text" }, parts.map((part, at) => (at % 2 === 1 && !part.includes("@") ? outside(part, part) : part)));
-}
-
-/**
- * The merge request of a batch as a link.
- * @param {{iid: string, url: string | null} | null} mergeRequest
- * @returns {Node | null}
- */
-function mergeRequestLink(mergeRequest) {
-  const { noun, sign } = forgeWords(mergeRequest);
-  return mergeRequest && element("span", { class: "unbroken" }, outside(mergeRequest.url, `${noun} ${sign}${mergeRequest.iid}`));
 }
 
 /**
@@ -76,7 +65,7 @@ function mergeRequestLink(mergeRequest) {
  * @param {number | null} seconds
  * @returns {string}
  */
-function duration(seconds) {
+export function duration(seconds) {
   if (seconds === null) return "";
   const whole = Math.max(0, Math.round(seconds));
   if (whole < 60) return `${whole} s`;
@@ -91,9 +80,10 @@ function duration(seconds) {
  * @param {"short" | "medium"} [timeStyle] `short` has no seconds
  * @returns {HTMLElement | null}
  */
-function time(moment, timeStyle = "short") {
+export function time(moment, timeStyle = "short") {
   if (!moment) return null;
-  return element("time", { datetime: moment, title: moment }, new Date(moment).toLocaleString(undefined, { dateStyle: "medium", timeStyle }));
+  return element("time", { datetime: moment, title: moment },
+    new Date(moment).toLocaleString(undefined, { dateStyle: "medium", timeStyle }));
 }
 
 /**
@@ -101,7 +91,7 @@ function time(moment, timeStyle = "short") {
  * @param {string} moment RFC 3339
  * @returns {HTMLElement}
  */
-function ago(moment) {
+export function ago(moment) {
   const seconds = (Date.parse(moment) - Date.now()) / 1000;
   /** @type {[number, Intl.RelativeTimeFormatUnit][]} */
   const units = [[86400, "day"], [3600, "hour"], [60, "minute"]];
@@ -117,7 +107,7 @@ function ago(moment) {
  * @param {string | null} to
  * @returns {number | null}
  */
-function between(from, to) {
+export function between(from, to) {
   return from && to ? (Date.parse(to) - Date.parse(from)) / 1000 : null;
 }
 
@@ -128,23 +118,24 @@ function between(from, to) {
  * @param {string} caption what the table shows, for screen readers
  * @returns {HTMLElement}
  */
-function table(heads, rows, caption) {
+export function table(heads, rows, caption) {
   const head = element("tr", {}, heads.map((text) => element("th", { scope: "col" }, text)));
   const body = rows.map((row) => element("tr", {}, row.map((cell, at) => element("td", { "data-head": heads[at] ?? "" }, cell))));
-  return element("div", { class: "box" }, element("table", { "aria-label": caption }, element("thead", {}, head), element("tbody", {}, body)));
+  return element("div", { class: "box" },
+    element("table", { "aria-label": caption }, element("thead", {}, head), element("tbody", {}, body)));
 }
 
 /**
  * @param {[string, Part | Part[]][]} facts those without a value are left out
  * @returns {HTMLElement}
  */
-function factList(facts) {
+export function factList(facts) {
   const told = facts.filter(([, value]) => value !== null && value !== undefined && value !== "" && value !== false);
   return element("dl", {}, told.flatMap(([name, value]) => [element("dt", {}, name), element("dd", {}, value)]));
 }
 
 /** @param {...(Part | Part[])} parts what a list says if it has no entries */
-function empty(...parts) {
+export function empty(...parts) {
   return element("p", { class: "box empty" }, ...parts);
 }
 
@@ -154,16 +145,17 @@ function empty(...parts) {
  * @param {(Part | Part[])[]} details those without a value are left out
  * @param {...(Part | Part[])} ends its state and its buttons
  */
-function row(title, details, ...ends) {
+export function row(title, details, ...ends) {
   const told = details.filter(Boolean).flatMap((detail, at) => [at > 0 && " · ", detail].flat());
-  return element("li", {}, element("div", {}, element("strong", {}, title), element("div", { class: "quiet" }, told)), element("div", { class: "buttons" }, ...ends));
+  return element("li", {}, element("div", {}, element("strong", {}, title), element("div", { class: "quiet" }, told)),
+    element("div", { class: "buttons" }, ...ends));
 }
 
 /**
  * @param {HTMLElement[]} entries made by `row`
  * @param {...(Part | Part[])} otherwise
  */
-function rows(entries, ...otherwise) {
+export function rows(entries, ...otherwise) {
   return entries.length > 0 ? element("ul", { class: "box rows" }, entries) : empty(...otherwise);
 }
 
@@ -173,7 +165,7 @@ function rows(entries, ...otherwise) {
  * @param {Part} more a link beside the heading
  * @param {...(Part | Part[])} parts
  */
-function panel(title, more, ...parts) {
+export function panel(title, more, ...parts) {
   return element("section", { "aria-label": title }, element("div", { class: "heading" }, element("h2", {}, title), more), ...parts);
 }
 
@@ -183,16 +175,7 @@ function panel(title, more, ...parts) {
  * @param {Part | Part[]} buttons beside the heading
  * @param {...(Part | Part[])} parts
  */
-function screenOf(title, buttons, ...parts) {
-  return element("section", {}, element("div", { class: "heading" }, element("h1", {}, title), element("div", { class: "buttons" }, buttons)), ...parts);
-}
-
-/**
- * The link to the next page of the present view; nothing on the last page.
- * @param {string} text
- * @param {Record<string, string | null> | false} cursors
- */
-function nextPage(text, cursors) {
-  const { path, query } = place();
-  return cursors && element("p", {}, link(withQuery(`#/${path}`, { ...Object.fromEntries(query), ...cursors }), text));
+export function screenOf(title, buttons, ...parts) {
+  return element("section", {},
+    element("div", { class: "heading" }, element("h1", {}, title), element("div", { class: "buttons" }, buttons)), ...parts);
 }

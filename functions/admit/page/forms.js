@@ -1,12 +1,17 @@
 // Fields, forms and dialogs.
-"use strict";
+
+import { go, withQuery } from "muster/address.js";
+import { Refusal } from "muster/api.js";
+import { element, linked } from "muster/elements.js";
+
+/** @import { Part } from "muster/elements.js" */
 
 /**
  * @param {string} name
  * @param {HTMLElement} control
  * @param {string | false} [hint]
  */
-function field(name, control, hint) {
+export function field(name, control, hint) {
   return element("label", {}, element("span", {}, name, hint && element("small", {}, ` ${hint}`)), control);
 }
 
@@ -15,13 +20,13 @@ function field(name, control, hint) {
  * @param {string | null} value
  * @param {Record<string, string>} [attributes]
  */
-function textInput(name, value, attributes = {}) {
+export function textInput(name, value, attributes = {}) {
   const all = { name, value: value ?? "", autocomplete: "off", autocapitalize: "none", spellcheck: "false", ...attributes };
   return /** @type {HTMLInputElement} */ (element("input", all));
 }
 
 /** @param {string} name */
-function commentInput(name) {
+export function commentInput(name) {
   return /** @type {HTMLTextAreaElement} */ (element("textarea", { name, rows: "3", maxlength: "1000" }));
 }
 
@@ -30,7 +35,7 @@ function commentInput(name) {
  * @param {Record<string, string>} attributes
  * @param {() => void} pressed
  */
-function button(text, attributes, pressed) {
+export function button(text, attributes, pressed) {
   const made = element("button", { type: "button", ...attributes }, text);
   made.addEventListener("click", pressed);
   return made;
@@ -42,7 +47,7 @@ function button(text, attributes, pressed) {
  * @param {string} verb
  * @param {...HTMLElement} fields
  */
-function searchForm(address, verb, ...fields) {
+export function searchForm(address, verb, ...fields) {
   const form = /** @type {HTMLFormElement} */ (element("form", { class: "search", role: "search" }, fields, element("button", {}, verb)));
   form.addEventListener("submit", (event) => {
     event.preventDefault();
@@ -57,7 +62,7 @@ function searchForm(address, verb, ...fields) {
  * @param {HTMLElement[]} buttons
  * @param {(pressed: string) => Promise<void>} send gets the value of the button
  */
-function writingForm(fields, buttons, send) {
+export function writingForm(fields, buttons, send) {
   const refused = element("div", { role: "alert" });
   const form = element("form", { class: "fields" }, fields, refused, element("div", { class: "buttons" }, buttons));
   form.addEventListener("submit", async (event) => {
@@ -71,7 +76,9 @@ function writingForm(fields, buttons, send) {
       await send(event.submitter?.getAttribute("value") ?? "");
     } catch (error) {
       refused.append(problem(error));
-      if (error instanceof Refusal && error.status === 401) refused.append(element("p", {}, button("Sign in again", {}, () => go(location.hash))));
+      if (error instanceof Refusal && error.status === 401) {
+        refused.append(element("p", {}, button("Sign in again", {}, () => go(location.hash))));
+      }
     } finally {
       form.removeAttribute("aria-busy");
     }
@@ -80,7 +87,7 @@ function writingForm(fields, buttons, send) {
 }
 
 /** @param {unknown} error */
-function problem(error) {
+export function problem(error) {
   return element("p", { class: "notice bad" }, linked(error instanceof Error ? error.message : String(error)));
 }
 
@@ -91,7 +98,7 @@ function problem(error) {
  * @param {string} verb
  * @param {() => Promise<string>} act returns what has happened, as a sentence
  */
-function confirmThen(title, parts, verb, act) {
+export function confirmThen(title, parts, verb, act) {
   const dialog = /** @type {HTMLDialogElement} */ (element("dialog", { "aria-label": title }, element("h2", {}, title)));
   const buttons = [element("button", { class: "primary" }, verb), button("Cancel", {}, () => dialog.close())];
   dialog.append(writingForm(parts, buttons, async () => {

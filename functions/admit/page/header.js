@@ -1,22 +1,32 @@
 // The caller, and the header that shows the caller's name and views.
-"use strict";
 
-/**
- * The answer of `GET /me`. `muster page` adds `invokes_functions` if it gives orders with the caller's AWS credentials.
- * @typedef {{name: string, person: string | null, is_operator: boolean, is_reader: boolean, is_owner: boolean,
- *   warnings: string[], waiting_for_me: number, invokes_functions?: boolean}} Me
- */
+import { place } from "muster/address.js";
+import { signedInToken } from "muster/api.js";
+import { element, linked } from "muster/elements.js";
+import { button } from "muster/forms.js";
+import { signOut } from "muster/sign_in.js";
+import { sentence } from "muster/words.js";
+
+/** @import { Me } from "muster/answers.js" */
+/** @import { Part } from "muster/elements.js" */
 
 /** @type {Me} */
-const SIGNED_OUT = { name: "", person: null, is_operator: false, is_reader: false, is_owner: false, warnings: [], waiting_for_me: 0 };
-let me = SIGNED_OUT;
+export const SIGNED_OUT = {
+  name: "", person: null, is_operator: false, is_reader: false, is_owner: false, warnings: [], waiting_for_me: 0,
+};
+export let me = SIGNED_OUT;
+
+/** @param {Me} caller */
+export function setMe(caller) {
+  me = caller;
+}
 
 /** @param {string | null} name @returns {boolean} */
-function isMe(name) {
+export function isMe(name) {
   return name?.normalize().toLowerCase() === (me.person ?? me.name).normalize().toLowerCase();
 }
 
-function seesAll() {
+export function seesAll() {
   return me.is_operator || me.is_reader;
 }
 
@@ -40,15 +50,16 @@ function ownViews() {
  * @param {string} selector
  * @param {...(Part | Part[])} parts
  */
-function fill(selector, ...parts) {
+export function fill(selector, ...parts) {
   const [shown, made] = [document.querySelector(selector), element("div", {}, ...parts)];
   if (shown && shown.innerHTML !== made.innerHTML) shown.replaceChildren(...made.childNodes);
 }
 
-function showHeader() {
+export function showHeader() {
   const { kind } = place();
   fill("nav", me !== SIGNED_OUT && ownViews().map(([address, name, count]) =>
-    element("a", { href: `#/${address}`, ...(address === kind ? { "aria-current": "page" } : {}) }, name, count ? [" ", element("span", { class: "count" }, count)] : null)));
+    element("a", { href: `#/${address}`, ...(address === kind ? { "aria-current": "page" } : {}) },
+      name, count ? [" ", element("span", { class: "count" }, count)] : null)));
   fill("#account", me !== SIGNED_OUT && [
     element("span", {}, me.person ?? me.name, me.is_operator && element("span", { class: "quiet" }, " (operator)")),
     signedInToken() !== null && button("Sign out", {}, signOut),

@@ -1,5 +1,19 @@
 // Which view is shown, and when it is read again.
-"use strict";
+
+import { myAccessesView } from "muster/accesses.js";
+import { place, takeMessage } from "muster/address.js";
+import { kept, read, Refusal, signedInToken } from "muster/api.js";
+import { askView, offersView } from "muster/ask.js";
+import { element, link, screenOf } from "muster/elements.js";
+import { problem } from "muster/forms.js";
+import { fill, setMe, showHeader, SIGNED_OUT } from "muster/header.js";
+import { myRequestsView } from "muster/my_requests.js";
+import { overview } from "muster/overview.js";
+import { partitionView } from "muster/partitions.js";
+import { decisionsView, proposalView } from "muster/proposals.js";
+import { batchView, findView, requestView } from "muster/requests.js";
+import { comeBackFromSignIn, signInView } from "muster/sign_in.js";
+import { holdersView, targetsView } from "muster/targets.js";
 
 const AGAIN_MS = 5_000;
 const SOON_MS = 200;
@@ -13,30 +27,10 @@ let reads = 0;
 let isPressed = false;
 /** The address of the view that is shown; `null` while the user waits for another one. @type {string | null} */
 let shownAddress = null;
-/** What the next view says about the user's last action. */
-let nextMessage = "";
-
-/** The parts of the address `#/KIND/ID?QUERY`. */
-function place() {
-  const [path = "", query = ""] = location.hash.replace(/^#\/?/, "").split("?");
-  const [kind = "", id = ""] = path.split("/");
-  return { path, kind, id, query: new URLSearchParams(query) };
-}
-
-/**
- * Opens a view, or reads the present one again.
- * @param {string} address
- * @param {string} [message] what the user's action has done
- */
-function go(address, message = "") {
-  nextMessage = message;
-  if (address === location.hash) dispatchEvent(new Event("hashchange"));
-  else location.hash = address;
-}
 
 /** @returns {Promise<HTMLElement>} */
 async function view() {
-  me = await read("me");
+  setMe(await read("me"));
   const { kind, id: encoded, query } = place();
   const id = decodeURIComponent(encoded);
   if (kind === "decisions") return decisionsView(query);
@@ -71,14 +65,16 @@ function show(made) {
 /** The view must not change under a user who fills in a form or selects text. */
 function isInUse() {
   if (shownAddress !== location.hash) return false;
-  return document.querySelector("dialog[open], main form[data-edited], main form:focus-within") !== null || getSelection()?.type === "Range";
+  const form = document.querySelector("dialog[open], main form[data-edited], main form:focus-within");
+  return form !== null || getSelection()?.type === "Range";
 }
 
 /** @param {unknown} error */
 function showFailure(error) {
   const isRefused = error instanceof Refusal && error.status >= 400 && error.status < 500;
   const keepsView = shownAddress === location.hash && !isRefused;
-  fill("#trouble", keepsView && element("p", { class: "notice bad" }, `${error instanceof Error ? error.message : error} This view may be out of date. The page tries again.`));
+  const notice = `${error instanceof Error ? error.message : error} This view may be out of date. The page tries again.`;
+  fill("#trouble", keepsView && element("p", { class: "notice bad" }, notice));
   if (!keepsView) show(screenOf("This page cannot be shown", null, problem(error), link("#/", "Go to the overview")));
 }
 
@@ -101,7 +97,9 @@ async function refresh() {
     }
   } catch (error) {
     if (mine !== reads) return;
-    if (error instanceof Refusal && error.status === 401) return showSignIn(signedInToken() ? error : { message: "Sign in to ask for access, and to see your accesses and requests." });
+    if (error instanceof Refusal && error.status === 401) {
+      return showSignIn(signedInToken() ? error : { message: "Sign in to ask for access, and to see your accesses and requests." });
+    }
     showFailure(error);
   }
   if (!document.hidden) timer = setTimeout(refresh, AGAIN_MS);
@@ -109,11 +107,11 @@ async function refresh() {
 
 /** @param {{message: string}} why */
 function showSignIn(why) {
-  me = SIGNED_OUT;
+  setMe(SIGNED_OUT);
   shownAddress = null;
   kept.clear();
   for (const part of ["#trouble", "#freshness"]) fill(part);
-  show(element("div", { class: "card sign-in" }, signInView(why.message)));
+  show(element("div", { class: "card sign-in" }, signInView(why.message, refresh, showSignIn)));
 }
 
 // Its address would be taken for a view.
@@ -129,8 +127,8 @@ for (const name of ["pointerdown", "pointermove", "pointerup", "pointercancel"])
   });
 }
 addEventListener("hashchange", () => {
-  fill("#done", nextMessage && element("p", { class: "notice good" }, nextMessage));
-  nextMessage = "";
+  const message = takeMessage();
+  fill("#done", message && element("p", { class: "notice good" }, message));
   document.querySelector("dialog")?.close();
   main.focus({ preventScroll: true });
   scrollTo(0, 0);

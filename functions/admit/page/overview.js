@@ -1,5 +1,14 @@
 // The first view: a person's decisions, accesses and requests, and for operators the partitions.
-"use strict";
+
+import { ownAccesses } from "muster/accesses.js";
+import { read, readSeldom } from "muster/api.js";
+import { offerRow } from "muster/ask.js";
+import { element, link, panel, rows, screenOf } from "muster/elements.js";
+import { me, seesAll } from "muster/header.js";
+import { ownRequests } from "muster/my_requests.js";
+import { askButton, mayAsk } from "muster/offers.js";
+import { installation } from "muster/partitions.js";
+import { inbox } from "muster/proposals.js";
 
 /** Entries of each list in the first view. */
 const FEW = 6;
@@ -16,10 +25,10 @@ async function ownLists() {
     panel("My requests", requests.older && link("#/requests", "All my requests"), requests.list));
 }
 
-async function overview() {
+export async function overview() {
   const [waiting, whole, own] = await Promise.all([
     me.is_owner && read("proposals", { view: "inbox", limit: String(FEW) }),
-    seesAll() || me.invokes_functions || !me.person ? installation() : null,
+    seesAll() || me.invokes_functions || !me.person ? installation(FEW) : null,
     me.person && ownLists(),
   ]);
   return screenOf("Overview", me.person && askButton(),

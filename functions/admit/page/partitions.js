@@ -1,7 +1,15 @@
 // Partitions: what runs, what waits and why.
-"use strict";
 
-/** @param {any} partition @returns {[string, string]} */
+import { read, readSeldom, Refusal } from "muster/api.js";
+import { historyCharts } from "muster/charts.js";
+import { ago, duration, element, empty, link, linked, panel, row, rows, time } from "muster/elements.js";
+import { pauseOrResume } from "muster/orders.js";
+import { batchTable, change, requestState } from "muster/requests.js";
+import { BATCH_STATES, mergeRequestLink, reasonOf, stepInWords } from "muster/words.js";
+
+/** @import { ActiveBatch, Batch, Partition, Status } from "muster/answers.js" */
+
+/** @param {Partition} partition @returns {[string, string]} */
 function stateOf(partition) {
   if (partition.closed_at) return ["closed", "none"];
   if (partition.active_batch?.status === "BLOCKED") return ["blocked", "bad"];
@@ -11,77 +19,97 @@ function stateOf(partition) {
   return partition.waiting > 0 ? ["waiting for a round", "wait"] : ["idle", "good"];
 }
 
-/** @param {any} batch the active batch of a partition */
+/** @param {ActiveBatch | null} batch the active batch of a partition */
 function activeBatch(batch) {
   if (!batch) return null;
-  const link = element("a", { href: `#/batch/${batch.batch_id}` }, `Batch ${batch.batch_id}`);
+  const name = link(`#/batch/${batch.batch_id}`, `Batch ${batch.batch_id}`);
   const merge = mergeRequestLink(batch.merge_request);
-  const step = batch.fail_code ? `it is being withdrawn, because ${batch.explanation ?? batch.fail_code}` : stepInWords(batch.step, batch.merge_request);
+  const isBlocked = batch.status === "BLOCKED";
+  const step = batch.fail_code
+    ? `it is being withdrawn, because ${batch.explanation ?? batch.fail_code}`
+    : stepInWords(batch.step, batch.merge_request);
   return [
-    element("p", {}, link, batch.status !== "BLOCKED" && `: ${step}`, merge && ", ", merge),
+    element("p", {}, name, !isBlocked && `: ${step}`, merge && ", ", merge),
     element("p", { class: "quiet" }, `Claimed ${duration(batch.age_s)} ago, last progress ${duration(batch.progress_age_s)} ago`),
-    batch.status === "BLOCKED" && element("p", { class: "bad" }, "It is blocked, and waits for an operator. ", reasonOf(batch)),
-    batch.status !== "BLOCKED" && batch.cannot_open && element("p", { class: "bad" }, "The forge refuses the batch or does not answer. Muster tries again."),
+    isBlocked && element("p", { class: "bad" }, "It is blocked, and waits for an operator. ", reasonOf(batch)),
+    !isBlocked && batch.cannot_open
+      && element("p", { class: "bad" }, "The forge refuses the batch or does not answer. Muster tries again."),
   ];
 }
 
 /**
- * @param {any} partition
- * @param {any[]} recent its last batches, newest first
+ * @param {Partition} partition
+ * @param {Batch[]} recent its last batches, newest first
  */
 function partitionCard(partition, recent) {
   const [text, colour] = stateOf(partition);
-  const waits = partition.waiting === 0 ? "No requests wait." : `${partition.waiting} waiting, the oldest for ${duration(partition.oldest_waiting_age_s)}.`;
+  const waits = partition.waiting === 0
+    ? "No requests wait."
+    : `${partition.waiting} waiting, the oldest for ${duration(partition.oldest_waiting_age_s)}.`;
   const paused = partition.paused;
   return element("article", { class: "card" },
-    element("h3", {}, element("a", { href: `#/partition/${partition.partition}` }, partition.partition), element("span", { class: `state ${colour}` }, text)),
+    element("h3", {}, element("a", { href: `#/partition/${partition.partition}` }, partition.partition),
+      element("span", { class: `state ${colour}` }, text)),
     element("p", { class: "quiet" }, `${partition.project}, branch ${partition.target_branch}`),
     activeBatch(partition.active_batch),
     element("p", {}, waits),
-    paused && element("p", { class: "wait" }, `Paused by ${paused.by}`, paused.until && [" until ", time(paused.until)], ": ", linked(paused.reason)),
+    paused && element("p", { class: "wait" }, `Paused by ${paused.by}`, paused.until && [" until ", time(paused.until)], ": ",
+      linked(paused.reason)),
     partition.frozen && element("p", { class: "wait" }, `Frozen until ${partition.frozen.until_local}. Only revokes are merged.`),
-    partition.revokes.failed > 0 && element("p", { class: "bad" }, `Failed revokes: ${partition.revokes.failed}. Their accesses still exist.`),
+    partition.revokes.failed > 0
+      && element("p", { class: "bad" }, `Failed revokes: ${partition.revokes.failed}. Their accesses still exist.`),
     recent.length > 0 && element("ul", { class: "strip", "aria-label": "Last batches, newest first" }, recent.map(batchMark)));
 }
 
-/** @param {any} batch */
+/** @param {Batch} batch */
 function batchMark(batch) {
   const [text, colour] = BATCH_STATES[batch.status] ?? [batch.status, "none"];
   const says = `Batch ${batch.batch_id}: ${text}, ${batch.member_count} requests`;
-  return element("li", {}, element("a", { class: colour, href: `#/batch/${batch.batch_id}`, title: says, "aria-label": says }, { SUCCEEDED: "✓", FAILED: "✕", BLOCKED: "!" }[/** @type {string} */ (batch.status)] ?? "…"));
+  const mark = { RUNNING: "…", SUCCEEDED: "✓", FAILED: "✕", BLOCKED: "!" }[batch.status] ?? "…";
+  return element("li", {}, link(`#/batch/${batch.batch_id}`, mark, { class: colour, title: says, "aria-label": says }));
 }
 
-/** @param {any} status */
+/** @param {Status} status */
 function troubles(status) {
-  const forges = status.forges.filter((/** @type {any} */ forge) => forge.state !== "CLOSED");
+  const forges = status.forges.filter((forge) => forge.state !== "CLOSED");
   return [
-    ...forges.map((/** @type {any} */ forge) => element("p", { class: "notice bad" }, forge.state === "LIMITED" ? `${forge.forge} asked Muster to wait` : `${forge.forge} does not answer`, forge.until && [" until ", time(forge.until)], ". ", forge.detail)),
-    status.outbox.given_up > 0 && element("p", { class: "notice bad" }, `Muster gave up ${status.outbox.given_up} calls to the forge or the queue after too many attempts. An operator must check them.`),
-    status.outbox.lag_s > 300 && element("p", { class: "notice" }, `Calls to the forge or the queue are ${duration(status.outbox.lag_s)} late.`),
+    ...forges.map(({ forge, state, until, detail }) => element("p", { class: "notice bad" },
+      state === "LIMITED" ? `${forge} asked Muster to wait` : `${forge} does not answer`, until && [" until ", time(until)], ". ", detail)),
+    status.outbox.given_up > 0 && element("p", { class: "notice bad" },
+      `Muster gave up ${status.outbox.given_up} calls to the forge or the queue after too many attempts. An operator must check them.`),
+    status.outbox.lag_s > 300
+      && element("p", { class: "notice" }, `Calls to the forge or the queue are ${duration(status.outbox.lag_s)} late.`),
   ];
 }
 
-/** The operators' part of the overview: all partitions with the newest requests, and the last days. */
-async function installation() {
+/**
+ * The operators' part of the overview: all partitions with the newest requests, and the last days.
+ * @param {number} few number of requests
+ */
+export async function installation(few) {
   const [status, { batches }, { requests }, history] = await Promise.all([
-    read("status"), read("batches", { limit: "100" }), read("requests", { limit: String(FEW) }), readSeldom("history", {}),
+    read("status"), read("batches", { limit: "100" }), read("requests", { limit: String(few) }), readSeldom("history", {}),
   ]);
-  const cards = status.partitions.map((/** @type {any} */ partition) =>
-    partitionCard(partition, batches.filter((/** @type {any} */ batch) => batch.partition === partition.partition).slice(0, 12)));
-  const newest = requests.map((/** @type {any} */ one) => row(change(one), [ago(one.created_at), mergeRequestLink(one.merge_request)], requestState(one)));
+  const cards = status.partitions.map((partition) =>
+    partitionCard(partition, batches.filter((batch) => batch.partition === partition.partition).slice(0, 12)));
+  const newest = requests.map((one) => row(change(one), [ago(one.created_at), mergeRequestLink(one.merge_request)], requestState(one)));
+  const none = "There is no partition yet. An operator creates one with `muster partition set`.";
   const now = element("div", {}, troubles(status),
     element("div", { class: "columns" },
-      panel("Partitions", null, cards.length > 0 ? element("div", { class: "cards" }, cards) : empty("There is no partition yet. An operator creates one with `muster partition set`.")),
+      panel("Partitions", null, cards.length > 0 ? element("div", { class: "cards" }, cards) : empty(none)),
       panel("Newest requests", link("#/find", "Find requests"), rows(newest, "There are no requests yet."))));
   return { now, lastDays: requests.length > 0 && historyCharts(history) };
 }
 
 /** @param {string} key */
-async function partitionView(key) {
-  const [status, { batches }, history] = await Promise.all([read("status"), read("batches", { partition: key, limit: "50" }), readSeldom("history", { partition: key })]);
-  const partition = status.partitions.find((/** @type {any} */ one) => one.partition === key);
+export async function partitionView(key) {
+  const [status, { batches }, history] = await Promise.all([
+    read("status"), read("batches", { partition: key, limit: "50" }), readSeldom("history", { partition: key }),
+  ]);
+  const partition = status.partitions.find((one) => one.partition === key);
   if (!partition) throw new Refusal(404, `There is no partition ${key}.`);
-  return element("section", {}, element("h1", {}, `Partition ${key}`), troubles(status), partitionCard(partition, []), pauseOrResume(partition),
+  return element("section", {}, element("h1", {}, `Partition ${key}`), troubles(status), partitionCard(partition, []),
+    pauseOrResume(partition),
     element("p", {}, element("a", { href: "#/find?status=WAITING" }, "Requests that wait")),
     historyCharts(history), element("h2", {}, "Last batches"), batchTable(batches));
 }

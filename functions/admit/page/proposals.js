@@ -1,26 +1,38 @@
 // Proposals: requests that need approval, and the decisions on them.
-"use strict";
 
-/** @param {any} proposal @returns {string} */
+import { go, nextPage } from "muster/address.js";
+import { post, read, Refusal } from "muster/api.js";
+import { ago, element, escaped, factList, HIDDEN, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
+import { commentInput, field, writingForm } from "muster/forms.js";
+import { isMe, seesAll } from "muster/header.js";
+import { changeList, requestState, timeline } from "muster/requests.js";
+import { withdrawProposal } from "muster/withdraw.js";
+import { approversInWords, attributesInWords, label, mergeRequestLink, period, PROPOSAL_STATES, reasonOf } from "muster/words.js";
+
+/** @import { Change, Proposal } from "muster/answers.js" */
+/** @import { Moment } from "muster/requests.js" */
+
+/** @param {Proposal} proposal @returns {string} */
 function askedEnd(proposal) {
   if (proposal.duration_s) return `for ${period(proposal.duration_s)}`;
-  return proposal.expires_at ? `until ${new Date(proposal.expires_at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" })}` : "without an end";
+  if (!proposal.expires_at) return "without an end";
+  return `until ${new Date(proposal.expires_at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" })}`;
 }
 
-/** @param {any} proposal @returns {string} such as "as reader for 8 hours" */
-function askedTerms(proposal) {
+/** @param {Proposal} proposal @returns {string} such as "as reader for 8 hours" */
+export function askedTerms(proposal) {
   if (proposal.action !== "grant") return "";
   const role = attributesInWords(proposal.attributes);
   return `${role && `as ${role} `}${askedEnd(proposal)}`;
 }
 
-/** @param {any} proposal @returns {string} */
+/** @param {Proposal} proposal @returns {string} */
 function proposalTitle(proposal) {
   const { subject_id, target_key } = proposal;
   return proposal.action === "grant" ? `Access to ${target_key} for ${subject_id}` : `Change of ${subject_id} in ${target_key}`;
 }
 
-/** @param {any} proposal one that waits for the caller */
+/** @param {Proposal} proposal one that waits for the caller */
 function inboxRow(proposal) {
   const address = `#/proposals/${proposal.proposal_id}`;
   const title = proposalTitle(proposal);
@@ -29,78 +41,83 @@ function inboxRow(proposal) {
 }
 
 /** A person's text in a list. A long text is cut, and then has no links, because its last one could be cut too. @param {string} text */
-function quoted(text) {
+export function quoted(text) {
   const letters = [...text.replace(/\s+/g, " ")];
   return element("q", {}, letters.length > 120 ? `${letters.slice(0, 119).join("")}…` : linked(letters.join("")));
 }
 
-/** @param {any[]} proposals */
-function inbox(proposals) {
+/** @param {Proposal[]} proposals */
+export function inbox(proposals) {
   return rows(proposals.map(inboxRow), "No request waits for your decision.");
 }
 
 /** @param {URLSearchParams} query */
-async function decisionsView(query) {
+export async function decisionsView(query) {
   const { proposals, next_cursor } = await read("proposals", { view: "inbox", cursor: query.get("cursor") });
   return screenOf("Waiting for my decision", null, inbox(proposals), nextPage("Older requests", next_cursor && { cursor: next_cursor }));
 }
 
 /**
  * What the person has now, beside what the approval would give.
- * @param {any} proposal
+ * @param {Proposal} proposal
  */
 function comparison(proposal) {
   const { current } = proposal;
   const isOpen = proposal.status === "OPEN";
   const seesAccess = seesAll() || isMe(proposal.subject_id) || proposal.approvers.some(isMe);
   /** @type {(title: string, colour: string, content: HTMLElement) => HTMLElement} */
-  const side = (title, colour, content) => element("div", { class: `side ${colour}`, role: "group", "aria-label": title }, element("h3", {}, title), content);
+  const side = (title, colour, content) =>
+    element("div", { class: `side ${colour}`, role: "group", "aria-label": title }, element("h3", {}, title), content);
   const end = proposal.duration_s ? `${period(proposal.duration_s)} after the last approval` : time(proposal.expires_at);
-  const now = current && factList([["Role", attributesInWords(current.attributes) || "none"], ["Ends", time(current.expires_at) ?? "never"]]);
+  const now = current
+    && factList([["Role", attributesInWords(current.attributes) || "none"], ["Ends", time(current.expires_at) ?? "never"]]);
+  const unknown = seesAccess ? "Muster knows no access of this person to this target." : "You may not see this person's access.";
   return element("div", { class: "sides" },
-    isOpen && side("Now", "before", now ?? element("p", {}, seesAccess ? "Muster knows no access of this person to this target." : "You may not see this person's access.")),
+    isOpen && side("Now", "before", now ?? element("p", {}, unknown)),
     side(isOpen ? "After the approval" : "Requested", "after", factList([
       ["Role", attributesInWords(proposal.attributes) || "none"], ["Ends", end ?? element("strong", {}, "never")],
       ["Then", end && (proposal.temporary ? "the earlier access returns" : "all access to the target ends")],
     ])));
 }
 
-/** @param {any} change the request's own change, whole @returns {HTMLElement[]} */
+/** @param {Change} change the request's own change, whole @returns {HTMLElement[]} */
 function ownChange(change) {
   const block = (/** @type {string} */ title, /** @type {string | false} */ text) =>
     element("figure", {}, element("figcaption", {}, title), text !== false && element("pre", {}, escaped(text, HIDDEN)));
   return [
-    ...(change.edits ?? []).map((/** @type {any} */ { path, ...edit }) => block(`Edit of ${path}`, JSON.stringify(edit, null, 2))),
-    ...(change.files ?? []).map((/** @type {any} */ file) => (typeof file.content === "string" ? block(`New content of ${file.path}`, file.content) : block(`Deletes ${file.path}`, false))),
+    ...(change.edits ?? []).map(({ path, ...edit }) => block(`Edit of ${path}`, JSON.stringify(edit, null, 2))),
+    ...(change.files ?? []).map((file) =>
+      (typeof file.content === "string" ? block(`New content of ${file.path}`, file.content) : block(`Deletes ${file.path}`, false))),
   ];
 }
 
-/** The decision names the hash of the content that this view shows. @param {any} proposal */
+/** The decision names the hash of the content that this view shows. @param {Proposal} proposal */
 function decisionForm(proposal) {
   const comment = commentInput("comment");
   const buttons = [
     ...(proposal.may_approve ? [element("button", { class: "primary", value: "approve" }, "Approve")] : []),
     element("button", { class: "danger", value: "deny" }, "Deny"),
   ];
-  const onlyDenial = !proposal.may_approve && element("p", { class: "notice" }, "Muster cannot confirm the rules of this partition now, so you can only deny. Tell an operator.");
+  const onlyDenial = !proposal.may_approve
+    && element("p", { class: "notice" }, "Muster cannot confirm the rules of this partition now, so you can only deny. Tell an operator.");
   return writingForm([onlyDenial, field("Comment", comment, "(optional; the requester sees it)")], buttons, async (verdict) => {
     await post(`proposals/${proposal.proposal_id}/decisions`, { verdict, hash: proposal.hash, comment: comment.value.trim() });
     go(location.hash, `Muster has recorded your ${verdict === "approve" ? "approval" : "denial"}.`);
   });
 }
 
-/** @param {any} proposal an open one that the caller cannot decide @returns {string} */
+/** @param {Proposal} proposal an open one that the caller cannot decide @returns {string} */
 function whyNoDecision(proposal) {
   if (isMe(proposal.subject_id) || isMe(proposal.requester ?? proposal.requested_by)) return "You cannot decide on your own request.";
-  return proposal.decisions.some((/** @type {any} */ one) => isMe(one.person)) ? "You have decided." : "You cannot decide on this request.";
+  return proposal.decisions.some((one) => isMe(one.person)) ? "You have decided." : "You cannot decide on this request.";
 }
 
-/** @param {any} proposal */
+/** @param {Proposal} proposal */
 function proposalTimeline(proposal) {
   const [text, colour] = PROPOSAL_STATES[proposal.status] ?? [proposal.status, "none"];
   return timeline([
     [proposal.created_at, `${proposal.requester ?? proposal.requested_by} asked`, "run"],
-    ...proposal.decisions.map((/** @type {any} */ one) => {
+    ...proposal.decisions.map(/** @returns {Moment} */ (one) => {
       const approves = one.verdict === "approve";
       const lapsed = approves && !one.counts && proposal.status === "OPEN" ? ", but is no longer an approver" : "";
       return [one.decided_at, `${one.person} ${approves ? "approved" : "denied"}${lapsed}`, approves ? "good" : "bad", linked(one.comment)];
@@ -109,32 +126,36 @@ function proposalTimeline(proposal) {
   ]);
 }
 
+/** @param {unknown} error */
+function nullIfMissing(error) {
+  if (error instanceof Refusal && error.status === 404) return null;
+  throw error;
+}
+
 /** @param {string} id */
-async function proposalView(id) {
+export async function proposalView(id) {
   const proposal = await read(`proposals/${encodeURIComponent(id)}`);
   const isOpen = proposal.status === "OPEN";
-  const request = proposal.operation_id && await read(`requests/${proposal.operation_id}`).catch((error) => (error.status === 404 ? null : Promise.reject(error)));
+  const request = proposal.operation_id && await read(`requests/${proposal.operation_id}`).catch(nullIfMissing);
   const reason = ["REFUSED", "EXPIRED"].includes(proposal.status) && reasonOf(proposal);
   const asked = element("div", { class: "card fields" },
     factList([
       [proposal.action === "grant" ? "Person" : "Subject", proposal.subject_id], ["Target", proposal.target_key],
-      ["Requested by", proposal.requester ?? proposal.requested_by], ["Reason", linked(proposal.reason) ?? "none given"], ["Rule", `${proposal.rule}, in the partition ${proposal.partition}`],
+      ["Requested by", proposal.requester ?? proposal.requested_by], ["Reason", linked(proposal.reason) ?? "none given"],
+      ["Rule", `${proposal.rule}, in the partition ${proposal.partition}`],
     ]),
     proposal.action === "grant" && comparison(proposal),
     proposal.changes.length > 0 && element("div", {}, element("h3", {}, "Change in the repository"), changeList(proposal.changes)),
     proposal.change && ownChange(proposal.change));
   const decision = element("div", { class: "card fields" },
-    isOpen && element("p", {}, approversInWords(proposal.needed, proposal.approvers), proposal.needed > 1 && ` It has ${proposal.given} of ${proposal.needed} approvals.`,
+    isOpen && element("p", {}, approversInWords(proposal.needed, proposal.approvers),
+      proposal.needed > 1 && ` It has ${proposal.given} of ${proposal.needed} approvals.`,
       " Without a decision, the request ends ", ago(proposal.deadline), "."),
     proposalTimeline(proposal),
-    request && element("p", {}, link(`#/request/${request.operation_id}`, "The approved request"), " ", requestState(request), " ", mergeRequestLink(request.merge_request)),
+    request && element("p", {}, link(`#/request/${request.operation_id}`, "The approved request"), " ", requestState(request), " ",
+      mergeRequestLink(request.merge_request)),
     isOpen && (proposal.may_decide ? decisionForm(proposal) : element("p", { class: "quiet" }, whyNoDecision(proposal))));
   return screenOf([`${proposalTitle(proposal)} `, label(PROPOSAL_STATES, proposal.status)], withdrawProposal(proposal),
     reason && element("p", { class: "notice" }, reason),
     element("div", { class: "columns uneven" }, panel("Request", null, asked), panel("Decision", null, decision)));
-}
-
-/** @param {any} proposal */
-function withdrawProposal(proposal) {
-  return proposal.may_withdraw && withdrawButton(proposal, `proposals/${proposal.proposal_id}`, "The approvers can no longer decide on it. You can ask again.");
 }

@@ -1,8 +1,18 @@
 // Requests and batches, each with its own page.
-"use strict";
 
-/** @param {any[]} batches */
-function batchTable(batches) {
+import { nextPage } from "muster/address.js";
+import { read } from "muster/api.js";
+import { between, duration, element, empty, factList, link, linked, screenOf, table, time } from "muster/elements.js";
+import { field, searchForm, textInput } from "muster/forms.js";
+import { withdrawRequest } from "muster/withdraw.js";
+import { attributesInWords, BATCH_STATES, counted, forgeWords, label, mergeRequestLink, OUTCOMES, reasonOf, REQUEST_STATES, sentence,
+  stepInWords } from "muster/words.js";
+
+/** @import { Batch, Member, Request } from "muster/answers.js" */
+/** @import { Part } from "muster/elements.js" */
+
+/** @param {Batch[]} batches */
+export function batchTable(batches) {
   if (batches.length === 0) return element("p", {}, "There are no batches yet.");
   const rows = batches.map((batch) => [
     element("a", { href: `#/batch/${batch.batch_id}` }, batch.batch_id), label(BATCH_STATES, batch.status), batch.member_count,
@@ -11,37 +21,48 @@ function batchTable(batches) {
   return table(["Batch", "State", "Requests", "Claimed", "Took", "Link", "Reason"], rows, "Batches");
 }
 
-/** @param {any} one a request, or a member of a batch */
-function change(one) {
+/** @param {Request | Member} one */
+export function change(one) {
   return element("a", { href: `#/request/${one.operation_id}` }, `${one.action} ${one.subject_id} on ${one.target_key}`);
 }
 
-/** @param {any} request */
+/** @param {Request} request */
 function successorLink(request) {
   return request.superseded_by && element("a", { href: `#/request/${request.superseded_by}` }, "a newer request");
 }
 
-/** @param {any} request */
-function requestState(request) {
+/** @param {Request} request */
+export function requestState(request) {
   return label(REQUEST_STATES, request.superseded_by ? "superseded" : request.status);
 }
 
-/** @param {[string | null | undefined | false, string | null, string, (Part | Part[])?][]} moments time, text, colour, more */
-function timeline(moments) {
+/** @typedef {[at: string | null | undefined | false, text: string, colour: string, more?: Part | Part[]]} Moment */
+
+/** @param {Moment[]} moments those without a time are left out */
+export function timeline(moments) {
   const known = moments.filter(([at]) => at);
-  return element("ol", { class: "timeline" }, known.map(([at, text, colour, more]) => element("li", { class: colour }, element("span", {}, text), time(String(at), "medium"), more && element("div", { class: "quiet" }, more))));
+  return element("ol", { class: "timeline" }, known.map(([at, text, colour, more]) =>
+    element("li", { class: colour }, element("span", {}, text), time(String(at), "medium"),
+      more && element("div", { class: "quiet" }, more))));
 }
 
 /** @param {string} id */
-async function batchView(id) {
+export async function batchView(id) {
   const batch = await read(`batches/${encodeURIComponent(id)}`);
   const [text, colour] = BATCH_STATES[batch.status] ?? [batch.status, "none"];
+  const trigger = batch.trigger.replaceAll("_", " ");
   const isActive = !batch.settled_at;
-  const rows = batch.members.map((/** @type {any} */ member) => [change(member), member.outcome ? label(OUTCOMES, member.outcome) : "in progress", label(REQUEST_STATES, member.status), linked(member.evidence)]);
+  const rows = batch.members.map((member) => [
+    change(member), member.outcome ? label(OUTCOMES, member.outcome) : "in progress", label(REQUEST_STATES, member.status),
+    linked(member.evidence),
+  ]);
   return element("section", {}, element("h1", {}, `Batch ${batch.batch_id} `, label(BATCH_STATES, batch.status)),
     element("div", { class: "card" }, factList([
-      ["Partition", element("a", { href: `#/partition/${batch.partition}` }, batch.partition)], [forgeWords(batch.merge_request).title, mergeRequestLink(batch.merge_request)],
-      ["Requests", batch.member_count], ["Started by", batch.requested_by === batch.trigger ? batch.trigger.replaceAll("_", " ") : `${batch.requested_by}, ${batch.trigger.replaceAll("_", " ")}`], ["Branch", batch.branch], ["Reason", reasonOf(batch)],
+      ["Partition", element("a", { href: `#/partition/${batch.partition}` }, batch.partition)],
+      [forgeWords(batch.merge_request).title, mergeRequestLink(batch.merge_request)],
+      ["Requests", batch.member_count],
+      ["Started by", batch.requested_by === batch.trigger ? trigger : `${batch.requested_by}, ${trigger}`],
+      ["Branch", batch.branch], ["Reason", reasonOf(batch)],
     ])),
     element("h2", {}, "What happened"),
     timeline([
@@ -51,27 +72,24 @@ async function batchView(id) {
       [batch.late_merged_at, "Merged after it had failed", "good"],
     ]),
     element("h2", {}, "Requests"),
-    rows.length > 0 ? table(["Change", "In this batch", "Now", "Evidence"], rows, "Requests of the batch") : element("p", {}, "None of its requests is yours."));
+    rows.length > 0
+      ? table(["Change", "In this batch", "Now", "Evidence"], rows, "Requests of the batch")
+      : element("p", {}, "None of its requests is yours."));
 }
 
 /** @param {string[]} changes @returns {HTMLElement | null} */
-function changeList(changes) {
+export function changeList(changes) {
   return changes.length > 0 ? element("ul", { class: "changes" }, changes.map((line) => element("li", {}, line))) : null;
 }
 
-/** @param {any} request @returns {HTMLElement | null} nothing if the caller cannot withdraw it */
-function withdrawRequest(request) {
-  if (!request.may_withdraw || request.withdraw_requested) return null;
-  const effect = request.status === "IN_BATCH" ? "The request is already in a batch. If the batch merges, Muster undoes a grant, but no other request." : "Muster will not make this change.";
-  return withdrawButton(request, `requests/${request.operation_id}`, effect);
-}
-
 /** @param {string} id */
-async function requestView(id) {
+export async function requestView(id) {
   const request = await read(`requests/${encodeURIComponent(id)}`);
   const batch = request.batch_id ? await read(`batches/${request.batch_id}`) : null;
   const [text, colour] = REQUEST_STATES[request.status] ?? [request.status, "none"];
   const reason = reasonOf(request);
+  const { waits } = request;
+  const approvers = request.approvers?.join(", ");
   return screenOf([`${request.action} ${request.subject_id} on ${request.target_key} `, requestState(request)], withdrawRequest(request),
     reason && element("p", { class: "notice" }, reason),
     request.next && element("p", {}, `What you can do: ${request.next}.`),
@@ -79,31 +97,39 @@ async function requestView(id) {
       ["Role", attributesInWords(request.attributes)], ["Ends", time(request.expires_at)], ["Changes", changeList(request.changes ?? [])],
       ["Requested by", request.requester ?? request.requested_by], ["Reason", linked(request.reason)],
       ["Rule", request.rule && `${request.rule}${request.break_glass ? ", as an emergency without approval" : ""}`],
-      ["Approved by", request.proposal_id ? link(`#/proposals/${request.proposal_id}`, request.approvers?.join(", ") ?? "") : request.approvers?.join(", ")],
+      ["Approved by", request.proposal_id ? link(`#/proposals/${request.proposal_id}`, approvers ?? "") : approvers],
       ["Approval reference", linked(request.approval_ref)], ["Partition", link(`#/partition/${request.partition}`, request.partition)],
-      [forgeWords(request.merge_request).title, mergeRequestLink(request.merge_request)], ["Access now", request.binding?.status.toLowerCase()],
+      [forgeWords(request.merge_request).title, mergeRequestLink(request.merge_request)],
+      ["Access now", request.binding?.status.toLowerCase()],
       ["Sequence", request.sequence], ["Superseded by", successorLink(request)],
       ["Merge commit", request.status === "MERGED" && batch?.merge_sha], ["Id", request.operation_id],
     ])),
     element("h2", {}, "What happened"),
     timeline([
       [request.created_at, "Requested", "run"],
-      [batch?.created_at, `Claimed by batch ${request.batch_id}`, "run", element("a", { href: `#/batch/${request.batch_id}` }, "Show the batch")],
+      [batch?.created_at, `Claimed by batch ${request.batch_id}`, "run", link(`#/batch/${request.batch_id}`, "Show the batch")],
       [request.status === "IN_BATCH" && batch?.progress_at, `Now ${stepInWords(batch?.step ?? "", request.merge_request)}`, "run"],
       [request.withdraw_requested_at, "The requester asked to withdraw it", "wait"],
       [request.settled_at, `Ended: ${text}`, colour],
     ]),
-    request.waits && element("p", {}, `It waits: ${request.waits.reason}${request.waits.about_s === null ? "" : `, about ${duration(request.waits.about_s)}`}.`));
+    waits && element("p", {}, `It waits: ${waits.reason}${waits.about_s === null ? "" : `, about ${duration(waits.about_s)}`}.`));
 }
 
 /** @param {URLSearchParams} query */
-async function findView(query) {
+export async function findView(query) {
   const filter = { subject: query.get("subject"), target: query.get("target"), status: query.get("status"), cursor: query.get("cursor") };
   const { requests, next_cursor } = await read("requests", filter);
-  const rows = requests.map((/** @type {any} */ one) => [change(one), requestState(one), time(one.created_at), duration(between(one.created_at, one.settled_at)), mergeRequestLink(one.merge_request) ?? successorLink(one), reasonOf(one)]);
-  const told = [filter.subject && `person ${filter.subject}`, filter.target && `target ${filter.target}`, filter.status && (REQUEST_STATES[filter.status]?.[0] ?? filter.status)].filter(Boolean);
-  const form = searchForm("#/find", "Find requests", field("Person", textInput("subject", filter.subject)), field("Target", textInput("target", filter.target)));
+  const rows = requests.map((one) => [
+    change(one), requestState(one), time(one.created_at), duration(between(one.created_at, one.settled_at)),
+    mergeRequestLink(one.merge_request) ?? successorLink(one), reasonOf(one),
+  ]);
+  const state = filter.status && (REQUEST_STATES[filter.status]?.[0] ?? filter.status);
+  const told = [filter.subject && `person ${filter.subject}`, filter.target && `target ${filter.target}`, state].filter(Boolean);
+  const form = searchForm("#/find", "Find requests", field("Person", textInput("subject", filter.subject)),
+    field("Target", textInput("target", filter.target)));
   return screenOf(`Requests${told.length > 0 ? `: ${told.join(", ")}` : ""}`, null, form,
-    rows.length > 0 ? table(["Change", "State", "Requested", "Took", "Link", "Reason"], rows, "Requests") : empty("No requests found. The list contains only requests that you may see."),
+    rows.length > 0
+      ? table(["Change", "State", "Requested", "Took", "Link", "Reason"], rows, "Requests")
+      : empty("No requests found. The list contains only requests that you may see."),
     nextPage("Older requests", next_cursor && { cursor: next_cursor }));
 }

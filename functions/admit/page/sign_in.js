@@ -1,25 +1,21 @@
 // Signing in: by OpenID Connect with PKCE where the installation names an issuer, else by an API token.
 // The token is kept for this tab only.
-"use strict";
 
-const TOKEN = "muster-token";
+import { Refusal, ROOT, TOKEN } from "muster/api.js";
+import { element } from "muster/elements.js";
+
 const PENDING = "muster-sign-in";
 
 /**
  * `orders`: this server takes operators' orders. `token`: which of the provider's tokens Muster accepts.
  * @type {{issuer?: string, client_id?: string, scope?: string, audience?: string | null, token?: "access" | "id", orders?: boolean}}
  */
-const SETTINGS = JSON.parse(document.querySelector('meta[name="muster-settings"]')?.getAttribute("content") || "{}");
+export const SETTINGS = JSON.parse(document.querySelector('meta[name="muster-settings"]')?.getAttribute("content") || "{}");
 /** Google exchanges a code only with a client secret, which a page cannot keep. It returns the ID token in the address instead. */
 const SKIPS_CODE = SETTINGS.issuer === "https://accounts.google.com";
 
-/** @returns {string | null} */
-function signedInToken() {
-  return sessionStorage.getItem(TOKEN);
-}
-
 /** Forgets the token, and loads the page again. The session at the sign-in service continues. */
-function signOut() {
+export function signOut() {
   sessionStorage.removeItem(TOKEN);
   history.replaceState(null, "", ROOT);
   location.reload();
@@ -41,7 +37,8 @@ function randomText() {
  */
 function callSignInService(address, options) {
   return fetch(address, options).catch(() => {
-    throw new Refusal(0, `The page cannot call ${address}. The sign-in service must be online, and must allow calls from ${location.origin} (CORS).`);
+    const remedy = `The sign-in service must be online, and must allow calls from ${location.origin} (CORS).`;
+    throw new Refusal(0, `The page cannot call ${address}. ${remedy}`);
   });
 }
 
@@ -73,15 +70,20 @@ async function leaveToSignIn() {
 }
 
 /** Takes the answer that the sign-in service sent back, if this page was opened with one. */
-async function comeBackFromSignIn() {
+export async function comeBackFromSignIn() {
   const query = new URLSearchParams(SKIPS_CODE ? location.hash.slice(1) : location.search);
+  /** @type {{state: string, verifier: string, nonce: string, view: string} | null} */
   const pending = JSON.parse(sessionStorage.getItem(PENDING) ?? "null");
   if (!pending || !(query.has(SKIPS_CODE ? "id_token" : "code") || query.has("error"))) return;
   sessionStorage.removeItem(PENDING);
   history.replaceState(null, "", ROOT + pending.view);
   if (query.has("error")) throw new Refusal(401, `The sign-in service refused: ${query.get("error_description") ?? query.get("error")}`);
-  if (query.get("state") !== pending.state) throw new Refusal(401, "The answer of the sign-in service belongs to another sign-in. Sign in again.");
-  const token = SKIPS_CODE ? withNonce(String(query.get("id_token")), pending.nonce) : await exchange(String(query.get("code")), pending.verifier);
+  if (query.get("state") !== pending.state) {
+    throw new Refusal(401, "The answer of the sign-in service belongs to another sign-in. Sign in again.");
+  }
+  const token = SKIPS_CODE
+    ? withNonce(String(query.get("id_token")), pending.nonce)
+    : await exchange(String(query.get("code")), pending.verifier);
   sessionStorage.setItem(TOKEN, token);
 }
 
@@ -91,6 +93,7 @@ async function comeBackFromSignIn() {
  * @param {string} nonce
  */
 function withNonce(token, nonce) {
+  /** @type {{nonce?: string}} */
   const claims = JSON.parse(atob((token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/")));
   if (claims.nonce !== nonce) throw new Refusal(401, "The token belongs to another sign-in. Sign in again.");
   return token;
@@ -111,23 +114,27 @@ async function exchange(code, verifier) {
     code_verifier: verifier,
   });
   const answer = await callSignInService(token_endpoint, { method: "POST", body });
+  /** @type {Record<string, string | undefined>} */
   const tokens = await answer.json().catch(() => ({}));
   const name = SETTINGS.token === "id" ? "id_token" : "access_token";
-  if (!tokens[name]) throw new Refusal(401, `The sign-in service returned no ${name}: ${tokens.error_description ?? tokens.error ?? answer.status}`);
-  return tokens[name];
+  const token = tokens[name];
+  if (token) return token;
+  throw new Refusal(401, `The sign-in service returned no ${name}: ${tokens.error_description ?? tokens.error ?? answer.status}`);
 }
 
 /**
  * What a reader sees who is not signed in.
  * @param {string} why
+ * @param {() => void} signedIn
+ * @param {(why: Error) => void} failed
  * @returns {HTMLElement}
  */
-function signInView(why) {
+export function signInView(why, signedIn, failed) {
   const heading = element("h1", {}, "Sign in");
   sessionStorage.removeItem(TOKEN);
   if (SETTINGS.issuer) {
     const button = element("button", { type: "button" }, `Sign in at ${new URL(SETTINGS.issuer).host}`);
-    button.addEventListener("click", () => leaveToSignIn().catch(showSignIn));
+    button.addEventListener("click", () => leaveToSignIn().catch(failed));
     return element("section", {}, heading, element("p", {}, why), button);
   }
   const input = /** @type {HTMLInputElement} */ (element("input", { type: "password", autocomplete: "off", required: "" }));
@@ -135,7 +142,7 @@ function signInView(why) {
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     sessionStorage.setItem(TOKEN, input.value.trim());
-    refresh();
+    signedIn();
   });
   return element("section", {}, heading, element("p", {}, why), form);
 }

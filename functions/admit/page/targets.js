@@ -1,34 +1,23 @@
-// Targets: the search for them, and who has one.
-"use strict";
+// Who has access to a target.
 
-/**
- * The offers for a search. A rule can also allow a target that is not stored yet, so the text is also tried as a name.
- * @param {URLSearchParams} query
- * @returns {Promise<{offers: any[], named: any, more: HTMLElement | false}>} `named`: the offer for that name, unless the list has it
- */
-async function findOffers(query) {
-  const [search, cursor] = [query.get("search"), query.get("cursor")];
-  const { offers, next_cursor } = await read("offers", { search, cursor });
-  const isListed = offers.some((/** @type {any} */ offer) => offer.target_key.toLowerCase() === search?.toLowerCase());
-  const named = search && !cursor && !isListed ? (await read("offers", { target: search })).offers[0] : null;
-  return { offers, named, more: nextPage("More targets", next_cursor && { cursor: next_cursor }) };
-}
-
-/**
- * @param {string} address
- * @param {URLSearchParams} query
- */
-function targetSearch(address, query) {
-  return searchForm(address, "Search", field("Target", textInput("search", query.get("search"), { type: "search", maxlength: "128", placeholder: "A part of its name" })));
-}
+import { accessEnd, accessState } from "muster/accesses.js";
+import { nextPage, withQuery } from "muster/address.js";
+import { call, KEPT_MS, read, readSeldom } from "muster/api.js";
+import { element, empty, link, row, rows, screenOf, table, time } from "muster/elements.js";
+import { button, problem } from "muster/forms.js";
+import { fill, seesAll } from "muster/header.js";
+import { findOffers, targetSearch } from "muster/offers.js";
+import { attributesInWords, mergeRequestLink } from "muster/words.js";
 
 /** @param {URLSearchParams} query */
-async function targetsView(query) {
+export async function targetsView(query) {
   const { offers, named, more } = await findOffers(query);
   const entries = offers.filter((offer) => offer.is_owner || seesAll()).map((offer) =>
-    row(link(`#/targets/${encodeURIComponent(offer.target_key)}`, offer.target_key), [`partition ${offer.partition}`, offer.is_owner && "you are an approver"]));
+    row(link(`#/targets/${encodeURIComponent(offer.target_key)}`, offer.target_key),
+      [`partition ${offer.partition}`, offer.is_owner && "you are an approver"]));
   const search = query.get("search");
-  const byName = search && (named || entries.length === 0) && element("p", {}, link(`#/targets/${encodeURIComponent(search)}`, `Who has a target with the exact name ${search}?`));
+  const byName = search && (named || entries.length === 0)
+    && element("p", {}, link(`#/targets/${encodeURIComponent(search)}`, `Who has a target with the exact name ${search}?`));
   return screenOf("Who has access", seesAll() && csvButton(null), targetSearch("#/targets", query),
     rows(entries, search ? "No target has this text in its name." : "There is no target to show here."), more, byName);
 }
@@ -50,13 +39,20 @@ function csvButton(target) {
  * @param {string} target
  * @param {URLSearchParams} query
  */
-async function holdersView(target, query) {
-  const [{ accesses, next_cursor }, { offers }] = await Promise.all([read("accesses", { target, limit: "100", cursor: query.get("cursor") }), readSeldom("offers", { target })]);
-  const lines = accesses.map((/** @type {any} */ access) => [
-    [link(`#/request/${access.operation_id}`, access.subject_id), " ", accessState(access)], attributesInWords(access.attributes), time(access.since), accessEnd(access), mergeRequestLink(access.merge_request),
+export async function holdersView(target, query) {
+  const [{ accesses, next_cursor }, { offers }] = await Promise.all([
+    read("accesses", { target, limit: "100", cursor: query.get("cursor") }), readSeldom("offers", { target }),
+  ]);
+  const lines = accesses.map((access) => [
+    [link(`#/request/${access.operation_id}`, access.subject_id), " ", accessState(access)], attributesInWords(access.attributes),
+    time(access.since), accessEnd(access), mergeRequestLink(access.merge_request),
   ]);
   return screenOf(`Who has ${target}`, lines.length > 0 && csvButton(target),
-    !seesAll() && !offers[0]?.is_owner && element("p", { class: "notice" }, "You are not an approver of this target. The list has only your own access, and those that you requested."),
-    lines.length > 0 ? table(["Person", "Role", "Since", "End", "Merged by"], lines, `Accesses to ${target}`) : empty("Muster knows no access to this target."),
-    nextPage("More persons", next_cursor && { cursor: next_cursor }), element("p", {}, link(withQuery("#/find", { target }), "Requests for this target")));
+    !seesAll() && !offers[0]?.is_owner && element("p", { class: "notice" },
+      "You are not an approver of this target. The list has only your own access, and those that you requested."),
+    lines.length > 0
+      ? table(["Person", "Role", "Since", "End", "Merged by"], lines, `Accesses to ${target}`)
+      : empty("Muster knows no access to this target."),
+    nextPage("More persons", next_cursor && { cursor: next_cursor }),
+    element("p", {}, link(withQuery("#/find", { target }), "Requests for this target")));
 }

@@ -1,8 +1,11 @@
 // States of the API in words, each with the colour that it is shown in.
-"use strict";
+
+import { element, linked, outside } from "muster/elements.js";
+
+/** @import { MergeRequest, Reasons } from "muster/answers.js" */
 
 /** @type {Record<string, [string, string]>} */
-const REQUEST_STATES = {
+export const REQUEST_STATES = {
   WAITING: ["waiting", "wait"],
   IN_BATCH: ["in a batch", "run"],
   MERGED: ["merged", "good"],
@@ -14,7 +17,7 @@ const REQUEST_STATES = {
 };
 
 /** @type {Record<string, [string, string]>} */
-const PROPOSAL_STATES = {
+export const PROPOSAL_STATES = {
   OPEN: ["waits for approval", "wait"],
   APPROVED: ["approved", "good"],
   DENIED: ["denied", "bad"],
@@ -24,13 +27,13 @@ const PROPOSAL_STATES = {
 };
 
 /** @type {Record<string, [string, string]>} */
-const ACCESS_STATES = {
+export const ACCESS_STATES = {
   REVOKING: ["is being revoked", "run"],
   FAILED: ["revoke failed", "bad"],
 };
 
 /** @type {Record<string, [string, string]>} */
-const BATCH_STATES = {
+export const BATCH_STATES = {
   RUNNING: ["running", "run"],
   BLOCKED: ["blocked", "bad"],
   SUCCEEDED: ["merged", "good"],
@@ -60,7 +63,7 @@ const STEPS = {
 };
 
 /** @type {Record<string, [string, string]>} */
-const OUTCOMES = {
+export const OUTCOMES = {
   merged: ["merged", "good"],
   requeued: ["waits again", "wait"],
   rejected: ["rejected", "bad"],
@@ -75,7 +78,7 @@ const OUTCOMES = {
  * @param {string} state
  * @returns {HTMLElement}
  */
-function label(states, state) {
+export function label(states, state) {
   const [text, colour] = states[state] ?? [state, "none"];
   return element("span", { class: `state ${colour}` }, text);
 }
@@ -85,19 +88,20 @@ function label(states, state) {
  * @param {string} text
  * @returns {string}
  */
-function sentence(text) {
+export function sentence(text) {
   const begun = text.replace(/^[a-z](?=[a-z]*[ ,])/, (letter) => letter.toUpperCase());
   return /[.!?]$/.test(begun) ? begun : `${begun}.`;
 }
 
 /**
  * Why a request, a proposal or a batch is in its state: the server's sentence for its code, and the details.
- * @param {any} one
+ * @param {Reasons} one
  * @returns {HTMLElement | null}
  */
-function reasonOf(one) {
+export function reasonOf(one) {
   // After a merge, the message is only the address of the merge request, which has its own link.
-  const told = [...new Set([one.explanation, one.message].filter((text) => text && text !== one.merge_request?.url).map(sentence))];
+  const texts = [one.explanation ?? "", one.message ?? ""].filter((text) => text && text !== one.merge_request?.url);
+  const told = [...new Set(texts.map(sentence))];
   const code = one.code ?? one.fail_code;
   if (told.length === 0 && code && !one.message) told.push(`Muster gives the code ${code}.`);
   return told.length > 0 ? linked(told.join(" ")) : null;
@@ -107,7 +111,7 @@ function reasonOf(one) {
  * @param {number} number
  * @param {string} noun
  */
-function counted(number, noun) {
+export function counted(number, noun) {
   return `${number} ${noun}${number === 1 ? "" : "s"}`;
 }
 
@@ -116,7 +120,7 @@ function counted(number, noun) {
  * @param {number} seconds
  * @returns {string}
  */
-function period(seconds) {
+export function period(seconds) {
   /** @type {[number, string][]} */
   const units = [[seconds / 86400, "day"], [(seconds % 86400) / 3600, "hour"], [(seconds % 3600) / 60, "minute"], [seconds % 60, "second"]];
   return units.filter(([number]) => number >= 1).slice(0, 2).map(([number, unit]) => counted(Math.floor(number), unit)).join(" ");
@@ -126,7 +130,7 @@ function period(seconds) {
  * @param {Record<string, unknown> | null | undefined} attributes
  * @returns {string} such as "reader, team: core"; empty if there are none
  */
-function attributesInWords(attributes) {
+export function attributesInWords(attributes) {
   const { role, ...others } = attributes ?? {};
   const text = (/** @type {unknown} */ value) => (typeof value === "string" ? value : JSON.stringify(value));
   return [...(role ? [text(role)] : []), ...Object.entries(others).map(([name, value]) => `${name}: ${text(value)}`)].join(", ");
@@ -137,7 +141,7 @@ function attributesInWords(attributes) {
  * @param {number} needed
  * @param {string[]} approvers
  */
-function approversInWords(needed, approvers) {
+export function approversInWords(needed, approvers) {
   if (needed === 0) return "No approval is needed.";
   const names = (/** @type {Intl.ListFormatType} */ type) => new Intl.ListFormat("en-GB", { type }).format(approvers);
   if (needed === approvers.length) return `${names("conjunction")} must approve.`;
@@ -146,19 +150,29 @@ function approversInWords(needed, approvers) {
 
 /**
  * The forge's word and number sign, found from the address of a merge request.
- * @param {{url: string | null} | null} mergeRequest
+ * @param {MergeRequest | null} mergeRequest
  * @returns {{noun: string, title: string, sign: string}}
  */
-function forgeWords(mergeRequest) {
+export function forgeWords(mergeRequest) {
   const isPull = /\/pulls?\/\d+$/.test(mergeRequest?.url ?? "");
   return isPull ? { noun: "pull request", title: "Pull request", sign: "#" } : { noun: "merge request", title: "Merge request", sign: "!" };
 }
 
 /**
  * @param {string} step
- * @param {{url: string | null} | null} mergeRequest
+ * @param {MergeRequest | null} mergeRequest
  * @returns {string}
  */
-function stepInWords(step, mergeRequest) {
+export function stepInWords(step, mergeRequest) {
   return STEPS[step]?.replace("merge request", forgeWords(mergeRequest).noun) ?? step.replaceAll("_", " ");
+}
+
+/**
+ * The merge request of a batch as a link.
+ * @param {MergeRequest | null} mergeRequest
+ * @returns {Node | null}
+ */
+export function mergeRequestLink(mergeRequest) {
+  const { noun, sign } = forgeWords(mergeRequest);
+  return mergeRequest && element("span", { class: "unbroken" }, outside(mergeRequest.url, `${noun} ${sign}${mergeRequest.iid}`));
 }

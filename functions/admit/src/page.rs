@@ -1,4 +1,7 @@
 //! `GET /`: the web page. It is one file without data, and reads the same API as other clients.
+//!
+//! Its import map contains each module as a `data:` address. So the page needs no second route and no second call of the function, and
+//! all modules are of one release. The policy allows only scripts with the nonce of this answer. A module passes it on to its imports.
 
 use std::sync::LazyLock;
 
@@ -8,39 +11,37 @@ use base64::engine::general_purpose::STANDARD;
 use lambda_http::Body;
 use lambda_http::http::Response;
 use lambda_http::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue, REFERRER_POLICY};
-use serde_json::json;
+use rand::distr::{Alphanumeric, SampleString};
+use serde_json::{Map, json};
 use sha2::{Digest, Sha256};
 
 const SHELL: &str = include_str!("../page/page.html");
 const STYLE: &str = include_str!("../page/page.css");
-const SCRIPT: &str = concat!(
-    include_str!("../page/elements.js"),
-    include_str!("../page/words.js"),
-    include_str!("../page/api.js"),
-    include_str!("../page/sign_in.js"),
-    include_str!("../page/forms.js"),
-    include_str!("../page/header.js"),
-    include_str!("../page/charts.js"),
-    include_str!("../page/orders.js"),
-    include_str!("../page/partitions.js"),
-    include_str!("../page/requests.js"),
-    include_str!("../page/proposals.js"),
-    include_str!("../page/my_requests.js"),
-    include_str!("../page/accesses.js"),
-    include_str!("../page/targets.js"),
-    include_str!("../page/ask.js"),
-    include_str!("../page/overview.js"),
-    include_str!("../page/main.js"),
+/// 24 letters and digits have more than 128 bits.
+const NONCE_LENGTH: usize = 24;
+
+macro_rules! modules {
+    ($($name:ident)+) => {
+        [$((stringify!($name), include_str!(concat!("../page/", stringify!($name), ".js")))),+]
+    };
+}
+
+/// Name and text of each module. Other modules import it as `muster/NAME.js`.
+const MODULES: &[(&str, &str)] = &modules!(
+    accesses address api ask charts elements forms header main my_requests offers orders
+    overview partitions proposals requests sign_in targets withdraw words
 );
 
-static PAGE: LazyLock<String> = LazyLock::new(|| SHELL.replace("{{style}}", STYLE).replace("{{script}}", SCRIPT));
-/// The sources of a content security policy that allows only our own script and style.
-static OWN_SOURCES: LazyLock<String> =
-    LazyLock::new(|| format!("script-src 'sha256-{}'; style-src 'sha256-{}'", hash(SCRIPT), hash(STYLE)));
-
-fn hash(text: &str) -> String {
-    STANDARD.encode(Sha256::digest(text))
-}
+static PAGE: LazyLock<String> = LazyLock::new(|| {
+    let entry = |(name, text): &(&str, &str)| {
+        // With `sourceURL`, a browser shows the name in errors and in its debugger.
+        let encoded = STANDARD.encode(format!("{text}//# sourceURL={name}.js"));
+        (format!("muster/{name}.js"), json!(format!("data:text/javascript;base64,{encoded}")))
+    };
+    let imports: Map<_, _> = MODULES.iter().map(entry).collect();
+    SHELL.replace("{{style}}", STYLE).replace("{{modules}}", &json!({ "imports": imports }).to_string())
+});
+static STYLE_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(STYLE)));
 
 /// The page with its content security policy. `takes_orders`: the server also has `POST /ops`.
 pub fn page(sign_in: Option<&SignIn>, takes_orders: bool) -> Response<Body> {
@@ -52,11 +53,13 @@ pub fn page(sign_in: Option<&SignIn>, takes_orders: bool) -> Response<Body> {
         settings["audience"] = json!(one.audience);
         settings["token"] = json!(one.token());
     }
-    let body = PAGE.replace("{{settings}}", &attribute(&settings.to_string()));
+    let nonce = Alphanumeric.sample_string(&mut rand::rng(), NONCE_LENGTH);
+    let body = PAGE.replace("{{nonce}}", &nonce).replace("{{settings}}", &attribute(&settings.to_string()));
     let mut answer = Response::new(Body::Text(body));
     let policy = format!(
-        "default-src 'none'; {}; connect-src 'self'{}; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
-        *OWN_SOURCES,
+        "default-src 'none'; script-src 'nonce-{nonce}'; style-src 'sha256-{}'; connect-src 'self'{}; img-src data:; \
+         base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+        *STYLE_HASH,
         sign_in.map(origins).unwrap_or_default()
     );
     let headers = [
@@ -112,10 +115,23 @@ mod tests {
     fn only_the_script_of_the_page_can_run() {
         let answer = page(None, false);
         let Body::Text(text) = answer.body() else { panic!("no text") };
-        let script = text.split("<script>").nth(1).unwrap().split("</script>").next().unwrap();
-        assert!(policy(&answer).contains(&format!("script-src 'sha256-{}';", hash(script))));
-        assert_eq!(text.matches("<script").count(), 1);
-        assert!(!["{{style}}", "{{script}}", "{{settings}}"].iter().any(|part| text.contains(part)), "a part is missing");
+        let nonce = text.split("nonce=\"").nth(1).unwrap().split('"').next().unwrap();
+        assert!(nonce.len() == NONCE_LENGTH && policy(&answer).contains(&format!("script-src 'nonce-{nonce}';")));
+        assert_eq!((text.matches("<script").count(), text.matches(nonce).count()), (2, 2));
+        assert!(!policy(&page(None, false)).contains(nonce), "two answers have the same nonce");
+        assert!(!["{{style}}", "{{modules}}", "{{nonce}}", "{{settings}}"].iter().any(|part| text.contains(part)), "a part is missing");
+    }
+
+    /// An import has the nonce of its module, so the policy would allow every address in it.
+    #[test]
+    fn a_module_imports_only_modules_of_the_page() {
+        for (name, text) in MODULES {
+            assert!(!text.contains("import(") && !text.contains("import \""), "{name}");
+            for line in text.lines().filter(|line| !line.contains("@import")) {
+                let Some((_, address)) = line.split_once(" from \"") else { continue };
+                assert!(MODULES.iter().any(|(known, _)| address == format!("muster/{known}.js\";")), "{name}: {line}");
+            }
+        }
     }
 
     #[test]

@@ -1,0 +1,52 @@
+// The address of the view, and the way to another one.
+
+import { element, link } from "muster/elements.js";
+
+/** What the next view says about the user's last action. */
+let nextMessage = "";
+
+/** The parts of the address `#/KIND/ID?QUERY`. */
+export function place() {
+  const [path = "", query = ""] = location.hash.replace(/^#\/?/, "").split("?");
+  const [kind = "", id = ""] = path.split("/");
+  return { path, kind, id, query: new URLSearchParams(query) };
+}
+
+/**
+ * Opens a view, or reads the present one again.
+ * @param {string} address
+ * @param {string} [message] what the user's action has done
+ */
+export function go(address, message = "") {
+  nextMessage = message;
+  if (address === location.hash) dispatchEvent(new Event("hashchange"));
+  else location.hash = address;
+}
+
+/** Returns the message that `go` got, once. */
+export function takeMessage() {
+  const message = nextMessage;
+  nextMessage = "";
+  return message;
+}
+
+/**
+ * @param {string} path
+ * @param {Record<string, string | null | undefined>} query empty values are left out
+ * @returns {string}
+ */
+export function withQuery(path, query) {
+  const wanted = Object.entries(query).flatMap(([name, value]) => (value ? [[name, value]] : []));
+  return path + (wanted.length > 0 ? `?${new URLSearchParams(wanted)}` : "");
+}
+
+/**
+ * The link to the next page of the present view; nothing on the last page.
+ * @param {string} text
+ * @param {Record<string, string | null> | false | null | ""} cursors
+ */
+export function nextPage(text, cursors) {
+  const { path, query } = place();
+  if (!cursors) return null;
+  return element("p", {}, link(withQuery(`#/${path}`, { ...Object.fromEntries(query), ...cursors }), text));
+}

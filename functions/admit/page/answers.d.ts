@@ -1,0 +1,215 @@
+// The members of the API's answers that the page reads. docs/openapi.yaml describes them. Times are RFC 3339.
+
+export type Attributes = Record<string, unknown>;
+export type MergeRequest = { iid: string; url: string | null };
+
+/** Who gets or loses access to what. */
+export interface Intent {
+  action: "grant" | "revoke" | "change";
+  subject_id: string;
+  target_key: string;
+}
+
+/** Why a request, a proposal or a batch is in its state. */
+export interface Reasons {
+  code: string | null;
+  fail_code?: string | null;
+  explanation?: string;
+  message?: string | null;
+  merge_request?: MergeRequest | null;
+}
+
+export interface Me {
+  name: string;
+  person: string | null;
+  is_operator: boolean;
+  is_reader: boolean;
+  is_owner: boolean;
+  warnings: string[];
+  waiting_for_me: number;
+  /** `muster page` adds it if it gives orders with the caller's AWS credentials. */
+  invokes_functions?: boolean;
+}
+
+export interface Request extends Intent, Reasons {
+  operation_id: string;
+  status: "WAITING" | "IN_BATCH" | "MERGED" | "REJECTED" | "FAILED" | "WITHDRAWN" | "CLOSED";
+  partition: string;
+  requested_by: string;
+  requester?: string;
+  reason?: string;
+  rule?: string;
+  approvers?: string[];
+  break_glass?: true;
+  proposal_id?: string;
+  approval_ref: string | null;
+  attributes?: Attributes;
+  expires_at: string | null;
+  changes?: string[];
+  sequence?: number;
+  superseded_by?: string;
+  batch_id: string | null;
+  merge_request: MergeRequest | null;
+  binding: { status: string } | null;
+  waits?: { reason: string; about_s: number | null };
+  next?: string;
+  may_withdraw?: boolean;
+  withdraw_requested: boolean;
+  withdraw_requested_at: string | null;
+  created_at: string;
+  settled_at: string | null;
+}
+
+export interface Change {
+  files?: { path: string; content?: string }[];
+  edits?: { path: string }[];
+}
+
+export interface Proposal extends Intent, Reasons {
+  proposal_id: string;
+  status: "OPEN" | "APPROVED" | "DENIED" | "WITHDRAWN" | "EXPIRED" | "REFUSED";
+  partition: string;
+  rule: string;
+  requested_by: string;
+  requester: string | null;
+  reason: string | null;
+  attributes: Attributes;
+  expires_at: string | null;
+  duration_s: number | null;
+  temporary: boolean;
+  changes: string[];
+  change: Change | null;
+  current: { attributes: Attributes | null; expires_at: string | null } | null;
+  hash: string;
+  approvers: string[];
+  needed: number;
+  given: number;
+  decisions: { person: string; verdict: "approve" | "deny"; comment: string; decided_at: string; counts: boolean }[];
+  deadline: string;
+  created_at: string;
+  ended_at: string | null;
+  operation_id: string | null;
+  may_decide: boolean;
+  may_approve: boolean;
+  may_withdraw: boolean;
+}
+
+export interface Access {
+  subject_id: string;
+  target_key: string;
+  status: "ACTIVE" | "REVOKING" | "FAILED";
+  attributes: Attributes | null;
+  since: string;
+  expires_at: string | null;
+  operation_id: string;
+  merge_request: MergeRequest | null;
+}
+
+export interface Rule {
+  name: string;
+  roles: string[];
+  longest_s: number | null;
+  approvals: number;
+  approvers: string[];
+  break_glass: boolean;
+  for_self: boolean;
+  for_others: boolean;
+}
+
+export interface Offer {
+  target_key: string;
+  partition: string;
+  has_rules: boolean;
+  is_closed: boolean;
+  is_owner: boolean;
+  may_revoke: boolean;
+  rules: Rule[];
+}
+
+interface BatchState extends Reasons {
+  batch_id: string;
+  status: "RUNNING" | "SUCCEEDED" | "FAILED" | "BLOCKED";
+  step: string;
+  merge_request: MergeRequest | null;
+}
+
+export interface Batch extends BatchState {
+  partition: string;
+  trigger: string;
+  requested_by: string;
+  branch: string;
+  merge_sha: string | null;
+  member_count: number;
+  created_at: string;
+  progress_at: string;
+  settled_at: string | null;
+  late_merged_at: string | null;
+}
+
+export interface Member extends Intent {
+  operation_id: string;
+  status: Request["status"];
+  outcome: string | null;
+  evidence: string | null;
+}
+
+export interface ActiveBatch extends BatchState {
+  age_s: number;
+  progress_age_s: number;
+  cannot_open?: true;
+}
+
+export interface Partition {
+  partition: string;
+  project: string;
+  target_branch: string;
+  waiting: number;
+  oldest_waiting_age_s: number | null;
+  revokes: { failed: number };
+  active_batch: ActiveBatch | null;
+  paused: { reason: string; by: string; until: string | null } | null;
+  frozen?: { until_local: string };
+  closed_at: string | null;
+}
+
+export interface Status {
+  partitions: Partition[];
+  outbox: { lag_s: number; given_up: number };
+  forges: { forge: string; state: "CLOSED" | "LIMITED" | "DOWN"; until: string | null; detail: string | null }[];
+}
+
+export interface History {
+  days: { day: string; open: number; median_merge_s: number | null; merged: number; rejected: number; failed: number; withdrawn: number }[];
+  complete: boolean;
+}
+
+type Listed<Name extends string, Entry> = Record<Name, Entry[]> & { next_cursor: string | null };
+
+/** The answer of `GET`, by path. */
+export interface Reads {
+  me: Me;
+  status: Status;
+  history: History;
+  accesses: Listed<"accesses", Access>;
+  batches: Listed<"batches", Batch>;
+  offers: Listed<"offers", Offer>;
+  proposals: Listed<"proposals", Proposal>;
+  requests: Listed<"requests", Request>;
+  [path: `batches/${string}`]: Batch & { members: Member[] };
+  [path: `proposals/${string}`]: Proposal;
+  [path: `requests/${string}`]: Request;
+}
+
+/** The answer of `POST`, by path. */
+export interface Writes {
+  requests: { operation_id?: string; proposal_id?: string; notice?: string };
+  ops: { outcome: "refused"; reason: string } | { outcome: "done" | "already" | "dry_run" };
+  [path: `proposals/${string}/decisions`]: Proposal;
+}
+
+/** A refusal of Muster has `detail`, and one of API Gateway has `message`. */
+export interface Problem {
+  detail?: string;
+  message?: string;
+  errors?: string[];
+}

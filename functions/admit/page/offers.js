@@ -1,0 +1,55 @@
+// Offers: the targets that the caller may ask for, and the search for them.
+
+import { nextPage } from "muster/address.js";
+import { read } from "muster/api.js";
+import { link } from "muster/elements.js";
+import { field, searchForm, textInput } from "muster/forms.js";
+
+/** @import { Offer, Rule } from "muster/answers.js" */
+
+/** What a partition without rules allows. @type {Rule} */
+const ANYTHING = {
+  name: "", roles: ["*"], longest_s: null, approvals: 0, approvers: [], break_glass: false, for_self: true, for_others: true,
+};
+
+/** @param {Offer} offer @returns {Rule[]} */
+export function rulesOf(offer) {
+  return offer.has_rules ? offer.rules : [ANYTHING];
+}
+
+/** @param {Offer} offer */
+export function mayAsk(offer) {
+  return !offer.is_closed && rulesOf(offer).length > 0;
+}
+
+/** @param {string} target */
+export function askAddress(target) {
+  return `#/ask/${encodeURIComponent(target)}`;
+}
+
+export function askButton() {
+  return link("#/ask", "Ask for access", { class: "button primary", id: "ask" });
+}
+
+/**
+ * The offers for a search. A rule can also allow a target that is not stored yet, so the text is also tried as a name.
+ * @param {URLSearchParams} query
+ * @returns {Promise<{offers: Offer[], named: Offer | null, more: HTMLElement | null}>}
+ *   `named`: the offer for that name, unless the list has it
+ */
+export async function findOffers(query) {
+  const [search, cursor] = [query.get("search"), query.get("cursor")];
+  const { offers, next_cursor } = await read("offers", { search, cursor });
+  const isListed = offers.some((offer) => offer.target_key.toLowerCase() === search?.toLowerCase());
+  const named = search && !cursor && !isListed ? (await read("offers", { target: search })).offers[0] : null;
+  return { offers, named, more: nextPage("More targets", next_cursor && { cursor: next_cursor }) };
+}
+
+/**
+ * @param {string} address
+ * @param {URLSearchParams} query
+ */
+export function targetSearch(address, query) {
+  return searchForm(address, "Search",
+    field("Target", textInput("search", query.get("search"), { type: "search", maxlength: "128", placeholder: "A part of its name" })));
+}

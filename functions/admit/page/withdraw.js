@@ -1,0 +1,45 @@
+// Withdrawing a request or a proposal.
+
+import { call } from "muster/api.js";
+import { element } from "muster/elements.js";
+import { button, confirmThen } from "muster/forms.js";
+import { isMe } from "muster/header.js";
+
+/** @import { Intent, Proposal, Request } from "muster/answers.js" */
+
+/** @param {Intent} one a request or a proposal @returns {string} */
+export function ownTitle(one) {
+  if (one.action === "change") return `Change of ${one.subject_id} in ${one.target_key}`;
+  const forWhom = isMe(one.subject_id) ? "" : ` for ${one.subject_id}`;
+  return `${one.action === "grant" ? "Access" : "End of access"} to ${one.target_key}${forWhom}`;
+}
+
+/**
+ * @param {Intent} one a request or a proposal
+ * @param {string} path its path in the API
+ * @param {string} effect
+ */
+function withdrawButton(one, path, effect) {
+  const parts = () => [element("p", {}, element("strong", {}, ownTitle(one))), element("p", {}, effect)];
+  return button("Withdraw…", { "aria-label": `Withdraw: ${ownTitle(one)}` }, () =>
+    confirmThen("Withdraw this request?", parts(), "Withdraw", async () => {
+      /** @type {Request | Proposal} */
+      const answer = await (await call(path, { method: "DELETE" })).json();
+      return answer.status === "WITHDRAWN" ? "The request is withdrawn." : "Muster has noted that you withdraw the request.";
+    }));
+}
+
+/** @param {Request} request @returns {HTMLElement | null} nothing if the caller cannot withdraw it */
+export function withdrawRequest(request) {
+  if (!request.may_withdraw || request.withdraw_requested) return null;
+  const effect = request.status === "IN_BATCH"
+    ? "The request is already in a batch. If the batch merges, Muster undoes a grant, but no other request."
+    : "Muster will not make this change.";
+  return withdrawButton(request, `requests/${request.operation_id}`, effect);
+}
+
+/** @param {Proposal} proposal */
+export function withdrawProposal(proposal) {
+  const effect = "The approvers can no longer decide on it. You can ask again.";
+  return proposal.may_withdraw && withdrawButton(proposal, `proposals/${proposal.proposal_id}`, effect);
+}
