@@ -17,7 +17,6 @@ mod wire;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
@@ -29,9 +28,9 @@ use super::http::client::Client;
 use super::own_merge::readiness;
 use super::remembered::Remembered;
 use super::{
-    ArmAnswer, BadForgeOptions, CallProbe, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
-    FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef,
-    MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
+    ArmAnswer, BadForgeOptions, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
+    Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
+    OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
 };
 
 const API: Api = Api {
@@ -176,7 +175,7 @@ impl Forge for Gitea {
     async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<JobFailure> {
         let repository = self.repository(project).await?;
         let Some(head) = &facts.head_sha else { return Ok(JobFailure::Running) };
-        Ok(repository.checks(head, &repository.target().await?.required_checks()).await?.failure())
+        Ok(checks::failure(&repository.checks(head, &repository.target().await?.required_checks()).await?))
     }
 
     /// The API has no route for this.

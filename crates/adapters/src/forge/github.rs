@@ -22,7 +22,6 @@ pub(super) mod webhook;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
 use std::time::Instant;
 
 use super::git::{self, Git};
@@ -31,9 +30,9 @@ use super::http::client::Client;
 use super::own_merge::readiness;
 use super::remembered::Remembered;
 use super::{
-    ArmAnswer, BadForgeOptions, CallProbe, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
-    FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef,
-    MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
+    ArmAnswer, BadForgeOptions, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
+    Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
+    OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
 };
 use async_trait::async_trait;
 use sign_in::{App, SignIn};

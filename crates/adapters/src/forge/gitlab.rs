@@ -27,7 +27,6 @@ mod withdraw;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
 use std::time::Instant;
 
 use async_trait::async_trait;

@@ -1,5 +1,6 @@
 //! The forges that Muster works with. Each has one folder with its client and its webhook reader.
 
+mod checks;
 mod git;
 pub mod gitea;
 pub mod github;

@@ -4,12 +4,8 @@ use reqwest::Url;
 use serde::Deserialize;
 
 use super::repository::Repository;
-use crate::forge::{ForgeResult, JobFailure, PipelineState, TargetHealth};
-
-/// Commits of the target branch that are searched for a finished pipeline.
-const ANCESTORS_MAX: usize = 5;
-/// Most optional checks that a message names.
-const NAMED_MAX: usize = 5;
+use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks};
+use crate::forge::{ForgeResult, JobFailure, TargetHealth};
 
 #[derive(Deserialize)]
 struct Combined {
@@ -26,78 +22,32 @@ struct Status {
     target_url: String,
 }
 
-/// What a status means. The worst one of a commit decides, and it is the last here.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Verdict {
-    Passed,
-    Underway,
-    Canceled,
-    /// The check could not run.
-    Broken,
-    Failed,
-}
-
 impl Status {
-    fn verdict(&self) -> Verdict {
-        match self.status.as_str() {
-            "success" | "warning" | "skipped" => Verdict::Passed,
+    /// Gitea Actions links to a path on the server at `base`.
+    fn into_check(self, base: &str) -> Check {
+        let state = match self.status.as_str() {
+            "success" | "warning" | "skipped" => CheckState::Passed,
             // Gitea Actions reports a cancelled job as a failure with this text.
-            "failure" if self.description == "Has been cancelled" => Verdict::Canceled,
-            "failure" => Verdict::Failed,
-            "error" => Verdict::Broken,
-            _ => Verdict::Underway,
-        }
+            "failure" if self.description == "Has been cancelled" => CheckState::Canceled,
+            "failure" => CheckState::Failed,
+            "error" => CheckState::Broken,
+            _ => CheckState::Underway,
+        };
+        let url = Url::parse(base).and_then(|base| base.join(&self.target_url)).ok().filter(|_| !self.target_url.is_empty());
+        Check { name: self.context, word: self.status, state, url: url.map(String::from), run: None }
     }
 }
 
-pub(super) struct Checks {
-    worst: Option<Status>,
-    /// The required patterns without a status.
-    missing: Vec<String>,
-    /// Some names of statuses that are not required. One may be a required name with a typing error.
-    others: Vec<String>,
+fn checks_of(statuses: Vec<Status>, patterns: &[String], base: &str) -> Checks {
+    Checks::new(statuses.into_iter().map(|status| status.into_check(base)).collect(), patterns.iter(), matches)
 }
 
-impl Checks {
-    fn of(statuses: Vec<Status>, patterns: &[String]) -> Self {
-        let missing = patterns.iter().filter(|pattern| !statuses.iter().any(|status| matches(pattern, &status.context))).cloned().collect();
-        let is_required = |status: &Status| patterns.iter().any(|pattern| matches(pattern, &status.context));
-        let (required, others): (Vec<_>, Vec<_>) = statuses.into_iter().partition(is_required);
-        let others = others.into_iter().take(NAMED_MAX).map(|status| status.context).collect();
-        Self { worst: required.into_iter().max_by_key(Status::verdict), missing, others }
-    }
-
-    /// It leaves out the description of a status, which can name the person of another request.
-    pub fn note(&self) -> Option<String> {
-        if let Some(status) = self.worst.as_ref().filter(|status| status.verdict() > Verdict::Underway) {
-            return Some(format!("the check {} reports {}", status.context, status.status));
-        }
-        let others = if self.others.is_empty() { String::new() } else { format!(" (the commit has {})", self.others.join(", ")) };
-        (!self.missing.is_empty()).then(|| format!("no status matches the required {}{others}", self.missing.join(", ")))
-    }
-
-    pub fn state(&self) -> PipelineState {
-        match self.worst.as_ref().map(Status::verdict) {
-            None => PipelineState::Absent,
-            Some(Verdict::Passed) if self.missing.is_empty() => PipelineState::Passed,
-            Some(Verdict::Passed | Verdict::Underway) => PipelineState::Underway,
-            Some(Verdict::Canceled) => PipelineState::Canceled,
-            Some(Verdict::Broken | Verdict::Failed) => PipelineState::Failed,
-        }
-    }
-
-    pub fn failure(&self) -> JobFailure {
-        match self.worst.as_ref().map(|status| (status.verdict(), &status.context)) {
-            Some((Verdict::Failed, _)) => JobFailure::ScriptWithoutRerun,
-            Some((Verdict::Broken, context)) => JobFailure::Infrastructure { reasons: format!("an error of the check {context}") },
-            _ => JobFailure::Running,
-        }
-    }
-
-    /// The page of the check that decides. Gitea Actions gives only a path on the server at `base`.
-    pub fn url(&self, base: &str) -> Option<String> {
-        let status = self.worst.as_ref().filter(|status| !status.target_url.is_empty())?;
-        Url::parse(base).ok()?.join(&status.target_url).ok().map(String::from)
+/// Why the checks have failed.
+pub(super) fn failure(checks: &Checks) -> JobFailure {
+    match checks.worst().map(|check| (check.state, &check.name)) {
+        Some((CheckState::Failed, _)) => JobFailure::ScriptWithoutRerun,
+        Some((CheckState::Broken, name)) => JobFailure::Infrastructure { reasons: format!("an error of the check {name}") },
+        _ => JobFailure::Running,
     }
 }
 
@@ -115,38 +65,37 @@ fn of_push(pattern: &str) -> String {
 impl Repository<'_> {
     pub async fn checks(&self, commit: &str, patterns: &[String]) -> ForgeResult<Checks> {
         if commit.is_empty() {
-            return Ok(Checks::of(Vec::new(), patterns));
+            return Ok(checks_of(Vec::new(), patterns, ""));
         }
         let (route, full) = (format!("commits/{commit}/status"), self.gitea.page_size().await?);
-        Ok(Checks::of(self.list("read the statuses", &route, full, |page: Combined| page.statuses).await?, patterns))
+        let statuses = self.list("read the statuses", &route, full, |page: Combined| page.statuses).await?;
+        Ok(checks_of(statuses, patterns, self.gitea.client.base()))
     }
 
     pub async fn target_health(&self, commit: &str) -> ForgeResult<TargetHealth> {
         let target = self.target().await?;
         let patterns: Vec<String> = target.required_checks().iter().flat_map(|pattern| [pattern.clone(), of_push(pattern)]).collect();
-        Ok(if !self.is_red(commit, &patterns).await? {
-            TargetHealth::Green
-        } else if self.is_red(&target.commit.id, &patterns).await? {
-            TargetHealth::Red
-        } else {
-            TargetHealth::Recovered
-        })
+        Target { repository: self, head: target.commit.id, patterns }.health(commit).await
+    }
+}
+
+struct Target<'r> {
+    repository: &'r Repository<'r>,
+    head: String,
+    patterns: Vec<String>,
+}
+
+impl CheckedBranch for Target<'_> {
+    async fn head(&self) -> ForgeResult<String> {
+        Ok(self.head.clone())
     }
 
-    /// Whether the last finished pipeline at or before this commit has failed.
-    async fn is_red(&self, commit: &str, patterns: &[String]) -> ForgeResult<bool> {
-        let mut commit = commit.to_owned();
-        for _ in 0..ANCESTORS_MAX {
-            // Some required checks run only for pull requests, so a missing one does not matter here.
-            match self.checks(&commit, patterns).await?.worst.as_ref().map(Status::verdict) {
-                Some(Verdict::Passed) => return Ok(false),
-                Some(Verdict::Failed) => return Ok(true),
-                Some(Verdict::Underway | Verdict::Canceled | Verdict::Broken) | None => {}
-            }
-            let Some(parent) = self.commit(&commit).await?.parents.into_iter().next() else { break };
-            commit = parent;
-        }
-        Ok(false)
+    async fn checks(&self, commit: &str) -> ForgeResult<Checks> {
+        self.repository.checks(commit, &self.patterns).await
+    }
+
+    async fn first_parent(&self, commit: &str) -> ForgeResult<Option<String>> {
+        Ok(self.repository.commit(commit).await?.parents.into_iter().next())
     }
 }
 
@@ -162,7 +111,7 @@ mod tests {
 
     #[test]
     fn a_pipeline_has_passed_only_if_each_required_check_has_passed() {
-        use PipelineState::{Absent, Failed, Passed, Underway};
+        use crate::forge::PipelineState::{Absent, Failed, Passed, Underway};
         let patterns = ["lint".to_owned(), "CI* ({push,pull_request})".to_owned()];
         let test = "CI / test (pull_request)";
         for (statuses, expected) in [
@@ -176,7 +125,7 @@ mod tests {
             (vec![("lint", "error")], Failed),
         ] {
             let status = |&(context, status): &(&str, &str)| Status { context: context.into(), status: status.into(), ..Status::default() };
-            assert_eq!(Checks::of(statuses.iter().map(status).collect(), &patterns).state(), expected, "{statuses:?}");
+            assert_eq!(checks_of(statuses.iter().map(status).collect(), &patterns, "").state(), expected, "{statuses:?}");
         }
     }
 }

@@ -80,7 +80,7 @@ impl Repository<'_> {
             head_sha: Some(pull.head.sha).filter(|sha| !sha.is_empty()),
             pipeline: checks.state(),
             pipeline_id: None,
-            pipeline_url: checks.url(self.gitea.client.base()),
+            pipeline_url: checks.url(),
             pipeline_note: checks.note(),
             mergeability,
             approvals,

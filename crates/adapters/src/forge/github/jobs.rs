@@ -6,8 +6,8 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::calls::{PAGES_MAX, says, too_many_pages};
-use super::checks::{Check, Verdict};
 use super::repository::Repository;
+use crate::forge::checks::{Check, CheckState};
 use crate::forge::{ForgeError, ForgeResult, JobFailure, Rerun};
 
 const PAGE_SIZE: usize = 100;
@@ -40,7 +40,7 @@ impl Repository<'_> {
     async fn ended_badly(&self, commit: &str) -> ForgeResult<Vec<Check>> {
         let names = self.rules().await?.checks;
         let mut checks = self.checks(commit, &names).await?.required;
-        checks.retain(|check| check.verdict >= Verdict::Canceled);
+        checks.retain(|check| check.state >= CheckState::Canceled);
         Ok(checks)
     }
 
@@ -63,9 +63,9 @@ impl Repository<'_> {
     pub async fn job_failure(&self, commit: &str) -> ForgeResult<JobFailure> {
         let (mut runs, mut reasons) = (Vec::new(), Vec::new());
         for check in self.ended_badly(commit).await? {
-            match (check.verdict, check.run) {
-                (Verdict::Failed, None) => return Ok(JobFailure::ScriptWithoutRerun),
-                (Verdict::Failed, Some(run)) => {
+            match (check.state, check.run) {
+                (CheckState::Failed, None) => return Ok(JobFailure::ScriptWithoutRerun),
+                (CheckState::Failed, Some(run)) => {
                     for job in self.jobs(run).await?.iter().filter(|job| job.name == check.name && job.has_failed()) {
                         if job.steps.iter().any(|step| step.has_failed() && step.name != SET_UP) {
                             runs.push(job.run_attempt.unwrap_or(1));
@@ -108,7 +108,7 @@ impl Repository<'_> {
     pub async fn cancel_runs(&self, commit: &str) -> ForgeResult<()> {
         let checks = self.checks(commit, &BTreeSet::new()).await?.optional;
         let runs: BTreeSet<u64> =
-            checks.into_iter().filter(|check| check.verdict == Verdict::Underway).filter_map(|check| check.run).collect();
+            checks.into_iter().filter(|check| check.state == CheckState::Underway).filter_map(|check| check.run).collect();
         for run in runs {
             self.post("cancel a run", &format!("actions/runs/{run}/cancel"), json!({})).await?;
         }
