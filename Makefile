@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test accept test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover check-alerts test-github
+.PHONY: help run demo watch test test-one proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover check-alerts test-github
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -24,11 +24,21 @@ demo: ## Do the same, then stop. Exits 0, or prints the error
 watch: ## Start everything with hot reload of the functions (cargo lambda watch)
 	@$(MUSTER) watch
 
-# Documentation tests must link each crate again, so rustdoc runs only if there is such a test.
-test: ## Run all tests against a real MySQL (DATABASE_URL is used if set)
+# rustdoc starts slowly, so it runs only if `make test` has no filter.
+test: ## Run the tests against a real MySQL (DATABASE_URL is used if set)
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --no-tests=fail $(ARGS)
-	@if grep -rqsE '^\s*//[/!] ```(rust)?$$' --include='*.rs' shared crates functions local; then cargo test --quiet --workspace --doc; fi
+	@$(if $(ARGS),,cargo test --quiet --workspace --doc)
+
+# It builds one test program, not all of them.
+test-one: ## After an edit of a transaction: run the tests of tests/tests/all with these names: make test-one ARGS=claim::
+	@test -n "$(firstword $(ARGS))" || { echo 'name the tests: make test-one ARGS=claim::'; exit 2; }
+	@$(MUSTER) tools nextest
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --test all --no-tests=fail $(ARGS)
+
+# ARGS='storm faults' runs these parts.
+proof: ## Run all long checks that have not passed on this code, and record their counts in tests/proof.json; hours
+	@python3 local/python/proof.py $(ARGS)
 
 # The second run writes the guarantees from the points that the first run writes.
 accept: ## Write the reviewed output that tests compare with the code (plans, locks, tables in docs); ARGS=plans: only one
@@ -36,6 +46,10 @@ accept: ## Write the reviewed output that tests compare with the code (plans, lo
 	@rm -f .muster/accepted.txt
 	@MUSTER_ACCEPT=1 $(MUSTER) with-mysql -- sh -c 'cargo nextest run --workspace --profile accept --no-tests=fail $(ARGS) && cargo nextest run --workspace --profile accept-guarantees'
 	@cat .muster/accepted.txt 2>/dev/null || echo 'nothing differs'
+
+accept-guarantees:
+	@$(MUSTER) tools nextest
+	@MUSTER_ACCEPT=1 cargo nextest run --workspace --test all --profile accept-guarantees
 
 test-mariadb: ## Run the tests of the database against a real MariaDB 10.11 (MARIADB_URL is used if set)
 	@$(MUSTER) tools nextest
@@ -76,11 +90,10 @@ storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once; some
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=storm::at_full_size)'
 	@cat .muster/storm.txt
 
-sweeps: ## Inject a fault, a crash and each other command at every statement of every command; some minutes
+SWEEPS ?= fault_sweep|killed|interleavings
+sweeps: ## Inject a fault, a crash and each other command at every statement of every command; an hour or more
 	@$(MUSTER) tools nextest
-	@rm -f .muster/interleavings.txt .muster/faults.txt .muster/deaths.txt
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/::at_every_point$$/)'
-	@cat .muster/interleavings.txt .muster/faults.txt .muster/deaths.txt
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^($(SWEEPS))::at_every_point$$/)'
 
 crowd: ## Test thousands of requests for one file, also while people edit it by hand, and a round behind 10,000 of them
 	@$(MUSTER) tools nextest
@@ -164,6 +177,9 @@ check-python: ## Check the format and types of the scripts in local/python, and 
 	@$(MUSTER) tools python
 	@cd local/python && ../../.muster/venv/bin/ruff check --quiet && ../../.muster/venv/bin/ruff format --check --quiet && ../../.muster/venv/bin/mypy --no-error-summary .
 
+check-page: ## Check the types of the page's scripts; needs Node.js 20 and npm
+	@local/node/check_page.sh
+
 # With --workspace and --all-targets, third-party crates keep their features. So only `muster` is checked again after clippy.
 check-without-demo: ## Check that `muster` compiles without its feature `demo`, and then contains no local server
 	@cargo clippy --quiet --workspace --all-targets --no-default-features -- -D warnings
@@ -195,7 +211,7 @@ least-privilege: ## Call each action of each role on a local cloud that enforces
 # The seed is fixed, so that a failure can be repeated.
 api-fuzz: ## Send valid and invalid calls to `muster serve`, and compare its answers with docs/openapi.yaml; a minute
 	@$(MUSTER) tools fuzz
-	@cargo build --quiet --workspace --bins
+	@cargo build --quiet --workspace --bin muster --bin local
 	@$(MUSTER) with-mysql -- .muster/venv/bin/python local/python/api_fuzz.py
 
 # local/python/page_test.py clicks. It finds Chromium on PATH or by MUSTER_BROWSER. If there is none, root installs it with apt.

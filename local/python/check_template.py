@@ -132,7 +132,7 @@ def installed(name: str, wheel: str) -> pathlib.Path:
         return programs
     print(f"tools: installing {wheel} into .muster/{name} (once)", flush=True)
     subprocess.run(["python3", "-m", "venv", "--clear", str(environment)], check=True)
-    pip = [str(programs / "python"), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", wheel]
+    pip = [str(programs / "python"), "-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check", wheel]
     if subprocess.run(pip, check=False).returncode != 0:
         sys.exit(f"pip cannot install {wheel}: is the network reachable?")
     marker.write_text(wheel)

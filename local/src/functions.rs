@@ -26,7 +26,8 @@ pub async fn build() -> Result<PathBuf> {
     let cargo = environment::variable("CARGO").unwrap_or_else(|| "cargo".to_owned());
     // All members at once, with the same features as in `make test`, so that nothing is compiled twice.
     let built = Command::new(cargo)
-        .args(["build", "--workspace", "--bins", "--message-format", "json-render-diagnostics"])
+        .args(["build", "--workspace", "--message-format", "json-render-diagnostics"])
+        .args(all().flat_map(|name| ["--bin", name]))
         .current_dir(places::checkout())
         .stdout(Stdio::piped())
         .kill_on_drop(true)

@@ -97,7 +97,8 @@ fn install(programs: &Path, set: &Set) -> Result<()> {
     let wheels = set.wheels.join(", ");
     eprintln!("tools: installing {wheels} into .muster/venv (once)");
     let done = Command::new(programs.join("python"))
-        .args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check"])
+        // Compiling all modules would take most of the time. Python compiles those that it imports.
+        .args(["-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check"])
         // A wheel that only contains a program runs without the Python packages that it requires.
         .args(set.program.map(|_| "--no-deps"))
         .args(set.wheels)

@@ -49,14 +49,12 @@ fn collect(folder: &Path, module: &str, names: &mut BTreeSet<String>) {
     }
 }
 
-/// Functions after a `#[test]` or `#[tokio::test…]`, and the tests that `each_command!` creates.
+/// Functions after a `#[test]` or `#[tokio::test…]`.
 fn tests_of(source: &str) -> Vec<String> {
     let marked = ["#[test]", "#[tokio::test"].into_iter().flat_map(|mark| source.split(mark).skip(1)).filter_map(|rest| {
         let (before, rest) = rest.split_once("fn ")?;
         // Only attributes may come between: anything else belongs to another item.
         (!before.contains('{') && !before.contains(';')).then(|| rest.split('(').next().unwrap_or_default().to_owned())
     });
-    let made = source.split("each_command!(").nth(1).into_iter().flat_map(|rest| rest.split(");").next().unwrap_or_default().lines());
-    let made = made.filter_map(|line| line.trim().split_once(": ").map(|(name, _)| name.to_owned()));
-    marked.chain(made).filter(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')).collect()
+    marked.filter(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')).collect()
 }

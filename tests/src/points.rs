@@ -8,8 +8,6 @@ use crate::reviewed::{assert_reviewed, reviewed};
 
 const REVIEWED: &str = "tests/points.txt";
 static POINTS: LazyLock<String> = LazyLock::new(|| reviewed(REVIEWED));
-/// The last lines of `make storm`, `make soak` and similar runs, from their last complete run.
-pub const RUNS: &str = include_str!("../runs.txt");
 /// At each statement: five faults of the network, and a pause.
 const FAULTS_AT_A_STATEMENT: u32 = 6;
 /// Besides the statements of a command: seven at its COMMIT, and one reset in the middle.

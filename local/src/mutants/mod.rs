@@ -21,7 +21,7 @@ use anyhow::{Result, bail};
 
 use crate::progress;
 use build::Tests;
-use trial::Verdict;
+use trial::TrialResult;
 
 /// Names the mutant for a run of the tests.
 pub const VARIABLE: &str = "MUSTER_MUTANT";
@@ -42,15 +42,15 @@ pub async fn run(wanted: &[&str]) -> Result<ExitCode> {
     let (mut killed, mut equivalent) = (0, 0);
     for mutant in &mutants {
         match trial::of(&tests, mutant).await? {
-            Verdict::Equivalent(why) => {
+            TrialResult::Equivalent(why) => {
                 equivalent += 1;
                 progress::say(format!("{}: equivalent: {why}", mutant.id));
             }
-            Verdict::Killed => {
+            TrialResult::Killed => {
                 killed += 1;
                 progress::say(format!("{}: killed by {}", mutant.id, mutant.killers.join(" and ")));
             }
-            Verdict::Lives { past } => {
+            TrialResult::Lives { past } => {
                 survivors += 1;
                 progress::say(format!("{}: LIVES past {}: {}", mutant.id, past.join(" and "), mutant.what));
             }

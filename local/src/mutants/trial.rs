@@ -15,7 +15,7 @@ use super::list::Mutant;
 const LIMIT: Duration = Duration::from_secs(180);
 
 #[derive(Debug)]
-pub enum Verdict {
+pub enum TrialResult {
     /// Every killer of the mutant failed.
     Killed,
     Lives {
@@ -26,13 +26,13 @@ pub enum Verdict {
 
 /// # Errors
 /// If a test binary cannot be started.
-pub async fn of(tests: &Tests, mutant: &Mutant) -> Result<Verdict> {
+pub async fn of(tests: &Tests, mutant: &Mutant) -> Result<TrialResult> {
     if let Some(why) = &mutant.equivalent {
-        return Ok(Verdict::Equivalent(why.clone()));
+        return Ok(TrialResult::Equivalent(why.clone()));
     }
     let passed = passed(tests, &mutant.killers, Some(&mutant.id)).await?;
     let past: Vec<String> = mutant.killers.iter().filter(|name| passed.contains(*name)).cloned().collect();
-    Ok(if past.is_empty() { Verdict::Killed } else { Verdict::Lives { past } })
+    Ok(if past.is_empty() { TrialResult::Killed } else { TrialResult::Lives { past } })
 }
 
 /// The named tests that pass.

@@ -17,7 +17,8 @@ fn rules(owner: &str) -> String {
     format!("rules: [{{name: db, actions: [grant], targets: [db], callers: [everyone], approvers: [{owner}, otto]}}]")
 }
 
-macro_rules! commands {
+#[macro_export]
+macro_rules! define_commands {
     ($($(#[$about:meta])* $command:ident: $transaction:literal),+ $(,)?) => {
         /// Every command that can run beside another.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,82 +38,89 @@ macro_rules! commands {
     };
 }
 
-commands! {
-    Admit: "admit",
-    /// With remembered settings, and without a read.
-    AdmitAtOnce: "admit",
-    /// For an access that has ended.
-    AdmitAgain: "admit",
-    AdmitRevoke: "admit",
-    /// For an access that is in force.
-    AdmitChange: "admit",
-    /// A revoke of an access for which a change waits.
-    AdmitOvertaking: "admit",
-    /// For a target whose seats are not counted.
-    AdmitUncounted: "admit",
-    /// For an unknown target.
-    AdmitUnknown: "admit",
-    AdmitGroup: "admit",
-    /// A change that replaces a waiting one.
-    AdmitSuperseding: "admit",
-    /// A request that needs approval.
-    AdmitProposing: "admit",
-    /// The last approval, which admits the request.
-    Approve: "decide",
-    Deny: "decide",
-    EndProposal: "end_proposal",
-    /// Replaces the rules, and so the owners.
-    StoreRules: "store_rules",
-    NoteRules: "note_rules",
-    Adopt: "adopt",
-    Claim: "claim",
-    RecordRender: "record_render",
-    /// Expels all members.
-    RenderEmptying: "record_render",
-    RecordMergeRequest: "record_merge_request",
-    Succeed: "succeed",
-    /// Of a batch with a change of an access.
-    SucceedChange: "succeed",
-    BeginFail: "begin_fail",
-    FailRequeueing: "fail",
-    FailRejecting: "fail",
-    FailHalving: "fail",
-    FailAsOrdered: "fail_as_ordered",
-    Block: "block",
-    Unblock: "unblock",
-    WithdrawMember: "withdraw",
-    WithdrawWaiting: "withdraw",
-    LateMerge: "reconcile_late_merge",
-    Recover: "recover",
-    RecoverClosing: "recover",
-    RecoverMerging: "recover",
-    /// For a request that was rejected with its batch.
-    RecoverRejected: "recover",
-    /// For a change, which looks for newer requests under the gate.
-    RecoverValue: "recover",
-    CloseFailed: "close_failed",
-    LeaseDeliveries: "lease_deliveries",
-    RecordDeliveries: "record_deliveries",
-    Rearm: "rearm",
-    NoteProgress: "note_progress",
-    BeginMerge: "note_merge_attempt",
-    MergeRefused: "note_merge_attempt",
-    NoteForge: "note_forge",
-    Pause: "pause",
-    /// Closes the partition.
-    SetPartition: "set_partition",
-    SetTarget: "set_target",
-    RecordCommand: "record_command",
-    Purge: "purge",
-    PurgeDated: "purge_dated",
-    PurgeContents: "purge_contents",
-    Forget: "forget",
-    /// The accesses of a person.
-    ForgetAccesses: "forget_rows",
-    /// The events that name a person.
-    ForgetRecords: "forget_rows",
-    EndForgetting: "end_forgetting",
+/// The only list of the commands, each with the name of its transaction. It calls the macro `$then` with the list.
+#[macro_export]
+macro_rules! commands {
+    ($then:ident $(, $run:ident)?) => {
+        $crate::$then! {
+            $($run;)?
+            Admit: "admit",
+            /// For an access that has ended.
+            AdmitAgain: "admit",
+            AdmitRevoke: "admit",
+            /// For an access that is in force.
+            AdmitChange: "admit",
+            /// A revoke of an access for which a change waits.
+            AdmitOvertaking: "admit",
+            /// For a target whose seats are not counted.
+            AdmitUncounted: "admit",
+            /// For an unknown target.
+            AdmitUnknown: "admit",
+            AdmitGroup: "admit",
+            /// A change that replaces a waiting one.
+            AdmitSuperseding: "admit",
+            /// A request that needs approval.
+            AdmitProposing: "admit",
+            /// The last approval, which admits the request.
+            Approve: "decide",
+            Deny: "decide",
+            EndProposal: "end_proposal",
+            /// Replaces the rules, and so the owners.
+            StoreRules: "store_rules",
+            NoteRules: "note_rules",
+            Adopt: "adopt",
+            Claim: "claim",
+            RecordRender: "record_render",
+            /// Expels all members.
+            RenderEmptying: "record_render",
+            RecordMergeRequest: "record_merge_request",
+            Succeed: "succeed",
+            /// Of a batch with a change of an access.
+            SucceedChange: "succeed",
+            BeginFail: "begin_fail",
+            FailRequeueing: "fail",
+            FailRejecting: "fail",
+            FailHalving: "fail",
+            FailAsOrdered: "fail_as_ordered",
+            Block: "block",
+            Unblock: "unblock",
+            WithdrawMember: "withdraw",
+            WithdrawWaiting: "withdraw",
+            LateMerge: "reconcile_late_merge",
+            Recover: "recover",
+            RecoverClosing: "recover",
+            RecoverMerging: "recover",
+            /// For a request that was rejected with its batch.
+            RecoverRejected: "recover",
+            /// For a change, which looks for newer requests under the gate.
+            RecoverValue: "recover",
+            CloseFailed: "close_failed",
+            LeaseDeliveries: "lease_deliveries",
+            RecordDeliveries: "record_deliveries",
+            Rearm: "rearm",
+            NoteProgress: "note_progress",
+            BeginMerge: "note_merge_attempt",
+            MergeRefused: "note_merge_attempt",
+            NoteForge: "note_forge",
+            Pause: "pause",
+            /// Closes the partition.
+            SetPartition: "set_partition",
+            SetTarget: "set_target",
+            RecordCommand: "record_command",
+            Purge: "purge",
+            PurgeDated: "purge_dated",
+            PurgeContents: "purge_contents",
+            Forget: "forget",
+            /// The accesses of a person.
+            ForgetAccesses: "forget_rows",
+            /// The events that name a person.
+            ForgetRecords: "forget_rows",
+            EndForgetting: "end_forgetting",
+        }
+    };
 }
+
+commands!(define_commands);
 
 impl Command {
     /// # Panics
@@ -143,16 +151,18 @@ pub async fn on_each(run: impl AsyncFn(Command) -> u32) -> u32 {
     a + b + c + d
 }
 
-/// Creates a test for each name, which runs the function for the command after it:
-/// `each_command!(sweep; a_claim_is_done_once: Claim);`
+/// `commands!(test_each, sweep);` creates a test for each command, such as `of::Claim`, which calls `sweep` with the command.
 #[macro_export]
-macro_rules! each_command {
-    ($run:ident; $($test:ident: $command:ident),+ $(,)?) => {
-        $(
-            #[tokio::test]
-            async fn $test() {
-                $run($crate::catalog::Command::$command).await;
-            }
-        )+
+macro_rules! test_each {
+    ($run:ident; $($(#[$about:meta])* $command:ident: $transaction:literal),+ $(,)?) => {
+        #[allow(non_snake_case, reason = "each test has the name of its command")]
+        mod of {
+            $(
+                #[tokio::test]
+                async fn $command() {
+                    super::$run($crate::catalog::Command::$command).await;
+                }
+            )+
+        }
     };
 }

@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 
 use muster_tests::catalog::{Command, on_each};
+use muster_tests::commands;
 use muster_tests::deadline::until;
-use muster_tests::each_command;
 use muster_tests::points::{Points, assert_points, tell_verdict, totals};
 use muster_tests::prepared::{Prepared, RUNNER};
 use muster_tests::probes::{At, Count, Pause};
@@ -98,18 +98,19 @@ async fn refuses(prepared: &Prepared, one_of: usize) -> (u32, u32) {
     (count.statements(), faults)
 }
 
-/// `make test` causes one in this many faults at each statement, and the other faults at the next one, so each command meets all of them.
-const ONE_OF: usize = 2;
+/// `make test` causes one in this many faults. The choice differs between commands, so the sample contains every kind of fault.
+const ONE_OF: usize = 18;
 
 fn is_its_turn(command: Command, statement: u32, harm: usize, one_of: usize) -> bool {
-    (command as usize + statement as usize + harm).is_multiple_of(one_of)
+    // 7 and the six faults of a statement have no common divisor, so a sample does not meet the same fault each time.
+    (command as usize + 7 * statement as usize + harm).is_multiple_of(one_of)
 }
 
 async fn sweep(command: Command) {
     sweep_one_of(command, ONE_OF).await;
 }
 
-/// Every point of a command, with one of this many faults at each; returns the number of faults.
+/// Every point of a command, with one in this many faults; returns the number of faults.
 async fn sweep_one_of(command: Command, one_of: usize) -> u32 {
     let prepared = Prepared::new(command).await;
     let (refusal, mut faults) = if NEVER_REFUSED.contains(&command) { (0, 0) } else { refuses(&prepared, one_of).await };
@@ -133,92 +134,29 @@ async fn sweep_one_of(command: Command, one_of: usize) -> u32 {
             faults += 1;
         }
     }
-    for harm in AT_COMMIT {
+    // Each command meets two faults of its COMMIT, at least.
+    let is_due = |number: usize| (command as usize + number).is_multiple_of(one_of.min(3));
+    for (_, harm) in AT_COMMIT.into_iter().enumerate().filter(|(number, _)| is_due(*number)) {
         meets(&prepared, Moment::Commit, harm).await;
         faults += 1;
     }
-    pauses(&prepared, At::BeforeCommit).await;
-    faults += 1;
+    if is_due(0) {
+        pauses(&prepared, At::BeforeCommit).await;
+        faults += 1;
+    }
     println!("counted: fault sweep: {command:?}: {} statements, {faults} faults survived", prepared.statements);
     faults
 }
 
 #[tokio::test]
-#[ignore = "some minutes: `make sweeps`"]
+#[ignore = "long: `make sweeps`"]
 async fn at_every_point() {
     let faults = on_each(async |command| sweep_one_of(command, 1).await).await;
     assert_eq!(faults, totals().faults + totals().faults_of_refusals);
     tell_verdict("faults", &format!("{faults} at {} commands, each done once or not at all", Command::ALL.len()));
 }
 
-each_command!(
-    sweep;
-    an_admission_is_done_once_or_not_at_all: Admit,
-    an_admission_without_a_read_is_done_once_or_not_at_all: AdmitAtOnce,
-    an_admission_of_an_ended_access_is_done_once_or_not_at_all: AdmitAgain,
-    a_revoke_is_admitted_once_or_not_at_all: AdmitRevoke,
-    a_change_is_admitted_once_or_not_at_all: AdmitChange,
-    a_revoke_overtakes_a_change_once_or_not_at_all: AdmitOvertaking,
-    a_merged_change_is_settled_once_or_not_at_all: SucceedChange,
-    an_admission_on_an_uncounted_target_is_done_once_or_not_at_all: AdmitUncounted,
-    an_admission_on_an_unknown_target_is_done_once_or_not_at_all: AdmitUnknown,
-    a_group_is_admitted_once_or_not_at_all: AdmitGroup,
-    a_change_is_superseded_once_or_not_at_all: AdmitSuperseding,
-    a_proposal_is_opened_once_or_not_at_all: AdmitProposing,
-    an_approval_is_counted_once_or_not_at_all: Approve,
-    a_denial_is_counted_once_or_not_at_all: Deny,
-    an_end_of_a_proposal_is_recorded_once_or_not_at_all: EndProposal,
-    a_change_of_rules_is_stored_once_or_not_at_all: StoreRules,
-    a_note_of_rules_is_stored_once_or_not_at_all: NoteRules,
-    a_change_is_recovered_once_or_not_at_all: RecoverValue,
-    an_access_is_adopted_once_or_not_at_all: Adopt,
-    a_claim_is_done_once_or_not_at_all: Claim,
-    a_render_is_recorded_once_or_not_at_all: RecordRender,
-    a_render_without_members_is_recorded_once_or_not_at_all: RenderEmptying,
-    a_merge_request_is_recorded_once_or_not_at_all: RecordMergeRequest,
-    a_merge_is_settled_once_or_not_at_all: Succeed,
-    a_failure_is_begun_once_or_not_at_all: BeginFail,
-    a_failure_that_requeues_is_settled_once_or_not_at_all: FailRequeueing,
-    a_failure_that_rejects_is_settled_once_or_not_at_all: FailRejecting,
-    a_failure_that_halves_is_settled_once_or_not_at_all: FailHalving,
-    a_failure_by_order_is_settled_once_or_not_at_all: FailAsOrdered,
-    a_batch_is_blocked_once_or_not_at_all: Block,
-    a_batch_is_unblocked_once_or_not_at_all: Unblock,
-    a_member_is_withdrawn_once_or_not_at_all: WithdrawMember,
-    a_waiting_request_is_withdrawn_once_or_not_at_all: WithdrawWaiting,
-    a_late_merge_is_reconciled_once_or_not_at_all: LateMerge,
-    a_request_is_recovered_once_or_not_at_all: Recover,
-    a_request_is_closed_by_an_operator_once_or_not_at_all: RecoverClosing,
-    a_request_is_found_merged_by_an_operator_once_or_not_at_all: RecoverMerging,
-    a_rejected_request_is_brought_back_once_or_not_at_all: RecoverRejected,
-    a_failed_request_is_closed_once_or_not_at_all: CloseFailed,
-    effects_are_leased_once_or_not_at_all: LeaseDeliveries,
-    results_of_effects_are_recorded_once_or_not_at_all: RecordDeliveries,
-    an_effect_is_repeated_once_or_not_at_all: Rearm,
-    a_new_step_is_noted_once_or_not_at_all: NoteProgress,
-    a_merge_attempt_is_noted_once_or_not_at_all: BeginMerge,
-    a_refused_merge_is_noted_once_or_not_at_all: MergeRefused,
-    a_limit_of_the_forge_is_noted_whole_or_not_at_all: NoteForge,
-    a_partition_is_paused_once_or_not_at_all: Pause,
-    a_partition_is_closed_once_or_not_at_all: SetPartition,
-    a_target_is_changed_once_or_not_at_all: SetTarget,
-    an_order_is_signed_once_or_not_at_all: RecordCommand,
-    everything_old_is_removed_once_or_not_at_all: Purge,
-    old_effects_and_keys_are_removed_once_or_not_at_all: PurgeDated,
-    old_contents_are_removed_once_or_not_at_all: PurgeContents,
-    a_forgetting_is_begun_once_or_not_at_all: Forget,
-    accesses_are_forgotten_once_or_not_at_all: ForgetAccesses,
-    records_are_forgotten_once_or_not_at_all: ForgetRecords,
-    a_forgetting_is_ended_once_or_not_at_all: EndForgetting,
-);
-
-#[test]
-fn no_command_is_left_out() {
-    for source in [include_str!("fault_sweep.rs"), include_str!("killed.rs")] {
-        let listed = |command: &Command| source.contains(&format!("_at_all: {command:?},"));
-        assert!(Command::ALL.iter().all(listed), "a command without a sweep of its own");
-    }
-}
+commands!(test_each, sweep);
 
 #[tokio::test]
 async fn commands_work_on_a_server_that_counts_matched_rows() {

@@ -2,14 +2,14 @@
 //!
 //! The document is made from `tests/guarantees.yaml` and `tests/mutants.yaml`; every name in them must exist in the code.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use local::mutants::{self, Mutant};
 use muster_tests::World;
 use muster_tests::catalog::Command;
 use muster_tests::existing::Existing;
-use muster_tests::points::{RUNS, Totals, totals};
+use muster_tests::points::{Totals, totals};
 use muster_tests::reviewed::{assert_reviewed, reviewed};
 use muster_tests::statements;
 use serde_json::Value;
@@ -109,14 +109,33 @@ fn counts(mutants: &[Mutant]) -> String {
     ] {
         let _ = writeln!(text, "| {what} | {count} |");
     }
-    let _ = writeln!(text, "| of these faults and deaths at statements by `make test`, and by `make sweeps` | one of two, and all |");
-    let _ = writeln!(text, "| of these interleavings by `make test`, and by `make sweeps` | one of eight, and all |");
     let _ = writeln!(text, "| mutants of SQL and of Rust | {} and {of_rust} |", mutants.len() - of_rust);
     let killed = mutants.len() - equivalent;
     let _ =
         writeln!(text, "| mutants that a test must kill, and those that no test can tell from the original | {killed} and {equivalent} |");
-    let _ = write!(text, "\nThe runs that last for minutes ended, when they were last run whole, with:\n\n```\n{RUNS}```\n");
+    text += "\n`make test` runs a fixed sample of the faults, deaths and interleavings that reaches each command. `make proof` runs all of them.\n";
+    text += &proof(&[
+        ("mutants", mutants.len() as u32),
+        ("faults", faults + faults_of_refusals),
+        ("deaths", deaths),
+        ("interleavings", interleavings),
+    ]);
     text += "\nThe result of the last `make crash-matrix` is in [CRASH_MATRIX.md](CRASH_MATRIX.md).\n";
+    text
+}
+
+/// The last run of each part of `make proof`. `today` has the counts that a part would reach on the present code.
+fn proof(today: &[(&str, u32)]) -> String {
+    let parts: BTreeMap<String, Value> = serde_json::from_str(&reviewed("tests/proof.json")).expect("the record of make proof");
+    let mut text = String::from("\n| part of `make proof` | last result | commit | count equals today's |\n|---|---|---|---|\n");
+    for (name, run) in parts {
+        let counts: Vec<&str> = run["counts"].as_array().expect("counts").iter().filter_map(Value::as_str).collect();
+        let counts = if counts.is_empty() { "passed".to_owned() } else { counts.join("<br>") };
+        let counted = counts.split(|one: char| !one.is_ascii_digit()).find_map(|digits| digits.parse().ok());
+        let same =
+            today.iter().find(|(part, _)| *part == name).map_or("", |(_, count)| if counted == Some(*count) { "yes" } else { "**no**" });
+        let _ = writeln!(text, "| {name} | {counts} | {} | {same} |", run["commit"].as_str().expect("a commit"));
+    }
     text
 }
 

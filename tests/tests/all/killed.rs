@@ -4,8 +4,8 @@
 
 use muster_tests::catalog::{Command, on_each};
 use muster_tests::claim;
+use muster_tests::commands;
 use muster_tests::deadline::until;
-use muster_tests::each_command;
 use muster_tests::points::{tell_verdict, totals};
 use muster_tests::prepared::Prepared;
 use muster_tests::probes::At;
@@ -53,94 +53,33 @@ async fn dies(prepared: &Prepared, at: At) {
     prepared.assert_done_once(&format!("{here} and given again")).await;
 }
 
-/// `make test` kills at one of this many statements.
-const ONE_OF: usize = 2;
-
+/// `make test` kills each command once. The point differs between commands.
 async fn sweep(command: Command) {
-    sweep_one_of(command, ONE_OF).await;
+    let prepared = Prepared::new(command).await;
+    let at = [At::Statement(prepared.statements.div_ceil(2)), At::BeforeCommit, At::AfterCommit][command as usize % 3];
+    dies(&prepared, at).await;
 }
 
 /// Returns the number of kills.
-async fn sweep_one_of(command: Command, one_of: usize) -> u32 {
+async fn sweep_whole(command: Command) -> u32 {
     let prepared = Prepared::new(command).await;
     let mut deaths = 0;
-    for n in (1..=prepared.statements).filter(|n| (*n as usize).is_multiple_of(one_of)) {
-        dies(&prepared, At::Statement(n)).await;
+    for at in (1..=prepared.statements).map(At::Statement).chain([At::BeforeCommit, At::AfterCommit]) {
+        dies(&prepared, at).await;
         deaths += 1;
     }
-    dies(&prepared, At::BeforeCommit).await;
-    dies(&prepared, At::AfterCommit).await;
-    deaths + 2
+    deaths
 }
 
 #[tokio::test]
-#[ignore = "some minutes: `make sweeps`"]
+#[ignore = "long: `make sweeps`"]
 async fn at_every_point() {
-    let deaths = on_each(async |command| sweep_one_of(command, 1).await).await;
+    let deaths = on_each(sweep_whole).await;
     assert_eq!(deaths, totals().deaths);
     tell_verdict("deaths", &format!("{deaths} of processes at {} commands, each there whole or not at all", Command::ALL.len()));
 }
 
-each_command!(
-    sweep;
-    a_killed_admission_is_there_whole_or_not_at_all: Admit,
-    a_killed_admission_without_a_read_is_there_whole_or_not_at_all: AdmitAtOnce,
-    a_killed_admission_of_an_ended_access_is_there_whole_or_not_at_all: AdmitAgain,
-    a_killed_admission_of_a_revoke_is_there_whole_or_not_at_all: AdmitRevoke,
-    a_killed_admission_of_a_change_is_there_whole_or_not_at_all: AdmitChange,
-    a_killed_revoke_of_a_changing_access_is_there_whole_or_not_at_all: AdmitOvertaking,
-    a_killed_settlement_of_a_change_is_there_whole_or_not_at_all: SucceedChange,
-    a_killed_admission_on_an_uncounted_target_is_there_whole_or_not_at_all: AdmitUncounted,
-    a_killed_admission_on_an_unknown_target_is_there_whole_or_not_at_all: AdmitUnknown,
-    a_killed_admission_of_a_group_is_there_whole_or_not_at_all: AdmitGroup,
-    a_killed_superseding_admission_is_there_whole_or_not_at_all: AdmitSuperseding,
-    a_killed_proposal_is_there_whole_or_not_at_all: AdmitProposing,
-    a_killed_approval_is_there_whole_or_not_at_all: Approve,
-    a_killed_denial_is_there_whole_or_not_at_all: Deny,
-    a_killed_end_of_a_proposal_is_there_whole_or_not_at_all: EndProposal,
-    a_killed_change_of_rules_is_there_whole_or_not_at_all: StoreRules,
-    a_killed_note_of_rules_is_there_whole_or_not_at_all: NoteRules,
-    a_killed_recovery_of_a_change_is_there_whole_or_not_at_all: RecoverValue,
-    a_killed_adoption_is_there_whole_or_not_at_all: Adopt,
-    a_killed_claim_is_there_whole_or_not_at_all: Claim,
-    a_killed_render_is_there_whole_or_not_at_all: RecordRender,
-    a_killed_render_without_members_is_there_whole_or_not_at_all: RenderEmptying,
-    a_killed_merge_request_is_there_whole_or_not_at_all: RecordMergeRequest,
-    a_killed_merge_is_there_whole_or_not_at_all: Succeed,
-    a_killed_beginning_of_a_failure_is_there_whole_or_not_at_all: BeginFail,
-    a_killed_failure_that_requeues_is_there_whole_or_not_at_all: FailRequeueing,
-    a_killed_failure_that_rejects_is_there_whole_or_not_at_all: FailRejecting,
-    a_killed_failure_that_halves_is_there_whole_or_not_at_all: FailHalving,
-    a_killed_failure_by_order_is_there_whole_or_not_at_all: FailAsOrdered,
-    a_killed_blocking_is_there_whole_or_not_at_all: Block,
-    a_killed_unblocking_is_there_whole_or_not_at_all: Unblock,
-    a_killed_withdrawal_of_a_member_is_there_whole_or_not_at_all: WithdrawMember,
-    a_killed_withdrawal_is_there_whole_or_not_at_all: WithdrawWaiting,
-    a_killed_late_merge_is_there_whole_or_not_at_all: LateMerge,
-    a_killed_recovery_is_there_whole_or_not_at_all: Recover,
-    a_killed_closing_by_an_operator_is_there_whole_or_not_at_all: RecoverClosing,
-    a_killed_merging_by_an_operator_is_there_whole_or_not_at_all: RecoverMerging,
-    a_killed_recovery_of_a_rejected_request_is_there_whole_or_not_at_all: RecoverRejected,
-    a_killed_closing_is_there_whole_or_not_at_all: CloseFailed,
-    a_killed_lease_is_there_whole_or_not_at_all: LeaseDeliveries,
-    a_killed_record_of_results_is_there_whole_or_not_at_all: RecordDeliveries,
-    a_killed_rearming_is_there_whole_or_not_at_all: Rearm,
-    a_killed_note_of_a_step_is_there_whole_or_not_at_all: NoteProgress,
-    a_killed_note_of_a_merge_attempt_is_there_whole_or_not_at_all: BeginMerge,
-    a_killed_note_of_a_refused_merge_is_there_whole_or_not_at_all: MergeRefused,
-    a_killed_note_of_a_forge_is_there_whole_or_not_at_all: NoteForge,
-    a_killed_pause_is_there_whole_or_not_at_all: Pause,
-    a_killed_change_of_a_partition_is_there_whole_or_not_at_all: SetPartition,
-    a_killed_change_of_a_target_is_there_whole_or_not_at_all: SetTarget,
-    a_killed_signature_is_there_whole_or_not_at_all: RecordCommand,
-    a_killed_purge_is_there_whole_or_not_at_all: Purge,
-    a_killed_purge_of_what_is_dated_is_there_whole_or_not_at_all: PurgeDated,
-    a_killed_purge_of_contents_is_there_whole_or_not_at_all: PurgeContents,
-    a_killed_beginning_to_forget_is_there_whole_or_not_at_all: Forget,
-    a_killed_forgetting_of_accesses_is_there_whole_or_not_at_all: ForgetAccesses,
-    a_killed_forgetting_of_records_is_there_whole_or_not_at_all: ForgetRecords,
-    a_killed_end_of_a_forgetting_is_there_whole_or_not_at_all: EndForgetting,
-);
+commands!(test_each, sweep);
 
 #[tokio::test]
 async fn a_frozen_claim_loses_its_locks_and_does_not_claim_later() {

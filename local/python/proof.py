@@ -1,0 +1,105 @@
+"""Runs the long checks, and records the counts and the commit of each part in tests/proof.json.
+
+usage: proof.py           runs each part that has not passed on the present code
+       proof.py PART...   runs these parts
+
+A stopped run goes on with the part that it did not finish. A failed part does not stop the others.
+"""
+
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import time
+from typing import TypedDict
+
+CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
+RECORD = CHECKOUT / "tests/proof.json"
+# The proof writes these files, so a change of them is no change of the code.
+CODE = [".", ":!tests/proof.json", ":!docs/internals/GUARANTEES.md", ":!docs/internals/CRASH_MATRIX.md"]
+# The arguments of `make` for each part, the short parts first.
+PARTS = {
+    "close-races": ["close-races"],
+    "storm": ["storm"],
+    "deaths": ["sweeps", "SWEEPS=killed"],
+    "faults": ["sweeps", "SWEEPS=fault_sweep"],
+    "soak": ["soak"],
+    "crowd": ["crowd"],
+    "failover": ["failover"],
+    "mariadb": ["test-mariadb"],
+    "mutants": ["mutants"],
+    "plans": ["plans"],
+    "gitea-races": ["gitea-races"],
+    "interleavings": ["sweeps", "SWEEPS=interleavings"],
+    "crash-matrix": ["crash-matrix"],
+}
+# A line with a result, such as `storm: 64 triggers, 500 rounds`, or the test runner's summary.
+COUNT = re.compile(rf"\s*(?:counted: )?((?:{'|'.join(PARTS)}|locks): .*\d.*)|\s*Summary \[.*\] (\d+ tests? run: \d+ passed)")
+
+
+class Run(TypedDict):
+    commit: str
+    counts: list[str]
+
+
+def main(wanted: list[str]) -> int:
+    if not set(wanted) <= set(PARTS):
+        sys.exit(f"{__doc__}\nThe parts are: {', '.join(PARTS)}")
+    if changed := git("status", "--short", "--", *CODE).stdout:
+        sys.exit(f"the proof records a commit, so commit these changes first:\n{changed}")
+    commit = git("rev-parse", "--short=8", "HEAD").stdout.strip()
+    record: dict[str, Run] = json.loads(RECORD.read_text())
+    results = {}
+    for part in wanted or PARTS:
+        if not wanted and part in record and is_present_code(record[part]["commit"]):
+            results[part] = f"passed before, on {record[part]['commit']}"
+            continue
+        started = time.monotonic()
+        counts = run(part)
+        if not is_present_code(commit):
+            sys.exit(f"the code changed while {part} ran, so its result is not recorded")
+        if counts is None:
+            record.pop(part, None)
+        else:
+            record[part] = Run(commit=commit, counts=counts)
+        write(record)
+        results[part] = f"{'FAILED' if counts is None else 'passed'} in {time.monotonic() - started:.0f} s"
+    is_written = subprocess.run(["make", "--no-print-directory", "accept-guarantees"], cwd=CHECKOUT, check=False).returncode == 0
+    print()
+    for part, result in results.items():
+        print(f"{part:15} {result}")
+    return 0 if is_written and all(part in record for part in results) else 1
+
+
+def run(part: str) -> list[str] | None:
+    """Shows the output of a part. Returns its lines with results, or None if it failed."""
+    print(f"\n=== {part}", flush=True)
+    command = ["make", "--no-print-directory", *PARTS[part]]
+    own: list[str] = []
+    summaries: list[str] = []
+    with subprocess.Popen(command, cwd=CHECKOUT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace") as process:
+        for line in process.stdout or []:
+            print(line, end="", flush=True)
+            if found := COUNT.match(line):
+                (own if found[1] else summaries).append(found[1] or found[2])
+    return list(dict.fromkeys(own or summaries)) if process.returncode == 0 else None
+
+
+def is_present_code(commit: str) -> bool:
+    return git("diff", "--quiet", commit, "--", *CODE).returncode == 0
+
+
+def git(*arguments: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(["git", *arguments], cwd=CHECKOUT, capture_output=True, text=True, check=False)
+
+
+def write(record: dict[str, Run]) -> None:
+    unfinished = CHECKOUT / ".muster/proof.json"
+    unfinished.parent.mkdir(exist_ok=True)
+    unfinished.write_text(json.dumps(record, indent=2, sort_keys=True) + "\n")
+    unfinished.replace(RECORD)
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
