@@ -30,11 +30,6 @@
       by: [admit]
       tests: ["admit_group::a_group_gives_the_same_results_as_single_admissions", "admit_group::an_access_that_changed_after_the_read_reruns_the_group", "admit_group::a_request_that_the_database_refuses_does_not_stop_others", "admit_group::eight_callers_with_the_same_list_admit_each_request_once"]
       mutants: [S-admit-changed, S-admit-seat-free, R-admit-same-key]
-    - says: "Grants that are written with remembered settings have the same answers and rows as grants that are read first."
-      how: "the packet that writes them checks each assumption; if one is wrong, the transaction rolls back and reads"
-      by: [admit]
-      tests: ["admit_at_once::each_request_gets_the_same_result_with_remembered_settings", "admit_at_once::a_change_of_the_database_after_the_settings_were_remembered_takes_effect", "admit_at_once::rules_that_are_turned_on_judge_the_next_request"]
-      mutants: [S-at-once-version, S-at-once-idle, S-at-once-spelling, S-at-once-forgotten, R-at-once-refusal]
     - says: "I5. An access has one row of current state, which is used again."
       how: "subject and target are the primary key; the reset pins status, operation and version that were read"
       by: [admit]
@@ -234,7 +229,7 @@
     - says: "Concurrent commands leave every invariant whole, wherever one meets the other."
       how: "every ordered pair, the second run at every statement of the first"
       by: [admit, claim, succeed, fail, withdraw]
-      tests: ["interleavings::a_claim_and_every_other", "interleavings::an_admission_and_every_other", "interleavings::a_late_merge_and_every_other"]
+      tests: ["interleavings::at_every_point"]
       mutants: []
       instead: "all guards hold it together, and each has its own mutant"
 

@@ -1,6 +1,6 @@
 //! Starts the forge of a test with a new repository, and does there what people and CI do.
 
-use std::ops::Deref;
+use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -60,6 +60,12 @@ impl Deref for GitLabServer {
 
     fn deref(&self) -> &StandIn {
         &self.stand_in
+    }
+}
+
+impl DerefMut for GitLabServer {
+    fn deref_mut(&mut self) -> &mut StandIn {
+        &mut self.stand_in
     }
 }
 

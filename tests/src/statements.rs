@@ -3,7 +3,7 @@
 //! A text begins with its name, `/* claim.take_free_slot */`. It is one literal, or a `concat!` or `sql!` of literals and of
 //! macros that are such a `concat!` themselves.
 
-mod reader;
+pub mod reader;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -58,7 +58,7 @@ async fn reported(session: &mut Conn, database: &str) -> Vec<String> {
 }
 
 /// In the report, the lock follows each waiting transaction and names its table.
-fn waited_for(report: &str, database: &str) -> Vec<String> {
+pub fn waited_for(report: &str, database: &str) -> Vec<String> {
     let waits = report.split("TRX HAS BEEN WAITING").skip(1);
     let of_table = format!("table `{database}`.`");
     waits
@@ -68,22 +68,4 @@ fn waited_for(report: &str, database: &str) -> Vec<String> {
             Some(rest.split_once('`')?.0.to_owned())
         })
         .collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::waited_for;
-
-    #[test]
-    fn the_report_gives_the_tables_with_lock_waits() {
-        let report = "---TRANSACTION 75, ACTIVE 0 sec starting index read\n\
-            ------- TRX HAS BEEN WAITING 299510 us FOR THIS LOCK TO BE GRANTED:\n\
-            RECORD LOCKS space id 18 page no 3 n bits 320 index PRIMARY of table `t`.`z` trx id 75 lock_mode X waiting\n\
-            ---TRANSACTION 76, ACTIVE 0 sec\n\
-            ------- TRX HAS BEEN WAITING 5 us FOR THIS LOCK TO BE GRANTED:\n\
-            RECORD LOCKS space id 19 page no 3 n bits 320 index PRIMARY of table `u`.`y` trx id 76 lock_mode X waiting\n";
-        assert_eq!(waited_for(report, "t"), ["z"]);
-        assert_eq!(waited_for(report, "u"), ["y"]);
-        assert!(waited_for(report, "v").is_empty());
-    }
 }

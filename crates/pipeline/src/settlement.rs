@@ -28,7 +28,6 @@ use shared::transactions::reconcile_late_merge::{ReconcileLateMerge, ReconcileLa
 use shared::transactions::succeed::{Missing, Succeed};
 
 use crate::forge::{Forge, ForgeWords, MrFacts, MrState, Rerun};
-use crate::outbound::Outbound;
 use crate::relay::{Relay, begin_fail, project_of, signature};
 use deciding::{Decided, decide_fully};
 pub use look::{Held, Look, carried, held_now, look};

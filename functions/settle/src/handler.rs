@@ -7,9 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use adapters::forge::Forge;
 use aws_lambda_events::sqs::{SqsBatchResponse, SqsEvent, SqsMessage};
-use pipeline::outbound::{Outbound, REMINDER};
+use pipeline::outbound::REMINDER;
 use pipeline::relay::Relay;
 use pipeline::settlement::{PATIENCE, Progress, settle};
 use pipeline::side_by_side::{FutureExt, side_by_side};

@@ -11,8 +11,6 @@ mod seen;
 
 use std::time::{Duration, Instant};
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::{Relay, RelayReport};
 use pipeline::settlement::{Progress, settle};
 use pipeline::side_by_side::{FutureExt, side_by_side};

@@ -2,8 +2,6 @@
 
 use std::time::Instant;
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use shared::StoreError;
 use shared::ids::{OperationId, Principal};

@@ -2,8 +2,6 @@
 
 use std::time::Instant;
 
-use adapters::forge::Forge;
-use pipeline::outbound::Outbound;
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
 use pipeline::rules_file::{Refreshed, refresh};
@@ -29,7 +27,7 @@ pub(super) async fn refresh_rules(relay: &Relay, report: &mut SweepReport, until
     files.sort_by_key(|file| std::cmp::Reverse(file.unconfirmed_s));
     let reads = side_by_side(files, until, |file, share| {
         let working = async move {
-            let refreshed = refresh(&relay.store, &relay.within(share).forge, &file).await;
+            let refreshed = refresh(&relay.store, &*relay.within(share).forge, &file).await;
             (file.partition, refreshed)
         };
         working.boxed()

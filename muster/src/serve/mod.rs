@@ -18,7 +18,7 @@ use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use adapters::forge::{Forge, ForgeKind};
+use adapters::forge::ForgeKind;
 use adapters::queue::Queue;
 use adapters::rounds::Rounds;
 use admit::AdmitState;

@@ -38,7 +38,7 @@ pub async fn order(background: &Background, caller: &Identity, warnings: &[Strin
     }
     event.insert("actor".to_owned(), json!(caller.principal));
     let mut event = Value::Object(event);
-    if works.has_sign_in {
+    if background.has_sign_in {
         ops::note_sign_in(&mut event);
     }
     let answer = ops::handle(&background.relay, event, Instant::now() + INVOCATION).await.map_err(unavailable)?;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::stop_points::FORGE;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Answer {
+pub enum ForgeBehaviour {
     Ok,
     /// The call takes effect, but its answer is lost.
     Lost,
@@ -20,7 +20,7 @@ pub enum Answer {
     Late,
 }
 
-impl Answer {
+impl ForgeBehaviour {
     pub const ALL: [Self; 6] = [Self::Ok, Self::Lost, Self::Conflict, Self::Limited, Self::Broken, Self::Late];
 
     pub fn name(self) -> &'static str {

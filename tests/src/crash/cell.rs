@@ -10,14 +10,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::StoreOptions;
 
-use super::answers::Answer;
+use super::answers::ForgeBehaviour;
 use super::hints;
 use super::parent::{self, End};
 use super::plan::{Function, Halt, Plan};
 use super::spool::Spool;
 use super::stop_points::{RETRY_AFTER, StopPoints};
 use super::story::{Invocation, Story, step};
-use super::verdict::{self, Verdict};
+use super::verdict::{self, Findings};
 use crate::commands::{REQUESTER, principal};
 use crate::deadline::DEADLINE;
 use crate::forge::TOKEN;
@@ -34,7 +34,7 @@ const LONG_LIMIT_S: u64 = DEADLINE.as_secs();
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Cell {
     pub story: Story,
-    pub answer: Answer,
+    pub answer: ForgeBehaviour,
     /// Number of the call that gets this answer, counted from 1; any if the answer is `Ok`.
     pub call: u32,
     /// The boundary at which the process is killed, counted from 1; `None`: it runs to its end.
@@ -46,7 +46,7 @@ pub struct Outcome {
     pub end: End,
     /// Every boundary that the process reached.
     pub boundaries: Vec<String>,
-    pub verdict: Verdict,
+    pub verdict: Findings,
 }
 
 impl Cell {

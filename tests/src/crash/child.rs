@@ -13,7 +13,6 @@ use super::plan::{Function, Halt, Plan, VARIABLE};
 use super::spool::Spool;
 use super::stop_points::StopPoints;
 use crate::commands::{REQUESTER, principal};
-use crate::deadline::DEADLINE;
 
 /// Runs the function that the variable names. Without the variable it does nothing.
 ///

@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::answers::Answer;
+use super::answers::ForgeBehaviour;
 use super::cell::{Cell, Outcome};
 use super::parent::End;
 use super::stop_points::FORGE;
 use super::story::Story;
-use super::verdict::Verdict;
+use super::verdict::Findings;
 
 /// Most tries of one cell. A process that gets no processor for seconds can meet a time limit, and then passes other boundaries.
 const TRIES: u32 = 6;
@@ -25,7 +25,7 @@ pub struct Row {
     pub cell: Cell,
     /// Every boundary that the process reached.
     pub boundaries: Vec<String>,
-    pub verdict: Verdict,
+    pub verdict: Findings,
     /// Why the run did not test what the cell names.
     pub unmet: Option<String>,
     pub tries: u32,
@@ -44,7 +44,7 @@ impl Row {
 
 /// The course of a story without a fault and without a kill.
 pub fn good(story: Story) -> Task {
-    Task { cell: Cell { story, answer: Answer::Ok, call: 0, boundary: None }, path: Vec::new() }
+    Task { cell: Cell { story, answer: ForgeBehaviour::Ok, call: 0, boundary: None }, path: Vec::new() }
 }
 
 /// Every cell of one course: each boundary after the faulty answer, or every boundary if the forge answers normally.
@@ -60,7 +60,8 @@ pub fn cells(course: &Row) -> Vec<Task> {
 pub fn faulty(course: &Row) -> Vec<Task> {
     let mut tasks = Vec::new();
     for (at, call) in calls(course).zip(1..) {
-        let answers = Answer::ALL.into_iter().filter(|answer| *answer != Answer::Ok && answer.fits(&course.boundaries[at - 1]));
+        let answers =
+            ForgeBehaviour::ALL.into_iter().filter(|answer| *answer != ForgeBehaviour::Ok && answer.fits(&course.boundaries[at - 1]));
         tasks.extend(answers.map(|answer| Task { cell: Cell { answer, call, ..course.cell }, path: course.boundaries[..at].to_vec() }));
     }
     tasks

@@ -18,7 +18,7 @@ pub mod story;
 pub mod verdict;
 pub mod whole;
 
-pub use answers::Answer;
+pub use answers::ForgeBehaviour;
 pub use cell::Cell;
 pub use plan::{Function, Halt, Plan};
 pub use story::Story;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::answers::Answer;
+use super::answers::ForgeBehaviour;
 use super::matrix::Row;
 use super::story::Story;
 
@@ -21,16 +21,16 @@ pub fn summary(rows: &[Row]) -> (String, bool) {
 /// One line for each story: cells by answer, and breaches.
 pub fn table(rows: &[Row]) -> String {
     let mut text = "| killed while |".to_owned();
-    for answer in Answer::ALL {
+    for answer in ForgeBehaviour::ALL {
         let _ = write!(text, " {} |", answer.name());
     }
     text += " stuck | double | lost |\n|---|";
-    text += &"---:|".repeat(Answer::ALL.len() + 3);
+    text += &"---:|".repeat(ForgeBehaviour::ALL.len() + 3);
     text.push('\n');
     for story in Story::ALL {
         let here: Vec<&Row> = rows.iter().filter(|row| row.cell.story == story).collect();
         let _ = write!(text, "| {} |", story.name());
-        for answer in Answer::ALL {
+        for answer in ForgeBehaviour::ALL {
             let _ = write!(text, " {} |", here.iter().filter(|row| row.cell.answer == answer && row.killed_at().is_some()).count());
         }
         let bad = |of: fn(&Row) -> bool| here.iter().filter(|row| of(row)).count();

@@ -12,7 +12,7 @@ use crate::journey::Journey;
 
 /// One sentence for each breach; all lists are empty if there are none.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Verdict {
+pub struct Findings {
     /// Something did not end.
     pub stuck: Vec<String>,
     /// Something happened twice.
@@ -21,15 +21,15 @@ pub struct Verdict {
     pub lost: Vec<String>,
 }
 
-impl Verdict {
+impl Findings {
     pub fn is_clean(&self) -> bool {
         *self == Self::default()
     }
 }
 
 /// Checks the state after the recovery. `ahead_s`: seconds by which the recovery advanced the clock.
-pub async fn of(journey: &Journey, story: Story, spool: &Path, ahead_s: i64) -> Verdict {
-    let mut verdict = Verdict::default();
+pub async fn of(journey: &Journey, story: Story, spool: &Path, ahead_s: i64) -> Findings {
+    let mut verdict = Findings::default();
     look_at_the_database(journey, story, ahead_s, &mut verdict).await;
     look_at_the_forge(journey, &mut verdict);
     look_at_git(journey, story, &mut verdict).await;
@@ -37,7 +37,7 @@ pub async fn of(journey: &Journey, story: Story, spool: &Path, ahead_s: i64) -> 
     verdict
 }
 
-async fn look_at_the_database(journey: &Journey, story: Story, ahead_s: i64, verdict: &mut Verdict) {
+async fn look_at_the_database(journey: &Journey, story: Story, ahead_s: i64, verdict: &mut Findings) {
     let world = &journey.world;
     for (table, what) in [
         ("operation WHERE status IN (1, 2)", "requests that have not ended"),
@@ -71,7 +71,7 @@ async fn look_at_the_database(journey: &Journey, story: Story, ahead_s: i64, ver
 }
 
 /// A late call may open a merge request for a batch that has ended. It must then be closed, and a batch must not merge twice.
-fn look_at_the_forge(journey: &Journey, verdict: &mut Verdict) {
+fn look_at_the_forge(journey: &Journey, verdict: &mut Findings) {
     let mut by_branch: BTreeMap<String, u32> = BTreeMap::new();
     for found in journey.forge.merge_requests() {
         if found.state != MrState::Closed {
@@ -85,7 +85,7 @@ fn look_at_the_forge(journey: &Journey, verdict: &mut Verdict) {
     verdict.double.extend(doubled.map(|(branch, count)| format!("{count} merge requests of {branch} are open or merged")));
 }
 
-async fn look_at_git(journey: &Journey, story: Story, verdict: &mut Verdict) {
+async fn look_at_git(journey: &Journey, story: Story, verdict: &mut Findings) {
     let log = journey.forge.git(&["log", "--no-merges", "--format=%B", "main"]).expect("a log");
     let operations: Vec<(String, i64)> = journey.world.rows("SELECT CAST(operation_id AS CHAR), status FROM operation", ()).await;
     const MERGED: i64 = 3;
@@ -109,7 +109,7 @@ async fn look_at_git(journey: &Journey, story: Story, verdict: &mut Verdict) {
 
 /// An event is recorded once and published at least once. Readers identify an event by its id, so two ids for one merge would look like two
 /// merges.
-async fn look_at_the_events(journey: &Journey, spool: &Path, verdict: &mut Verdict) {
+async fn look_at_the_events(journey: &Journey, spool: &Path, verdict: &mut Findings) {
     let mut published: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for event in events(spool) {
         if let (Some("request.merged"), Some(operation), Some(id)) =

@@ -8,7 +8,7 @@ use super::journal::Journal;
 use super::matrix::{Row, Task, cells, faulty, good, run};
 use super::report::breaches;
 use super::story::Story;
-use super::verdict::Verdict;
+use super::verdict::Findings;
 
 const PROGRESS_EVERY: Duration = Duration::from_secs(30);
 
@@ -80,6 +80,6 @@ fn apart(task: &Task) -> Row {
     std::panic::catch_unwind(alone).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str).or_else(|| panic.downcast_ref::<&str>().copied());
         let unmet = Some(format!("the test panicked: {}", text.unwrap_or_default()));
-        Row { cell: task.cell, boundaries: Vec::new(), verdict: Verdict::default(), unmet, tries: 1 }
+        Row { cell: task.cell, boundaries: Vec::new(), verdict: Findings::default(), unmet, tries: 1 }
     })
 }

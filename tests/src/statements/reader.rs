@@ -13,13 +13,13 @@ struct Macro {
 }
 
 impl Macros {
-    /// Adds the macros of a file whose bodies are a `concat!`.
+    /// Adds the macros of a file whose bodies are a `concat!` or an `sql!`.
     pub fn learn(&mut self, file: &str, source: &str) {
         for rest in source.split("macro_rules! ").skip(1) {
             let Some((name, rest)) = rest.split_once(" {") else { continue };
             let Some((pattern, rest)) = rest.split_once("=> {") else { continue };
             let body = rest.trim_start();
-            if !body.starts_with("concat!(") {
+            if !body.starts_with("concat!(") && !body.starts_with("sql!(") {
                 continue;
             }
             let parameters = pattern.split('$').skip(1).filter_map(|one| one.split(':').next()).map(str::to_owned).collect();
@@ -43,8 +43,8 @@ pub fn texts(file: &str, source: &str, macros: &Macros) -> Vec<String> {
     let joined = source.match_indices("!(").filter_map(|(at, _)| {
         let from = source[..at].rfind(|c: char| !c.is_alphanumeric() && c != '_').map_or(0, |before| before + 1);
         let name = &source[from..at];
-        // The value of a constant, not a part of another text.
-        let is_value = source[..from].trim_end().ends_with('=');
+        // The value of a constant or of an invariant, not a part of another text.
+        let is_value = ["=", "sql:"].iter().any(|before| source[..from].trim_end().ends_with(before));
         (is_value && (name == "concat" || name == "sql" || macros.find(file, name).is_some())).then_some(from)
     });
     let mut found = Vec::new();
@@ -132,36 +132,5 @@ impl Reader<'_> {
             }
         }
         text
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_reader_joins_sql_texts_like_the_compiler() {
-        let source = r#"
-macro_rules! select_target {
-    ($name:literal, $rest:literal) => {
-        concat!("/* ", $name, " */ SELECT 1 \
-             FROM target ", $rest)
-    };
-}
-const A: &str = select_target!("targets.read", "WHERE x = '\\%'");
-const B: &str = "/* claim.take */ \
-    INSERT 1";
-const C: &str = sql!("/* c.c */ ", time!("x"), " {Action::Grant}");
-macro_rules! time {
-    ($e:literal) => {
-        concat!("DATE(", $e, ")")
-    };
-}
-"#;
-        let mut macros = Macros::default();
-        macros.learn("a.rs", source);
-        let mut found = texts("a.rs", source, &macros);
-        found.sort();
-        assert_eq!(found, ["/* c.c */ DATE(x) 1", "/* claim.take */ INSERT 1", "/* targets.read */ SELECT 1 FROM target WHERE x = '\\%'"]);
     }
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use shared::ids::{BatchId, OperationId};
 use shared::state::FailCause;
 
-use crate::http::{ALICE, Answer, Api, BOB, OLGA, grant_body};
+use crate::http::{ALICE, Api, BOB, HttpAnswer, OLGA, grant_body};
 
 struct Scene {
     world: World,
@@ -42,7 +42,7 @@ impl Scene {
         self.ask(who, grant_body(subject), json!({ "action": "revoke" })).await;
     }
 
-    async fn list(&self, who: &str, query: &str) -> Answer {
+    async fn list(&self, who: &str, query: &str) -> HttpAnswer {
         let answer = self.api.get(who, &format!("/accesses?{query}")).await;
         assert_eq!(answer.status, 200, "{answer:?}");
         answer

@@ -1,7 +1,6 @@
 //! During a freeze window only revokes are claimed, and everybody can see when it ends.
 
-use adapters::forge::gitlab::GitLab;
-use muster_tests::journey::{Journey, Published, stop_at};
+use muster_tests::journey::{Journey, stop_at};
 use muster_tests::logged::Lines;
 use muster_tests::{World, admit, claim, grant, revoke, succeed};
 use pipeline::relay::Relay;

@@ -7,10 +7,9 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use adapters::forge::gitlab::GitLab;
 use local::gitlab::PipelinePlan;
 use muster_tests::deadline::until;
-use muster_tests::journey::{Journey, Published, stop_at};
+use muster_tests::journey::{Journey, stop_at};
 use muster_tests::reviewed::assert_reviewed;
 use muster_tests::{World, admit, block, grant, request, revoke, withdraw};
 use pipeline::relay::Relay;

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use shared::Store;
 use shared::ids::OperationId;
 use shared::rules::Identity;
-use shared::transactions::admit::Admissions;
+use shared::transactions::admit::{Admissions, Terms};
 
 pub const ALICE: &str = "alice@example.com";
 pub const BOB: &str = "bob@example.com";
@@ -26,7 +26,7 @@ pub struct Api {
 
 /// An answer.
 #[derive(Debug)]
-pub struct Answer {
+pub struct HttpAnswer {
     pub status: u16,
     pub headers: HeaderMap,
     pub body: Value,
@@ -43,7 +43,7 @@ impl Api {
     }
 
     pub fn strict(mut self) -> Self {
-        self.state.admissions = Admissions::new(self.state.store.clone(), true, None);
+        self.state.admissions = Admissions::new(self.state.store.clone(), Terms::STRICT_TARGETS, None);
         self
     }
 
@@ -53,12 +53,12 @@ impl Api {
     }
 
     /// Sends an event unchanged.
-    pub async fn send(&self, event: &Value) -> Answer {
+    pub async fn send(&self, event: &Value) -> HttpAnswer {
         self.answer(lambda_http::request::from_str(&event.to_string()).expect("an event of API Gateway")).await
     }
 
     /// Calls as `muster serve` does, which passes the caller's identity. Each call has a new idempotency key.
-    pub async fn call(&self, who: &Identity, method: &str, path: &str, body: Option<&Value>) -> Answer {
+    pub async fn call(&self, who: &Identity, method: &str, path: &str, body: Option<&Value>) -> HttpAnswer {
         let (path, query) = path.split_once('?').unwrap_or((path, ""));
         let event = event(who.principal.as_str(), method, path, query, body.map(Value::to_string).as_deref());
         let event = with_header(event, "idempotency-key", OperationId::new().as_str());
@@ -67,20 +67,20 @@ impl Api {
         self.answer(request).await
     }
 
-    async fn answer(&self, request: lambda_http::Request) -> Answer {
+    async fn answer(&self, request: lambda_http::Request) -> HttpAnswer {
         let answer = ::admit::handle(&self.state, request).await.expect("every request is answered");
         let (parts, body) = answer.into_parts();
         let body = serde_json::from_slice(body.as_ref()).expect("every answer is JSON");
-        let answer = Answer { status: parts.status.as_u16(), headers: parts.headers, body };
+        let answer = HttpAnswer { status: parts.status.as_u16(), headers: parts.headers, body };
         answer.assert_form();
         answer
     }
 
-    pub async fn post(&self, who: &str, key: &str, body: &Value) -> Answer {
+    pub async fn post(&self, who: &str, key: &str, body: &Value) -> HttpAnswer {
         self.send(&with_header(event(who, "POST", "/requests", "", Some(&body.to_string())), "idempotency-key", key)).await
     }
 
-    pub async fn get(&self, who: &str, path: &str) -> Answer {
+    pub async fn get(&self, who: &str, path: &str) -> HttpAnswer {
         let (path, query) = path.split_once('?').unwrap_or((path, ""));
         self.send(&event(who, "GET", path, query, None)).await
     }
@@ -94,7 +94,7 @@ impl Api {
         String::from_utf8(body.to_vec()).expect("UTF-8")
     }
 
-    pub async fn delete(&self, who: &str, path: &str) -> Answer {
+    pub async fn delete(&self, who: &str, path: &str) -> HttpAnswer {
         self.send(&event(who, "DELETE", path, "", None)).await
     }
 
@@ -106,7 +106,7 @@ impl Api {
     }
 }
 
-impl Answer {
+impl HttpAnswer {
     pub fn text(&self, member: &str) -> String {
         self.body[member].as_str().unwrap_or_else(|| panic!("no {member} in {self:?}")).to_owned()
     }

@@ -3,9 +3,9 @@
 use muster_tests::*;
 use serde_json::{Value, json};
 
-use crate::http::{ALICE, Answer, Api, event, grant_body};
+use crate::http::{ALICE, Api, HttpAnswer, event, grant_body};
 
-async fn post(api: &Api, body: &Value) -> Answer {
+async fn post(api: &Api, body: &Value) -> HttpAnswer {
     api.send(&event(ALICE, "POST", "/requests/batch", "", Some(&body.to_string()))).await
 }
 
@@ -13,7 +13,7 @@ fn item(key: &str, subject: &str, target: &str) -> Value {
     json!({ "idempotency_key": key, "subject_id": subject, "target_key": target, "action": "grant" })
 }
 
-fn statuses(answer: &Answer) -> Vec<u64> {
+fn statuses(answer: &HttpAnswer) -> Vec<u64> {
     answer.body["results"].as_array().expect("results").iter().map(|one| one["http_status"].as_u64().expect("a status")).collect()
 }
 

@@ -9,10 +9,10 @@ use flate2::write::GzEncoder;
 use muster_tests::*;
 use serde_json::{Value, json};
 
-use crate::http::{ALICE, Answer, Api, BOB, event, grant_body, with_header};
+use crate::http::{ALICE, Api, BOB, HttpAnswer, event, grant_body, with_header};
 
 /// Sends these bytes, as the gateway wraps them.
-async fn send(api: &Api, path: &str, headers: &[(&str, &str)], body: &[u8]) -> Answer {
+async fn send(api: &Api, path: &str, headers: &[(&str, &str)], body: &[u8]) -> HttpAnswer {
     let mut event = with_header(event(ALICE, "POST", path, "", Some(&STANDARD.encode(body))), "idempotency-key", "k");
     event["isBase64Encoded"] = json!(true);
     for (name, value) in headers {
@@ -109,7 +109,7 @@ async fn a_new_target_is_reported_once() {
     let world = World::new().await.with_target("billing-db", "default", None).await;
     let api = Api::of(&world);
     let grant = |subject: &str, target: &str| json!({ "subject_id": subject, "target_key": target, "action": "grant" });
-    let is_new = |answer: &Answer| answer.body.get("target_is_new").cloned();
+    let is_new = |answer: &HttpAnswer| answer.body.get("target_is_new").cloned();
     assert_eq!(is_new(&api.post(ALICE, "1", &grant("ann", "billing-db")).await), None);
     assert_eq!(is_new(&api.post(ALICE, "2", &grant("ann", "bilingdb")).await), Some(json!(true)));
     assert_eq!(is_new(&api.post(BOB, "3", &grant("ben", "bilingdb")).await), None);

@@ -1,6 +1,6 @@
 //! Today's functions continue with the database of a released version.
 
-use adapters::forge::{ArmAnswer, CommitAnswer, CommitPlan, FileAction, Forge, MergeRequestPlan, ProjectRef};
+use adapters::forge::{ArmAnswer, CommitAnswer, CommitPlan, FileAction, MergeRequestPlan, ProjectRef};
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{World, partition_key, revoke};

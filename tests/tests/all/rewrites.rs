@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use adapters::forge::Forge;
 use local::gitlab::PipelinePlan;
 use muster_tests::grant;
 use muster_tests::journey::{Journey, stop_at};

@@ -151,9 +151,9 @@ async fn the_relay_starts_a_round_after_its_invocation_was_lost() {
     let journey = Journey::new().await;
     assert!(asks(&journey, "alice", "db").await);
     for (seconds, started) in [(60, 0), (100, 1)] {
-        let later = journey.runner_in(seconds).await;
+        let later = pipeline::relay::Relay { outbound: journey.published.clone(), ..journey.runner_in(seconds).await };
         let report = later.until(stop_at()).drive_all(stop_at()).await.expect("the database answers");
-        assert_eq!((report.delivered, later.outbound.types().len()), (started, started as usize), "after {seconds} s");
+        assert_eq!((report.delivered, journey.published.types().len()), (started, started as usize), "after {seconds} s");
     }
 }
 

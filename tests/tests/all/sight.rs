@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use shared::ids::{OperationId, Principal};
 use shared::rules::{Identity, Kind};
 
-use crate::http::{Answer, Api};
+use crate::http::{Api, HttpAnswer};
 
 const RULES: &str = r#"
 readers: ["group:auditors"]
@@ -64,15 +64,15 @@ impl Scene {
         Self { api: Api::of(&world), world }
     }
 
-    async fn get(&self, who: &Identity, path: &str) -> Answer {
+    async fn get(&self, who: &Identity, path: &str) -> HttpAnswer {
         self.api.call(who, "GET", path, None).await
     }
 
-    async fn delete(&self, who: &Identity, path: &str) -> Answer {
+    async fn delete(&self, who: &Identity, path: &str) -> HttpAnswer {
         self.api.call(who, "DELETE", path, None).await
     }
 
-    async fn post(&self, who: &Identity, body: &Value) -> Answer {
+    async fn post(&self, who: &Identity, body: &Value) -> HttpAnswer {
         self.api.call(who, "POST", "/requests", Some(body)).await
     }
 
@@ -83,7 +83,7 @@ impl Scene {
         answer.header("location").expect("a location").to_owned()
     }
 
-    async fn decide(&self, who: &Identity, proposal: &str, verdict: &str) -> Answer {
+    async fn decide(&self, who: &Identity, proposal: &str, verdict: &str) -> HttpAnswer {
         let hash = self.get(&person("olga"), proposal).await.text("hash");
         self.api.call(who, "POST", &format!("{proposal}/decisions"), Some(&json!({ "verdict": verdict, "hash": hash }))).await
     }

@@ -2,9 +2,9 @@
 
 use muster_tests::crash::journal::{self, Journal};
 use muster_tests::crash::matrix::{Row, Task, cells, faulty, good, run};
-use muster_tests::crash::verdict::Verdict;
+use muster_tests::crash::verdict::Findings;
 use muster_tests::crash::whole::Run;
-use muster_tests::crash::{Answer, Story, child, report};
+use muster_tests::crash::{ForgeBehaviour, Story, child, report};
 
 /// Cells of each story in each run of the tests; `make crash-matrix` runs all.
 const KILLED: usize = 2;
@@ -29,7 +29,7 @@ async fn is_survived(story: Story) {
         passed(cell).await;
     }
     // The answer to a call in the middle is lost, and then the process dies.
-    let lost: Vec<Task> = faulty(&good).into_iter().filter(|task| task.cell.answer == Answer::Lost).collect();
+    let lost: Vec<Task> = faulty(&good).into_iter().filter(|task| task.cell.answer == ForgeBehaviour::Lost).collect();
     if let Some(course) = lost.get(lost.len() / 2) {
         passed(&cells(&passed(course).await)[0]).await;
     }
@@ -85,10 +85,10 @@ fn a_resumed_run_skips_only_passed_cells_and_forgets_no_breach() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("journal");
     let boundaries = ["a", "b", "c", "d"].map(String::from).to_vec();
-    let course = Row { cell: good(Story::Round).cell, boundaries, verdict: Verdict::default(), unmet: None, tries: 1 };
+    let course = Row { cell: good(Story::Round).cell, boundaries, verdict: Findings::default(), unmet: None, tries: 1 };
     let tasks = cells(&course);
     let clean = |at: usize| Row { cell: tasks[at].cell, boundaries: tasks[at].path.clone(), ..course.clone() };
-    let broken = Row { verdict: Verdict { lost: vec!["a request".into()], ..Verdict::default() }, ..clean(1) };
+    let broken = Row { verdict: Findings { lost: vec!["a request".into()], ..Findings::default() }, ..clean(1) };
     let mut first = Journal::open(&path);
     for row in [course.clone(), clean(0), broken.clone(), Row { unmet: Some("another path".into()), ..clean(2) }, clean(3)] {
         first.keep(row);

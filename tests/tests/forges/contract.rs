@@ -4,10 +4,10 @@ mod gitea_only;
 
 use crate::handlers::Handlers;
 use adapters::forge::{
-    ArmAnswer, CommitAnswer, Containment, Depth, FileAction, FileContent, Forge, ForgeError, ForgeKind, JobFailure, Kind, Mergeability,
+    ArmAnswer, CommitAnswer, Containment, Depth, FileAction, FileContent, ForgeError, ForgeKind, JobFailure, Kind, Mergeability,
     MrState, PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
 };
-use muster_tests::forge::{TestForge, create, merge_request, options};
+use muster_tests::forge::{TestForge, create, merge_request};
 use serde_json::json;
 use shared::request::blob_id;
 
@@ -212,7 +212,7 @@ async fn a_wrong_token_or_name_is_an_error_and_never_an_absence(kind: ForgeKind)
     let TestForge { forge, project, .. } = &tested;
     let preflight = forge.preflight(&ProjectRef { id: None, ..project.clone() }).await.expect("an answer");
     assert_eq!((Some(preflight.project_id), preflight.refusals), (project.id, vec![]));
-    let stranger = client(kind, forge.place(), "a-wrong-token");
+    let stranger = muster_tests::forge::client(kind, forge.place(), "a-wrong-token");
     assert!(matches!(stranger.target_head(project).await, Err(ForgeError::Unauthorized { .. })));
 
     let unknown = ProjectRef { path: "acme/unknown".into(), id: None, ..project.clone() };

@@ -25,8 +25,9 @@ pub enum Call {
 pub async fn install(site: &mut Site, rule: impl Fn(&str, &Value) -> Call + Send + Sync + 'static) {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let url = format!("http://{}", listener.local_addr().expect("an address"));
-    let gitea = site.repository.gitea();
-    site.relay.forge = std::sync::Arc::new(adapter(gitea, &url).with_close_delay(Duration::ZERO));
+    let gitea = &site.repository.gitea().clone();
+    let forge = std::sync::Arc::new(adapter(gitea, &url).with_close_delay(Duration::ZERO));
+    site.relay.forge = forge;
     let client = reqwest::Client::builder().no_proxy().build().expect("a client");
     let (upstream, rule) = (gitea.url().to_owned(), Arc::new(rule));
     let app = axum::Router::new().fallback(move |request| async move { forward(&client, &upstream, &*rule, request).await });

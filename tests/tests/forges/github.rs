@@ -7,8 +7,8 @@ mod preflight;
 mod repositories;
 mod webhooks;
 
+use adapters::forge::ForgeKind;
 use adapters::forge::github::GitHub;
-use adapters::forge::{Forge, ForgeKind};
 use local::github::{APP_ID, Refusal};
 use serde_json::{Value, json};
 

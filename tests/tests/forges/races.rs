@@ -15,7 +15,7 @@ use tokio::task::{JoinSet, LocalSet};
 use tokio::time::sleep;
 
 use crate::held_push::{HeldPush, Hold, use_standard_hooks};
-use crate::site::{MERGE_CALL, Site, adapter, until};
+use crate::site::{MERGE_CALL, Site, until};
 
 /// Repositories with a race each. Most of them wait for the end of a delay.
 const LANES: usize = 24;

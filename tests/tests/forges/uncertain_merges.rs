@@ -84,8 +84,9 @@ async fn closed_yet_merged_when_an_operator_aborts_while_muster_merges() {
 #[tokio::test]
 async fn closed_yet_merged_when_muster_closes_while_a_person_merges() {
     let mut site = Site::new().await;
-    let gitea = site.repository.gitea();
-    site.relay.forge = std::sync::Arc::new(adapter(gitea, gitea.url()).with_close_delay(LIMIT));
+    let gitea = &site.repository.gitea().clone();
+    let forge = std::sync::Arc::new(adapter(gitea, gitea.url()).with_close_delay(LIMIT));
+    site.relay.forge = forge;
     let (batch, push) = green_batch(&site).await;
     let merging = until("a person's merge", async || {
         site.merge_by_hand(&batch).await;
@@ -98,7 +99,8 @@ async fn closed_yet_merged_when_muster_closes_while_a_person_merges() {
         drop(push);
     });
     // The delay is over.
-    site.relay.forge = std::sync::Arc::new(adapter(gitea, gitea.url()).with_close_delay(Duration::ZERO));
+    let forge = std::sync::Arc::new(adapter(gitea, gitea.url()).with_close_delay(Duration::ZERO));
+    site.relay.forge = forge;
     assert_git_decides(&site, &batch).await;
     site.assert_landed(&["ann"]).await;
 }

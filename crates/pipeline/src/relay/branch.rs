@@ -4,8 +4,7 @@ use shared::read::batch::Batch;
 use shared::state::BatchStatus;
 
 use super::{Effected, Performed, Relay, project_of};
-use crate::forge::{Containment, Forge};
-use crate::outbound::Outbound;
+use crate::forge::Containment;
 use crate::settlement::{carried, pause, reconcile};
 
 impl Relay {

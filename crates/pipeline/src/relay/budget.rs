@@ -5,7 +5,7 @@ use shared::read::forge::forge;
 use shared::state::Trigger;
 
 use super::Relay;
-use crate::forge::{Budget, Forge};
+use crate::forge::Budget;
 
 /// Below this share of the limit, only the schedule and people start rounds.
 const LOW_PERCENT: u64 = 25;

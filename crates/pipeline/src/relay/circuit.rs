@@ -8,7 +8,6 @@ use shared::state::ForgeState;
 use shared::transactions::note_forge::{NoteForge, NoteForgeOutcome};
 
 use super::Relay;
-use crate::forge::Forge;
 
 /// The rest of a rate limit is stored at most once in this time, in seconds, because it changes with every call.
 const BUDGET_AGE_S: u64 = 60;

@@ -8,8 +8,7 @@ use shared::transactions::note_progress::NoteProgress;
 
 use super::open::trailer;
 use super::{Effected, Performed, Relay, message, project_of};
-use crate::forge::{Answer, ArmAnswer, Forge, MrState, PipelineState, Rerun};
-use crate::outbound::Outbound;
+use crate::forge::{ArmAnswer, ForgeResult, MrState, PipelineState, Rerun};
 use crate::settlement::RUN_AGAIN;
 
 impl Relay {
@@ -64,13 +63,13 @@ impl Relay {
     }
 
     /// After a force-push, the batch's commit can have ancestors that were removed from the target branch. A merge would bring them back.
-    pub(crate) async fn is_start_on_target(&self, batch: &Batch) -> Answer<bool> {
+    pub(crate) async fn is_start_on_target(&self, batch: &Batch) -> ForgeResult<bool> {
         let Some(start_sha) = &batch.start_sha else { return Ok(true) };
         self.forge.is_on_target(&project_of(batch), start_sha).await
     }
 
     /// Whether a force-push forbids the merge. The settlement then reads the same facts, and makes the batch again.
-    pub(super) async fn refuses_rewritten_target(&self, batch: &Batch) -> Answer<bool> {
+    pub(super) async fn refuses_rewritten_target(&self, batch: &Batch) -> ForgeResult<bool> {
         if self.is_start_on_target(batch).await? {
             return Ok(false);
         }

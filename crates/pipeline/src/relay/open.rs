@@ -23,8 +23,7 @@ use super::description::description;
 use super::{EffectError, Effected, Performed, Relay, begin_fail, message, project_of, requirements, signature};
 use crate::contents::{base, first_rendering};
 use crate::forge::trailer::TRAILER;
-use crate::forge::{CommitAnswer, CommitPlan, FileAction, Forge, MergeRequestPlan, ProjectRef};
-use crate::outbound::Outbound;
+use crate::forge::{CommitAnswer, CommitPlan, FileAction, MergeRequestPlan, ProjectRef};
 
 /// A commit of at most this many files is rarely slow because of its size, so it is tried a second time.
 const SMALL_COMMIT_FILES: usize = 50;

@@ -10,8 +10,7 @@ use shared::transactions::note_merge_attempt::{Attempt, NoteMergeAttempt, NoteMe
 use shared::transactions::note_progress::NoteProgress;
 
 use super::{Effected, Performed, Relay, begin_fail, project_of};
-use crate::forge::{Containment, Forge, MergeAnswer};
-use crate::outbound::Outbound;
+use crate::forge::{Containment, MergeAnswer};
 use crate::settlement::{PIPELINE_PASSED, WAITS_FOR_PEOPLE, carried};
 
 impl Relay {

@@ -6,8 +6,6 @@ use shared::StoreError;
 use shared::transactions::deliveries::{Delivery, DeliveryOutcome, LeaseToken, RecordDeliveries, RecordDeliveriesOutcome};
 
 use super::{Performed, Relay, must_happen};
-use crate::forge::Forge;
-use crate::outbound::Outbound;
 
 /// Longest time until an effect is tried again.
 const BACK_OFF_MAX_S: u32 = 60;

@@ -11,7 +11,6 @@ use shared::transactions::record_render::Expelled;
 
 use crate::contents::missing;
 use crate::forge::{Carried, Containment, Forge, ForgeError, Mergeability, MrFacts, MrState, PipelineState};
-use crate::outbound::Outbound;
 use crate::relay::{Relay, project_of};
 
 /// Step of a batch while the forge does not say whether it checks the merge request or has found a conflict.

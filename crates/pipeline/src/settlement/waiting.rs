@@ -9,8 +9,7 @@ use shared::transactions::note_progress::{NoteProgress, NoteProgressOutcome};
 use shared::transactions::rearm::{Rearm, RepeatedEffect};
 
 use super::look::{CONFLICT_SUSPECTED, Observed, report};
-use crate::forge::{Forge, Mergeability, MrFacts, MrState, PipelineState};
-use crate::outbound::Outbound;
+use crate::forge::{Mergeability, MrFacts, MrState, PipelineState};
 use crate::relay::{Relay, RelayReport, project_of};
 
 pub(crate) const PIPELINE_PASSED: &str = "pipeline_passed";

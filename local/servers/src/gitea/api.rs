@@ -32,7 +32,7 @@ struct Access {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answer {
+pub struct Reply {
     pub status: u16,
     /// A body that is no JSON becomes a string.
     pub body: Value,
@@ -81,9 +81,9 @@ impl Gitea {
     ///
     /// # Errors
     /// If no answer comes. A refusal is an answer.
-    pub async fn call(&self, user: User, method: &str, path: &str, body: Value) -> Result<Answer> {
+    pub async fn call(&self, user: User, method: &str, path: &str, body: Value) -> Result<Reply> {
         let call = self.request(method, path)?.header("authorization", format!("token {}", self.token(user)));
-        Answer::to(if body.is_null() { call } else { call.json(&body) }).await
+        Reply::to(if body.is_null() { call } else { call.json(&body) }).await
     }
 
     pub(super) fn request(&self, method: &str, path: &str) -> Result<RequestBuilder> {
@@ -99,7 +99,7 @@ impl Gitea {
     }
 }
 
-impl Answer {
+impl Reply {
     pub(super) async fn to(call: RequestBuilder) -> Result<Self> {
         let answer = call.send().await.context("Gitea does not answer")?;
         let status = answer.status().as_u16();

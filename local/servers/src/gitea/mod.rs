@@ -9,7 +9,7 @@ mod repository;
 mod server;
 mod users;
 
-pub use api::{Answer, Gitea, VARIABLE};
+pub use api::{Gitea, Reply, VARIABLE};
 pub use ci::{Checked, Ci, FORBIDDEN_ROLE, RunningCi};
 pub use repository::{CHECK, Repository, Status};
 pub use server::Server;

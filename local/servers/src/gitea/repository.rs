@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::home::output;
 use super::users::ORGANIZATION;
-use super::{Answer, Gitea, TARGET_BRANCH, User};
+use super::{Gitea, Reply, TARGET_BRANCH, User};
 use crate::sample::secret;
 
 /// The status that the target branch requires.
@@ -96,7 +96,7 @@ impl Repository {
     }
 
     /// As [`Gitea::call`], with a path below the repository's own.
-    pub async fn call(&self, user: User, method: &str, path: &str, body: Value) -> Result<Answer> {
+    pub async fn call(&self, user: User, method: &str, path: &str, body: Value) -> Result<Reply> {
         self.gitea.call(user, method, &format!("/repos/{}{path}", self.project), body).await
     }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::home::{Home, output};
-use super::{Answer, Gitea};
+use super::{Gitea, Reply};
 use crate::sample::secret;
 
 /// The owner of all repositories.
@@ -65,7 +65,7 @@ async fn create_member(gitea: &mut Gitea, team: &Value, user: User, scopes: &[&s
     gitea.call(User::Admin, "PUT", &format!("/teams/{team}/members/{name}"), Value::Null).await?.ok()?;
     // Gitea creates tokens only for a caller with a password.
     let call = gitea.request("POST", &format!("/users/{name}/tokens"))?.basic_auth(name, Some(&password));
-    let token = Answer::to(call.json(&json!({ "name": "local", "scopes": scopes }))).await?.ok()?;
+    let token = Reply::to(call.json(&json!({ "name": "local", "scopes": scopes }))).await?.ok()?;
     gitea.keep_token(user, token["sha1"].as_str().context("Gitea answered no token")?);
     Ok(password)
 }

@@ -5,7 +5,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
-use super::server::{Answer, Call, not_found, refused, text};
+use super::server::{Call, StatusAndBody, not_found, refused, text};
 use super::world::{SOME_TIME, World};
 use crate::gitlab::tree::{Entry, Files};
 
@@ -17,13 +17,13 @@ impl World {
         Ok(self.repo.attempt(&["cat-file", "-e", id], b"", &[]).await?.status.success())
     }
 
-    pub(super) async fn reference(&self, status: u16, branch: &str) -> Result<Answer> {
+    pub(super) async fn reference(&self, status: u16, branch: &str) -> Result<StatusAndBody> {
         let Some(sha) = self.repo.branch(branch).await? else { return Ok(not_found()) };
         let object = json!({ "type": "commit", "sha": sha, "url": self.url });
         Ok((status, json!({ "ref": format!("refs/heads/{branch}"), "node_id": "ref", "url": self.url, "object": object })))
     }
 
-    pub(super) async fn make_reference(&self, name: &str, sha: &str) -> Result<Answer> {
+    pub(super) async fn make_reference(&self, name: &str, sha: &str) -> Result<StatusAndBody> {
         let branch = name.trim_start_matches("refs/heads/");
         if self.has_rule(branch, "creation") {
             return Ok(refused(422, "Repository rule violations found\n\nCannot create ref due to creations being restricted."));
@@ -35,13 +35,13 @@ impl World {
         }
     }
 
-    pub(super) async fn blob(&self, id: &str) -> Result<Answer> {
+    pub(super) async fn blob(&self, id: &str) -> Result<StatusAndBody> {
         let Ok(content) = self.repo.run(&["cat-file", "blob", id]).await else { return Ok(not_found()) };
         let lines: String = content.chunks(45).map(|line| STANDARD.encode(line) + "\n").collect();
         Ok((200, json!({ "content": lines, "encoding": "base64", "url": self.url, "sha": id, "size": content.len(), "node_id": "blob" })))
     }
 
-    pub(super) async fn tree(&self, status: u16, id: &str, recursive: bool) -> Result<Answer> {
+    pub(super) async fn tree(&self, status: u16, id: &str, recursive: bool) -> Result<StatusAndBody> {
         if !self.has_object(id).await? {
             return Ok(not_found());
         }
@@ -51,7 +51,7 @@ impl World {
         Ok((status, json!({ "sha": id, "url": self.url, "truncated": tree.len() < all.len(), "tree": tree })))
     }
 
-    pub(super) async fn make_tree(&self, body: &Value) -> Result<Answer> {
+    pub(super) async fn make_tree(&self, body: &Value) -> Result<StatusAndBody> {
         let (base, entries) = (body["base_tree"].as_str(), body["tree"].as_array().map(Vec::as_slice).unwrap_or_default());
         if entries.len() >= NEW_ENTRIES_MAX {
             return Ok(refused(422, "Sorry, your request timed out. It's likely that your input was too large to process."));
@@ -90,7 +90,7 @@ impl World {
         Ok(log.split('\0').filter_map(commit).collect())
     }
 
-    pub(super) async fn git_commit(&self, status: u16, id: &str) -> Result<Answer> {
+    pub(super) async fn git_commit(&self, status: u16, id: &str) -> Result<StatusAndBody> {
         let Some(outer) = self.commits(&["-1", id]).await.ok().and_then(|mut found| found.pop()) else { return Ok(not_found()) };
         let (url, inner) = (&self.url, &outer["commit"]);
         let commit = json!({
@@ -101,7 +101,7 @@ impl World {
         Ok((status, commit))
     }
 
-    pub(super) async fn compare(&self, range: &str, call: &Call) -> Result<Answer> {
+    pub(super) async fn compare(&self, range: &str, call: &Call) -> Result<StatusAndBody> {
         let (base, head) = range.split_once("...").unwrap_or_default();
         let Some(common) = self.repo.merge_base(&[base, head]).await? else { return Ok(not_found()) };
         let ahead = self.commits(&["--reverse", "--topo-order", &format!("{base}..{head}")]).await?;

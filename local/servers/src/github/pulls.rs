@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
-use super::server::{Answer, refused, text};
+use super::server::{StatusAndBody, refused, text};
 use super::world::{BOT, Pull, SOME_TIME, World};
 
 impl Pull {
@@ -82,7 +82,7 @@ impl World {
         }))
     }
 
-    pub(super) async fn merge(&mut self, at: usize, body: &Value) -> Result<Answer> {
+    pub(super) async fn merge(&mut self, at: usize, body: &Value) -> Result<StatusAndBody> {
         let (pull, squashes) = (&self.pulls[at], body["merge_method"] == "squash");
         let is_allowed = match text(&body["merge_method"]) {
             "merge" => self.settings["mergeCommitAllowed"] == true && !self.has_rule(&pull.base, "required_linear_history"),

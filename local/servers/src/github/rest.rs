@@ -3,11 +3,11 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::server::{Answer, Call, not_found, refused, text};
+use super::server::{Call, StatusAndBody, not_found, refused, text};
 use super::world::{BOT, CHECK, SOME_TIME, World};
 
 impl World {
-    pub(super) async fn rest(&mut self, call: &Call, route: &str) -> Result<Answer> {
+    pub(super) async fn rest(&mut self, call: &Call, route: &str) -> Result<StatusAndBody> {
         let (parts, body): (Vec<&str>, _) = (route.split('/').collect(), &call.body);
         Ok(match (call.method.as_str(), parts.as_slice()) {
             ("GET", ["git", "ref", "heads", branch @ ..]) => self.reference(200, &branch.join("/")).await?,
@@ -48,7 +48,7 @@ impl World {
         })
     }
 
-    async fn branch(&self, name: &str) -> Result<Answer> {
+    async fn branch(&self, name: &str) -> Result<StatusAndBody> {
         let Some(head) = self.repo.branch(name).await? else { return Ok(not_found()) };
         let (url, contexts) = (&self.url, if name == "main" { self.protected_checks.clone() } else { Vec::new() });
         let checks: Vec<Value> = contexts.iter().map(|name| json!({ "context": name, "app_id": null })).collect();
@@ -62,7 +62,7 @@ impl World {
         Ok((200, branch))
     }
 
-    fn run(&mut self, at: usize, method: &str, action: &str) -> Answer {
+    fn run(&mut self, at: usize, method: &str, action: &str) -> StatusAndBody {
         let (url, check) = (&self.url, &mut self.checks[at]);
         match (method, action, check.result) {
             ("GET", "jobs", result) => {

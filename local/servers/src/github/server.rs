@@ -17,7 +17,7 @@ use tokio::sync::Mutex;
 use super::world::{PROJECT, PROJECT_ID, TOKEN, World};
 
 /// Status and body.
-pub(super) type Answer = (u16, Value);
+pub(super) type StatusAndBody = (u16, Value);
 
 pub(super) struct Call {
     pub method: String,
@@ -28,11 +28,11 @@ pub(super) struct Call {
     token: String,
 }
 
-pub(super) fn refused(status: u16, message: &str) -> Answer {
+pub(super) fn refused(status: u16, message: &str) -> StatusAndBody {
     (status, json!({ "message": message, "documentation_url": "https://docs.example.com/rest" }))
 }
 
-pub(super) fn not_found() -> Answer {
+pub(super) fn not_found() -> StatusAndBody {
     refused(404, "Not Found")
 }
 
@@ -91,7 +91,7 @@ impl Call {
 }
 
 impl World {
-    async fn answer(&mut self, call: &Call) -> Result<Answer> {
+    async fn answer(&mut self, call: &Call) -> Result<StatusAndBody> {
         let roots = [format!("repos/{}/", self.name), format!("repositories/{PROJECT_ID}/")];
         let route = roots.iter().find_map(|root| call.path.strip_prefix(root.as_str()));
         let name = if call.is_graphql() { call.operation().to_owned() } else { format!("{} {}", call.method, route.unwrap_or(&call.path)) };

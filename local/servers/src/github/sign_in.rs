@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use time::format_description::well_known::Rfc3339;
 use time::{Duration, OffsetDateTime};
 
-use super::server::{Answer, not_found, refused};
+use super::server::{StatusAndBody, not_found, refused};
 use super::world::{APP_ID, BOT, SOME_TIME, World};
 
 const INSTALLATION: u64 = 9;
@@ -42,7 +42,7 @@ impl World {
         Some(header["alg"] == "RS256" && claims["iss"] == APP_ID && is_in_time)
     }
 
-    pub(super) fn answer_app(&mut self, jwt: &str, path: &str, is_our_repository: bool) -> Result<Answer> {
+    pub(super) fn answer_app(&mut self, jwt: &str, path: &str, is_our_repository: bool) -> Result<StatusAndBody> {
         if self.is_app(jwt) != Some(true) {
             return Ok(refused(401, "A JSON web token could not be decoded"));
         }

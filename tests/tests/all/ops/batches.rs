@@ -5,7 +5,7 @@ use std::time::Duration;
 use adapters::forge::gitlab::{GitLab, GitLabOptions};
 use local::gitlab::{MrState, PipelinePlan};
 use muster_tests::deadline::until;
-use muster_tests::journey::{Journey, Published};
+use muster_tests::journey::Journey;
 use muster_tests::{OPERATOR, block, grant, revoke};
 use pipeline::relay::Relay;
 use pipeline::settlement::Progress;

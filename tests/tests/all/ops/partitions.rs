@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use adapters::forge::gitlab::{GitLab, GitLabOptions};
 use muster_tests::World;
-use muster_tests::journey::{Journey, Published};
+use muster_tests::journey::Journey;
 use muster_tests::proxy::Cut;
 use muster_tests::{claim, grant, principal, record_merge_request, succeed};
 use pipeline::relay::Relay;

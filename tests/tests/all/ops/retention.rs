@@ -1,7 +1,6 @@
 //! purge: removes data that is no longer needed, and nothing else.
 
-use adapters::forge::Forge;
-use muster_tests::journey::{Journey, Published, stop_at};
+use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{World, begin_fail, fail, grant, revoke, succeed, withdraw};
 use pipeline::relay::Relay;
 use pipeline::settlement::Progress;

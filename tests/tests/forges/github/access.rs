@@ -85,7 +85,7 @@ async fn a_rate_limit_stops_all_calls() {
     // The first call of a client goes to GraphQL, which reports the limit inside a 200. The second goes to REST.
     for calls_left in [0, 1] {
         tested.github().await.calls_left = calls_left;
-        let forge = client(ForgeKind::GitHub, tested.forge.place(), TOKEN);
+        let forge = muster_tests::forge::client(ForgeKind::GitHub, tested.forge.place(), TOKEN);
         assert!(wait_s(&forge).await > 1_000);
     }
 }

@@ -1,10 +1,9 @@
 //! From a request to `git log`, through the real handlers.
 
-use adapters::forge::Forge;
 use adapters::rounds::follow_up_event;
 use local::github::World;
 use muster_tests::deadline::until;
-use muster_tests::{grant, revoke};
+use muster_tests::revoke;
 use serde_json::{Value, json};
 use shared::ids::PartitionKey;
 

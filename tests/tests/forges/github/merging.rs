@@ -1,6 +1,6 @@
 //! Rules, reviews, jobs and the answers to a merge.
 
-use adapters::forge::{ArmAnswer, Forge, ForgeError, JobFailure, MergeAnswer, Mergeability, MrFacts, MrState, Rerun};
+use adapters::forge::{ArmAnswer, ForgeError, JobFailure, MergeAnswer, Mergeability, MrFacts, MrState, Rerun};
 use local::github::CHECK;
 
 use super::{as_user, count, refuse, reviews_rule, rule};

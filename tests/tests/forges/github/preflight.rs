@@ -1,6 +1,5 @@
 //! Each setting that prevents or hinders a merge is named.
 
-use adapters::forge::Forge;
 use local::github::World;
 use serde_json::json;
 

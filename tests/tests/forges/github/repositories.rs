@@ -1,6 +1,6 @@
 //! Large commits, folders and histories, and the refusals of a commit.
 
-use adapters::forge::{CommitAnswer, Containment, Depth, FileAction, Forge, ForgeError, PathQuery};
+use adapters::forge::{CommitAnswer, Containment, Depth, FileAction, ForgeError, PathQuery};
 use local::github::Pull;
 use sha2::{Digest, Sha256};
 

@@ -102,7 +102,7 @@ async fn the_same_seed_gives_the_same_responses() {
 
 #[tokio::test]
 async fn every_scenario_file_is_valid() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../local/scenarios");
     let mut count = 0;
     for file in std::fs::read_dir(folder).unwrap() {
         let path = file.unwrap().path();
@@ -120,7 +120,7 @@ async fn every_scenario_file_is_valid() {
 #[tokio::test]
 async fn people_in_a_scenario_act_at_the_planned_time() {
     let mut forge = Forge::with(PipelinePlan::Hang).await;
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios/closed-yet-merged.json");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../local/scenarios/closed-yet-merged.json");
     let mut scenario = Scenario::read(&path).unwrap();
     scenario.people[0].after_ms = 0;
     forge.standin.play(scenario).unwrap();
