@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover check-alerts test-github
+.PHONY: help run demo watch test test-one test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover check-alerts test-github
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -34,7 +34,11 @@ test: ## Run the tests against a real MySQL (DATABASE_URL is used if set)
 test-one: ## After an edit of a transaction: run the tests of tests/tests/all with these names: make test-one ARGS=claim::
 	@test -n "$(firstword $(ARGS))" || { echo 'name the tests: make test-one ARGS=claim::'; exit 2; }
 	@$(MUSTER) tools nextest
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --test all --no-tests=fail $(ARGS)
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --test all --ignore-default-filter --no-tests=fail $(ARGS)
+
+test-slow: ## Run the slow tests that `make test` leaves out; .config/nextest.toml lists them
+	@$(MUSTER) tools nextest
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --ignore-default-filter -E 'not default() - binary(=forges)' --no-tests=fail $(ARGS)
 
 # ARGS='storm faults' runs these parts.
 proof: ## Run all long checks that have not passed on this code, and record their counts in tests/proof.json; hours

@@ -21,6 +21,7 @@ CODE = [".", ":!tests/proof.json", ":!docs/internals/GUARANTEES.md", ":!docs/int
 # The arguments of `make` for each part, the short parts first.
 PARTS = {
     "close-races": ["close-races"],
+    "slow": ["test-slow"],
     "storm": ["storm"],
     "deaths": ["sweeps", "SWEEPS=killed"],
     "faults": ["sweeps", "SWEEPS=fault_sweep"],

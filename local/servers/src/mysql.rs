@@ -132,8 +132,14 @@ async fn start_on_free_port(program: &Program, options: &[&str]) -> Result<Optio
 
 /// Data survive a crash of the server, but not of the machine. That is enough for tests. `performance_schema` stays on, because tests read
 /// locks there.
-const FOR_TESTS: [&str; 6] = [
+const FOR_TESTS: [&str; 10] = [
     "--skip-log-bin",
+    // With a file for each table, the migrations of a new database take much longer.
+    "--loose-innodb-file-per-table=OFF",
+    // Tests read only threads, locks and prepared statements from the performance schema.
+    "--performance-schema-instrument=wait/%=OFF",
+    "--performance-schema-instrument=memory/%=OFF",
+    "--performance-schema-consumer-statements-digest=OFF",
     "--max-connections=500",
     "--innodb-buffer-pool-size=256M",
     "--innodb-flush-log-at-trx-commit=2",

@@ -315,8 +315,13 @@ async fn a_merge_with_other_content_blocks_the_batch_and_partition() {
 async fn an_endless_merge_blocks_its_batch_after_the_time_limit() {
     let journey = Journey::new().await;
     journey.forge.set_knobs(|knobs| knobs.merge_takes_ms = 1_000_000_000);
+    // The pipeline passes after auto-merge is set. Otherwise Muster's own call would merge, and wait for its whole time limit.
+    journey.forge.set_pipeline(PipelinePlan::Hang);
     let request = journey.world.admitted(grant("alice", "db")).await;
     let batch = journey.claimed().await;
+    journey.armed(batch).await;
+    let pipeline = until("a pipeline", async || journey.forge.merge_requests().pop()?.pipeline).await;
+    journey.forge.end_pipeline(pipeline.id, local::gitlab::PipelineStatus::Success);
     until("a merge that runs", async || {
         journey.sweep().await;
         (journey.forge.merge_requests()[0].state == local::gitlab::MrState::Locked).then_some(())

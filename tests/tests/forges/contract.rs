@@ -4,8 +4,8 @@ mod gitea_only;
 
 use crate::handlers::Handlers;
 use adapters::forge::{
-    ArmAnswer, CommitAnswer, Containment, Depth, FileAction, FileContent, ForgeError, ForgeKind, JobFailure, Kind, Mergeability,
-    MrState, PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
+    ArmAnswer, CommitAnswer, Containment, Depth, FileAction, FileContent, ForgeError, ForgeKind, JobFailure, Kind, Mergeability, MrState,
+    PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
 };
 use muster_tests::forge::{TestForge, create, merge_request};
 use serde_json::json;

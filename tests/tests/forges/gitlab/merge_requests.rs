@@ -107,7 +107,7 @@ async fn a_merge_request_from_a_fork_is_ignored() {
     let world = World::new().await;
     let head = world.committed(&world.plan().await).await;
     let of_fork = format!(
-        r#"[{{"iid":900,"web_url":"x","state":"opened","source_branch":"{BRANCH}","target_branch":"main","source_project_id":7,"target_project_id":7}}]"#
+        r#"[{{"iid":900,"web_url":"x","state":"opened","source_branch":"{BRANCH}","target_branch":"main","source_project_id":42,"target_project_id":7}}]"#
     );
     world.standin.inject(Fault::new("GET", LIST, FaultEffect::json(200, &of_fork)));
     assert_ne!(world.open(&head).await, 900);
