@@ -189,9 +189,10 @@ check-without-demo: ## Check that `muster` compiles without its feature `demo`, 
 	@cargo clippy --quiet --workspace --all-targets --no-default-features -- -D warnings
 	@crates=$$(cargo tree --package muster --no-default-features --edges normal --prefix none) && ! echo "$$crates" | grep -E '^(servers|local) '
 
-# It also needs the AWS CLI 2. `functions` also builds `muster` and `local`.
+# It also needs the AWS CLI 2.
 deploy-guide: ## Run the commands of docs/guides/AWS.md against a local cloud that enforces IAM
 	@$(MUSTER) tools stack
+	@cargo build --quiet --workspace --bin muster --bin local
 	@$(MUSTER) with-mysql -- .muster/venv/bin/python local/python/deploy_guide.py "$$($(MUSTER) functions)" "$${CARGO_TARGET_DIR:-target}/debug"
 
 sam-build: ## Build all functions with `sam build`, like a deployment but not optimized

@@ -41,6 +41,7 @@ COUNT = re.compile(rf"\s*(?:counted: )?((?:{'|'.join(PARTS)}|locks): .*\d.*)|\s*
 
 class Run(TypedDict):
     commit: str
+    passed: bool
     counts: list[str]
 
 
@@ -50,27 +51,24 @@ def main(wanted: list[str]) -> int:
     if changed := git("status", "--short", "--", *CODE).stdout:
         sys.exit(f"the proof records a commit, so commit these changes first:\n{changed}")
     commit = git("rev-parse", "--short=8", "HEAD").stdout.strip()
-    record: dict[str, Run] = json.loads(RECORD.read_text())
+    stored: dict[str, Run] = json.loads(RECORD.read_text())
+    record = {part: stored.get(part, Run(commit="", passed=False, counts=[])) for part in PARTS}
     results = {}
     for part in wanted or PARTS:
-        if not wanted and part in record and is_present_code(record[part]["commit"]):
+        if not wanted and record[part]["passed"] and is_present_code(record[part]["commit"]):
             results[part] = f"passed before, on {record[part]['commit']}"
             continue
         started = time.monotonic()
         counts = run(part)
         if not is_present_code(commit):
             sys.exit(f"the code changed while {part} ran, so its result is not recorded")
-        if counts is None:
-            record.pop(part, None)
-        else:
-            record[part] = Run(commit=commit, counts=counts)
+        record[part] = Run(commit=commit, passed=counts is not None, counts=counts or [])
         write(record)
         results[part] = f"{'FAILED' if counts is None else 'passed'} in {time.monotonic() - started:.0f} s"
-    is_written = subprocess.run(["make", "--no-print-directory", "accept-guarantees"], cwd=CHECKOUT, check=False).returncode == 0
     print()
     for part, result in results.items():
         print(f"{part:15} {result}")
-    return 0 if is_written and all(part in record for part in results) else 1
+    return 0 if all(record[part]["passed"] for part in results) else 1
 
 
 def run(part: str) -> list[str] | None:
@@ -96,10 +94,12 @@ def git(*arguments: str) -> subprocess.CompletedProcess[str]:
 
 
 def write(record: dict[str, Run]) -> None:
+    """Writes the record, and the page that shows it. A test compares the two."""
     unfinished = CHECKOUT / ".muster/proof.json"
     unfinished.parent.mkdir(exist_ok=True)
     unfinished.write_text(json.dumps(record, indent=2, sort_keys=True) + "\n")
     unfinished.replace(RECORD)
+    subprocess.run(["make", "--no-print-directory", "accept-guarantees"], cwd=CHECKOUT, check=True)
 
 
 if __name__ == "__main__":

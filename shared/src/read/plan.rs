@@ -18,10 +18,10 @@ pub struct Plan {
     /// The batch that holds the slot.
     pub holder: Option<BatchId>,
     pub frozen: Option<Frozen>,
-    /// During a freeze: only the revokes if any wait, else the requests for the first round after it.
+    /// During a freeze, or a pause that excepts revokes: only the revokes if any wait, else the requests for the first round after it.
     pub seen: Seen,
-    /// Whether `seen` contains only revokes, because they pass a freeze.
-    pub passes_freeze: bool,
+    /// Whether `seen` contains only revokes, because they pass a freeze or a pause.
+    pub has_only_revokes: bool,
 }
 
 impl Plan {
@@ -44,12 +44,13 @@ pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, Sto
     let limits = ClaimLimits { max_requests: own.max_requests as usize, max_bytes: own.max_bytes };
     let holder = store.first::<(u64,)>(PROBE_SLOT, (key,)).await?.map(|(id,)| BatchId(id));
     let frozen = frozen(store, key.as_str()).await?;
-    let revokes = if frozen.is_some() { Some(look(&mut &*store, key, BatchId(0), limits, Claimable::Revokes).await?) } else { None };
-    let (seen, passes_freeze) = match revokes {
+    let only_revokes_pass = frozen.is_some() || partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.spares_revokes);
+    let revokes = if only_revokes_pass { Some(look(&mut &*store, key, BatchId(0), limits, Claimable::Revokes).await?) } else { None };
+    let (seen, has_only_revokes) = match revokes {
         Some(revokes) if !revokes.candidates.is_empty() => (revokes, true),
         _ => (look(&mut &*store, key, BatchId(0), limits, Claimable::All).await?, false),
     };
-    let mut plan = Plan { partition, holder, frozen, seen, passes_freeze };
+    let mut plan = Plan { partition, holder, frozen, seen, has_only_revokes };
     if plan.is_held_back() {
         // As in the claim: a bisection does not wait for fresh requests that are held back.
         plan.seen.chosen = choose(&plan.seen.candidates, &plan.seen.touched, limits, false);

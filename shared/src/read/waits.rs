@@ -52,8 +52,10 @@ pub async fn situation(store: &Store, partition: &str, operation: Option<&Operat
         Some(details) => Some((active_batch_from(&batch, merge_request)?, details)),
         None => None,
     };
-    let frozen = Freeze { windows, time_zone }.at(now_s)?;
-    Ok(Situation { paused: from_optional_json(NAME, paused)?, frozen, batch, ..from_json(NAME, &facts)? })
+    let facts: Situation = from_json(NAME, &facts)?;
+    // A freeze concerns only a request that waits for a batch.
+    let frozen = if operation.is_some() && !facts.is_member { Freeze { windows, time_zone }.at(now_s)? } else { None };
+    Ok(Situation { paused: from_optional_json(NAME, paused)?, frozen, batch, ..facts })
 }
 
 /// `None`: the request has ended, or waits for its requester.

@@ -130,11 +130,17 @@ fn proof(today: &[(&str, u32)]) -> String {
     let mut text = String::from("\n| part of `make proof` | last result | commit | count equals today's |\n|---|---|---|---|\n");
     for (name, run) in parts {
         let counts: Vec<&str> = run["counts"].as_array().expect("counts").iter().filter_map(Value::as_str).collect();
-        let counts = if counts.is_empty() { "passed".to_owned() } else { counts.join("<br>") };
+        let commit = run["commit"].as_str().expect("a commit");
+        let counts = match run["passed"].as_bool() {
+            _ if commit.is_empty() => "no run is recorded".to_owned(),
+            Some(true) if counts.is_empty() => "passed".to_owned(),
+            Some(true) => counts.join("<br>"),
+            _ => "**failed**".to_owned(),
+        };
         let counted = counts.split(|one: char| !one.is_ascii_digit()).find_map(|digits| digits.parse().ok());
         let same =
             today.iter().find(|(part, _)| *part == name).map_or("", |(_, count)| if counted == Some(*count) { "yes" } else { "**no**" });
-        let _ = writeln!(text, "| {name} | {counts} | {} | {same} |", run["commit"].as_str().expect("a commit"));
+        let _ = writeln!(text, "| {name} | {counts} | {commit} | {same} |");
     }
     text
 }
