@@ -3,13 +3,18 @@
 use adapters::forge::{ArmAnswer, CommitAnswer, CommitPlan, FileAction, MergeRequestPlan, ProjectRef};
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
+use muster_tests::rules::person;
 use muster_tests::{World, partition_key, revoke};
 use pipeline::settlement::Progress;
 use serde_json::{Value, json};
-use shared::ids::{BatchId, ClaimToken, branch_name};
+use shared::ids::{BatchId, ClaimToken, ProposalId, branch_name};
+use shared::transactions::proposals::DecideOutcome;
+
+use crate::http::Api;
 
 const V3: &str = include_str!("../../releases/v3.sql");
 const V14: &str = include_str!("../../releases/v14.sql");
+const V19: &str = include_str!("../../releases/v19.sql");
 
 /// Runs the tests that hold for every release, in one module for each dump.
 macro_rules! for_each_release {
@@ -28,7 +33,7 @@ macro_rules! for_each_release {
     )+};
 }
 
-for_each_release!(v3: V3, v14: V14);
+for_each_release!(v3: V3, v14: V14, v19: V19);
 
 /// The files of a request as that version stored them.
 fn files(content: &str) -> Vec<(String, Option<String>)> {
@@ -39,7 +44,7 @@ fn files(content: &str) -> Vec<(String, Option<String>)> {
 /// The forge of that version: its branches, with the files of all active accesses that have their own.
 async fn opened(dump: &str) -> Journey {
     let journey = Journey::with_world(World::released(dump).await).await;
-    for branch in ["ledger", "archive", "teams"] {
+    for branch in ["ledger", "archive", "teams", "apps"] {
         journey.forge.git(&["branch", branch, "main"]).expect("a branch");
     }
     let granted = "SELECT p.target_branch, CAST(c.content AS CHAR) FROM binding b JOIN operation_content c ON c.operation_id = b.granted_by_operation_id \
@@ -190,6 +195,45 @@ async fn entries_of_a_shared_file_are_changed_and_revoked_after_the_upgrade() {
     assert_eq!(file.trim_end(), team(&[("sam", "writer"), ("tess", "reader")]).trim_end());
     assert_eq!(journey.world.count("operation WHERE subject_id LIKE 'forgotten-%'").await, 1);
     journey.world.assert_invariants().await;
+}
+
+/// The rules file of the partition `apps`.
+const RULES: &str = r#"rules:
+  - {name: vault, actions: [grant], targets: [vault], callers: [everyone], roles: [reader], approvers: [walt@example.com]}
+  - {name: deploy, actions: [change], targets: [production], callers: [everyone], subjects: [shop], paths: ["access/apps/*"]}
+  - {name: own, actions: [revoke], targets: ["*"], callers: [everyone]}
+"#;
+
+#[tokio::test]
+async fn rules_proposals_sequences_and_the_freeze_hold_after_the_upgrade() {
+    let journey = opened(V19).await;
+    with_merge_request(&journey).await;
+    let (world, api, vera) = (&journey.world, Api::of(&journey.world), person("vera@example.com"));
+    let released = [("muster-rules.yaml", Some(RULES)), ("access/apps/shop.yaml", Some("tag: v42\n"))];
+    journey.forge.push_as("carol", "apps", &released, "As released").await.expect("a commit");
+    let set = async |sequence: u64, subject: &str| {
+        let edit = json!({ "path": "access/apps/shop.yaml", "at": ["tag"], "set": format!("v{sequence}") });
+        let body = json!({ "subject_id": subject, "target_key": "production", "action": "change", "sequence": sequence, "change": { "edits": [edit] } });
+        api.call(&vera, "POST", "/requests", Some(&body)).await
+    };
+    assert_eq!(set(41, "shop").await.problem(), (409, "stale-sequence".to_owned()));
+    assert_eq!(set(43, "bank").await.problem(), (403, "not-allowed".to_owned()));
+    assert_eq!(set(43, "shop").await.status, 201);
+
+    // The release merged vera's approved grant. The proposal of xena is open.
+    let revoke = json!({ "subject_id": "vera@example.com", "target_key": "vault", "action": "revoke" });
+    assert_eq!(api.call(&vera, "POST", "/requests", Some(&revoke)).await.status, 201);
+    let open: ProposalId = world.scalar("SELECT proposal_id FROM proposal WHERE ended_at IS NULL", ()).await;
+    assert_eq!(world.approve(&open, "vera@example.com").await, DecideOutcome::NotAnOwner);
+    assert!(matches!(world.approve(&open, "walt@example.com").await, DecideOutcome::Approved(_)));
+
+    let apps = shared::read::partitions::partition(&world.store(), &partition_key("apps")).await.expect("an answer").expect("a partition");
+    assert_eq!(apps.to_json()["freeze_windows"], json!(["Fri 16:00-Mon 08:00"]));
+    order(&journey, "set_partition", json!({ "partition": "apps", "freeze_windows": null })).await;
+    all_landed(&journey, "apps").await;
+    assert_eq!(held(&journey, "apps"), ["apps/shop.yaml", "vault/xena"]);
+    assert_eq!(journey.forge.git(&["show", "apps:access/apps/shop.yaml"]).expect("the file").trim_end(), "tag: v43");
+    world.assert_invariants().await;
 }
 
 /// The access of ada to the billing database in another spelling, which that version stored as an access of another person.
