@@ -46,6 +46,11 @@ fn collect(folder: &Path, module: &str, names: &mut BTreeSet<String>) {
         let module = if ["mod", "lib", "main"].contains(&stem.as_str()) { module.to_owned() } else { format!("{module}{stem}::") };
         let inner = if source.contains("#[cfg(test)]\nmod tests {") { "tests::" } else { "" };
         names.extend(tests_of(&source).into_iter().map(|name| format!("{module}{inner}{name}")));
+        // The contract makes a test of each of its rules for each forge.
+        let rules = source.split_once("\non_every_forge! {").and_then(|(_, rest)| rest.split_once('}')).map_or("", |(rules, _)| rules);
+        for rule in rules.split(',').map(str::trim).filter(|rule| !rule.is_empty()) {
+            names.extend(["gitlab", "gitea", "github"].map(|forge| format!("{module}{forge}::{rule}")));
+        }
     }
 }
 
