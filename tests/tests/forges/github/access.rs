@@ -26,6 +26,28 @@ async fn an_apps_token_is_kept_until_it_is_refused_or_about_to_expire() {
 }
 
 #[tokio::test]
+async fn a_new_token_is_kept_while_github_does_not_know_it_yet() {
+    let tested = as_app().await;
+    for _ in 0..2 {
+        refuse(&tested, "query Settings", 401, "Bad credentials").await;
+    }
+    tested.head().await;
+    assert_eq!(count(&tested, &["access_tokens"]).await, 1);
+}
+
+#[tokio::test]
+async fn the_guide_for_aws_stores_the_whole_key() {
+    let mut tested = as_user().await;
+    let key = tested.github().await.new_app_key().expect("a key");
+    let line =
+        include_str!("../../../../docs/guides/AWS.md").lines().find_map(|line| line.strip_suffix("| secret muster")).expect("a command");
+    let output = std::process::Command::new("sh").args(["-c", line]).env("FORGE_TOKEN", key).output().expect("a shell");
+    let secret: serde_json::Value = serde_json::from_slice(&output.stdout).expect("the secret is JSON");
+    sign_in(&mut tested, secret["gitlab_token"].as_str().expect("the token"));
+    tested.head().await;
+}
+
+#[tokio::test]
 async fn a_key_is_read_in_each_form_and_a_wrong_one_is_refused() {
     let mut tested = as_user().await;
     let key = tested.github().await.new_app_key().expect("a key");

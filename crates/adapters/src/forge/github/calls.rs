@@ -1,6 +1,6 @@
 //! One call to GitHub, over REST or GraphQL, with the answers that mean the same for every call.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use reqwest::Method;
 use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderMap, HeaderValue};
@@ -16,6 +16,8 @@ use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
 /// Most pages of one list.
 pub(super) const PAGES_MAX: usize = 200;
+/// GitHub can refuse a new token for five seconds, until all its servers know it.
+const TOKEN_WAITS_S: [u64; 3] = [1, 2, 2];
 
 /// The answer to a GraphQL call. GitHub reports errors inside a 200, next to the data that it could read.
 #[derive(Deserialize)]
@@ -124,19 +126,39 @@ impl GitHub {
         self.signed(project, &order, read).await?.ok_or_else(|| too_large(call))
     }
 
-    /// After a 401, an App makes the call once more with a new token. The first call had no effect.
+    /// If an App's token stays refused, the call is made with a new token. A refused call had no effect.
     async fn signed<T>(
         &self,
         project: &ProjectRef,
         order: &Order<'_>,
         read: impl Fn(Received) -> ForgeResult<T>,
     ) -> ForgeResult<Option<T>> {
-        match self.send(order, self.token(project).await?, &read).await {
-            Err(ForgeError::Unauthorized { detail, .. }) if detail.starts_with("401") && self.is_app() => {}
-            answer => return answer,
+        let answer = self.send_until_known(order, self.token(project).await?, &read).await;
+        if !self.refuses_app_token(&answer) {
+            return answer;
         }
         self.forget_token(project).await;
-        self.send(order, self.token(project).await?, &read).await
+        self.send_until_known(order, self.token(project).await?, &read).await
+    }
+
+    async fn send_until_known<T>(
+        &self,
+        order: &Order<'_>,
+        token: HeaderValue,
+        read: impl Fn(Received) -> ForgeResult<T>,
+    ) -> ForgeResult<Option<T>> {
+        for wait_s in TOKEN_WAITS_S {
+            let answer = self.send(order, token.clone(), &read).await;
+            if !self.refuses_app_token(&answer) {
+                return answer;
+            }
+            tokio::time::sleep(Duration::from_secs(wait_s)).await;
+        }
+        self.send(order, token, &read).await
+    }
+
+    fn refuses_app_token<T>(&self, answer: &ForgeResult<T>) -> bool {
+        self.is_app() && matches!(answer, Err(ForgeError::Unauthorized { detail, .. }) if detail.starts_with("401"))
     }
 
     pub(super) async fn send<T>(
