@@ -5,6 +5,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     // The batch is BLOCKED.
     ("foreign_head", "the branch of the batch has a commit that Muster did not make"),
     ("forge_refused", "the forge refuses a call of Muster, for example because a token or a right is missing"),
+    ("held_past_deadline", "the forge blocks the merge although the checks have passed, and names no reason"),
     ("infra_attempts_exhausted", "too many batches with the same request failed, and their content was not the cause"),
     ("locked_past_deadline", "the forge began the merge and did not finish it in time"),
     ("merged_not_on_target", "the forge reports a merge, but the commit is not on the target branch"),

@@ -111,7 +111,9 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
     let store = &relay.store;
     let message = |code: &str| clip(&explain(relay.forge.words(), code, observed.facts.as_ref(), decided.said.as_deref()));
     let (outcome, progress) = match decided.next {
-        Next::AskTarget | Next::AskStart | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => return Ok(Step::Wait(None)),
+        Next::AskTarget | Next::AskStart | Next::AskDrops | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => {
+            return Ok(Step::Wait(None));
+        }
         Next::Wait | Next::WaitForPeople => return Ok(Step::Wait(None)),
         Next::WaitWithAlarm => {
             tracing::error!(event = "alarm", alarm = "batch_overdue", batch = %batch.id, step = batch.step);

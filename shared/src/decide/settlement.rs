@@ -14,6 +14,9 @@ const MERGED_OTHER_CONTENT: &str = "merged_other_content";
 /// Code of a batch if its pipeline failed by its content.
 pub const PIPELINE_FAILED: &str = "pipeline_failed";
 
+/// Code of a batch that a merge train or a merge queue has dropped, without blame.
+pub const DROPPED_FROM_TRAIN: &str = "dropped_from_train";
+
 /// Code of a batch whose start commit was removed from the target branch. Its merge would bring the removed commits back.
 pub const TARGET_REWRITTEN: &str = "target_rewritten";
 
@@ -34,6 +37,7 @@ pub enum Next {
     WaitWithAlarm,
     AskTarget,
     AskStart,
+    AskDrops,
     AskJobs,
     AskTargetPipeline,
     AskConvictions,
@@ -127,7 +131,7 @@ fn finish_failing(merge_request: &MergeRequestState, asked: FetchedFacts) -> Nex
 /// Asks Git before a batch is given up. If its commit is on the target branch, the batch has succeeded, even if the verdict was a failure.
 fn confirm(verdict: Next, asked: FetchedFacts) -> Next {
     let waits = matches!(verdict, Next::Wait | Next::WaitForTarget | Next::WaitForPeople | Next::RunAgain);
-    if waits || matches!(verdict, Next::AskStart | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions) {
+    if waits || matches!(verdict, Next::AskStart | Next::AskDrops | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions) {
         return verdict;
     }
     match asked.on_target {
@@ -175,13 +179,15 @@ fn opened(batch: &BatchState, pipeline: Pipeline, stuck: Option<Stuck>, asked: F
         _ if asked.start_on_target == Some(false) => infrastructure(batch, TARGET_REWRITTEN),
         (Pipeline::Failed | Pipeline::Canceled, _) if batch.unblocked => within_limits(batch, Next::RunAgain),
         (Pipeline::Failed, _) => failed(batch, asked),
-        (Pipeline::FailedOnTrain, _) => infrastructure(batch, "dropped_from_train"),
+        (Pipeline::FailedOnTrain, _) => failed_on_train(batch, asked),
         (_, Some(Stuck::Conflict)) => infrastructure(batch, "conflict"),
         (_, Some(Stuck::NeedsRebase)) => infrastructure(batch, "needs_rebase"),
         (Pipeline::Canceled, _) => infrastructure(batch, "pipeline_canceled"),
         (Pipeline::Skipped, _) => infrastructure(batch, "pipeline_skipped"),
         (Pipeline::Open, Some(Stuck::Person)) => Next::WaitForPeople,
-        (Pipeline::Open, None) => within_limits(batch, Next::Wait),
+        // A new merge request would lose what blocks this one, such as an open thread. So an operator decides.
+        (Pipeline::Open, Some(Stuck::Unexplained)) if batch.overdue.is_some() => Next::Block { code: "held_past_deadline" },
+        (Pipeline::Open, None | Some(Stuck::Unexplained)) => within_limits(batch, Next::Wait),
     }
 }
 
@@ -221,6 +227,21 @@ fn failed(batch: &BatchState, asked: FetchedFacts) -> Next {
         Some(Jobs::Infrastructure) => return infrastructure(batch, "jobs_not_run"),
         Some(Jobs::Script { runs }) => runs,
     };
+    script_failed(batch, asked, script_runs)
+}
+
+/// On a train, the changes of others can be the cause. So the content is blamed only if a script fails there after an earlier drop.
+fn failed_on_train(batch: &BatchState, asked: FetchedFacts) -> Next {
+    match (asked.dropped_before, asked.jobs) {
+        (None, _) => Next::AskDrops,
+        (Some(true), None) => Next::AskJobs,
+        // The jobs of a train cannot run again. The earlier batch was their first run.
+        (Some(true), Some(Jobs::Script { .. })) => script_failed(batch, asked, u64::MAX),
+        (Some(false), _) | (_, Some(Jobs::Infrastructure | Jobs::Running)) => infrastructure(batch, DROPPED_FROM_TRAIN),
+    }
+}
+
+fn script_failed(batch: &BatchState, asked: FetchedFacts, script_runs: u64) -> Next {
     match asked.target {
         None => Next::AskTargetPipeline,
         Some(Target::Red) => Next::WaitForTarget,

@@ -1,11 +1,12 @@
-//! Consecutive convictions of requests, without a success between them.
+//! Earlier failures of requests: consecutive convictions without a success between them, and drops from a merge train.
 
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
-use crate::decide::settlement::PIPELINE_FAILED;
+use crate::decide::settlement::{DROPPED_FROM_TRAIN, PIPELINE_FAILED};
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey};
+use crate::read::batch::Batch;
 use crate::read::expiry::Page;
 use crate::sql::sql;
 use crate::state::{ALREADY_APPLIED, BatchStatus};
@@ -80,6 +81,23 @@ const LIST_DOUBTFUL_GRANTS: &str = sql!(
     pipeline_passed!("passed.created_at > last_failure.created_at"),
     ") ORDER BY request.operation_id LIMIT ? OFFSET ?"
 );
+
+/// Parameters: the code, this batch, and whether the earlier batch may have had other members.
+const FIND_EARLIER_DROP: &str = sql!(
+    "/* convictions.find_earlier_drop */ \
+    SELECT 1 FROM merge_batch_member present FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN merge_batch_member earlier FORCE INDEX (idx_operation) ON earlier.operation_id = present.operation_id \
+    STRAIGHT_JOIN merge_batch dropped FORCE INDEX (PRIMARY) ON dropped.id = earlier.batch_id AND dropped.code = ? \
+    WHERE present.batch_id = ? AND present.outcome IS NULL AND (? OR NOT EXISTS (SELECT 1 FROM merge_batch_member other FORCE INDEX (PRIMARY) \
+        WHERE other.batch_id = earlier.batch_id AND other.operation_id <> earlier.operation_id AND other.outcome = {MemberOutcome::Requeued})) \
+    LIMIT 1"
+);
+
+/// Whether a merge train has dropped an earlier batch with one of the members. A single member must have been alone there, too, so that
+/// one failure never convicts it.
+pub async fn was_dropped_before(store: &Store, batch: &Batch) -> Result<bool, StoreError> {
+    Ok(store.first::<(i64,)>(FIND_EARLIER_DROP, (DROPPED_FROM_TRAIN, batch.id, batch.members > 1)).await?.is_some())
+}
 
 /// Each grant with its version.
 pub async fn doubtful_grants(store: &Store, page: Page) -> Result<Vec<(OperationId, u64)>, StoreError> {

@@ -40,6 +40,7 @@ fn merge_request_states() -> Vec<(&'static str, MergeRequestState)> {
         ("opened, conflict", opened(false, Pipeline::Open, Some(Stuck::Conflict))),
         ("opened, needs rebase", opened(false, Pipeline::Open, Some(Stuck::NeedsRebase))),
         ("opened, waits for people", opened(false, Pipeline::Open, Some(Stuck::Person))),
+        ("opened, blocked without a reason", opened(false, Pipeline::Open, Some(Stuck::Unexplained))),
         ("opened, with another target branch", opened(false, Pipeline::Open, Some(Stuck::OtherTarget))),
         ("opened, foreign head", opened(true, Pipeline::Open, None)),
         ("locked", MergeRequestState::Locked),
@@ -55,6 +56,7 @@ fn merge_request_states() -> Vec<(&'static str, MergeRequestState)> {
 const ANSWERS: FetchedFacts = FetchedFacts {
     on_target: None,
     start_on_target: Some(true),
+    dropped_before: Some(false),
     jobs: Some(Jobs::Script { runs: 2 }),
     target: Some(Target::Green),
     convicted_in_a_row: Some(0),
@@ -78,10 +80,11 @@ fn plain(status: BatchStatus, failing: bool) -> BatchState {
 /// Answers questions until the decision is an action, and returns whether Git was asked.
 fn act(batch: &BatchState, merge_request: &MergeRequestState, on_target: OnTarget, answers: FetchedFacts) -> (Next, bool) {
     let mut asked = FetchedFacts::default();
-    for _ in 0..6 {
+    for _ in 0..7 {
         match decide(batch, merge_request, asked) {
             Next::AskTarget => asked.on_target = Some(on_target),
             Next::AskStart => asked.start_on_target = answers.start_on_target,
+            Next::AskDrops => asked.dropped_before = answers.dropped_before,
             Next::AskJobs => asked.jobs = answers.jobs,
             Next::AskTargetPipeline => asked.target = answers.target,
             Next::AskConvictions => asked.convicted_in_a_row = answers.convicted_in_a_row,
@@ -105,7 +108,7 @@ fn in_words(next: &Next) -> String {
         Next::Block { code } => format!("block `{code}`"),
         Next::LateMerge => "reconcile_late_merge".into(),
         Next::Ended => "nothing".into(),
-        Next::AskTarget | Next::AskStart | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => {
+        Next::AskTarget | Next::AskStart | Next::AskDrops | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => {
             unreachable!("`act` answers every question")
         }
     }
@@ -138,7 +141,17 @@ fn table() -> String {
 
 type Also = (&'static str, fn(&mut BatchState, &mut FetchedFacts));
 
-const ALSO: [Also; 9] = [
+const ALSO: [Also; 13] = [
+    ("a merge train has dropped a member before", |_, answers| answers.dropped_before = Some(true)),
+    ("a merge train has dropped a member before, and no script has failed now", |_, answers| {
+        (answers.dropped_before, answers.jobs) = (Some(true), Some(Jobs::Infrastructure));
+    }),
+    ("a merge train has dropped a member before, and the target's own pipeline is red", |_, answers| {
+        (answers.dropped_before, answers.target) = (Some(true), Some(Target::Red));
+    }),
+    ("it is one request alone, whose jobs have run once, and a merge train has dropped it alone before", |batch, answers| {
+        (batch.members, answers.dropped_before, answers.jobs) = (1, Some(true), Some(Jobs::Script { runs: 1 }));
+    }),
     ("its start commit is no longer on the target branch", |_, answers| answers.start_on_target = Some(false)),
     ("runners, quotas or the forge failed its jobs", |_, answers| answers.jobs = Some(Jobs::Infrastructure)),
     ("the target's own pipeline is red", |_, answers| answers.target = Some(Target::Red)),

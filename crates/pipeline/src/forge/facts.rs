@@ -55,6 +55,8 @@ pub enum Mergeability {
     MaybeConflict,
     /// Needs a person or a setting.
     Held(Hold),
+    /// The forge blocks it without a reason. Muster does not try the merge, because it may have the right to bypass the rule.
+    Blocked,
 }
 
 /// Why the forge holds a merge request.

@@ -3,6 +3,7 @@
 use shared::StoreError;
 use shared::decide::settlement::{FetchedFacts, Jobs, Next, OnTarget, Target, decide, undecided};
 use shared::read::batch::Batch;
+use shared::read::convictions::was_dropped_before;
 use shared::transactions::record_render::Expelled;
 
 use super::convictions;
@@ -38,6 +39,9 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                 Ok(is_there) => asked.start_on_target = Some(is_there),
                 Err(error) => return Ok(unanswered(&error, batch)),
             },
+            Next::AskDrops if asked.dropped_before.is_none() => {
+                asked.dropped_before = Some(was_dropped_before(&relay.store, batch).await?);
+            }
             Next::AskJobs if asked.jobs.is_none() => {
                 let Some(facts) = &observed.facts else { return Ok(unknown(batch)) };
                 match relay.forge.job_failure(&project_of(batch), facts).await {
@@ -65,7 +69,9 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
             Next::AskConvictions if asked.convicted_in_a_row.is_none() => {
                 asked.convicted_in_a_row = Some(convictions::before(&relay.store, batch).await?);
             }
-            Next::AskTarget | Next::AskStart | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => return Ok(unknown(batch)),
+            Next::AskTarget | Next::AskStart | Next::AskDrops | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => {
+                return Ok(unknown(batch));
+            }
             next => return Ok(Decided { next, merge_sha, missing, said }),
         }
     }

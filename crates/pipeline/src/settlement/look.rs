@@ -60,6 +60,7 @@ fn state_of(batch: &Batch, facts: &MrFacts) -> MergeRequestState {
                     Some(Stuck::Conflict)
                 }
                 Mergeability::NeedsRebase => Some(Stuck::NeedsRebase),
+                Mergeability::Blocked => Some(Stuck::Unexplained),
                 Mergeability::Held(_) if facts.mergeability.awaited().is_some() => Some(Stuck::Person),
                 _ => None,
             },

@@ -75,6 +75,7 @@ fn step_of(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> &'static str
         (_, PipelineState::Canceled) => "pipeline_canceled",
         (_, PipelineState::Skipped) => "pipeline_skipped",
         _ if facts.mergeability == Mergeability::MaybeConflict => CONFLICT_SUSPECTED,
+        _ if facts.mergeability == Mergeability::Blocked => "held_by_forge",
         _ if facts.mergeability.lacks_approval() => match facts.approvals.as_ref().map_or(0, |approvals| approvals.given) {
             0 => "waits_for_approval",
             1 => "waits_for_approval_after_1",

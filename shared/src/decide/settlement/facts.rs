@@ -93,6 +93,8 @@ pub enum Stuck {
     Person,
     /// A person has changed its target branch.
     OtherTarget,
+    /// The forge blocks the merge, and names no reason.
+    Unexplained,
 }
 
 /// Git's answer to the question whether the batch's commit is on the target branch.
@@ -134,6 +136,8 @@ pub struct FetchedFacts {
     pub on_target: Option<OnTarget>,
     /// Whether the target branch still contains the batch's start commit.
     pub start_on_target: Option<bool>,
+    /// Whether a merge train has dropped an earlier batch with one of the members. For a single member, it was alone there, too.
+    pub dropped_before: Option<bool>,
     pub jobs: Option<Jobs>,
     pub target: Option<Target>,
     /// Requests that were convicted one after the other before this one, without a success between them.

@@ -9,6 +9,7 @@ fn results(batch: &BatchState, merge_request: &MergeRequestState, asked: Fetched
     let answered: Vec<FetchedFacts> = match decide(batch, merge_request, asked) {
         Next::AskTarget => ANSWERS.map(|answer| FetchedFacts { on_target: Some(answer), ..asked }).into(),
         Next::AskStart => [true, false].map(|answer| FetchedFacts { start_on_target: Some(answer), ..asked }).into(),
+        Next::AskDrops => [true, false].map(|answer| FetchedFacts { dropped_before: Some(answer), ..asked }).into(),
         Next::AskJobs => jobs.map(|answer| FetchedFacts { jobs: Some(answer), ..asked }).into(),
         Next::AskTargetPipeline => {
             [Target::Green, Target::Red, Target::Recovered].map(|answer| FetchedFacts { target: Some(answer), ..asked }).into()

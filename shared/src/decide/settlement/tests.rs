@@ -37,7 +37,14 @@ pub(super) fn merge_request_states() -> Vec<MergeRequestState> {
     ];
     for foreign_head in [false, true] {
         for pipeline in [Pipeline::Open, Pipeline::Failed, Pipeline::FailedOnTrain, Pipeline::Canceled, Pipeline::Skipped] {
-            for stuck in [None, Some(Stuck::Conflict), Some(Stuck::NeedsRebase), Some(Stuck::Person), Some(Stuck::OtherTarget)] {
+            for stuck in [
+                None,
+                Some(Stuck::Conflict),
+                Some(Stuck::NeedsRebase),
+                Some(Stuck::Person),
+                Some(Stuck::OtherTarget),
+                Some(Stuck::Unexplained),
+            ] {
                 all.push(MergeRequestState::Opened { foreign_head, pipeline, stuck });
             }
         }
@@ -49,6 +56,7 @@ pub(super) fn merge_request_states() -> Vec<MergeRequestState> {
 const CONVICTED: FetchedFacts = FetchedFacts {
     on_target: None,
     start_on_target: Some(true),
+    dropped_before: Some(false),
     jobs: Some(Jobs::Script { runs: 2 }),
     target: Some(Target::Green),
     convicted_in_a_row: Some(0),
@@ -61,10 +69,11 @@ fn act(batch: &BatchState, merge_request: &MergeRequestState, on_target: OnTarge
 
 fn act_on(batch: &BatchState, merge_request: &MergeRequestState, answers: FetchedFacts) -> Next {
     let mut asked = FetchedFacts::default();
-    for _ in 0..6 {
+    for _ in 0..7 {
         match decide(batch, merge_request, asked) {
             Next::AskTarget => asked.on_target = answers.on_target,
             Next::AskStart => asked.start_on_target = answers.start_on_target,
+            Next::AskDrops => asked.dropped_before = answers.dropped_before,
             Next::AskJobs => asked.jobs = answers.jobs,
             Next::AskTargetPipeline => asked.target = answers.target,
             Next::AskConvictions => asked.convicted_in_a_row = answers.convicted_in_a_row,

@@ -119,7 +119,7 @@ fn not_yet(facts: &MrFacts, reply: &Reply) -> String {
     let status = match &facts.mergeability {
         Mergeability::Held(hold) => format!("held by the forge: {}", hold.word),
         Mergeability::Unchecked | Mergeability::MaybeConflict => UNCHECKED.to_owned(),
-        Mergeability::Waiting | Mergeability::Ready | Mergeability::Conflict | Mergeability::NeedsRebase => {
+        Mergeability::Waiting | Mergeability::Ready | Mergeability::Conflict | Mergeability::NeedsRebase | Mergeability::Blocked => {
             format!("the forge answered {} {}", reply.status, reply.text())
         }
     };
@@ -160,7 +160,7 @@ fn settled(facts: &MrFacts, project: &ProjectRef, head_sha: &str) -> Option<ArmA
         // GitLab would refuse now, and the attempt costs two calls.
         Mergeability::Unchecked => not_yet(UNCHECKED),
         // Auto-merge can be set while people still have something to do. GitLab says whether it can.
-        Mergeability::Ready | Mergeability::Waiting | Mergeability::MaybeConflict | Mergeability::Held(_) => None,
+        Mergeability::Ready | Mergeability::Waiting | Mergeability::MaybeConflict | Mergeability::Held(_) | Mergeability::Blocked => None,
     }
 }
 
