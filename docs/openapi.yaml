@@ -693,6 +693,13 @@ paths:
                          abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
+                required_checks:
+                  description: >-
+                    For `set_partition`: the checks that must pass besides those that the forge requires. An empty list allows a merge
+                    without any check. With null, the forge must require one. GitLab takes no names.
+                  type: [array, "null"]
+                  maxItems: 50
+                  items: { type: string, minLength: 1, maxLength: 255 }
                 freeze_windows:
                   description: >-
                     For `set_partition`: the parts of each week in which rounds claim only revokes, such as `Fri 16:00-Mon 08:00`,

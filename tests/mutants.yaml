@@ -3063,3 +3063,81 @@
   text: "CommandOutcome::Refused(outcome)"
   replacement: "{ drop(outcome); CommandOutcome::Preempted }"
   killers: [ops::requests::a_waiting_request_is_withdrawn_once]
+
+- id: R-checks-forge-first
+  what: "a partition without checks still waits for those that the forge requires"
+  file: crates/adapters/src/forge/github/facts.rs
+  text: "rules.checks.is_empty() && self.project.has_no_checks()"
+  replacement: "self.project.has_no_checks()"
+  killers: [contract::github::a_partition_never_weakens_what_the_forge_requires]
+
+- id: R-checks-none-is-said
+  what: "only a partition that says so merges without a check"
+  file: crates/pipeline/src/forge/mod.rs
+  text: "self.required_checks.as_ref().is_some_and(Vec::is_empty)"
+  replacement: "self.named_checks().is_empty()"
+  killers: [contract::github::a_partition_without_checks_merges_at_the_first_order]
+
+- id: R-checks-named
+  what: "the checks that a partition names must pass"
+  file: crates/adapters/src/forge/github/rules.rs
+  text: "self.project.named_checks()"
+  replacement: "self.project.named_checks().get(..0).unwrap_or_default()"
+  killers: [contract::github::the_checks_that_a_partition_names_must_pass]
+
+- id: R-checks-gitlab-names
+  what: "on GitLab, a partition that names checks never merges without a pipeline"
+  file: crates/adapters/src/forge/gitlab/arming.rs
+  text: "project.has_no_checks()"
+  replacement: "true"
+  killers: [contract::gitlab::the_checks_that_a_partition_names_must_pass]
+
+- id: R-blocked-admin
+  what: "Muster does not try a blocked merge if it may bypass the classic protection"
+  file: crates/adapters/src/forge/github/facts.rs
+  text: "!pull.viewer_can_merge_as_admin"
+  replacement: "true"
+  killers: [github::merging::muster_bypasses_no_rule_and_never_merges_without_required_checks]
+
+- id: R-blocked-ruleset
+  what: "Muster tries a blocked merge only if it is known to bypass no ruleset"
+  file: crates/adapters/src/forge/github/facts.rs
+  text: "self.can_bypass(&rules).await? == Some(false)"
+  replacement: "self.can_bypass(&rules).await? != Some(true)"
+  killers: [github::merging::muster_bypasses_no_rule_and_never_merges_without_required_checks]
+
+- id: R-blocked-limit
+  what: "a block without a reason has a time limit"
+  file: crates/pipeline/src/settlement/look.rs
+  text: "Some(Stuck::Unexplained)"
+  replacement: "Some(Stuck::Person)"
+  killers: [github::journeys::a_batch_that_stays_blocked_without_a_reason_is_left_to_an_operator]
+
+- id: R-train-first-drop
+  what: "the first drop from a merge train blames no request"
+  file: crates/pipeline/src/settlement/deciding.rs
+  text: "was_dropped_before(&relay.store, batch).await?"
+  replacement: "true"
+  killers: [contract::github::a_request_that_fails_only_in_the_merge_queue_is_found]
+
+- id: R-train-alone
+  what: "a request is convicted on a merge train only after it was dropped alone"
+  file: shared/src/read/convictions.rs
+  text: "batch.members > 1"
+  replacement: "true"
+  killers: [contract::github::a_request_that_fails_only_in_the_merge_queue_is_found]
+
+- id: R-train-script
+  what: "a drop from a merge train without a failed script blames no request"
+  file: shared/src/decide/settlement.rs
+  text: "infrastructure(batch, DROPPED_FROM_TRAIN)"
+  replacement: "script_failed(batch, asked, u64::MAX)"
+  killers: [github::journeys::drops_from_the_merge_queue_without_a_failed_step_blame_no_request]
+
+- id: R-token-given-time
+  what: "an App's new token is kept while GitHub refuses it"
+  file: crates/adapters/src/forge/github/calls.rs
+  within: "&read).await;\n            if !self.refuses_app_token(&answer)"
+  text: "!self.refuses_app_token(&answer)"
+  replacement: "true"
+  killers: [github::access::a_new_token_is_kept_while_github_does_not_know_it_yet]

@@ -129,7 +129,7 @@ impl TestForge {
     }
 
     fn of(forge: Arc<dyn Forge>, path: &str, id: u64, server: Server) -> Self {
-        Self { forge, project: ProjectRef { path: path.to_owned(), id: Some(id), target_branch: "main".into() }, server }
+        Self { forge, project: ProjectRef::new(path, Some(id), "main"), server }
     }
 
     pub fn gitea(&self) -> &Repository {
@@ -140,6 +140,26 @@ impl TestForge {
     pub async fn github(&self) -> tokio::sync::MutexGuard<'_, github::World> {
         let Server::GitHub(stand_in) = &self.server else { panic!("this is not GitHub") };
         stand_in.world().await
+    }
+
+    pub fn gitlab(&self) -> &StandIn {
+        let Server::GitLab(stand_in) = &self.server else { panic!("this is not GitLab") };
+        stand_in
+    }
+
+    /// The target branch requires no check from now on, and GitLab starts no pipeline. On GitHub, the plan has no rules.
+    pub async fn remove_ci(&self) {
+        match &self.server {
+            Server::GitLab(stand_in) => {
+                stand_in.set_pipeline(PipelinePlan::None);
+                stand_in.set_knobs(|knobs| knobs.project.pipelines_must_succeed = false);
+            }
+            Server::Gitea(_) => drop(self.call_gitea(User::Admin, "DELETE", "/branch_protections/main", Value::Null).await),
+            Server::GitHub(_) => {
+                let mut world = self.github().await;
+                (world.rules, world.is_on_free_plan) = (Vec::new(), true);
+            }
+        }
     }
 
     /// Only GitLab requires a pipeline on every branch.

@@ -271,7 +271,7 @@ pub(crate) fn begin_fail(batch: BatchId, cause: FailCause, code: &str, message: 
 
 /// The project of a batch.
 pub fn project_of(batch: &Batch) -> ProjectRef {
-    ProjectRef { path: batch.project.clone(), id: batch.project_id, target_branch: batch.target_branch.clone() }
+    ProjectRef { required_checks: batch.required_checks.clone(), ..ProjectRef::new(&batch.project, batch.project_id, &batch.target_branch) }
 }
 
 /// If the relay gave up withdrawing or disarming a merge request, its batch would never end.

@@ -71,7 +71,7 @@ pub enum Refreshed {
 /// The database did not answer, or contradicts itself.
 pub fn refresh<'a>(store: &'a Store, forge: &'a dyn Forge, stored: &'a RulesFile) -> BoxFuture<'a, Result<Refreshed, StoreError>> {
     Box::pin(async move {
-        let project = ProjectRef { path: stored.project.clone(), id: stored.project_id, target_branch: stored.target_branch.clone() };
+        let project = ProjectRef::new(&stored.project, stored.project_id, &stored.target_branch);
         let problem = match read(forge, &project, Some(stored)).await {
             Ok(Found::Same) => None,
             Ok(Found::Unusable(problems)) => Some(problems.join("; ")),

@@ -99,7 +99,7 @@ impl Wanted {
 impl Scope {
     pub fn project(&self) -> ProjectRef {
         let settings = &self.partition.settings;
-        ProjectRef { path: settings.project.clone(), id: settings.project_id, target_branch: settings.target_branch.clone() }
+        ProjectRef::of(settings)
     }
 
     pub fn of(partition: Partition) -> Self {

@@ -97,7 +97,7 @@ async fn preflight(forge: &dyn Forge, partition: &Partition) -> Vec<Check> {
     let name = format!("forge.{}", partition.key);
     let settings = &partition.settings;
     // The project is found by its path, so that a renamed or replaced project is noticed.
-    let project = ProjectRef { path: settings.project.clone(), id: None, target_branch: settings.target_branch.clone() };
+    let project = ProjectRef { id: None, ..ProjectRef::of(settings) };
     let todo = "correct the setting on the forge, or correct the project and the branch with set_partition";
     match tokio::time::timeout(PREFLIGHT_LIMIT, forge.preflight(&project)).await {
         Err(_) => vec![Check::failed(

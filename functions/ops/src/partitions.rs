@@ -86,11 +86,18 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         places: listing(fields, "places", Listing::of_places),
         allowed_prefixes: fields.texts("allowed_prefixes"),
         message_template: fields.text("message_template"),
+        required_checks: required_checks(fields),
         freeze: FreezeWish { windows: freeze_windows(fields), time_zone: fields.text("freeze_time_zone") },
         limits,
         project_id: None,
         closed: fields.flag("closed"),
     }
+}
+
+/// `null` restores the default.
+fn required_checks(fields: &mut Fields) -> Option<Option<Vec<String>>> {
+    let value = fields.value_or_null("required_checks")?;
+    serde_json::from_value(value).map_err(|_| fields.wrong("required_checks is neither a list of texts nor null")).ok()
 }
 
 /// One text, or a list of texts. `null` and an empty list remove the windows.
@@ -132,7 +139,7 @@ async fn preflight(forge: &dyn Forge, settings: &Settings) -> Preflighted {
         return Preflighted::Refused { reason: format!("message_template contains {mark}, so no pipeline would check a batch") };
     }
     // The project is found by its path, so that the number belongs to the named project.
-    let project = ProjectRef { path: settings.project.clone(), id: None, target_branch: settings.target_branch.clone() };
+    let project = ProjectRef { id: None, ..ProjectRef::of(settings) };
     let Ok(answer) = tokio::time::timeout(PREFLIGHT_LIMIT, forge.preflight(&project)).await else {
         return Preflighted::unchecked(forge.words().name, &format!("the forge did not answer within {} s", PREFLIGHT_LIMIT.as_secs()));
     };

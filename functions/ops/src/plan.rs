@@ -90,7 +90,7 @@ async fn changes(forge: &dyn Forge, plan: &Plan, members: &Members) -> Result<Va
         return Ok(Value::Null);
     }
     let settings = &plan.partition.settings;
-    let project = ProjectRef { path: settings.project.clone(), id: settings.project_id, target_branch: settings.target_branch.clone() };
+    let project = ProjectRef::of(settings);
     let start_sha = forge.target_head(&project).await?;
     let (_, rendered) =
         first_rendering(forge, &project, &start_sha, &settings.layout().places(), members, &settings.allowed_prefixes).await?;

@@ -91,7 +91,7 @@ async fn usable_file(relay: &Relay, partition: &Partition) -> Result<Result<Snap
     if !is_fenced(&relay.store).await? {
         obstacles.push(format!("the database has no fence, so an older version of Muster could ignore the rules: {ADD_FENCE}"));
     }
-    let project = ProjectRef { path: settings.project.clone(), id: settings.project_id, target_branch: settings.target_branch.clone() };
+    let project = ProjectRef::of(settings);
     match rules_file::read(&*relay.forge, &project, None).await {
         Ok(Found::Valid(snapshot)) if obstacles.is_empty() => return Ok(Ok(snapshot)),
         Ok(Found::Valid(_) | Found::Same) => {}

@@ -40,7 +40,7 @@ struct Found {
 async fn withdraw_orphans_of(relay: &Relay, partition: &PartitionKey) -> Result<Found, StoreError> {
     let mut found = Found::default();
     let Some((path, id, target_branch)) = batch::project(&relay.store, partition).await? else { return Ok(found) };
-    let project = ProjectRef { path, id, target_branch };
+    let project = ProjectRef::new(path, id, target_branch);
     let open = match relay.forge.open_with_prefix(&project, &branch_prefix(partition)).await {
         Ok(open) => open,
         Err(error) => {

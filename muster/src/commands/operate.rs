@@ -175,6 +175,7 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
         ("path_template", json!(set.path_template)),
         ("places", json!(set.places.as_deref().map(places).transpose()?)),
         ("allowed_prefixes", prefixes),
+        ("required_checks", json!((set.no_checks || !set.checks.is_empty()).then_some(&set.checks))),
         ("freeze_windows", json!((set.no_freeze || !set.freeze.is_empty()).then_some(&set.freeze))),
         ("freeze_time_zone", json!(set.time_zone)),
         ("closed", json!(set.closed)),

@@ -166,6 +166,12 @@ pub struct SetPartition {
     /// Remove all freeze windows
     #[arg(long, conflicts_with = "freeze")]
     pub no_freeze: bool,
+    /// A check that must pass besides those that the forge requires; repeat the option for several checks, which replace the present ones
+    #[arg(long = "check", value_name = "NAME")]
+    pub checks: Vec<String>,
+    /// The repository has no CI: merge without a check, unless the forge requires one
+    #[arg(long, conflicts_with = "checks")]
+    pub no_checks: bool,
     /// Another setting, such as max_requests=200; repeat the option for several settings
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub settings: Vec<String>,

@@ -187,7 +187,10 @@ pub fn partitions(found: &Value, screen: &Screen) {
         row.push(places.or_else(|| given(&one["entry_template"]["path"])).unwrap_or_else(|| text(&one["path_template"])));
         row.push(text(&one["max_requests"]));
         let freeze = lines(&one["freeze_windows"]).map(|windows| format!("freeze: {windows} ({})", text(&one["freeze_time_zone"])));
-        row.push([paused.or(closed), freeze].into_iter().flatten().collect::<Vec<_>>().join("; "));
+        let names = || lines(&one["required_checks"]).map_or_else(|| "no checks".to_owned(), |names| format!("checks: {names}"));
+        row.push(
+            [paused.or(closed), freeze, one["required_checks"].is_array().then(names)].into_iter().flatten().collect::<Vec<_>>().join("; "),
+        );
         row
     };
     let rows: Vec<Vec<String>> = found.as_array().into_iter().flatten().map(row).collect();

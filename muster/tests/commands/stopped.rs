@@ -56,3 +56,24 @@ async fn status_and_doctor_show_a_blocked_batch_and_a_failed_revoke() {
     let shown = server.run(&["show", &batch.to_string()]).await;
     assert!(shown.out.contains(&format!("why\t{meaning} (foreign_head: two lines)\n")), "{shown:?}");
 }
+
+#[tokio::test]
+async fn required_checks_are_set_shown_and_removed() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    let set = async |words: &[&str]| server.run(&[&["partition", "set", "default", "-m", "the checks"], words].concat()).await;
+    for wrong in [["--check", ""], ["--set", "required_checks=lint"], ["--no-checks", "--check=lint"]] {
+        assert_eq!(set(&wrong).await.code, Some(2), "{wrong:?}");
+    }
+    // GitLab refuses names, and is not asked about a closed partition.
+    for (words, shown) in [
+        (&["--no-checks"][..], "no checks"),
+        (&["--set", "max_requests=50"], "no checks"),
+        (&["--closed", "true", "--check", "lint", "--check", "CI / test"], "closed; checks: lint; CI / test"),
+        (&["--set", "required_checks=null"], "closed"),
+    ] {
+        let said = set(words).await;
+        let listed = server.run(&["partition", "list"]).await.out;
+        assert!(said.code == Some(0) && listed.trim_end().ends_with(shown), "{said:?}\n{listed}");
+    }
+}

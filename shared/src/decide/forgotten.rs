@@ -7,7 +7,7 @@ use crate::ids::{SubjectId, composed, folded};
 use crate::paths::encoded;
 
 /// Members of stored JSON that contain a fixed word of Muster, or a name that is not a person's. They are never changed.
-const OTHER_MEMBERS: [&str; 17] = [
+const OTHER_MEMBERS: [&str; 18] = [
     "type",
     "status",
     "action",
@@ -23,6 +23,7 @@ const OTHER_MEMBERS: [&str; 17] = [
     "places",
     "allowed_prefixes",
     "message_template",
+    "required_checks",
     "rule",
     "requires",
 ];

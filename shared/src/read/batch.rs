@@ -8,6 +8,7 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
 use crate::layout::Layout;
 use crate::read::changes::changes;
+use crate::read::partitions::stored_checks;
 use crate::sql::sql;
 use crate::state::BatchStatus;
 use crate::store::Store;
@@ -38,6 +39,8 @@ pub struct Batch {
     pub members: usize,
     /// Template for the text of its commits; `None`: Muster's own text.
     pub message_template: Option<String>,
+    /// As in [`Settings`](crate::settings::Settings).
+    pub required_checks: Option<Vec<String>>,
     infra_attempts: u64,
     infra_attempts_max: u64,
     job_retries: u64,
@@ -101,7 +104,7 @@ const READ_BATCH: &str = sql!(
 
 const READ_PROJECT: &str = "/* batch.read_project */ \
     SELECT project, project_id, target_branch, allowed_prefixes, infra_attempts, job_retries, convictions, message_template, \
-           path_template, entry_template \
+           path_template, entry_template, required_checks \
     FROM merge_partition WHERE partition_key = ?";
 
 const COUNT_CLAIMED_ROWS: &str = "/* batch.count_claimed_rows */ \
@@ -167,6 +170,7 @@ struct ProjectRow {
     message_template: Option<String>,
     path_template: String,
     entry_template: Option<String>,
+    required_checks: Option<String>,
 }
 
 /// `None`: there is no such batch.
@@ -196,6 +200,7 @@ pub async fn find(store: &Store, batch: BatchId) -> Result<Option<Batch>, StoreE
             .map_err(|why| StoreError::corrupt(format!("allowed prefixes of {partition}: {why}")))?,
         layout: Layout::stored(&settings.path_template, settings.entry_template.as_deref())
             .map_err(|why| StoreError::corrupt(format!("entry template of {partition}: {why}")))?,
+        required_checks: stored_checks(&partition, settings.required_checks.as_deref())?,
         partition,
         members,
         message_template: settings.message_template,

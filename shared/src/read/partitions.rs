@@ -45,7 +45,7 @@ macro_rules! select_partition {
             "/* ",
             $name,
             " */ SELECT partition_key, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, message_template, \
-             freeze_windows, freeze_time_zone, \
+             required_checks, freeze_windows, freeze_time_zone, \
              JSON_OBJECT('max_requests', max_requests, 'max_bytes', max_bytes, 'min_requests', min_requests, \
                  'max_wait_s', max_wait_s, 'not_started_s', not_started_s, 'no_progress_s', no_progress_s, 'total_s', total_s, \
                  'content_attempts', content_attempts, 'infra_attempts', infra_attempts, 'job_retries', job_retries, 'convictions', convictions, \
@@ -75,6 +75,7 @@ pub(crate) struct Row {
     entry_template: Option<String>,
     allowed_prefixes: String,
     message_template: Option<String>,
+    required_checks: Option<String>,
     freeze_windows: Option<String>,
     freeze_time_zone: Option<String>,
     limits: String,
@@ -103,11 +104,16 @@ pub async fn partitions(store: &Store) -> Result<Vec<Partition>, StoreError> {
     store.rows::<Row>(LIST_PARTITIONS, ()).await?.into_iter().map(partition_from).collect()
 }
 
+pub(super) fn stored_checks(partition: &PartitionKey, column: Option<&str>) -> Result<Option<Vec<String>>, StoreError> {
+    column.map(serde_json::from_str).transpose().map_err(|why| StoreError::corrupt(format!("required checks of {partition}: {why}")))
+}
+
 pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
     let corrupt =
         |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of the partition {}: {why}", row.partition_key));
     let allowed_prefixes = serde_json::from_str(&row.allowed_prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
     let layout = Layout::stored(&row.path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
+    let required_checks = stored_checks(&row.partition_key, row.required_checks.as_deref())?;
     let limits: Limits = serde_json::from_str(&row.limits).map_err(|why| corrupt("limits", &why))?;
     Ok(Partition {
         pause: row.pause_reason.zip(row.pause_by).map(|(reason, by)| Pause {
@@ -125,6 +131,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             listing: layout.listing,
             allowed_prefixes,
             message_template: row.message_template,
+            required_checks,
             freeze: Freeze { windows: row.freeze_windows, time_zone: row.freeze_time_zone },
             limits,
             closed: row.closed_at.is_some(),
@@ -146,6 +153,7 @@ impl Partition {
             "project_id": self.settings.project_id.map(|id| id.to_string()), "path_template": self.settings.path_template,
             "entry_template": listing(Form::EntryTemplate), "places": listing(Form::Places),
             "allowed_prefixes": self.settings.allowed_prefixes, "message_template": self.settings.message_template,
+            "required_checks": self.settings.required_checks,
             "freeze_windows": self.settings.freeze.listed(), "freeze_time_zone": self.settings.freeze.time_zone,
             "paused": self.pause.as_ref().map(|pause| json!({
                 "reason": pause.reason, "by": pause.by, "until": pause.until, "holds": pause.holds,

@@ -100,6 +100,21 @@ fn cut(text: &str) -> String {
     text.chars().take(120).collect()
 }
 
+const CHECKS_MAX: usize = 50;
+const CHECK_CHARACTERS_MAX: usize = 255;
+
+pub(super) fn wrong_checks(names: &[String]) -> Option<String> {
+    let is_name = |name: &String| {
+        (1..=CHECK_CHARACTERS_MAX).contains(&name.chars().count()) && name.trim() == name && !name.contains(char::is_control)
+    };
+    (names.len() > CHECKS_MAX || !names.iter().all(is_name)).then(|| {
+        format!(
+            "required_checks takes up to {CHECKS_MAX} names of 1 to {CHECK_CHARACTERS_MAX} characters, without control characters and \
+             without spaces at their ends"
+        )
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,7 +3,7 @@
 mod forms;
 pub mod limits;
 
-use forms::{wrong_branch, wrong_prefixes, wrong_project, wrong_template};
+use forms::{wrong_branch, wrong_checks, wrong_prefixes, wrong_project, wrong_template};
 use limits::{Limits, LimitsWish};
 
 use crate::decide::message;
@@ -12,7 +12,7 @@ use crate::layout::{Form, Layout, Listing};
 use crate::portable;
 
 /// Settings to be changed. An omitted setting stays as it is. For a new partition only `project_id`, `message_template`, `freeze`,
-/// `limits` and `closed` may be omitted.
+/// `required_checks`, `limits` and `closed` may be omitted.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PartitionWish {
     pub project: Option<String>,
@@ -26,6 +26,8 @@ pub struct PartitionWish {
     pub allowed_prefixes: Option<Vec<String>>,
     /// Text of the commits. An empty text restores Muster's own.
     pub message_template: Option<String>,
+    /// `Some(None)`: back to the default.
+    pub required_checks: Option<Option<Vec<String>>>,
     pub freeze: FreezeWish,
     pub limits: LimitsWish,
     /// The forge's id of the project, from preflight.
@@ -45,6 +47,9 @@ pub struct Settings {
     pub allowed_prefixes: Vec<String>,
     /// `None`: Muster's own text.
     pub message_template: Option<String>,
+    /// Checks that must pass besides those that the forge requires. An empty list allows a merge without any check. `None`: the forge
+    /// must require one.
+    pub required_checks: Option<Vec<String>>,
     pub freeze: Freeze,
     pub limits: Limits,
     pub closed: bool,
@@ -89,6 +94,8 @@ impl PartitionWish {
         if let Some(listing) = &listing {
             problems.extend(listing.problems(allowed_prefixes.as_deref().unwrap_or_default()));
         }
+        let required_checks = self.required_checks.clone().unwrap_or_else(|| current.and_then(|now| now.required_checks.clone()));
+        problems.extend(required_checks.as_deref().and_then(wrong_checks));
         let freeze = self.freeze.over(current.map(|now| &now.freeze), &mut problems);
         problems.extend(limits.problems());
         if self.project_id == Some(0) {
@@ -108,6 +115,7 @@ impl PartitionWish {
                     listing,
                     allowed_prefixes,
                     message_template,
+                    required_checks,
                     freeze,
                     limits,
                     closed,

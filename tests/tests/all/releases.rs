@@ -68,7 +68,7 @@ async fn with_merge_request(journey: &Journey) -> BatchId {
                     WHERE m.batch_id = ? ORDER BY m.position";
     let wanted = world.rows::<String>(contents, (id,)).await;
     let created = |(path, content): (String, Option<String>)| FileAction::Create { path, content: content.expect("a grant's content") };
-    let project = ProjectRef { path: "acme/access".into(), id: None, target_branch: "main".into() };
+    let project = ProjectRef::new("acme/access", None, "main");
     let start_sha = forge.target_head(&project).await.expect("a head");
     let branch = branch_name(&partition_key("default"), ClaimToken::from_hex(&token).expect("a token"));
     let plan = CommitPlan {

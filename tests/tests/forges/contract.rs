@@ -1,6 +1,8 @@
 //! What the pipeline needs of every forge. Each rule runs on the stand-ins for GitLab and GitHub, and on a real Gitea.
 
 mod gitea_only;
+mod queues;
+mod required_checks;
 
 use crate::handlers::Handlers;
 use adapters::forge::{
@@ -8,6 +10,11 @@ use adapters::forge::{
     PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
 };
 use muster_tests::forge::{TestForge, create, merge_request};
+use queues::a_request_that_fails_only_in_the_merge_queue_is_found;
+use required_checks::{
+    a_partition_never_weakens_what_the_forge_requires, a_partition_without_checks_merges_at_the_first_order,
+    the_checks_that_a_partition_names_must_pass,
+};
 use serde_json::json;
 use shared::request::blob_id;
 
@@ -34,6 +41,10 @@ on_every_forge! {
     the_facts_say_who_ended_a_merge_request,
     a_commit_merges_after_its_pipeline_has_passed_and_git_finds_it,
     a_failed_pipeline_merges_nothing_and_blames_the_content,
+    a_partition_without_checks_merges_at_the_first_order,
+    the_checks_that_a_partition_names_must_pass,
+    a_partition_never_weakens_what_the_forge_requires,
+    a_request_that_fails_only_in_the_merge_queue_is_found,
     a_foreign_head_is_not_merged,
     a_conflict_is_reported,
     a_force_push_removes_a_commit_from_the_target,

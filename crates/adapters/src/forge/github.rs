@@ -32,7 +32,7 @@ use super::remembered::Remembered;
 use super::{
     ArmAnswer, BadForgeOptions, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
     Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
-    OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
+    OpenMergeRequest, PathQuery, PipelineState, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
 };
 use async_trait::async_trait;
 use sign_in::{App, SignIn};
@@ -184,7 +184,11 @@ impl Forge for GitHub {
 
     async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<JobFailure> {
         let Some(head) = &facts.head_sha else { return Ok(JobFailure::Running) };
-        self.repository(project).await?.job_failure(head).await
+        let repository = self.repository(project).await?;
+        if facts.pipeline == PipelineState::FailedOnTrain {
+            return repository.job_failure(repository.pull(facts.iid).await?.tested_commit()).await;
+        }
+        repository.job_failure(head).await
     }
 
     async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Rerun> {

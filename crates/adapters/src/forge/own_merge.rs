@@ -23,6 +23,19 @@ pub(super) fn held(word: &str, awaited: &str, lacks_approval: bool) -> Mergeabil
     Mergeability::Held(Hold { word: word.to_owned(), awaited: Some(awaited.to_owned()), lacks_approval })
 }
 
+/// The end of the refusal of a target branch that requires no check.
+pub(super) const CHECKS_SETTING: &str =
+    "Or give the partition the setting required_checks: `--check NAME` for each check, or `--no-checks` for a repository without CI";
+
+/// Without names, one quick check could pass before the others have begun.
+pub(super) fn held_without_checks() -> Mergeability {
+    held(
+        "no required checks",
+        "an administrator names the required checks of the target branch, or an operator sets required_checks",
+        false,
+    )
+}
+
 /// The sentences of a preflight that apply.
 pub(super) fn found(checks: impl IntoIterator<Item = (bool, String)>) -> Vec<String> {
     checks.into_iter().filter_map(|(applies, sentence)| applies.then(|| sentence + ".")).collect()

@@ -22,6 +22,7 @@ pub use merging::{
 use serde::Serialize;
 pub use shared::decide::render::Kind;
 pub use shared::forge_words::ForgeWords;
+use shared::settings::Settings;
 
 /// One project and target branch on the forge.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,6 +32,30 @@ pub struct ProjectRef {
     /// The forge's number of the project, known after a preflight; survives a rename of the path.
     pub id: Option<u64>,
     pub target_branch: String,
+    /// As in [`Settings`].
+    pub required_checks: Option<Vec<String>>,
+}
+
+impl ProjectRef {
+    /// Only the checks that the forge requires count.
+    pub fn new(path: impl Into<String>, id: Option<u64>, target_branch: impl Into<String>) -> Self {
+        Self { path: path.into(), id, target_branch: target_branch.into(), required_checks: None }
+    }
+
+    pub fn of(settings: &Settings) -> Self {
+        let project = Self::new(&settings.project, settings.project_id, &settings.target_branch);
+        Self { required_checks: settings.required_checks.clone(), ..project }
+    }
+
+    /// The checks that the partition adds to those of the forge.
+    pub fn named_checks(&self) -> &[String] {
+        self.required_checks.as_deref().unwrap_or_default()
+    }
+
+    /// Whether a batch may merge without a check, if the forge requires none.
+    pub fn has_no_checks(&self) -> bool {
+        self.required_checks.as_ref().is_some_and(Vec::is_empty)
+    }
 }
 
 /// Result of a preflight.

@@ -120,7 +120,7 @@ type Asked<T> = Result<T, ForgeError>;
 /// Checks every open merge request on the partition's prefix. A list may be hours old, so a suspicious entry is read by itself.
 async fn open_ones(relay: &Relay, partition: &PartitionKey, seen: &mut Seen) -> Result<Asked<()>, StoreError> {
     let Some((path, id, target_branch)) = batch::project(&relay.store, partition).await? else { return Ok(Ok(())) };
-    let project = ProjectRef { path, id, target_branch };
+    let project = ProjectRef::new(path, id, target_branch);
     let listed = match relay.forge.open_with_prefix(&project, &branch_prefix(partition)).await {
         Ok(listed) => listed,
         Err(error) => return Ok(Err(error)),

@@ -46,12 +46,14 @@ pub struct Trial<'t> {
 impl<'t> Trial<'t> {
     pub fn new(forge: &'t dyn Forge, partition: &Partition) -> Self {
         let (settings, name) = (&partition.settings, ClaimToken::random().hex());
-        let real = ProjectRef { path: settings.project.clone(), id: settings.project_id, target_branch: settings.target_branch.clone() };
+        let real = ProjectRef::of(settings);
         let allowed = settings.allowed_prefixes.iter().find(|prefix| prefix.ends_with('/')).map_or("", String::as_str);
         let values = Values { count: 1, partition: partition.key.to_string(), batch_id: "trial".to_owned(), ..Values::default() };
+        // If Muster merges by itself, the trial waits for no check.
+        let required_checks = real.required_checks.clone().filter(|_| forge.has_auto_merge());
         Self {
             forge,
-            project: ProjectRef { target_branch: format!("{SCRATCH_ROOT}{name}-target"), ..real.clone() },
+            project: ProjectRef { target_branch: format!("{SCRATCH_ROOT}{name}-target"), required_checks, ..real.clone() },
             real,
             branch: format!("{SCRATCH_ROOT}{name}-batch"),
             folder: format!("{allowed}muster-trial-{name}"),

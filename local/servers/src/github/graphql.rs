@@ -44,6 +44,7 @@ impl World {
                 let mut settings = self.settings.clone();
                 (settings["id"], settings["databaseId"], settings["nameWithOwner"]) =
                     (json!("repository"), json!(PROJECT_ID), json!(self.name));
+                settings["mergeQueue"] = json!(self.has_queue(text(&variables["branch"])).then(|| json!({ "id": "queue" })));
                 settings
             }
             "query Files" => json!({ "object": self.files(variables, text(&call.body["query"]).contains("{ text }"), errors).await? }),

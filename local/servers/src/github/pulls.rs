@@ -57,6 +57,7 @@ impl World {
     pub(super) async fn pull_view(&self, at: usize) -> Result<Value> {
         let pull = &self.pulls[at];
         let status = if pull.is_open() && pull.is_checked { self.merge_state(pull).await? } else { "UNKNOWN" };
+        let status = if status == "CLEAN" && self.seems_blocked { "BLOCKED" } else { status };
         let mergeable = match status {
             "UNKNOWN" => status,
             "DIRTY" => "CONFLICTING",
@@ -69,13 +70,17 @@ impl World {
         };
         let reviews: Vec<Value> = pull.reviews.iter().map(|state| json!({ "state": state })).collect();
         let closes: Vec<Value> = pull.closed_by.iter().map(|login| json!({ "actor": { "login": login } })).collect();
-        let removals: Vec<Value> =
-            pull.removal.iter().map(|(login, reason)| json!({ "actor": { "login": login }, "reason": reason })).collect();
+        let tested = pull.queue_commit.as_ref().map(|oid| json!({ "oid": oid }));
+        let removals: Vec<Value> = pull
+            .removal
+            .iter()
+            .map(|(login, reason)| json!({ "actor": { "login": login }, "reason": reason, "beforeCommit": tested }))
+            .collect();
         Ok(json!({
             "id": (at + 1).to_string(), "number": at + 1, "url": self.listed(at)["url"], "state": state, "isDraft": false,
             "headRefName": pull.branch, "headRefOid": pull.head, "baseRefName": pull.base, "author": { "login": BOT },
-            "mergeable": mergeable, "mergeStateStatus": status, "reviewDecision": null,
-            "isMergeQueueEnabled": self.has_rule(&pull.base, "merge_queue"), "isInMergeQueue": pull.is_queued,
+            "mergeable": mergeable, "mergeStateStatus": status, "reviewDecision": null, "viewerCanMergeAsAdmin": self.is_admin,
+            "isMergeQueueEnabled": self.has_queue(&pull.base), "isInMergeQueue": pull.is_queued,
             "autoMergeRequest": pull.is_armed.then(|| json!({ "enabledAt": SOME_TIME })),
             "mergeCommit": pull.merged_as.as_ref().map(|oid| json!({ "oid": oid })),
             "reviews": { "nodes": reviews }, "closes": { "nodes": closes }, "removals": { "nodes": removals },
@@ -94,9 +99,9 @@ impl World {
             _ if body["sha"].as_str().is_some_and(|sha| sha != pull.head) && !self.ignores_sha => {
                 (409, "Head branch was modified. Review and try the merge again.")
             }
-            _ if self.has_rule(&pull.base, "merge_queue") => (405, "Changes must be made through the merge queue"),
+            _ if self.has_queue(&pull.base) => (405, "Changes must be made through the merge queue"),
             _ if !is_allowed => (405, "Merges of this kind are not allowed on this repository."),
-            "BLOCKED" | "BEHIND" if !self.can_bypass => (405, "Repository rule violations found"),
+            "BLOCKED" | "BEHIND" if !self.can_bypass && !self.is_admin => (405, "Repository rule violations found"),
             _ => {
                 let message = format!("{}\n\n{}", text(&body["commit_title"]), text(&body["commit_message"]));
                 let sha = self.land(at, squashes, &message).await?;
@@ -118,6 +123,21 @@ impl World {
         }
         (self.pulls[at].merged_as, self.pulls[at].is_queued) = (Some(sha.clone()), false);
         Ok(sha)
+    }
+
+    /// The merge queue tests each of its pull requests on a commit of its own, gets this result, and removes the pull request.
+    ///
+    /// # Errors
+    /// If one of them conflicts.
+    pub async fn drop_queue(&mut self, result: &'static str) -> Result<()> {
+        while let Some(at) = self.pulls.iter().position(|pull| pull.is_queued) {
+            let tree = self.merged_tree(&self.pulls[at]).await?.context("the pull request conflicts")?;
+            let tested = self.commit(BOT, &tree, &[&self.pulls[at].head], "Tested by the queue\n").await?;
+            self.report(&tested, Some(result));
+            let pull = &mut self.pulls[at];
+            (pull.is_queued, pull.removal, pull.queue_commit) = (false, Some(("github-merge-queue", "failed_checks")), Some(tested));
+        }
+        Ok(())
     }
 
     /// The merge queue squashes all its pull requests, with a message of its own.

@@ -29,7 +29,17 @@ impl World {
                 self.git_commit(201, &self.commit(BOT, text(&body["tree"]), &parents, text(&body["message"])).await?).await?
             }
             ("GET", ["compare", range]) => self.compare(range, call).await?,
+            ("GET", ["branches", "main", "protection", "required_status_checks"]) => match self.protection_is_strict {
+                Some(strict) => {
+                    let (url, contexts) = (&self.url, &self.protected_checks);
+                    (200, json!({ "url": url, "strict": strict, "contexts": contexts, "checks": [], "contexts_url": url }))
+                }
+                None => refused(403, "Resource not accessible by integration"),
+            },
             ("GET", ["branches", branch @ ..]) => self.branch(&branch.join("/")).await?,
+            ("GET", ["rules", ..]) if self.is_on_free_plan => {
+                refused(403, "Upgrade to GitHub Pro or make this repository public to enable this feature.")
+            }
             ("GET", ["rules", "branches", branch @ ..]) => (200, json!(self.rules_of(&branch.join("/")))),
             ("GET", ["rulesets", "1"]) => {
                 let bypass = if self.can_bypass { "always" } else { "never" };

@@ -32,6 +32,8 @@ pub struct Pull {
     pub is_queued: bool,
     /// Who took it out of the merge queue last, and GitHub's reason.
     pub removal: Option<(&'static str, &'static str)>,
+    /// The commit that the merge queue has tested.
+    pub queue_commit: Option<String>,
     /// Such as `APPROVED`.
     pub reviews: Vec<&'static str>,
     /// A read over REST has started the check for conflicts.
@@ -70,9 +72,20 @@ pub struct World {
     pub rules: Vec<(&'static str, Value)>,
     /// The checks that the classic protection of `main` requires.
     pub protected_checks: Vec<&'static str>,
+    /// Whether the classic protection requires pull requests to be up to date. `None`: Muster may not read that.
+    pub protection_is_strict: Option<bool>,
+    /// The classic protection of `main` requires a merge queue.
+    pub protection_has_queue: bool,
+    /// The repository is private, and its owner has the free plan.
+    pub is_on_free_plan: bool,
     /// A rule that Muster does not know prevents each merge.
     pub is_blocked: bool,
+    /// Pull requests read `BLOCKED`, although no rule prevents their merge.
+    pub seems_blocked: bool,
+    /// Muster may bypass the ruleset.
     pub can_bypass: bool,
+    /// Muster may bypass the classic protection.
+    pub is_admin: bool,
     /// The server merges whatever head a call names.
     pub ignores_sha: bool,
     /// Muster has lost its access.
@@ -112,7 +125,12 @@ impl World {
             }),
             rules: vec![("main", json!({ "type": "required_status_checks", "parameters": checks, "ruleset_id": 1 }))],
             protected_checks: Vec::new(),
+            protection_is_strict: Some(false),
+            protection_has_queue: false,
+            is_on_free_plan: false,
             is_blocked: false,
+            seems_blocked: false,
+            is_admin: false,
             can_bypass: false,
             ignores_sha: false,
             is_hidden: false,
@@ -141,6 +159,10 @@ impl World {
 
     pub(super) fn has_rule(&self, branch: &str, kind: &str) -> bool {
         self.rules_of(branch).iter().any(|rule| rule["type"] == kind)
+    }
+
+    pub(super) fn has_queue(&self, branch: &str) -> bool {
+        self.has_rule(branch, "merge_queue") || (branch == "main" && self.protection_has_queue)
     }
 
     /// Runs `git` in the repository.

@@ -20,10 +20,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V17__freeze_windows.sql"),
     include_str!("../../../../migrations/V18__checks_without_a_backslash.sql"),
     include_str!("../../../../migrations/V19__rules_and_approvals.sql"),
+    include_str!("../../../../migrations/V20__required_checks.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 19;
+pub const VERSION: i64 = 20;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

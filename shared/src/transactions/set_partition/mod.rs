@@ -75,14 +75,14 @@ const READ_ACTIVE_BATCH: &str =
 
 const INSERT_ABSENT_PARTITION: &str = "/* set_partition.insert_absent_partition */ \
     INSERT INTO merge_partition (project, target_branch, project_id, path_template, entry_template, allowed_prefixes, \
-        message_template, freeze_windows, freeze_time_zone, \
+        message_template, required_checks, freeze_windows, freeze_time_zone, \
         max_requests, max_bytes, min_requests, max_wait_s, not_started_s, no_progress_s, total_s, content_attempts, infra_attempts, \
         job_retries, convictions, gather_ms, priority_max, waiting_max, closed_at, partition_key) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
+    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
 
 const UPDATE_READ_PARTITION: &str = "/* set_partition.update_read_partition */ \
     UPDATE merge_partition SET project = ?, target_branch = ?, project_id = ?, path_template = ?, entry_template = ?, \
-        allowed_prefixes = ?, message_template = ?, freeze_windows = ?, freeze_time_zone = ?, \
+        allowed_prefixes = ?, message_template = ?, required_checks = ?, freeze_windows = ?, freeze_time_zone = ?, \
         max_requests = ?, max_bytes = ?, min_requests = ?, max_wait_s = ?, not_started_s = ?, no_progress_s = ?, total_s = ?, \
         content_attempts = ?, infra_attempts = ?, job_retries = ?, convictions = ?, gather_ms = ?, \
         priority_max = ?, waiting_max = ?, \
@@ -254,6 +254,7 @@ impl SetPartition {
             settings.listing.as_ref().map(Listing::column).into(),
             json!(settings.allowed_prefixes).to_string().into(),
             settings.message_template.as_deref().into(),
+            settings.required_checks.as_ref().map(|names| json!(names).to_string()).into(),
             settings.freeze.windows.as_deref().into(),
             settings.freeze.time_zone.as_deref().into(),
         ];

@@ -74,6 +74,18 @@ async fn nothing_merges_unless_named_checks_have_passed() {
 }
 
 #[tokio::test]
+async fn a_protection_without_names_needs_all_checks_whatever_the_partition_says() {
+    let mut tested = TestForge::new(ForgeKind::Gitea).await;
+    tested.call_gitea(User::Admin, "PATCH", PROTECTION, json!({ "enable_status_check": true, "status_check_contexts": [] })).await;
+    let proposal = tested.propose(1).await;
+    tested.project.required_checks = Some(Vec::new());
+    assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits);
+    tested.project.required_checks = Some(vec!["more".to_owned()]);
+    tested.end_pipeline(&proposal.head, false).await;
+    tested.facts_when(&proposal, "the failure", |facts| facts.pipeline == PipelineState::Failed).await;
+}
+
+#[tokio::test]
 async fn a_push_after_the_last_read_stops_the_merge() {
     let tested = TestForge::new(ForgeKind::Gitea).await;
     let proposal = tested.propose(1).await;

@@ -96,6 +96,43 @@ async fn a_batch_lands_through_the_merge_queue_after_the_queue_has_dropped_it_on
 }
 
 #[tokio::test]
+async fn drops_from_the_merge_queue_without_a_failed_step_blame_no_request() {
+    let tested = as_user().await;
+    tested.github().await.rules.push(("main", rule("merge_queue")));
+    let handlers = Handlers::new(&tested).await;
+    handlers.grant_all(&["ann"]).await;
+    let queue = async |world: &mut World| {
+        if world.pulls.len() <= 3 { world.drop_queue("TIMED_OUT").await } else { world.run_queue().await }.expect("the queue runs");
+    };
+    handlers.finish(&tested, queue).await;
+    handlers.assert_landed(&tested, &["ann"], &["dropped_from_train"]).await;
+}
+
+#[tokio::test]
+async fn a_batch_that_stays_blocked_without_a_reason_is_left_to_an_operator() {
+    let tested = as_user().await;
+    let handlers = Handlers::new(&tested).await;
+    tested.github().await.is_blocked = true;
+    tested.github().await.can_bypass = true;
+    handlers.grant_all(&["ann"]).await;
+    let batch = until("the forge's block", async || {
+        handlers.round().await;
+        tested.end_pipeline(&handlers.active().await?.head_sha?, true).await;
+        handlers.sweep().await;
+        handlers.active().await.filter(|batch| batch.step == "held_by_forge")
+    })
+    .await;
+    handlers.world.age_seconds(3_601).await;
+    handlers.sweep().await;
+    assert_eq!((handlers.codes().await, count(&tested, &["PUT "]).await), (vec!["held_past_deadline".to_owned()], 0));
+
+    tested.github().await.is_blocked = false;
+    handlers.order("unblock", json!({ "batch_id": batch.id })).await;
+    handlers.finish(&tested, async |_| {}).await;
+    handlers.assert_landed(&tested, &["ann"], &[]).await;
+}
+
+#[tokio::test]
 async fn a_batch_lands_once_although_each_write_fails_once() {
     let tested = as_user().await;
     let handlers = Handlers::new(&tested).await;

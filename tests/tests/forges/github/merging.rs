@@ -29,9 +29,16 @@ async fn muster_bypasses_no_rule_and_never_merges_without_required_checks() {
         let Mergeability::Held(hold) = facts(&tested, &proposal).await.mergeability else { panic!("it is not held") };
         hold.word
     };
-    tested.github().await.can_bypass = true;
     tested.github().await.is_blocked = true;
-    assert_eq!(held_for().await, "blocked");
+    for (can_bypass, is_admin) in [(false, true), (true, false)] {
+        let mut world = tested.github().await;
+        (world.can_bypass, world.is_admin) = (can_bypass, is_admin);
+        drop(world);
+        assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits);
+        assert_eq!(facts(&tested, &proposal).await.mergeability, Mergeability::Blocked);
+    }
+    refuse(&tested, "GET rulesets", 404, "Not Found").await;
+    assert_eq!(facts(&tested, &proposal).await.mergeability, Mergeability::Blocked, "an unread ruleset may have a bypass");
     tested.github().await.is_blocked = false;
     tested.github().await.rules = vec![("main", reviews_rule(2, &["squash"]))];
     assert_eq!(held_for().await, "no required checks");
@@ -46,6 +53,17 @@ async fn muster_bypasses_no_rule_and_never_merges_without_required_checks() {
     tested.github().await.pulls[0].reviews.push("APPROVED");
     tested.land(&proposal).await;
     assert_eq!(tested.git(&["rev-list", "--merges", "main"]).await, "", "the ruleset allows only a squash");
+}
+
+#[tokio::test]
+async fn without_a_bypass_muster_tries_to_merge_a_blocked_pull_request() {
+    let tested = as_user().await;
+    let proposal = green(&tested).await;
+    tested.github().await.is_blocked = true;
+    assert!(matches!(tested.order_merge(&proposal).await, ArmAnswer::Never { reason } if reason.starts_with("NeedsPeople")));
+    tested.github().await.is_blocked = false;
+    tested.github().await.seems_blocked = true;
+    assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Merged);
 }
 
 #[tokio::test]
@@ -72,6 +90,7 @@ async fn each_refusal_of_a_merge_has_its_meaning() {
         (405, "Base branch was modified. Review and try the merge again.", "Ok(NotYet"),
         (405, "Pull Request has merge conflicts", "Ok(Conflict"),
         (405, "At least 1 approving review is required by reviewers with write access.", "Ok(NeedsPeople"),
+        (405, "All comments must be resolved.", "Ok(NeedsPeople"),
         (405, "You're not authorized to push to this branch.", "Err(Refused"),
         (405, "Merge already in progress", "Err(Unreachable"),
         (502, "Server Error", "Err(Unreachable"),

@@ -84,3 +84,16 @@ async fn each_setting_that_hinders_a_merge_is_a_problem() {
     assert_named(&as_user().await, false, cases).await;
     assert_named(&as_app().await, false, &[(|world| world.rules.push(("main", rule("merge_queue"))), "Merge queues: write")]).await;
 }
+
+#[tokio::test]
+async fn the_settings_of_the_classic_protection_are_named_too() {
+    let tested = as_app().await;
+    tested.github().await.protected_checks = vec![local::github::CHECK];
+    let cases: &[Case] = &[
+        (|world| world.protection_is_strict = Some(true), "must be up to date"),
+        (|world| world.protection_is_strict = None, "Administration: read"),
+        // The queue brings each pull request up to date.
+        (|world| world.protection_has_queue = true, "Merge queues: write"),
+    ];
+    assert_named(&tested, false, cases).await;
+}

@@ -37,7 +37,7 @@ impl World {
             knobs.opened_earlier_s = 3_600;
         });
         let gitlab = adapter(&standin.url(), TOKEN);
-        let project = ProjectRef { path: PROJECT.to_owned(), id: None, target_branch: "main".to_owned() };
+        let project = ProjectRef::new(PROJECT, None, "main");
         Self { standin, gitlab, project }
     }
 

@@ -10,7 +10,7 @@ use time::format_description::well_known::Rfc3339;
 
 use super::repository::{Repository, parsed};
 use super::wire::{Branch, FAST_FORWARD_ONLY, Pull, User};
-use crate::forge::own_merge::held;
+use crate::forge::own_merge::{held, held_without_checks};
 use crate::forge::{Approvals, ForgeResult, Mergeability, MrFacts, MrState, PipelineState};
 
 #[derive(Deserialize)]
@@ -45,12 +45,13 @@ impl Repository<'_> {
         let target = self.target().await?;
         let Some(pull) = parsed::<Pull>(&reply)? else { return Ok(None) };
         let checks = self.checks(&pull.head.sha, &target.required_checks()).await?;
+        let pipeline = if target.required_checks().is_empty() { PipelineState::Passed } else { checks.state() };
         let state = match pull.state.as_str() {
             _ if pull.merged => MrState::Merged,
             "open" => MrState::Opened,
             // A close does not stop a merge that has begun, and Gitea does not show such a merge.
             "closed"
-                if checks.state() == PipelineState::Passed
+                if pipeline == PipelineState::Passed
                     && self.was_just_closed(&pull, reply.clock)
                     && !self.may_conflict(&pull, &target).await? =>
             {
@@ -78,7 +79,7 @@ impl Repository<'_> {
             source_branch: pull.head.label,
             target_branch: pull.base.label,
             head_sha: Some(pull.head.sha).filter(|sha| !sha.is_empty()),
-            pipeline: checks.state(),
+            pipeline,
             pipeline_id: None,
             pipeline_url: checks.url(),
             pipeline_note: checks.note(),
@@ -107,9 +108,8 @@ impl Repository<'_> {
     }
 
     async fn mergeability(&self, pull: &Pull, target: &Branch) -> ForgeResult<(Mergeability, Option<Approvals>)> {
-        // Without names, one quick check could pass before the others have begun.
-        if target.named_checks().is_empty() {
-            return Ok((held("no required checks", "an administrator names the required checks of the target branch", false), None));
+        if target.lacks_names() {
+            return Ok((held_without_checks(), None));
         }
         if pull.draft {
             return Ok((held("draft", "a person marks it as ready: it is a draft", false), None));

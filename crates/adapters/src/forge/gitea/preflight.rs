@@ -6,7 +6,7 @@ use super::merge::NO_MERGE_STYLE;
 use super::repository::Repository;
 use super::wire::FAST_FORWARD_ONLY;
 use crate::forge::http::reply::Reply;
-use crate::forge::own_merge::found;
+use crate::forge::own_merge::{CHECKS_SETTING, found};
 use crate::forge::{ForgeError, ForgeResult, Preflight};
 
 impl Repository<'_> {
@@ -30,9 +30,10 @@ impl Repository<'_> {
                 format!("Muster's user may not merge into {branch}; add it to the merge allowlist of the branch's protection"),
             ),
             (
-                target.named_checks().is_empty(),
+                target.lacks_names(),
                 format!(
-                    "The branch {branch} requires no status check; protect the branch, enable its status check, and name the checks that must pass"
+                    "The branch {branch} requires no status check; protect the branch, enable its status check, and name the checks that must \
+                     pass. {CHECKS_SETTING}"
                 ),
             ),
             (

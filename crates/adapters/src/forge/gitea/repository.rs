@@ -18,12 +18,18 @@ pub(super) struct Repository<'g> {
     pub gitea: &'g Gitea,
     pub settings: Arc<Settings>,
     pub target_branch: &'g str,
+    partition_checks: Option<&'g [String]>,
 }
 
 impl Gitea {
     pub(super) async fn repository<'g>(&'g self, project: &'g ProjectRef) -> ForgeResult<Repository<'g>> {
         let settings = self.repositories.get_or_read(project, self.settings(project)).await?;
-        Ok(Repository { gitea: self, settings, target_branch: &project.target_branch })
+        Ok(Repository {
+            gitea: self,
+            settings,
+            target_branch: &project.target_branch,
+            partition_checks: project.required_checks.as_deref(),
+        })
     }
 
     /// The name and the stored number must mean the same repository. The number alone could come from another server.
@@ -105,7 +111,8 @@ impl Repository<'_> {
     }
 
     pub async fn target(&self) -> ForgeResult<Branch> {
-        self.branch(self.target_branch).await?.ok_or_else(|| self.lacks(&format!("branch {}", self.target_branch)))
+        let branch = self.branch(self.target_branch).await?.ok_or_else(|| self.lacks(&format!("branch {}", self.target_branch)))?;
+        Ok(Branch { partition_checks: self.partition_checks.map(<[_]>::to_vec), ..branch })
     }
 
     pub fn lacks(&self, what: &str) -> ForgeError {

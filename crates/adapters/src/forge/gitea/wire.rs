@@ -50,8 +50,11 @@ pub(super) struct Branch {
     pub commit: BranchHead,
     pub required_approvals: u64,
     pub enable_status_check: bool,
-    status_check_contexts: Option<Vec<String>>,
+    pub status_check_contexts: Option<Vec<String>>,
     pub user_can_merge: bool,
+    /// The setting `required_checks` of the partition.
+    #[serde(skip)]
+    pub partition_checks: Option<Vec<String>>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -61,13 +64,20 @@ pub(super) struct BranchHead {
 
 impl Branch {
     /// The patterns that the branch's protection names.
-    pub fn named_checks(&self) -> &[String] {
+    fn named_checks(&self) -> &[String] {
         self.status_check_contexts.as_deref().filter(|_| self.enable_status_check).unwrap_or_default()
     }
 
-    /// Patterns of the checks that count. If the branch names none, all count.
+    /// Whether nobody has said which checks must pass. A protection that enables the status check needs at least one.
+    pub fn lacks_names(&self) -> bool {
+        self.named_checks().is_empty() && self.partition_checks.as_ref().is_none_or(|names| names.is_empty() && self.enable_status_check)
+    }
+
+    /// Patterns of the checks that count. If the protection enables the status check and names none, all count.
     pub fn required_checks(&self) -> Vec<String> {
-        if self.named_checks().is_empty() { vec!["*".to_owned()] } else { self.named_checks().to_vec() }
+        let all_count = self.lacks_names() || (self.enable_status_check && self.named_checks().is_empty());
+        let named = self.named_checks().iter().chain(self.partition_checks.iter().flatten()).cloned();
+        named.chain(all_count.then(|| "*".to_owned())).collect()
     }
 }
 

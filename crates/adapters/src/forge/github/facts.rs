@@ -7,16 +7,17 @@ use serde_json::{Value, json};
 use super::calls::{Page, says};
 use super::repository::Repository;
 use super::rules::Rules;
-use crate::forge::own_merge::held;
+use crate::forge::own_merge::{held, held_without_checks};
 use crate::forge::{Approvals, ForgeResult, Mergeability, MrFacts, MrState, PipelineState};
 
 const PULL: &str = "query Pull($owner: String!, $name: String!, $number: Int!) { repository(owner: $owner, name: $name) { \
     pullRequest(number: $number) { id number url state isDraft headRefName headRefOid baseRefName author { login } \
     mergeable mergeStateStatus reviewDecision isMergeQueueEnabled isInMergeQueue autoMergeRequest { enabledAt } mergeCommit { oid } \
+    viewerCanMergeAsAdmin \
     reviews: latestOpinionatedReviews(first: 100, writersOnly: true) { nodes { state } } \
     closes: timelineItems(last: 1, itemTypes: [CLOSED_EVENT]) { nodes { ... on ClosedEvent { actor { login } } } } \
     removals: timelineItems(last: 1, itemTypes: [REMOVED_FROM_MERGE_QUEUE_EVENT]) { \
-    nodes { ... on RemovedFromMergeQueueEvent { actor { login } reason } } } } } }";
+    nodes { ... on RemovedFromMergeQueueEvent { actor { login } reason beforeCommit { oid } } } } } } }";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -36,7 +37,9 @@ pub(super) struct Pull {
     pub is_merge_queue_enabled: bool,
     pub is_in_merge_queue: bool,
     pub auto_merge_request: Option<Value>,
-    merge_commit: Option<MergeCommit>,
+    merge_commit: Option<Commit>,
+    /// Muster may bypass the classic protection.
+    viewer_can_merge_as_admin: bool,
     reviews: Option<Page<Review>>,
     closes: Page<Event>,
     removals: Page<Event>,
@@ -48,7 +51,7 @@ struct Actor {
 }
 
 #[derive(Deserialize)]
-struct MergeCommit {
+struct Commit {
     oid: String,
 }
 
@@ -58,9 +61,11 @@ struct Review {
 }
 
 #[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Event {
     actor: Option<Actor>,
     reason: Option<String>,
+    before_commit: Option<Commit>,
 }
 
 /// What the merge queue has done with an open pull request.
@@ -101,17 +106,20 @@ impl Pull {
         }
     }
 
-    fn mergeability(&self, rules: &Rules, pipeline: PipelineState) -> (Mergeability, Option<Approvals>) {
+    /// The commit whose checks decide: the head, or the commit that the merge queue has tested and dropped.
+    pub fn tested_commit(&self) -> &str {
+        let removal = self.removals.nodes.last().filter(|_| self.queue() == Queue::Dropped);
+        removal.and_then(|removal| removal.before_commit.as_ref()).map_or(&self.head_ref_oid, |commit| &commit.oid)
+    }
+
+    fn mergeability(&self, rules: &Rules, pipeline: PipelineState, needs_no_checks: bool) -> (Mergeability, Option<Approvals>) {
         let reviews = |state: &str| self.reviews.iter().flat_map(|page| &page.nodes).filter(|review| review.state == state).count() as u64;
         let (given, decision, status) = (reviews("APPROVED"), self.review_decision.as_deref(), self.merge_state_status.as_str());
         let mergeability = match self.queue() {
             _ if self.state() != MrState::Opened => Mergeability::Waiting,
             Queue::Inside | Queue::Dropped => Mergeability::Waiting,
             Queue::RemovedByPerson => held("dequeued", "a person adds it to the merge queue again", false),
-            // Without names, one quick check could pass before the others have begun.
-            _ if rules.checks.is_empty() => {
-                held("no required checks", "an administrator names the required checks of the target branch", false)
-            }
+            _ if rules.checks.is_empty() && !needs_no_checks => held_without_checks(),
             _ if self.is_draft => held("draft", "a person marks it as ready: it is a draft", false),
             _ if self.mergeable == "CONFLICTING" || status == "DIRTY" => Mergeability::Conflict,
             _ if status == "BEHIND" && !self.is_merge_queue_enabled => Mergeability::NeedsRebase,
@@ -126,10 +134,7 @@ impl Pull {
                 "CLEAN" | "HAS_HOOKS" | "UNSTABLE" => Mergeability::Ready,
                 // The queue checks the rules itself when it takes a pull request.
                 "BLOCKED" | "BEHIND" if self.is_merge_queue_enabled => Mergeability::Ready,
-                // Muster does not try the merge, because its user may have the right to bypass the rule.
-                "BLOCKED" if pipeline == PipelineState::Passed => {
-                    held("blocked", "people meet the rule of the target branch that the pull request's page names", false)
-                }
+                "BLOCKED" if pipeline == PipelineState::Passed => Mergeability::Blocked,
                 _ => Mergeability::Waiting,
             },
         };
@@ -153,9 +158,15 @@ impl Repository<'_> {
 
     pub async fn facts_of(&self, pull: Pull) -> ForgeResult<MrFacts> {
         let rules = self.rules().await?;
-        let checks = self.checks(&pull.head_ref_oid, &rules.checks).await?;
+        let checks = self.checks(pull.tested_commit(), &rules.checks).await?;
         let (state, queue) = (pull.state(), pull.queue());
-        let (mergeability, approvals) = pull.mergeability(&rules, checks.state());
+        let needs_no_checks = rules.checks.is_empty() && self.project.has_no_checks();
+        let of_checks = if needs_no_checks { PipelineState::Passed } else { checks.state() };
+        let (mut mergeability, approvals) = pull.mergeability(&rules, of_checks, needs_no_checks);
+        // BLOCKED can be outdated. If Muster can bypass no rule, it is safe to try the merge: GitHub then applies the rules.
+        if mergeability == Mergeability::Blocked && !pull.viewer_can_merge_as_admin && self.can_bypass(&rules).await? == Some(false) {
+            mergeability = Mergeability::Ready;
+        }
         if mergeability == Mergeability::Unchecked {
             // GitHub documents that this read starts its check.
             self.try_call("start the check for conflicts", Method::GET, &format!("pulls/{}", pull.number), None).await?;
@@ -166,7 +177,7 @@ impl Repository<'_> {
                 let reason = pull.removals.nodes.last().and_then(|removal| removal.reason.as_deref()).unwrap_or("no reason");
                 (PipelineState::FailedOnTrain, Some(format!("the merge queue removed it: {reason}")))
             }
-            Queue::Outside | Queue::RemovedByPerson => (checks.state(), checks.note()),
+            Queue::Outside | Queue::RemovedByPerson => (of_checks, checks.note()),
         };
         let close = pull.closes.nodes.last().filter(|_| state == MrState::Closed);
         Ok(MrFacts {

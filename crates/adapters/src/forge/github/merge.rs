@@ -61,7 +61,7 @@ fn refusal(reason: String) -> ForgeResult<MergeAnswer> {
         Ok(MergeAnswer::NeedsRebase)
     } else if says(&ABOUT_A_FILE) {
         Ok(MergeAnswer::ContentRefused { reason })
-    } else if says(&["review", "approv", "draft", "conversation", "rule violations"]) {
+    } else if says(&["review", "approv", "draft", "conversation", "must be resolved", "deployment", "rule violations"]) {
         Ok(MergeAnswer::NeedsPeople { reason })
     } else {
         Err(ForgeError::Refused { detail: reason })

@@ -1,14 +1,13 @@
 //! Checks the settings and rules of a repository, and Muster's rights there. It needs no right of an administrator.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value;
 use shared::ids::BRANCH_ROOT;
 
 use super::merge::NO_MERGE_METHOD;
 use super::repository::Repository;
 use super::rules::{Rule, Rules};
-use crate::forge::own_merge::found;
+use crate::forge::http::encoding::encoded_path;
+use crate::forge::own_merge::{CHECKS_SETTING, found};
 use crate::forge::{ForgeError, ForgeResult, Preflight};
 
 /// The App's permissions: GitHub's key, the name in the App's settings, and the level.
@@ -47,18 +46,24 @@ impl Repository<'_> {
             Err(ForgeError::Unauthorized { .. }) => true,
             checks => checks.map(|_| false)?,
         };
-        let of_batches = self.rules_of(&format!("{BRANCH_ROOT}default/{:032}", 0)).await?;
+        let of_batches = self.rules_of(&format!("{BRANCH_ROOT}default/{:032}", 0)).await?.unwrap_or_default();
         let batches_have = |kind: &str| of_batches.iter().any(|rule| rule.kind == kind);
         let checks_new_branches =
             |rule: &Rule| rule.kind == "required_status_checks" && rule.parameters["do_not_enforce_on_create"] != true;
         let signatures = rules.needs_signatures || batches_have("required_signatures");
+        let has_queue = rules.has("merge_queue") || settings.merge_queue.is_some();
+        let on_github = if rules.plan_lacks_rules {
+            "GitHub's free plan has no rulesets for a private repository, so choose another plan"
+        } else {
+            "add a ruleset that names the checks that must pass"
+        };
         refusals.extend(found([
             (settings.is_archived, "The repository is archived, so it accepts no commit".to_owned()),
             (cannot_read_checks, "Muster's token cannot read checks; use an App, or a classic token with the scope `repo`".to_owned()),
-            (rules.methods.is_empty() && !rules.has("merge_queue"), NO_MERGE_METHOD.to_owned()),
+            (rules.methods.is_empty() && !has_queue, NO_MERGE_METHOD.to_owned()),
             (
-                rules.checks.is_empty(),
-                format!("The branch {branch} requires no status check; add a ruleset that names the checks that must pass"),
+                rules.checks.is_empty() && !self.project.has_no_checks(),
+                format!("The branch {branch} requires no status check; {on_github}. {CHECKS_SETTING}"),
             ),
             (rules.has("update"), format!("A ruleset restricts updates of {branch}, and Muster bypasses no rule; remove that rule")),
             (
@@ -71,15 +76,14 @@ impl Repository<'_> {
             ),
         ]));
         let patterns: Vec<&str> = PATTERNS.into_iter().filter(|kind| rules.has(kind) || batches_have(kind)).collect();
-        let is_strict = rules.rules.iter().any(|rule| rule.parameters["strict_required_status_checks_policy"] == true);
+        let is_strict = if has_queue { Some(false) } else { self.must_be_up_to_date(&rules).await? };
         let protection = settings.protection();
         let needs_owners =
             protection.requires_code_owner_reviews || rules.rules.iter().any(|rule| rule.parameters["require_code_owner_review"] == true);
         let unread: Vec<&str> = UNREAD_RESULTS.into_iter().filter(|kind| rules.has(kind)).collect();
         let permissions = self.github.permissions(self.project).await?;
-        let cannot_queue =
-            rules.has("merge_queue") && permissions.is_some_and(|given| given.get("merge_queues").is_none_or(|level| level != "write"));
-        let can_bypass = self.can_bypass(&rules).await?;
+        let cannot_queue = has_queue && permissions.is_some_and(|given| given.get("merge_queues").is_none_or(|level| level != "write"));
+        let can_bypass = self.can_bypass(&rules).await? == Some(true);
         let days_left = self.github.term().await?.days_left.filter(|days| *days <= EXPIRES_SOON_DAYS);
         let problems = found([
             (
@@ -106,8 +110,15 @@ impl Repository<'_> {
             ),
             (cannot_queue, format!("The branch {branch} has a merge queue, and the App lacks the permission \"Merge queues: write\"")),
             (
-                is_strict && !rules.has("merge_queue"),
+                is_strict == Some(true),
                 format!("A pull request must be up to date, so each other push to {branch} makes Muster start its batch again"),
+            ),
+            (
+                is_strict.is_none(),
+                format!(
+                    "Muster may not read whether the protection of {branch} requires pull requests to be up to date, which would make it \
+                     start its batch again after each other push; give the App \"Administration: read\", or require the checks in a ruleset"
+                ),
             ),
             (
                 rules.has("required_deployments"),
@@ -146,14 +157,16 @@ impl Repository<'_> {
         })))
     }
 
-    async fn can_bypass(&self, rules: &Rules) -> ForgeResult<bool> {
-        let rulesets: BTreeSet<u64> = rules.rules.iter().filter_map(|rule| rule.ruleset_id).collect();
-        for id in rulesets {
-            let ruleset: Option<Value> = self.find("read a ruleset", &format!("rulesets/{id}")).await?;
-            if ruleset.is_some_and(|ruleset| ruleset["current_user_can_bypass"].as_str().is_some_and(|when| when != "never")) {
-                return Ok(true);
-            }
+    /// `None`: it is unknown, because only an administrator may read this setting of the classic protection.
+    async fn must_be_up_to_date(&self, rules: &Rules) -> ForgeResult<Option<bool>> {
+        let by_ruleset = rules.rules.iter().any(|rule| rule.parameters["strict_required_status_checks_policy"] == true);
+        if by_ruleset || !rules.has_classic_checks {
+            return Ok(Some(by_ruleset));
         }
-        Ok(false)
+        let route = format!("branches/{}/protection/required_status_checks", encoded_path(&self.project.target_branch));
+        match self.find::<Value>("read the protection's checks", &route).await {
+            Err(ForgeError::Unauthorized { .. }) => Ok(None),
+            checks => Ok(checks?.and_then(|checks| checks["strict"].as_bool())),
+        }
     }
 }

@@ -15,7 +15,8 @@ use crate::forge::http::reply::Reply;
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
 /// GraphQL also finds a repository by an earlier name.
-const SETTINGS: &str = "query Settings($owner: String!, $name: String!, $ref: String!) { repository(owner: $owner, name: $name) { \
+const SETTINGS: &str = "query Settings($owner: String!, $name: String!, $ref: String!, $branch: String!) { \
+    repository(owner: $owner, name: $name) { mergeQueue(branch: $branch) { id } \
     id databaseId nameWithOwner isArchived viewerPermission mergeCommitAllowed squashMergeAllowed rebaseMergeAllowed deleteBranchOnMerge \
     ref(qualifiedName: $ref) { refUpdateRule { requiredApprovingReviewCount requiresLinearHistory requiresSignatures \
     requiresCodeOwnerReviews viewerCanPush } } } }";
@@ -33,6 +34,8 @@ pub(super) struct Settings {
     pub squash_merge_allowed: bool,
     pub rebase_merge_allowed: bool,
     pub delete_branch_on_merge: bool,
+    /// Of the target branch, by a ruleset or by the classic protection.
+    pub merge_queue: Option<Value>,
     #[serde(rename = "ref")]
     target: Option<Target>,
 }
@@ -89,10 +92,11 @@ impl GitHub {
         let Some((owner, name)) = project.path.split_once('/').filter(|(_, name)| !name.contains('/')) else {
             return Err(unknown(": on GitHub a name has the form owner/repository"));
         };
-        let variables = json!({ "owner": owner, "name": name, "ref": format!("refs/heads/{}", project.target_branch) });
+        let branch = &project.target_branch;
+        let variables = json!({ "owner": owner, "name": name, "ref": format!("refs/heads/{branch}"), "branch": branch });
         let mut graph = self.graphql(project, "read the repository", SETTINGS, variables).await?.absent_at(1);
-        // GitHub enforces the protection also if Muster may not read it.
-        graph.errors.retain(|error| !error.path.contains(&json!("refUpdateRule")));
+        // GitHub enforces the protection and the queue also if Muster may not read them.
+        graph.errors.retain(|error| !error.path.iter().any(|field| field == "refUpdateRule" || field == "mergeQueue"));
         let settings = graph.take::<Option<Settings>>("/repository")?.ok_or_else(|| unknown(", or Muster may not see it"))?;
         match project.id {
             Some(id) if id != settings.database_id => Err(unknown(&format!(" with the number {id}: another repository has this name now"))),

@@ -25,7 +25,11 @@ pub(super) struct Rule {
 /// The requirements of the target branch.
 pub(super) struct Rules {
     pub rules: Vec<Rule>,
-    /// Names of the checks and statuses that must pass.
+    /// The plan of the repository's owner has no rulesets and no protection for this repository.
+    pub plan_lacks_rules: bool,
+    /// The classic protection requires checks.
+    pub has_classic_checks: bool,
+    /// Names of the checks and statuses that must pass, with those of the partition.
     pub checks: BTreeSet<String>,
     pub approvals: u64,
     pub needs_signatures: bool,
@@ -44,21 +48,20 @@ impl Rules {
 }
 
 impl Repository<'_> {
-    /// The branch need not exist.
-    pub async fn rules_of(&self, branch: &str) -> ForgeResult<Vec<Rule>> {
+    /// The branch need not exist. `None`: the plan of the repository's owner has no rulesets.
+    pub async fn rules_of(&self, branch: &str) -> ForgeResult<Option<Vec<Rule>>> {
         const CALL: &str = "read the rules";
         let mut all = Vec::new();
         for page in 1..=PAGES_MAX {
             let route = format!("rules/branches/{}?per_page={PAGE_SIZE}&page={page}", encoded_path(branch));
             let rules: Vec<Rule> = match self.get(CALL, &route).await {
-                // The plan of the repository's owner has no rulesets.
-                Err(ForgeError::Unauthorized { detail, .. }) if says(&detail, &["upgrade to github"]) => Vec::new(),
+                Err(ForgeError::Unauthorized { detail, .. }) if says(&detail, &["upgrade to github"]) => return Ok(None),
                 rules => rules?,
             };
             let is_last = rules.len() < PAGE_SIZE;
             all.extend(rules);
             if is_last {
-                return Ok(all);
+                return Ok(Some(all));
             }
         }
         Err(too_many_pages(CALL))
@@ -69,14 +72,17 @@ impl Repository<'_> {
         // Unlike the route of the protection, this one needs no right of an administrator.
         let branch: Value = self.get("read the protection", &format!("branches/{}", encoded_path(target))).await?;
         let rules = self.rules_of(target).await?;
+        let (plan_lacks_rules, rules) = (rules.is_none(), rules.unwrap_or_default());
         let of_kind = |kind: &'static str| rules.iter().filter(move |rule| rule.kind == kind).map(|rule| &rule.parameters);
         let has = |kind| of_kind(kind).next().is_some();
 
         let classic = &branch["protection"]["required_status_checks"];
-        let of_protection = items(&classic["contexts"]).filter(|_| classic["enforcement_level"] != "off");
+        let has_classic_checks = classic["enforcement_level"] != "off" && items(&classic["contexts"]).next().is_some();
+        let of_protection = items(&classic["contexts"]).filter(|_| has_classic_checks);
         let of_rulesets =
             of_kind("required_status_checks").flat_map(|one| items(&one["required_status_checks"])).map(|one| &one["context"]);
-        let checks = of_protection.chain(of_rulesets).filter_map(Value::as_str).map(str::to_owned).collect();
+        let of_forge = of_protection.chain(of_rulesets).filter_map(Value::as_str).map(str::to_owned);
+        let checks = of_forge.chain(self.project.named_checks().iter().cloned()).collect();
 
         let protection = settings.protection();
         let approvals = of_kind("pull_request").filter_map(|one| one["required_approving_review_count"].as_u64());
@@ -94,6 +100,20 @@ impl Repository<'_> {
         };
         let methods =
             methods.into_iter().filter(|(method, is_allowed)| *is_allowed && is_listed(method)).map(|(method, _)| method).collect();
-        Ok(Rules { rules, checks, approvals, needs_signatures, methods })
+        Ok(Rules { rules, plan_lacks_rules, has_classic_checks, checks, approvals, needs_signatures, methods })
+    }
+
+    /// Whether Muster may bypass one of these rulesets. `None`: GitHub does not say.
+    pub async fn can_bypass(&self, rules: &Rules) -> ForgeResult<Option<bool>> {
+        let mut answer = Some(false);
+        for id in rules.rules.iter().filter_map(|rule| rule.ruleset_id).collect::<BTreeSet<u64>>() {
+            let ruleset: Option<Value> = self.find("read a ruleset", &format!("rulesets/{id}")).await?;
+            match ruleset.unwrap_or_default()["current_user_can_bypass"].as_str() {
+                Some("never") => {}
+                Some(_) => return Ok(Some(true)),
+                None => answer = None,
+            }
+        }
+        Ok(answer)
     }
 }

@@ -36,6 +36,9 @@ pub(super) fn way(mergeability: &Mergeability, pipeline: PipelineState) -> Way {
 const PIPELINE_APPEARS_S: i64 = 60;
 
 pub(super) async fn no_pipeline_comes(gitlab: &GitLab, project: &ProjectRef, iid: u64, rules: &Rules) -> Result<bool, ForgeError> {
+    if project.required_checks.is_some() {
+        return Ok(project.has_no_checks());
+    }
     if rules.has_no_pipelines() {
         return Ok(true);
     }

@@ -172,7 +172,7 @@ mod tests {
     const HEAD: &str = "1111111111111111111111111111111111111111";
 
     fn project() -> ProjectRef {
-        ProjectRef { path: "acme/access".into(), id: None, target_branch: "main".into() }
+        ProjectRef::new("acme/access", None, "main")
     }
 
     fn opened() -> MrFacts {

@@ -64,7 +64,12 @@ pub(super) async fn preflight(client: &Client, project: &ProjectRef) -> Result<P
         _ => return Err(reply.unexpected()),
     };
     let mut refusals = hopeless_settings(&found);
-    let mut problems: Vec<String> = too_low_a_role(&found).into_iter().chain(slow_merges(&found)).chain(unjudged(&found)).collect();
+    if !project.named_checks().is_empty() {
+        refusals
+            .push("GitLab merges by the result of the whole pipeline, so required_checks cannot name checks; set it to null.".to_owned());
+    }
+    let mut problems: Vec<String> =
+        too_low_a_role(&found).into_iter().chain(slow_merges(&found)).chain(unjudged(&found, project)).collect();
     match branches::read(client, project, &project.target_branch).await? {
         Some(branch) => {
             problems.extend(of_branch(&branch, &found, project));
@@ -117,10 +122,16 @@ fn slow_merges(found: &Project) -> Option<String> {
 }
 
 /// With CI/CD disabled, no pipeline can judge the content, and no setting changes that.
-fn unjudged(found: &Project) -> Option<String> {
+fn unjudged(found: &Project, project: &ProjectRef) -> Option<String> {
+    if project.has_no_checks() {
+        let sentence = "The partition has no checks, but \"Pipelines must succeed\" is on in the project, so each batch waits for a pipeline; \
+             turn it off, or set required_checks to null.";
+        return (found.only_allow_merge_if_pipeline_succeeds == Some(true)).then(|| sentence.to_owned());
+    }
     let has_pipelines = found.builds_access_level.as_deref() != Some("disabled");
     let sentence = "\"Pipelines must succeed\" is off in the project, so GitLab merges a batch at once if its pipeline has not started yet, \
-         and the result of the pipeline comes too late; turn it on.";
+         and the result of the pipeline comes too late; turn it on. For a project without CI, set required_checks to an empty list \
+         (`--no-checks`).";
     (has_pipelines && found.only_allow_merge_if_pipeline_succeeds == Some(false)).then(|| sentence.to_owned())
 }
 

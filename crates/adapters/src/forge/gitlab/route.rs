@@ -15,7 +15,7 @@ mod tests {
     use super::*;
 
     fn project(id: Option<u64>) -> ProjectRef {
-        ProjectRef { path: "acme/sub.group/access".into(), id, target_branch: "main".into() }
+        ProjectRef::new("acme/sub.group/access", id, "main")
     }
 
     #[test]
