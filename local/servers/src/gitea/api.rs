@@ -90,6 +90,11 @@ impl Gitea {
         Ok(self.http.request(method.parse()?, format!("{}/api/v1{path}", self.url())))
     }
 
+    /// A call of the protocol between Gitea Actions and its runners.
+    pub(super) fn runner_request(&self, procedure: &str) -> RequestBuilder {
+        self.http.post(format!("{}/api/actions/runner.v1.RunnerService/{procedure}", self.url()))
+    }
+
     pub(super) fn keep_token(&mut self, user: User, token: &str) {
         self.access.tokens.insert(user, token.to_owned());
     }

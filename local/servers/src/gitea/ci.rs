@@ -1,4 +1,6 @@
 //! A small CI program: it checks out each new head of a branch, checks the files, and posts the status.
+//!
+//! As a [`Runner`], it checks the commit of a job instead, and Gitea Actions posts the status.
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -11,10 +13,11 @@ use tempfile::TempDir;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use super::{Repository, Status};
+use super::{JobResult, Repository, Runner, Status};
 
 /// No key and no value of a JSON or YAML file may be this word.
 pub const FORBIDDEN_ROLE: &str = "superuser";
+const ALL_VALID: &str = "All files are valid";
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 
 #[derive(Debug)]
@@ -55,6 +58,20 @@ impl Ci {
         Ok(results)
     }
 
+    /// Checks the commit of each job that waits, and writes the problems into its log.
+    ///
+    /// # Errors
+    /// If Git or Gitea fails.
+    pub async fn run_jobs(&self, runner: &Runner) -> Result<()> {
+        while let Some(job) = runner.take_job().await? {
+            match &self.problems_of(&job.commit).await?[..] {
+                [] => runner.end_job(&job, JobResult::Success, ALL_VALID).await?,
+                problems => runner.end_job(&job, JobResult::Failure, &problems.join("\n")).await?,
+            }
+        }
+        Ok(())
+    }
+
     /// Repeats [`Self::pass`], also while Gitea is down.
     #[must_use]
     pub fn in_background(mut self) -> RunningCi {
@@ -79,7 +96,7 @@ impl Ci {
             }
             let problems = self.problems_of(commit).await?;
             match problems.first() {
-                None => self.repository.post_described_status(commit, Status::Success, "All files are valid").await?,
+                None => self.repository.post_described_status(commit, Status::Success, ALL_VALID).await?,
                 Some(first) => self.repository.post_described_status(commit, Status::Failure, first).await?,
             }
             self.posted.insert(commit.to_owned());

@@ -6,12 +6,14 @@ mod api;
 mod ci;
 mod home;
 mod repository;
+mod runner;
 mod server;
 mod users;
 
 pub use api::{Gitea, Reply, VARIABLE};
 pub use ci::{Checked, Ci, FORBIDDEN_ROLE, RunningCi};
 pub use repository::{CHECK, Repository, Status};
+pub use runner::{Job, JobResult, RUNNER_LABEL, Runner};
 pub use server::Server;
 pub use users::User;
 

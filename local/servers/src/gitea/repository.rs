@@ -132,7 +132,7 @@ impl Repository {
         self.post_described_status(commit, status, "").await
     }
 
-    pub(super) async fn post_described_status(&self, commit: &str, status: Status, description: &str) -> Result<()> {
+    pub async fn post_described_status(&self, commit: &str, status: Status, description: &str) -> Result<()> {
         let page = format!("{}/commit/{commit}", self.url());
         let body = json!({ "context": CHECK, "state": status, "description": description, "target_url": page });
         self.call(User::Admin, "POST", &format!("/statuses/{commit}"), body).await?.ok().map(drop)
