@@ -1,5 +1,7 @@
 //! The verdict on the checks of a commit, on forges where the required checks are the pipeline.
 
+use std::cmp::Reverse;
+
 use super::{ForgeResult, PipelineState, TargetHealth};
 
 /// Commits of the target branch that are searched for a finished pipeline.
@@ -11,15 +13,20 @@ const NAMED_MAX: usize = 5;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum CheckState {
     Passed,
+    /// It passes, unless another job of its run is the cause.
+    Skipped,
     Underway,
     Manual,
     Canceled,
     /// The check could not run.
     Broken,
+    /// It has failed, and its description may mean a cancellation.
+    Unclear,
     Failed,
 }
 
 /// A status of a commit, or a check run. Its description is left out, because it can name the person of another request.
+#[derive(Clone)]
 pub(super) struct Check {
     pub name: String,
     /// The forge's word for its result, or for its state if it has no result.
@@ -28,6 +35,41 @@ pub(super) struct Check {
     pub url: Option<String>,
     /// The run of the forge's own CI in which it is a job.
     pub run: Option<u64>,
+    pub job: Option<Job>,
+    /// The job of the same run that explains its state.
+    pub cause: Option<String>,
+}
+
+/// The place of a check among the jobs of the forge's own CI.
+#[derive(Clone)]
+pub(super) struct Job {
+    /// The workflow and its event. The newest checks with the same value count as one run.
+    pub workflow: String,
+    /// Only the order of these numbers matters.
+    pub started: i64,
+    pub ended: i64,
+}
+
+impl Check {
+    /// No forge shows which jobs a job needs. So a skipped job is judged by all jobs of its run. A failed job is judged by those that
+    /// ended before its start, because it may be a gate that only collects their results. The first bad result is the cause.
+    fn judged_by_its_run(self, all: &[Self]) -> Self {
+        let Some(job) = &self.job else { return self };
+        let others = all.iter().filter_map(|other| Some((other, other.job.as_ref()?)));
+        let causes = others.filter(|(other, its)| {
+            let may_be_cause = match self.state {
+                CheckState::Skipped => other.state > CheckState::Skipped,
+                CheckState::Failed => other.state >= CheckState::Canceled && its.ended <= job.started,
+                _ => false,
+            };
+            may_be_cause && its.workflow == job.workflow && other.name != self.name
+        });
+        let first = causes.min_by_key(|(other, its)| (other.state < CheckState::Canceled, its.ended, Reverse(other.state)));
+        match first {
+            Some((cause, _)) => Self { state: cause.state, cause: Some(cause.name.clone()), ..self },
+            None => self,
+        }
+    }
 }
 
 pub(super) struct Checks {
@@ -41,7 +83,8 @@ impl Checks {
     /// `matches` says whether a required name means a check with the second name.
     pub fn new<'n>(all: Vec<Check>, names: impl Iterator<Item = &'n String> + Clone, matches: fn(&str, &str) -> bool) -> Self {
         let (required, optional): (Vec<_>, Vec<_>) =
-            all.into_iter().partition(|check| names.clone().any(|name| matches(name, &check.name)));
+            all.iter().cloned().partition(|check| names.clone().any(|name| matches(name, &check.name)));
+        let required: Vec<Check> = required.into_iter().map(|check| check.judged_by_its_run(&all)).collect();
         let missing = names.filter(|name| !required.iter().any(|check| matches(name, &check.name))).cloned().collect();
         Self { required, optional, missing }
     }
@@ -54,17 +97,18 @@ impl Checks {
     pub fn state(&self) -> PipelineState {
         match self.worst().map(|check| check.state) {
             None => PipelineState::Absent,
-            Some(CheckState::Passed) if self.missing.is_empty() => PipelineState::Passed,
-            Some(CheckState::Passed | CheckState::Underway) => PipelineState::Underway,
+            Some(CheckState::Passed | CheckState::Skipped) if self.missing.is_empty() => PipelineState::Passed,
+            Some(CheckState::Passed | CheckState::Skipped | CheckState::Underway) => PipelineState::Underway,
             Some(CheckState::Manual) => PipelineState::Manual,
             Some(CheckState::Canceled) => PipelineState::Canceled,
-            Some(CheckState::Broken | CheckState::Failed) => PipelineState::Failed,
+            Some(CheckState::Broken | CheckState::Unclear | CheckState::Failed) => PipelineState::Failed,
         }
     }
 
     pub fn note(&self) -> Option<String> {
         if let Some(check) = self.worst().filter(|check| check.state > CheckState::Underway) {
-            return Some(format!("the check {} reports {}", check.name, check.word));
+            let cause = check.cause.as_ref().map(|name| format!(", and {name} of the same run has not passed")).unwrap_or_default();
+            return Some(format!("the check {} reports {}{cause}", check.name, check.word));
         }
         // An optional check may be a required one with a typing error.
         let others: Vec<&str> = self.optional.iter().take(NAMED_MAX).map(|check| check.name.as_str()).collect();
@@ -99,7 +143,7 @@ pub(super) trait CheckedBranch {
         for _ in 0..ANCESTORS_MAX {
             // Some required checks run only for pull requests, so a missing one does not matter here.
             let state = self.checks(&commit).await?.worst().map(|check| check.state);
-            if matches!(state, Some(CheckState::Passed | CheckState::Failed)) {
+            if matches!(state, Some(CheckState::Passed | CheckState::Skipped | CheckState::Failed)) {
                 return Ok(state == Some(CheckState::Failed));
             }
             let Some(parent) = self.first_parent(&commit).await? else { break };

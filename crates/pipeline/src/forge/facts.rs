@@ -138,6 +138,8 @@ pub enum JobFailure {
     },
     /// As `Script`, on a forge that cannot run a job again.
     ScriptWithoutRerun,
+    /// A cancellation or a verdict on the content, on a forge that cannot run a job again.
+    Unclear { reasons: String },
     /// Runners, quotas, time limits or the forge itself: no verdict on the content.
     Infrastructure { reasons: String },
     /// The failed jobs run again, so no job is failed.

@@ -4,8 +4,13 @@ use reqwest::Url;
 use serde::Deserialize;
 
 use super::repository::Repository;
-use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks};
+use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks, Job};
 use crate::forge::{ForgeResult, JobFailure, TargetHealth};
+
+/// How Gitea Actions, Forgejo Actions and Woodpecker begin the description of a run that was cancelled or declined, in lower case.
+const CANCELED: [&str; 5] = ["has been cancelled", "cancelled after", "canceled after", "pipeline was canceled", "pipeline was rejected"];
+/// With one of these parts, the description of a failure may mean that the check did not run to its end.
+const MAYBE_CANCELED: [&str; 7] = ["cancel", "abort", "killed", "stopped", "supersede", "was skipped", "unknown status"];
 
 #[derive(Deserialize)]
 struct Combined {
@@ -16,6 +21,8 @@ struct Combined {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct Status {
+    /// It rises with each status of the commit.
+    id: i64,
     context: String,
     status: String,
     description: String,
@@ -25,17 +32,29 @@ struct Status {
 impl Status {
     /// Gitea Actions links to a path on the server at `base`.
     fn into_check(self, base: &str) -> Check {
+        let description = self.description.to_lowercase();
         let state = match self.status.as_str() {
-            "success" | "warning" | "skipped" => CheckState::Passed,
-            // Gitea Actions reports a cancelled job as a failure with this text.
-            "failure" if self.description == "Has been cancelled" => CheckState::Canceled,
-            "failure" => CheckState::Failed,
+            // Older versions of Forgejo report a skipped job as a success.
+            "success" if description == "has been skipped" => CheckState::Skipped,
+            "success" => CheckState::Passed,
+            "skipped" => CheckState::Skipped,
+            "failure" | "warning" if CANCELED.iter().any(|start| description.starts_with(start)) => CheckState::Canceled,
+            "failure" | "warning" if MAYBE_CANCELED.iter().any(|part| description.contains(part)) => CheckState::Unclear,
+            // Jenkins reports failed tests as a warning.
+            "failure" | "warning" => CheckState::Failed,
             "error" => CheckState::Broken,
             _ => CheckState::Underway,
         };
         let url = Url::parse(base).and_then(|base| base.join(&self.target_url)).ok().filter(|_| !self.target_url.is_empty());
-        Check { name: self.context, word: self.status, state, url: url.map(String::from), run: None }
+        let job = workflow_of(&self.context).map(|workflow| Job { workflow, started: self.id, ended: self.id });
+        Check { name: self.context, word: self.status, state, url: url.map(String::from), run: None, job, cause: None }
     }
+}
+
+/// Actions names a status `workflow / job (event)`. The name of the workflow can be empty.
+fn workflow_of(context: &str) -> Option<String> {
+    let (workflow, job) = context.split_once("/ ")?;
+    Some(format!("{workflow}({}", job.rsplit_once(" (")?.1))
 }
 
 fn checks_of(statuses: Vec<Status>, patterns: &[String], base: &str) -> Checks {
@@ -44,7 +63,8 @@ fn checks_of(statuses: Vec<Status>, patterns: &[String], base: &str) -> Checks {
 
 /// Why the checks have failed.
 pub(super) fn failure(checks: &Checks) -> JobFailure {
-    match checks.worst().map(|check| (check.state, &check.name)) {
+    match checks.worst().map(|check| (check.state, check.cause.as_ref().unwrap_or(&check.name))) {
+        Some((CheckState::Unclear, name)) => JobFailure::Unclear { reasons: format!("a possible cancellation of the check {name}") },
         Some((CheckState::Failed, _)) => JobFailure::ScriptWithoutRerun,
         Some((CheckState::Broken, name)) => JobFailure::Infrastructure { reasons: format!("an error of the check {name}") },
         _ => JobFailure::Running,
@@ -110,6 +130,26 @@ mod tests {
     }
 
     #[test]
+    fn the_description_tells_a_failure_from_a_cancellation() {
+        use CheckState::{Canceled, Failed, Skipped, Unclear};
+        for (status, description, expected) in [
+            ("failure", "Failing after 3s", Failed),
+            ("failure", "Has been cancelled", Canceled),
+            ("failure", "Cancelled after 3s", Canceled),
+            ("failure", "Canceled after 1m3s", Canceled),
+            ("failure", "Pipeline was canceled", Canceled),
+            ("warning", "Pipeline was rejected", Canceled),
+            ("warning", "This commit has test failures", Failed),
+            ("failure", "The build was aborted", Unclear),
+            ("failure", "cancel.yaml is invalid", Unclear),
+            ("success", "Has been skipped", Skipped),
+        ] {
+            let status = Status { status: status.into(), description: description.into(), ..Status::default() };
+            assert_eq!(status.into_check("").state, expected, "{description}");
+        }
+    }
+
+    #[test]
     fn a_pipeline_has_passed_only_if_each_required_check_has_passed() {
         use crate::forge::PipelineState::{Absent, Failed, Passed, Underway};
         let patterns = ["lint".to_owned(), "CI* ({push,pull_request})".to_owned()];
@@ -120,7 +160,8 @@ mod tests {
             (vec![("lint", "success")], Underway),
             (vec![("lint", "success"), (test, "a new word")], Underway),
             (vec![("lint", "success"), (test, "success"), ("CI / more (push)", "pending")], Underway),
-            (vec![("lint", "warning"), (test, "skipped"), ("optional", "failure")], Passed),
+            (vec![("lint", "success"), (test, "skipped"), ("optional", "failure"), ("CI / build (tag)", "failure")], Passed),
+            (vec![("lint", "warning"), (test, "success")], Failed),
             (vec![("lint", "pending"), (test, "failure")], Failed),
             (vec![("lint", "error")], Failed),
         ] {

@@ -3,17 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 
 use super::calls::{PAGES_MAX, Page, too_many_pages};
 use super::repository::Repository;
-use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks};
+use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks, Job};
 use crate::forge::{ForgeResult, TargetHealth};
 
 const CHECKS: &str = "query Checks($owner: String!, $name: String!, $commit: GitObjectID!, $after: String) { \
     repository(owner: $owner, name: $name) { object(oid: $commit) { ... on Commit { statusCheckRollup { \
     contexts(first: 100, after: $after) { pageInfo { hasNextPage endCursor } nodes { __typename \
     ... on StatusContext { context state targetUrl } \
-    ... on CheckRun { databaseId name status conclusion detailsUrl checkSuite { workflowRun { databaseId event workflow { id } } } } \
+    ... on CheckRun { databaseId name status conclusion detailsUrl startedAt completedAt \
+    checkSuite { workflowRun { databaseId event workflow { id } } } } \
     } } } } } } }";
 
 /// A check run or a status.
@@ -21,15 +24,23 @@ fn check_of(node: &Value) -> Check {
     let first = |names: &[&str]| names.iter().find_map(|name| node[*name].as_str()).map(str::to_owned);
     let word = first(&["state", "conclusion", "status"]).unwrap_or_default().to_lowercase();
     let state = match word.as_str() {
-        "success" | "neutral" | "skipped" => CheckState::Passed,
+        "success" | "neutral" => CheckState::Passed,
+        "skipped" => CheckState::Skipped,
         "action_required" | "waiting" => CheckState::Manual,
         "cancelled" | "stale" => CheckState::Canceled,
         "error" | "timed_out" | "startup_failure" => CheckState::Broken,
         "failure" => CheckState::Failed,
         _ => CheckState::Underway,
     };
-    let run = node["checkSuite"]["workflowRun"]["databaseId"].as_u64();
-    Check { name: first(&["context", "name"]).unwrap_or_default(), word, state, url: first(&["targetUrl", "detailsUrl"]), run }
+    let time = |name: &str| Some(OffsetDateTime::parse(node[name].as_str()?, &Rfc3339).ok()?.unix_timestamp());
+    let run = &node["checkSuite"]["workflowRun"];
+    let job = run.is_object().then(|| Job {
+        workflow: json!([run["workflow"], run["event"]]).to_string(),
+        started: time("startedAt").unwrap_or(i64::MIN),
+        ended: time("completedAt").unwrap_or(i64::MAX),
+    });
+    let (name, url) = (first(&["context", "name"]).unwrap_or_default(), first(&["targetUrl", "detailsUrl"]));
+    Check { name, word, state, url, run: run["databaseId"].as_u64(), job, cause: None }
 }
 
 /// A newer run replaces a check of the same name, workflow and event. All other checks with a required name must pass.

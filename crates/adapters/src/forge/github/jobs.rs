@@ -66,15 +66,17 @@ impl Repository<'_> {
             match (check.state, check.run) {
                 (CheckState::Failed, None) => return Ok(JobFailure::ScriptWithoutRerun),
                 (CheckState::Failed, Some(run)) => {
-                    for job in self.jobs(run).await?.iter().filter(|job| job.name == check.name && job.has_failed()) {
-                        if job.steps.iter().any(|step| step.has_failed() && step.name != SET_UP) {
-                            runs.push(job.run_attempt.unwrap_or(1));
-                        } else {
-                            reasons.push(format!("no failed step in the check {}", check.name));
-                        }
+                    let mut failed = self.jobs(run).await?;
+                    failed.retain(|job| job.has_failed() && (job.name == check.name || check.cause.as_ref() == Some(&job.name)));
+                    match failed.iter().find(|job| !job.steps.iter().any(|step| step.has_failed() && step.name != SET_UP)) {
+                        Some(job) => reasons.push(format!("no failed step in the check {}", job.name)),
+                        None => runs.extend(failed.iter().map(|job| job.run_attempt.unwrap_or(1))),
                     }
                 }
-                _ => reasons.push(format!("{} of the check {}", check.word, check.name)),
+                _ => reasons.push(match &check.cause {
+                    Some(cause) => format!("a cancellation or a fault of the check {cause}"),
+                    None => format!("{} of the check {}", check.word, check.name),
+                }),
             }
         }
         Ok(match runs.into_iter().min() {
