@@ -1,10 +1,11 @@
 //! Checks the settings of a repository, as far as a user with write access can read them.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::merge::NO_MERGE_STYLE;
 use super::repository::Repository;
-use super::wire::FAST_FORWARD_ONLY;
+use super::wire::{Branch, FAST_FORWARD_ONLY};
+use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
 use crate::forge::own_merge::{CHECKS_SETTING, found};
 use crate::forge::{ForgeError, ForgeResult, Preflight};
@@ -44,6 +45,13 @@ impl Repository<'_> {
         ];
         let problems = [
             (
+                self.may_need_signatures(&target).await? && !self.has_signing_key().await?,
+                format!(
+                    "The branch {branch} seems to require signed commits, and the server has no signing key; if so, no batch can merge \
+                     until you set `[repository.signing]` in app.ini"
+                ),
+            ),
+            (
                 target.required_approvals > 0,
                 format!("The branch {branch} requires approvals, so each batch waits until people approve its pull request"),
             ),
@@ -53,6 +61,27 @@ impl Repository<'_> {
             ),
         ];
         Ok(Preflight { project_id: settings.id, refusals: found(refusals), problems: found(problems) })
+    }
+
+    /// Only an administrator can read the protection. For another user, a signed head is the only sign of this rule.
+    async fn may_need_signatures(&self, target: &Branch) -> ForgeResult<bool> {
+        if !self.settings.permissions.admin {
+            return Ok(target.commit.verification.as_ref().is_some_and(|signature| signature.verified));
+        }
+        let name = &target.effective_branch_protection_name;
+        let route = format!("branch_protections/{}", encoded_path(name).replace('/', "%2F"));
+        let rule: Option<Value> = if name.is_empty() { None } else { self.find("read the protection", &route).await? };
+        Ok(rule.is_some_and(|rule| rule["require_signed_commits"] == true))
+    }
+
+    async fn has_signing_key(&self) -> ForgeResult<bool> {
+        for route in ["signing-key.gpg", "signing-key.pub"] {
+            let reply = self.get("read the signing key", route).await?;
+            if reply.is_success() && !reply.body.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 }
 

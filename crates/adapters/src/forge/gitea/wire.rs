@@ -26,6 +26,7 @@ pub(super) struct Settings {
 #[derive(Debug, Deserialize)]
 pub(super) struct Permissions {
     pub push: bool,
+    pub admin: bool,
 }
 
 pub(super) const FAST_FORWARD_ONLY: &str = "fast-forward-only";
@@ -52,6 +53,9 @@ pub(super) struct Branch {
     pub enable_status_check: bool,
     pub status_check_contexts: Option<Vec<String>>,
     pub user_can_merge: bool,
+    /// Only an administrator gets it.
+    #[serde(default)]
+    pub effective_branch_protection_name: String,
     /// The setting `required_checks` of the partition.
     #[serde(skip)]
     pub partition_checks: Option<Vec<String>>,
@@ -60,6 +64,12 @@ pub(super) struct Branch {
 #[derive(Debug, Deserialize)]
 pub(super) struct BranchHead {
     pub id: String,
+    pub verification: Option<Verification>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Verification {
+    pub verified: bool,
 }
 
 impl Branch {
