@@ -30,6 +30,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("pipeline_skipped", "the pipeline was skipped, and the project does not merge without one"),
     ("requeued", "an operator ended the batch and let its requests wait again"),
     ("target_changed", "a user of the forge pointed the batch at another target branch"),
+    ("target_moved", "the target branch got a new commit while Muster made the commit of the batch"),
     ("target_rewritten", "a force-push removed the commit on which the batch was built from the target branch"),
     ("target_was_red", "the pipeline failed while the target branch itself was broken"),
     // The batch fails by its content, or by the decision of a person.

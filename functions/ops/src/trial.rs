@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
-use shared::ids::PartitionKey;
+use shared::ids::{ClaimToken, PartitionKey};
 use shared::read::partitions::partition;
 use shared::transactions::command::{Change, CommandOutcome, Concerns};
 use shared::transactions::record_command::RecordCommand;
@@ -24,13 +24,22 @@ use scratch::{SCRATCH_ROOT, Trial};
 const CLEANING_TAKES: Duration = Duration::from_secs(7);
 const CLOSE: &str = "close";
 const MERGE: &str = "merge";
+/// Further calls that wait until the forge confirms a close. On Gitea that alone can take 30 s.
+const CONFIRMATIONS_MAX: u8 = 3;
+
+/// The part `confirm-CALL-NAME` continues the part `close` of the trial with this name.
+fn confirmation(part: &str) -> Option<(u8, ClaimToken)> {
+    let (call, name) = part.strip_prefix("confirm-")?.split_once('-')?;
+    Some((call.parse().ok()?, ClaimToken::from_hex(name)?))
+}
 
 pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     let command = fields.command("trial");
     let key = fields.needed_id("partition", PartitionKey::parse);
     let part = fields.text("part").unwrap_or_else(|| CLOSE.to_owned());
-    if ![CLOSE, MERGE].contains(&part.as_str()) {
-        fields.wrong(format!("part can only be {CLOSE:?} or {MERGE:?}"));
+    let continued = confirmation(&part);
+    if continued.is_none() && ![CLOSE, MERGE].contains(&part.as_str()) {
+        fields.wrong(format!("part can only be {CLOSE:?}, {MERGE:?} or the member next of the last answer"));
     }
     let problems = fields.end(Vec::new());
     let (Some(command), Some(key), true) = (command, key, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
@@ -42,14 +51,25 @@ pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
         let outcome = CommandOutcome::<Infallible>::WouldDo { change: Change { before: Value::Null, after } };
         return Ok(OpsAnswer::from_outcome(outcome, |never| match never {}));
     }
-    let mut trial = Trial::new(&*relay.forge, &found);
-    let steps = async { if part == CLOSE { trial.commit_and_close().await } else { trial.merge().await } };
+    let (call, name) = continued.unwrap_or_else(|| (0, ClaimToken::random()));
+    let mut trial = Trial::new(&*relay.forge, &found, &name.hex());
+    let steps = async {
+        match part.as_str() {
+            CLOSE => trial.commit_and_close().await,
+            MERGE => trial.merge().await,
+            _ => trial.confirm_close().await,
+        }
+    };
     let ended = tokio::time::timeout(stop_at.saturating_duration_since(Instant::now() + CLEANING_TAKES), Box::pin(steps)).await;
-    let checks = Box::pin(trial.end(ended.ok())).await;
+    let (checks, next) = if trial.awaits_close && call < CONFIRMATIONS_MAX && !matches!(ended, Ok(Err(_))) {
+        (trial.checks, Some(format!("confirm-{}-{}", call + 1, name.hex())))
+    } else {
+        (Box::pin(trial.end(ended.ok())).await, (part != MERGE).then(|| MERGE.to_owned()))
+    };
     after["wrong"] = json!(checks.iter().filter(|check| check.is_wrong()).count());
     after["unseen"] = json!(checks.iter().filter(|check| check.ok.is_none()).count());
     let concerns = Concerns { partition: Some(key), ..Concerns::default() };
     let outcome = relay.store.run(&RecordCommand { command, concerns, change: Change { before: Value::Null, after } }).await?;
     let answer = OpsAnswer::from_outcome(outcome, |never| match never {});
-    Ok(answer.with("checks", json!(checks)).with("next", json!((part == CLOSE).then_some(MERGE))))
+    Ok(answer.with("checks", json!(checks)).with("next", json!(next)))
 }

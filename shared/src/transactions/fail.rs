@@ -33,6 +33,9 @@ const FAIL_FAILING_BATCH: &str = sql!(
 /// Code of a batch whose commit took the forge too long.
 pub const COMMIT_TOO_SLOW: &str = "commit_too_slow";
 
+/// Code of a batch whose target branch got a commit between the rendering and the commit.
+pub const TARGET_MOVED: &str = "target_moved";
+
 /// The limit ends by itself, because a forge may be slow only for a short time.
 const REDUCE_BATCHES: &str = "/* fail.reduce_batches */ \
     UPDATE merge_partition SET reduced_max_requests = ?, reduced_until = CURRENT_TIMESTAMP(6) + INTERVAL 30 MINUTE, version = version + 1 \
@@ -64,7 +67,7 @@ impl Guarded for Fail {
 }
 
 /// Codes of a batch that no longer fits its target branch.
-const OUTDATED: [&str; 4] = ["conflict", "needs_rebase", TARGET_REWRITTEN, TARGET_CHANGED];
+const OUTDATED: [&str; 5] = ["conflict", "needs_rebase", TARGET_REWRITTEN, TARGET_CHANGED, TARGET_MOVED];
 
 /// Codes of a batch whose message comes from the forge. It may contain a path, and so the name of a person, of any member.
 pub const FORGE_CODES: [&str; 2] = ["commit_refused", "forge_refused"];

@@ -21,7 +21,7 @@ use crate::packet::{EXPECT_CHANGED, EXPECT_KEPT, Statement};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, MemberOutcome, OperationStatus};
 use crate::transactions::deliveries::clip;
-use crate::transactions::fail::COMMIT_TOO_SLOW;
+use crate::transactions::fail::{COMMIT_TOO_SLOW, TARGET_MOVED};
 use crate::transactions::seats;
 use crate::tx::{Tx, typed};
 use bindings::move_bindings;
@@ -235,8 +235,8 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
     let revokes = |end: &MemberEnd| i64::from(end.member.action == Action::Revoke);
     let is_requeued = |end: &&MemberEnd| end.outcome == MemberOutcome::Requeued;
     let requeued = ends.iter().filter(is_requeued).filter(|end| end.peer_limit.is_none());
-    // Halving ends by itself, so it uses up no attempt.
-    let counts = |end: &MemberEnd| i64::from(end.code.as_deref() != Some(COMMIT_TOO_SLOW));
+    // Halving ends by itself, and a push of another writer is no fault. So neither uses up an attempt.
+    let counts = |end: &MemberEnd| i64::from(!matches!(end.code.as_deref(), Some(COMMIT_TOO_SLOW | TARGET_MOVED)));
     let requeued: Vec<Value> = requeued.map(|end| json!({ "i": end.member.waiting_row, "r": revokes(end), "c": counts(end) })).collect();
     let dropped: Vec<Value> = ends.iter().filter(|end| end.drops_row()).map(|end| json!(end.member.waiting_row)).collect();
     let suspect = |end: &MemberEnd| end.peer_limit.map(|limit| json!({ "i": end.member.waiting_row, "l": limit, "r": revokes(end) }));

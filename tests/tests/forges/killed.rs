@@ -90,7 +90,7 @@ fn places_to_die(boundaries: &[String]) -> VecDeque<(String, u32)> {
 #[tokio::test]
 async fn a_request_lands_once_after_a_death_at_each_call() {
     let site = Site::new().await;
-    let mut round = Victim::new(Function::ClaimRound, &["make the branch", "make the commit", "open the pull request"]);
+    let mut round = Victim::new(Function::ClaimRound, &["make the commit", "open the pull request"]);
     let mut settle = Victim::new(Function::Settle, &[MERGE_CALL]);
     let mut sweep = Victim::new(Function::Sweep, &["delete the branch"]);
     let mut subjects = Vec::new();

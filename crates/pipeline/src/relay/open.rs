@@ -14,7 +14,7 @@ use shared::read::requesters::{Requested, requested};
 use shared::state::FailCause;
 use shared::transactions::block::Block;
 use shared::transactions::deliveries::{Delivery, LeaseToken, clip};
-use shared::transactions::fail::COMMIT_TOO_SLOW;
+use shared::transactions::fail::{COMMIT_TOO_SLOW, TARGET_MOVED};
 use shared::transactions::record_merge_request::{RecordMergeRequest, RecordMergeRequestOutcome};
 use shared::transactions::record_render::{RecordRender, RecordRenderOutcome};
 use shared::transactions::succeed::{ALREADY_APPLIED, Missing, Succeed};
@@ -77,6 +77,10 @@ impl Relay {
                 return Ok(Performed::Done);
             }
             CommitAnswer::TooSlow => return self.make_smaller(&batch, members.len(), plan.actions.len(), delivery).await,
+            CommitAnswer::TargetMoved => {
+                let message = format!("the head of {} is not {} any more", project.target_branch, plan.start_sha);
+                return self.give_up_commit(&batch, TARGET_MOVED, message).await;
+            }
             CommitAnswer::Refused { reason } => {
                 self.blame_content(&batch, "commit_refused", &format!("the forge refused the commit: {reason}")).await?;
                 return Ok(Performed::Done);
@@ -105,8 +109,11 @@ impl Relay {
         if members == 1 || files == 1 || (files <= SMALL_COMMIT_FILES && delivery.attempts < 2) {
             return Ok(Performed::Later { delay_s: None, why });
         }
-        let message = format!("{why}; smaller batches follow");
-        let _ = self.store.run(&begin_fail(batch.id, FailCause::Infrastructure, COMMIT_TOO_SLOW, message)).await?;
+        self.give_up_commit(batch, COMMIT_TOO_SLOW, format!("{why}; smaller batches follow")).await
+    }
+
+    async fn give_up_commit(&self, batch: &Batch, code: &'static str, message: String) -> Effected {
+        let _ = self.store.run(&begin_fail(batch.id, FailCause::Infrastructure, code, message)).await?;
         // The batch has no merge request, so no webhook starts its settlement.
         self.outbound.remind(batch.project_id, &batch.branch()).await;
         Ok(Performed::Done)

@@ -36,16 +36,18 @@ pub struct Trial<'t> {
     pub text: String,
     /// A call to open a merge request was sent.
     pub has_proposed: bool,
-    has_committed: bool,
+    pub has_committed: bool,
+    /// The forge has not confirmed the close yet.
+    pub awaits_close: bool,
     step: &'static str,
     waits_for: String,
     pause: Duration,
-    checks: Vec<Check>,
+    pub checks: Vec<Check>,
 }
 
 impl<'t> Trial<'t> {
-    pub fn new(forge: &'t dyn Forge, partition: &Partition) -> Self {
-        let (settings, name) = (&partition.settings, ClaimToken::random().hex());
+    pub fn new(forge: &'t dyn Forge, partition: &Partition, name: &str) -> Self {
+        let settings = &partition.settings;
         let real = ProjectRef::of(settings);
         let allowed = settings.allowed_prefixes.iter().find(|prefix| prefix.ends_with('/')).map_or("", String::as_str);
         let values = Values { count: 1, partition: partition.key.to_string(), batch_id: "trial".to_owned(), ..Values::default() };
@@ -60,6 +62,7 @@ impl<'t> Trial<'t> {
             text: message(settings.message_template.as_deref().unwrap_or("Muster: trial for {partition}"), &values),
             has_proposed: false,
             has_committed: false,
+            awaits_close: false,
             step: "",
             waits_for: String::new(),
             pause: FIRST_PAUSE,
@@ -90,10 +93,15 @@ impl<'t> Trial<'t> {
 
     /// Makes the scratch target from the head of the real one, and returns its head.
     pub async fn make_target(&mut self, actions: Vec<FileAction>) -> Result<String, Stop> {
-        let start_sha = self.forge.target_head(&self.real).await?;
-        let plan = self.plan(self.project.target_branch.clone(), start_sha, actions);
-        self.has_committed = true;
-        self.commit(&plan).await
+        loop {
+            let start_sha = self.forge.target_head(&self.real).await?;
+            let plan = self.plan(self.project.target_branch.clone(), start_sha, actions.clone());
+            self.has_committed = true;
+            match self.forge.ensure_commit(&self.real, &plan).await? {
+                CommitAnswer::TargetMoved => self.forge.delete_branch(&self.real, &plan.branch).await?,
+                answer => return head_of(answer),
+            }
+        }
     }
 
     pub fn plan(&self, branch: String, start_sha: String, actions: Vec<FileAction>) -> CommitPlan {
@@ -102,12 +110,7 @@ impl<'t> Trial<'t> {
     }
 
     pub async fn commit(&self, plan: &CommitPlan) -> Result<String, Stop> {
-        match self.forge.ensure_commit(&self.real, plan).await? {
-            CommitAnswer::Committed { head_sha } => Ok(head_sha),
-            CommitAnswer::Foreign { head_sha } => Err(Stop(format!("the commit {head_sha} is not the one that Muster ordered"))),
-            CommitAnswer::Refused { reason } => Err(Stop(format!("the forge refuses the commit: {reason}"))),
-            CommitAnswer::TooSlow => Err(Stop("the forge did not make a small commit in time".to_owned())),
-        }
+        head_of(self.forge.ensure_commit(&self.project, plan).await?)
     }
 
     /// Cleans up, and returns all results. `ended` is `None` if the time limit has ended the steps.
@@ -146,5 +149,15 @@ impl<'t> Trial<'t> {
             Err(error) => Err(error.into()),
             Ok(_) => Err(Stop("a deleted branch is still there".to_owned())),
         }
+    }
+}
+
+fn head_of(answer: CommitAnswer) -> Result<String, Stop> {
+    match answer {
+        CommitAnswer::Committed { head_sha } => Ok(head_sha),
+        CommitAnswer::Foreign { head_sha } => Err(Stop(format!("the commit {head_sha} is not the one that Muster ordered"))),
+        CommitAnswer::Refused { reason } => Err(Stop(format!("the forge refuses the commit: {reason}"))),
+        CommitAnswer::TooSlow => Err(Stop("the forge did not make a small commit in time".to_owned())),
+        CommitAnswer::TargetMoved => Err(Stop("another writer has pushed to a scratch branch".to_owned())),
     }
 }

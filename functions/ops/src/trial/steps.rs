@@ -99,19 +99,38 @@ impl Trial<'_> {
         ]);
 
         self.begin("close");
-        let mut facts = forge.withdraw(project, *iid).await?;
-        while facts.state == MrState::Locked {
-            self.wait_for("the forge to confirm the close").await;
-            facts = self.facts(*iid).await?;
-        }
+        let facts = forge.withdraw(project, *iid).await?;
         let (again, contained) = (forge.ensure_merge_request(project, request).await?, self.contains(&proposal, Vec::new()).await?);
-        self.judge([
-            (facts.state == MrState::Closed, "it is not closed after Muster has closed it"),
-            (facts.closed_by_us, "the forge does not show that Muster closed it, so Muster would reject the requests of such a batch"),
-            (again.iid == *iid, "Muster does not find the closed one, and opens a second one"),
-            (contained == Containment::No, "Git shows a commit as merged that was not merged"),
-        ]);
+        if again.iid != *iid {
+            return Err(Stop("Muster does not find the closed one, and opens a second one".to_owned()));
+        }
+        if contained != Containment::No {
+            return Err(Stop("Git shows a commit as merged that was not merged".to_owned()));
+        }
+        self.judge_close(&facts);
         Ok(())
+    }
+
+    /// Continues the step `close` of an earlier call.
+    pub async fn confirm_close(&mut self) -> Result<(), Stop> {
+        self.begin("close");
+        (self.has_committed, self.has_proposed, self.awaits_close) = (true, true, true);
+        while self.awaits_close {
+            self.wait_for("the forge to confirm the close").await;
+            let found = self.forge.observe(&self.project, &self.branch, None).await?;
+            self.judge_close(&found.ok_or_else(|| Stop("Muster does not find the closed one".to_owned()))?);
+        }
+        Ok(())
+    }
+
+    fn judge_close(&mut self, facts: &MrFacts) {
+        self.awaits_close = facts.state == MrState::Locked;
+        if !self.awaits_close {
+            self.judge([
+                (facts.state == MrState::Closed, "it is not closed after Muster has closed it"),
+                (facts.closed_by_us, "the forge does not show that Muster closed it, so Muster would reject the requests of such a batch"),
+            ]);
+        }
     }
 
     /// `None`: the forge has merged this head, or will merge it. Otherwise, why it does not.

@@ -1,7 +1,8 @@
 //! Makes the one commit of a batch, once, on its own branch.
 //!
-//! Gitea needs two calls: one for the branch, and one for the commit. Each update and deletion names the old blob, so Gitea refuses a
-//! second commit of the same plan. Equal calls at the same time get 500, so the branch decides after any answer.
+//! One call makes the branch with its commit. A branch at the start commit would run the CI for that commit again, and replace the result
+//! of the target branch. The call starts at the present head of the target branch, and takes no other commit. So the parent is verified.
+//! Gitea refuses a branch that exists, and equal calls at the same time get 500. So the branch decides after any other answer.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -12,34 +13,47 @@ use crate::forge::git::adopt;
 use crate::forge::http::client::is_timeout;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
+use crate::forge::trailer::carries;
 use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ForgeResult};
 
 impl Repository<'_> {
     pub async fn ensure_commit(&self, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
-        let body = json!({ "new_branch_name": plan.branch, "old_ref_name": plan.start_sha });
-        let created = self.gitea.client.post("make the branch", &self.route("branches"), &body).await?;
-        if !created.is_success() {
-            match self.branch(&plan.branch).await? {
-                Some(branch) if branch.commit.id == plan.start_sha => {}
-                Some(branch) => return adopt(self, plan, self.commit(&branch.commit.id).await?).await,
-                // Gitea also answers 409 if a rule protects the name, or if a branch is named like one of its folders.
-                None if created.status == 409 => {
-                    let detail = format!("the branch {} cannot be made ({}); no rule may protect it", plan.branch, created.text());
-                    return Err(ForgeError::Refused { detail });
-                }
-                None => return Err(write_error(&created)),
-            }
+        // In this order, because an earlier attempt can have made the commit before the target branch moved.
+        let has_moved = self.has_moved(plan).await?;
+        if let Some(answer) = self.found_commit(plan).await? {
+            return Ok(answer);
         }
-        let body = json!({ "branch": plan.branch, "message": plan.message, "files": self.operations(plan).await? });
+        if has_moved {
+            return Ok(CommitAnswer::TargetMoved);
+        }
+        let files = self.operations(plan).await?;
+        let body = json!({ "branch": self.target_branch, "new_branch": plan.branch, "message": plan.message, "files": files });
         let answer = self.gitea.client.post("make the commit", &self.route("contents"), &body).await;
         if let Some(head_sha) = answer.as_ref().ok().and_then(|reply| made(reply, plan)) {
             return Ok(CommitAnswer::Committed { head_sha });
         }
-        match self.branch(&plan.branch).await? {
-            Some(branch) if branch.commit.id != plan.start_sha => adopt(self, plan, self.commit(&branch.commit.id).await?).await,
-            Some(_) => not_made(answer, plan),
-            None => Err(ForgeError::Busy { detail: format!("the branch {} was just deleted", plan.branch) }),
+        if let Some(answer) = self.found_commit(plan).await? {
+            return Ok(answer);
         }
+        // Gitea may have compared the files with a newer commit, so its refusal says nothing about their content.
+        if answer.is_ok() && self.has_moved(plan).await? { Ok(CommitAnswer::TargetMoved) } else { not_made(answer, plan) }
+    }
+
+    async fn has_moved(&self, plan: &CommitPlan) -> ForgeResult<bool> {
+        Ok(self.target().await?.commit.id != plan.start_sha)
+    }
+
+    /// What the batch's branch holds. `None`: there is no such branch.
+    async fn found_commit(&self, plan: &CommitPlan) -> ForgeResult<Option<CommitAnswer>> {
+        let Some(branch) = self.branch(&plan.branch).await? else { return Ok(None) };
+        let head = self.commit(&branch.commit.id).await?;
+        if let [parent] = &head.parents[..]
+            && *parent != plan.start_sha
+            && carries(&head.message, &plan.token_hex)
+        {
+            return Ok(Some(CommitAnswer::TargetMoved));
+        }
+        adopt(self, plan, head).await.map(Some)
     }
 
     async fn operations(&self, plan: &CommitPlan) -> ForgeResult<Vec<Value>> {
@@ -64,14 +78,14 @@ impl Repository<'_> {
     }
 }
 
-/// The new commit, if no other commit came between the start and it.
+/// The new commit, if its parent is the start.
 fn made(reply: &Reply, plan: &CommitPlan) -> Option<String> {
     let answer: Value = reply.parse().ok().filter(|_| reply.is_success())?;
     let commit = &answer["commit"];
     commit["sha"].as_str().filter(|_| commit["parents"][0]["sha"] == plan.start_sha).map(str::to_owned)
 }
 
-/// Why the branch is still at its start. The content is the cause only if Gitea names one of our files, or the size.
+/// Why there is no branch. The content is the cause only if Gitea names one of our files, or the size.
 fn not_made(answer: ForgeResult<Reply>, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
     let names_a_file = |text: &str| {
         text.contains("[path: ")
@@ -81,10 +95,19 @@ fn not_made(answer: ForgeResult<Reply>, plan: &CommitPlan) -> ForgeResult<Commit
         Ok(reply) if reply.status == 413 && reply.text().contains("quota") => Err(ForgeError::Refused { detail: reply.text() }),
         Ok(reply) if reply.status == 413 => Ok(CommitAnswer::Refused { reason: format!("the commit is too large: {}", reply.text()) }),
         Ok(reply) if reply.status == 422 && names_a_file(&reply.text()) => Ok(CommitAnswer::Refused { reason: reply.text() }),
+        // Another attempt has just made the branch, or somebody has just deleted it.
+        Ok(reply) if reply.is_success() || reply.status == 409 || reply.text().contains("branch already exists") => {
+            Err(ForgeError::Busy { detail: format!("the branch {} is not visible", plan.branch) })
+        }
         Ok(reply) => Err(write_error(&reply)),
         // The refusal of a Git hook comes as 403.
         Err(ForgeError::Unauthorized { detail, .. }) if names_a_file(&detail) => Ok(CommitAnswer::Refused { reason: detail }),
         Err(error) if is_timeout(&error) => Ok(CommitAnswer::TooSlow),
+        // Gitea gives the reason of a refused push only to an administrator.
+        Err(ForgeError::Unreachable { detail }) if detail.starts_with("500") => {
+            let detail = format!("{detail}; this is also the answer if a rule protects the branch {}", plan.branch);
+            Err(ForgeError::Unreachable { detail })
+        }
         Err(error) => Err(error),
     }
 }
