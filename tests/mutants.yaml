@@ -3141,3 +3141,52 @@
   text: "!self.refuses_app_token(&answer)"
   replacement: "true"
   killers: [github::access::a_new_token_is_kept_while_github_does_not_know_it_yet]
+
+- id: R-skipped-after-failure
+  what: "a skipped job does not pass after a failed job, or while one runs"
+  file: crates/adapters/src/forge/checks.rs
+  text: "other.state > CheckState::Skipped"
+  replacement: "false"
+  killers: [contract::github::a_skipped_job_passes_only_if_the_other_jobs_of_its_run_have_passed, github::jobs::a_skipped_job_does_not_pass_while_the_failed_one_runs_again]
+
+- id: R-gate-by-its-run
+  what: "a gate is judged by the jobs before it"
+  file: crates/adapters/src/forge/checks.rs
+  text: "other.state >= CheckState::Canceled"
+  replacement: "false"
+  killers: [contract::github::a_gate_is_judged_by_the_jobs_before_it]
+
+- id: R-gate-starts-later
+  what: "only a job that ended before the start of a failed job can be its cause"
+  file: crates/adapters/src/forge/checks.rs
+  text: "its.ended <= job.started"
+  replacement: "true"
+  killers: [github::jobs::a_cancellation_after_the_start_of_a_job_does_not_excuse_its_failure]
+
+- id: R-gate-lost-runner
+  what: "the steps of the cause are read too"
+  file: crates/adapters/src/forge/github/jobs.rs
+  text: "check.cause.as_ref() == Some(&job.name)"
+  replacement: "false"
+  killers: [github::jobs::a_gate_blames_no_request_for_a_lost_runner]
+
+- id: R-target-moved-attempt
+  what: "a moved target uses up no attempt"
+  file: shared/src/transactions/members.rs
+  text: "matches!(end.code.as_deref(), Some(COMMIT_TOO_SLOW | TARGET_MOVED))"
+  replacement: "end.code.as_deref() == Some(COMMIT_TOO_SLOW)"
+  killers: [slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
+
+- id: R-trial-awaits-close
+  what: "a trial waits in further calls for the confirmation of its close"
+  file: functions/ops/src/trial.rs
+  text: "trial.awaits_close"
+  replacement: "false"
+  killers: [github::trial::later_calls_wait_for_the_close_and_then_clean_up]
+
+- id: R-trial-wait-ends
+  what: "the wait for the confirmation has a limit"
+  file: functions/ops/src/trial.rs
+  text: "call < CONFIRMATIONS_MAX"
+  replacement: "true"
+  killers: [github::trial::later_calls_wait_for_the_close_and_then_clean_up]

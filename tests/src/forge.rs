@@ -137,6 +137,11 @@ impl TestForge {
         repository
     }
 
+    pub fn gitlab_stand_in(&self) -> &StandIn {
+        let Server::GitLab(stand_in) = &self.server else { panic!("this is not GitLab") };
+        stand_in
+    }
+
     pub async fn github(&self) -> tokio::sync::MutexGuard<'_, github::World> {
         let Server::GitHub(stand_in) = &self.server else { panic!("this is not GitHub") };
         stand_in.world().await

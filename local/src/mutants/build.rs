@@ -54,6 +54,8 @@ pub fn tests(mutants: &[Mutant]) -> Result<Tests> {
             "all",
             "--test",
             "places",
+            "--test",
+            "forges",
             "--no-run",
             "--message-format=json-render-diagnostics",
         ])
@@ -84,7 +86,7 @@ fn killers_home(line: &str) -> Option<(PathBuf, PathBuf)> {
     let binary = artifact["executable"].as_str()?;
     let name = artifact["target"]["name"].as_str()?;
     let manifest = Path::new(artifact["manifest_path"].as_str()?);
-    (artifact["profile"]["test"] == true && matches!(name, "all" | "places")).then(|| {
+    (artifact["profile"]["test"] == true && matches!(name, "all" | "places" | "forges")).then(|| {
         let folder = manifest.parent().map(Path::to_owned).unwrap_or_default();
         (PathBuf::from(binary), folder)
     })

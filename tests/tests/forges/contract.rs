@@ -1,6 +1,7 @@
 //! What the pipeline needs of every forge. Each rule runs on the stand-ins for GitLab and GitHub, and on a real Gitea.
 
 mod gitea_only;
+mod jobs;
 mod queues;
 mod required_checks;
 
@@ -9,7 +10,12 @@ use adapters::forge::{
     ArmAnswer, CommitAnswer, Containment, Depth, FileAction, FileContent, ForgeError, ForgeKind, JobFailure, Kind, Mergeability, MrState,
     PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
 };
-use muster_tests::forge::{TestForge, create, merge_request};
+use jobs::{
+    a_cancelled_pipeline_is_no_failure, a_gate_is_judged_by_the_jobs_before_it,
+    a_skipped_job_passes_only_if_the_other_jobs_of_its_run_have_passed,
+};
+use local::gitea::User;
+use muster_tests::forge::{TestForge, client, create, merge_request};
 use queues::a_request_that_fails_only_in_the_merge_queue_is_found;
 use required_checks::{
     a_partition_never_weakens_what_the_forge_requires, a_partition_without_checks_merges_at_the_first_order,
@@ -37,6 +43,7 @@ macro_rules! on_every_forge {
 on_every_forge! {
     files_are_read_completely_and_exactly,
     a_repeated_commit_is_made_once_and_a_foreign_one_is_recognized,
+    a_branch_begins_with_its_commit_and_only_at_its_start,
     a_branch_has_one_merge_request_in_any_state,
     the_facts_say_who_ended_a_merge_request,
     a_commit_merges_after_its_pipeline_has_passed_and_git_finds_it,
@@ -45,11 +52,15 @@ on_every_forge! {
     the_checks_that_a_partition_names_must_pass,
     a_partition_never_weakens_what_the_forge_requires,
     a_request_that_fails_only_in_the_merge_queue_is_found,
+    a_cancelled_pipeline_is_no_failure,
+    a_skipped_job_passes_only_if_the_other_jobs_of_its_run_have_passed,
+    a_gate_is_judged_by_the_jobs_before_it,
     a_foreign_head_is_not_merged,
     a_conflict_is_reported,
     a_force_push_removes_a_commit_from_the_target,
     the_targets_own_pipelines_give_its_health,
     a_wrong_token_or_name_is_an_error_and_never_an_absence,
+    the_preflight_reports_a_demand_for_signatures,
     a_trial_passes_and_leaves_nothing_behind,
 }
 
@@ -84,9 +95,9 @@ async fn a_repeated_commit_is_made_once_and_a_foreign_one_is_recognized(kind: Fo
     tested.push("main", &[("old.txt", Some("old\n")), ("gone.txt", Some("old\n"))]).await;
     let update = FileAction::Update { path: "old.txt".into(), content: "new \r\n".into() };
     let plan = tested.plan(1, vec![create("a/empty.txt", ""), update, FileAction::Delete { path: "gone.txt".into() }]).await;
-    tested.push("main", &[("old.txt", Some("the target has moved\n"))]).await;
     let attempt = || tested.forge.ensure_commit(&tested.project, &plan);
     let (one, other) = tokio::join!(attempt(), attempt());
+    tested.push("main", &[("old.txt", Some("the target has moved\n"))]).await;
     let head = tested.commit(&plan).await;
     for answer in [one, other].into_iter().flatten() {
         assert_eq!(answer, CommitAnswer::Committed { head_sha: head.clone() });
@@ -101,6 +112,26 @@ async fn a_repeated_commit_is_made_once_and_a_foreign_one_is_recognized(kind: Fo
         assert_eq!(tested.forge.delete_branch(&tested.project, &plan.branch).await, Ok(()));
     }
     assert_eq!(tested.git(&["branch", "--list", "muster/*"]).await, "");
+}
+
+/// A push of the start commit would run its pipeline again, and replace the result of the target branch.
+async fn a_branch_begins_with_its_commit_and_only_at_its_start(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    // Gitea keeps this log by itself.
+    if kind != ForgeKind::Gitea {
+        tested.git(&["config", "core.logAllRefUpdates", "true"]).await;
+    }
+    let (plan, late) = (tested.plan(1, vec![create("a.txt", "a")]).await, tested.plan(2, vec![create("b.txt", "b")]).await);
+    let head = tested.commit(&plan).await;
+    assert_eq!(tested.git(&["reflog", "show", "--format=%H", &plan.branch]).await, head);
+
+    tested.push("main", &[("other.txt", Some("x"))]).await;
+    let answer = tested.forge.ensure_commit(&tested.project, &late).await.expect("an answer");
+    if kind == ForgeKind::Gitea {
+        assert_eq!((answer, tested.git(&["branch", "--list", &late.branch]).await), (CommitAnswer::TargetMoved, String::new()));
+    } else {
+        assert_eq!(tested.git(&["reflog", "show", "--format=%P", &late.branch]).await, late.start_sha);
+    }
 }
 
 async fn a_branch_has_one_merge_request_in_any_state(kind: ForgeKind) {
@@ -223,7 +254,7 @@ async fn a_wrong_token_or_name_is_an_error_and_never_an_absence(kind: ForgeKind)
     let TestForge { forge, project, .. } = &tested;
     let preflight = forge.preflight(&ProjectRef { id: None, ..project.clone() }).await.expect("an answer");
     assert_eq!((Some(preflight.project_id), preflight.refusals), (project.id, vec![]));
-    let stranger = muster_tests::forge::client(kind, forge.place(), "a-wrong-token");
+    let stranger = client(kind, forge.place(), "a-wrong-token");
     assert!(matches!(stranger.target_head(project).await, Err(ForgeError::Unauthorized { .. })));
 
     let unknown = ProjectRef { path: "acme/unknown".into(), id: None, ..project.clone() };
@@ -234,6 +265,26 @@ async fn a_wrong_token_or_name_is_an_error_and_never_an_absence(kind: ForgeKind)
         forge.is_on_target(&ProjectRef { target_branch: "unknown".into(), ..project.clone() }, &tested.head().await).await.err(),
     ];
     assert!(errors.iter().all(|error| matches!(error, Some(ForgeError::NotFound { .. }))), "{errors:?}");
+}
+
+async fn the_preflight_reports_a_demand_for_signatures(kind: ForgeKind) {
+    let mut tested = TestForge::new(kind).await;
+    if kind == ForgeKind::Gitea {
+        tested.forge = client(kind, tested.forge.place(), tested.gitea().gitea().token(User::Admin));
+    }
+    let findings = async || {
+        let found = tested.forge.preflight(&tested.project).await.expect("an answer");
+        found.refusals.iter().chain(&found.problems).filter(|sentence| sentence.contains("signed commits")).count()
+    };
+    assert_eq!(findings().await, 0);
+    match kind {
+        ForgeKind::GitLab => tested.gitlab_stand_in().set_knobs(|knobs| knobs.project.reject_unsigned_commits = true),
+        ForgeKind::GitHub => tested.github().await.rules.push(("main", json!({ "type": "required_signatures" }))),
+        ForgeKind::Gitea => {
+            drop(tested.call_gitea(User::Admin, "PATCH", "/branch_protections/main", json!({ "require_signed_commits": true })).await)
+        }
+    }
+    assert_eq!(findings().await, 1);
 }
 
 async fn a_trial_passes_and_leaves_nothing_behind(kind: ForgeKind) {

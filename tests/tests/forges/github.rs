@@ -1,10 +1,12 @@
 //! What only GitHub has, on its stand-in: `make test-github`.
 
 mod access;
+mod jobs;
 mod journeys;
 mod merging;
 mod preflight;
 mod repositories;
+mod trial;
 mod webhooks;
 
 use adapters::forge::ForgeKind;

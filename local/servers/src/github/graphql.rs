@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 
 use super::rest::index;
 use super::server::{Call, text};
-use super::world::{BOT, CHECK, PROJECT, PROJECT_ID, Pull, World};
+use super::world::{BOT, PROJECT, PROJECT_ID, Pull, World};
 
 /// Fewer than a call asks for, so that tests meet several pages.
 const PAGE_SIZE: usize = 2;
@@ -75,12 +75,16 @@ impl World {
     fn check_view(&self, at: usize) -> Value {
         let check = &self.checks[at];
         if check.is_status {
-            return json!({ "__typename": "StatusContext", "context": CHECK, "state": check.result.unwrap_or("PENDING"), "targetUrl": null });
+            return json!({ "__typename": "StatusContext", "context": check.name, "state": check.result.unwrap_or("PENDING"), "targetUrl": null });
         }
         let status = if check.result.is_some() { "COMPLETED" } else { "IN_PROGRESS" };
+        let first = self.checks.iter().position(|other| other.commit == check.commit).unwrap_or(at);
+        let time = |second: usize| format!("2027-01-31T09:00:{second:02}Z");
+        let (started, ended) = (time(at - first), check.result.map(|_| time(at - first + 1)));
         json!({
-            "__typename": "CheckRun", "databaseId": at + 1, "name": CHECK, "status": status, "conclusion": check.result, "detailsUrl": self.url,
-            "checkSuite": { "workflowRun": { "databaseId": at + 1, "event": "pull_request", "workflow": { "id": "ci" } } },
+            "startedAt": started, "completedAt": ended,
+            "__typename": "CheckRun", "databaseId": at + 1, "name": check.name, "status": status, "conclusion": check.result, "detailsUrl": self.url,
+            "checkSuite": { "workflowRun": { "databaseId": first + 1, "event": "pull_request", "workflow": { "id": "ci" } } },
         })
     }
 

@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
 use super::server::{StatusAndBody, refused, text};
-use super::world::{BOT, Pull, SOME_TIME, World};
+use super::world::{BOT, CHECK, Pull, SOME_TIME, World};
 
 impl Pull {
     pub fn is_open(&self) -> bool {
@@ -34,7 +34,10 @@ impl World {
     pub(super) async fn merge_state(&self, pull: &Pull) -> Result<&'static str> {
         let rules = self.rules_of(&pull.base);
         let needs_check = self.has_rule(&pull.base, "required_status_checks") || (pull.base == "main" && !self.protected_checks.is_empty());
-        let has_passed = self.checks.iter().any(|check| check.commit == pull.head && check.result == Some("SUCCESS"));
+        let has_passed = self
+            .checks
+            .iter()
+            .any(|check| check.commit == pull.head && check.name == CHECK && matches!(check.result, Some("SUCCESS" | "SKIPPED")));
         let approvals = pull.reviews.iter().filter(|review| **review == "APPROVED").count() as u64;
         let lacks_approval = rules.iter().any(|rule| rule["parameters"]["required_approving_review_count"].as_u64() > Some(approvals));
         let is_strict = rules.iter().any(|rule| rule["parameters"]["strict_required_status_checks_policy"] == true);
@@ -69,7 +72,8 @@ impl World {
             (None, None) => "OPEN",
         };
         let reviews: Vec<Value> = pull.reviews.iter().map(|state| json!({ "state": state })).collect();
-        let closes: Vec<Value> = pull.closed_by.iter().map(|login| json!({ "actor": { "login": login } })).collect();
+        let closes: Vec<Value> =
+            pull.closed_by.iter().filter(|_| !self.hides_closes).map(|login| json!({ "actor": { "login": login } })).collect();
         let tested = pull.queue_commit.as_ref().map(|oid| json!({ "oid": oid }));
         let removals: Vec<Value> = pull
             .removal

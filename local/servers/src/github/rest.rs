@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::server::{Call, StatusAndBody, not_found, refused, text};
-use super::world::{BOT, CHECK, SOME_TIME, World};
+use super::world::{BOT, SOME_TIME, World};
 
 impl World {
     pub(super) async fn rest(&mut self, call: &Call, route: &str) -> Result<StatusAndBody> {
@@ -72,31 +72,42 @@ impl World {
         Ok((200, branch))
     }
 
-    fn run(&mut self, at: usize, method: &str, action: &str) -> StatusAndBody {
-        let (url, check) = (&self.url, &mut self.checks[at]);
-        match (method, action, check.result) {
-            ("GET", "jobs", result) => {
-                let (status, conclusion) = (if result.is_some() { "completed" } else { "in_progress" }, result.map(str::to_lowercase));
-                let step = json!({ "name": "Run the tests", "number": 2, "status": status, "conclusion": conclusion });
-                let steps = if check.has_steps { vec![step] } else { Vec::new() };
-                let job = json!({
-                    "id": at + 1, "run_id": at + 1, "run_url": url, "run_attempt": check.attempt, "node_id": "job", "head_sha": check.commit,
-                    "url": url, "html_url": url, "status": status, "conclusion": conclusion, "created_at": SOME_TIME, "started_at": SOME_TIME,
-                    "completed_at": null, "name": CHECK, "steps": steps, "check_run_url": url, "labels": [], "runner_id": null,
-                    "runner_name": null, "runner_group_id": null, "runner_group_name": null, "workflow_name": "CI", "head_branch": null,
-                });
-                (200, json!({ "total_count": 1, "jobs": [job] }))
+    /// A run has the number of its first job.
+    fn run(&mut self, first: usize, method: &str, action: &str) -> StatusAndBody {
+        let (url, commit) = (&self.url, self.checks[first].commit.clone());
+        let mut jobs: Vec<_> = self.checks.iter_mut().enumerate().filter(|(_, check)| check.commit == commit).collect();
+        let is_running = jobs.iter().any(|(_, check)| check.result.is_none());
+        match (method, action) {
+            ("GET", "jobs") => {
+                let view = |(at, check): &(usize, &mut super::Check)| {
+                    let status = if check.result.is_some() { "completed" } else { "in_progress" };
+                    let conclusion = check.result.map(str::to_lowercase);
+                    let step = json!({ "name": "Run the tests", "number": 2, "status": status, "conclusion": conclusion });
+                    let steps = if check.has_steps { vec![step] } else { Vec::new() };
+                    json!({
+                        "id": at + 1, "run_id": first + 1, "run_url": url, "run_attempt": check.attempt, "node_id": "job", "head_sha": commit,
+                        "url": url, "html_url": url, "status": status, "conclusion": conclusion, "created_at": SOME_TIME, "started_at": SOME_TIME,
+                        "completed_at": null, "name": check.name, "steps": steps, "check_run_url": url, "labels": [], "runner_id": null,
+                        "runner_name": null, "runner_group_id": null, "runner_group_name": null, "workflow_name": "CI", "head_branch": null,
+                    })
+                };
+                (200, json!({ "total_count": jobs.len(), "jobs": jobs.iter().map(view).collect::<Vec<_>>() }))
             }
-            ("POST", "rerun-failed-jobs", None) => refused(403, "This workflow is already running"),
-            ("POST", "rerun-failed-jobs", Some(_)) => {
-                (check.result, check.attempt) = (None, check.attempt + 1);
+            ("POST", "rerun-failed-jobs") if is_running => refused(403, "This workflow is already running"),
+            ("POST", "rerun-failed-jobs") => {
+                // A skipped job keeps its result until the jobs that it needs have ended.
+                for (_, check) in jobs.iter_mut().filter(|(_, check)| check.result != Some("SKIPPED")) {
+                    (check.result, check.attempt) = (None, check.attempt + 1);
+                }
                 (201, json!({}))
             }
-            ("POST", "cancel", None) => {
-                check.result = Some("CANCELLED");
+            ("POST", "cancel") if is_running => {
+                for (_, check) in &mut jobs {
+                    check.result.get_or_insert("CANCELLED");
+                }
                 (202, json!({}))
             }
-            ("POST", "cancel", Some(_)) => refused(409, "Cannot cancel a workflow run that is completed."),
+            ("POST", "cancel") => refused(409, "Cannot cancel a workflow run that is completed."),
             _ => not_found(),
         }
     }

@@ -40,9 +40,10 @@ pub struct Pull {
     pub is_checked: bool,
 }
 
-/// A job of GitHub Actions that is alone in its run, or a status.
+/// A job of GitHub Actions, or a status. The jobs of a commit are one run, and each starts after the end of those before it.
 #[derive(Debug, Clone)]
 pub struct Check {
+    pub name: &'static str,
     pub commit: String,
     /// Such as `FAILURE`; `None` while it runs.
     pub result: Option<&'static str>,
@@ -90,6 +91,8 @@ pub struct World {
     pub ignores_sha: bool,
     /// Muster has lost its access.
     pub is_hidden: bool,
+    /// The timeline does not show closes yet.
+    pub hides_closes: bool,
     /// A recursive list with more entries is cut.
     pub tree_entries_max: usize,
     pub permissions: BTreeMap<&'static str, &'static str>,
@@ -134,6 +137,7 @@ impl World {
             can_bypass: false,
             ignores_sha: false,
             is_hidden: false,
+            hides_closes: false,
             tree_entries_max: 100_000,
             permissions: [
                 ("contents", "write"),
@@ -208,8 +212,13 @@ impl World {
 
     /// Sets the result of [`CHECK`] for a commit.
     pub fn report(&mut self, commit: &str, result: Option<&'static str>) -> &mut Check {
-        let at = self.checks.iter().position(|check| check.commit == commit).unwrap_or_else(|| {
-            self.checks.push(Check { commit: commit.to_owned(), result, is_status: false, has_steps: true, attempt: 1 });
+        self.report_job(commit, CHECK, result)
+    }
+
+    pub fn report_job(&mut self, commit: &str, name: &'static str, result: Option<&'static str>) -> &mut Check {
+        let at = self.checks.iter().position(|check| check.commit == commit && check.name == name).unwrap_or_else(|| {
+            let commit = commit.to_owned();
+            self.checks.push(Check { name, commit, result, is_status: false, has_steps: true, attempt: 1 });
             self.checks.len() - 1
         });
         self.checks[at].result = result;

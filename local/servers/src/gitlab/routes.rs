@@ -41,6 +41,7 @@ fn project_routes() -> Router<Arc<App>> {
     Router::new()
         .route("/", get(project::project))
         .route("/hooks", get(project::hooks))
+        .route("/push_rule", get(project::push_rule))
         .route("/repository/branches/{branch}", get(repository::branch).delete(repository::delete_branch))
         .route("/repository/commits", get(commits::list).post(commits::create))
         .route("/repository/commits/{sha}", get(commits::get))

@@ -107,6 +107,11 @@ fn hook(call: &Call) -> Option<Value> {
     }))
 }
 
+/// `GET push_rule`
+pub(crate) async fn push_rule(call: Call) -> ApiResult {
+    Ok(ok(json!({ "reject_unsigned_commits": call.app.world().knobs.project.reject_unsigned_commits })))
+}
+
 /// `GET hooks`
 pub(crate) async fn hooks(call: Call) -> ApiResult {
     let hooks: Vec<Value> = hook(&call).into_iter().collect();

@@ -55,6 +55,8 @@ pub struct Settings {
     pub lfs_path: Option<String>,
     /// Push rule: commits that touch a path with this text are refused.
     pub prohibited_path: Option<String>,
+    /// Push rule: it is only shown, and refuses no commit.
+    pub reject_unsigned_commits: bool,
 }
 
 impl Default for Settings {
@@ -71,6 +73,7 @@ impl Default for Settings {
             token_expires_at: Some("2099-12-31".to_owned()),
             refused_branch: None,
             prohibited_path: None,
+            reject_unsigned_commits: false,
             commit_refusal: None,
             approvals_required: 0,
             merge_trains: false,
