@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use adapters::forge::{Forge, ForgeError, ProjectRef};
+use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::Relay;
 use pipeline::survey::{Found, Only, Part, Survey};
 use places::Places;

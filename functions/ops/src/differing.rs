@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use adapters::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::contents::base;
+use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::Relay;
 use pipeline::survey::Found;
 use places::Places;

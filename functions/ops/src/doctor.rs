@@ -4,7 +4,7 @@ mod rules;
 
 use std::time::{Duration, Instant};
 
-use adapters::forge::{Forge, ProjectRef};
+use pipeline::forge::{Forge, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -114,7 +114,8 @@ async fn preflight(forge: &dyn Forge, partition: &Partition) -> Vec<Check> {
                     settings.project, found.project_id
                 ));
             }
-            Check::all(&name, problems, todo)
+            let warnings = found.warnings.into_iter().map(|risk| Check::warning(&name, risk, "look at this setting on the forge"));
+            Check::all(&name, problems, todo).into_iter().chain(warnings).collect()
         }
     }
 }

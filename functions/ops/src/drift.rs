@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use adapters::forge::ForgeError;
+use pipeline::forge::ForgeError;
 use pipeline::relay::Relay;
 use serde_json::{Map, Value, json};
 use shared::StoreError;

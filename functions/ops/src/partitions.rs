@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use adapters::forge::{Forge, ForgeError, ProjectRef};
+use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -145,7 +145,7 @@ async fn preflight(forge: &dyn Forge, settings: &Settings) -> Preflighted {
     };
     match answer {
         Ok(found) if !found.refusals.is_empty() => Preflighted::Refused { reason: found.refusals.join(" ") },
-        Ok(found) => Preflighted::Known { project_id: found.project_id, problems: found.problems },
+        Ok(found) => Preflighted::Known { project_id: found.project_id, problems: [found.problems, found.warnings].concat() },
         Err(error @ ForgeError::NotFound { .. }) => {
             let asked = format!("Muster asked {} at {} (FORGE and FORGE_URL)", forge.words().name, forge.place());
             Preflighted::Refused { reason: format!("{error}, and that the user of Muster's token is a member of the project. {asked}") }

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use adapters::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::contents::first_rendering;
+use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use adapters::forge::{Carried, Containment, ForgeError};
 use pipeline::contents::missing;
+use pipeline::forge::{Carried, Containment, ForgeError};
 use pipeline::relay::{Relay, project_of};
 use serde_json::Value;
 use shared::StoreError;

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use adapters::forge::ProjectRef;
+use pipeline::forge::ProjectRef;
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
 use pipeline::rules_file::{self, Found, Refreshed};

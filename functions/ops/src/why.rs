@@ -5,7 +5,7 @@ mod request;
 
 use std::time::Duration;
 
-use adapters::forge::MrFacts;
+use pipeline::forge::MrFacts;
 use pipeline::relay::{Relay, project_of};
 use serde_json::Value;
 use shared::StoreError;

@@ -4,7 +4,7 @@
 
 use std::time::Instant;
 
-use adapters::forge::{MrState, ProjectRef};
+use pipeline::forge::{MrState, ProjectRef};
 use pipeline::relay::Relay;
 use pipeline::side_by_side::{FutureExt, side_by_side};
 use shared::StoreError;

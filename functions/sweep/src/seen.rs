@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use adapters::forge::Forge;
+use pipeline::forge::Forge;
 use shared::StoreError;
 use shared::answers::ActiveBatch;
 use shared::read::rules_files::rules_files;

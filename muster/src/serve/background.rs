@@ -5,10 +5,10 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use adapters::outbound::follow_up_event;
 use adapters::queue::{Queue, Received};
 use adapters::telemetry;
 use pipeline::relay::Relay;
+use pipeline::rounds::follow_up_event;
 use serde_json::{Value, json};
 use shared::ids::PartitionKey;
 use tokio::sync::mpsc::Receiver;

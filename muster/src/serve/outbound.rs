@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use adapters::outbound::{Cloud, LOOKS_AFTER_S, Outbound, reminder, taken, with_notices};
+use adapters::outbound::Cloud;
 use async_trait::async_trait;
 use notify::Notifier;
+use pipeline::outbound::{LOOKS_AFTER_S, Outbound, reminder, taken, with_notices};
 use shared::ids::PartitionKey;
 use tokio::sync::mpsc::Sender;
 use tokio::time::{Instant, sleep_until};

@@ -274,7 +274,7 @@ async fn the_preflight_reports_a_demand_for_signatures(kind: ForgeKind) {
     }
     let findings = async || {
         let found = tested.forge.preflight(&tested.project).await.expect("an answer");
-        found.refusals.iter().chain(&found.problems).filter(|sentence| sentence.contains("signed commits")).count()
+        found.refusals.iter().chain(&found.problems).chain(&found.warnings).filter(|sentence| sentence.contains("signed commits")).count()
     };
     assert_eq!(findings().await, 0);
     match kind {

@@ -66,6 +66,8 @@ pub struct Preflight {
     pub refusals: Vec<String>,
     /// Settings that hinder or endanger merging, in full sentences; empty if all is well.
     pub problems: Vec<String>,
+    /// Possible problems that Muster has no right to verify. They do not make `doctor` fail.
+    pub warnings: Vec<String>,
 }
 
 /// Expiry of our token.

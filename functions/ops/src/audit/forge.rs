@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use adapters::forge::{Containment, ForgeError, MrFacts, MrState, ProjectRef};
+use pipeline::forge::{Containment, ForgeError, MrFacts, MrState, ProjectRef};
 use pipeline::relay::{Relay, project_of};
 use pipeline::settlement::carried;
 use shared::StoreError;

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use adapters::forge::Containment;
+use pipeline::forge::Containment;
 use pipeline::relay::{Relay, project_of};
 use pipeline::settlement::carried;
 use serde_json::{Value, json};

@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use adapters::forge::ForgeError;
+use pipeline::forge::ForgeError;
 use pipeline::relay::Relay;
 use pipeline::settlement::{Held, Look, PATIENCE, held_now, look};
 use shared::StoreError;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use adapters::forge::trailer::TRAILER;
-use adapters::forge::{CommitAnswer, CommitPlan, FileAction, Forge, ForgeError, MrState, ProjectRef};
+use pipeline::forge::trailer::TRAILER;
+use pipeline::forge::{CommitAnswer, CommitPlan, FileAction, Forge, ForgeError, MrState, ProjectRef};
 use shared::decide::message::{Values, message};
 use shared::ids::ClaimToken;
 use shared::read::doctor::Check;

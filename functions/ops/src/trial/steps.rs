@@ -1,6 +1,6 @@
 //! The steps of a trial, with the assumptions of each.
 
-use adapters::forge::{
+use pipeline::forge::{
     ArmAnswer, Carried, CommitPlan, Containment, Depth, FileAction, FileContent, ForgeError, MergeAnswer, MergeRequestPlan, MrFacts,
     MrState, PathQuery, ProjectRef,
 };

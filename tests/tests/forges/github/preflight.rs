@@ -91,9 +91,21 @@ async fn the_settings_of_the_classic_protection_are_named_too() {
     tested.github().await.protected_checks = vec![local::github::CHECK];
     let cases: &[Case] = &[
         (|world| world.protection_is_strict = Some(true), "must be up to date"),
-        (|world| world.protection_is_strict = None, "Administration: read"),
         // The queue brings each pull request up to date.
         (|world| world.protection_has_queue = true, "Merge queues: write"),
     ];
     assert_named(&tested, false, cases).await;
+}
+
+#[tokio::test]
+async fn a_protection_that_muster_may_not_read_is_a_warning_of_doctor_and_no_failure() {
+    let tested = as_app().await;
+    let mut world = tested.github().await;
+    (world.protected_checks, world.protection_is_strict) = (vec![local::github::CHECK], None);
+    drop(world);
+    let answer = crate::handlers::Handlers::new(&tested).await.try_order("doctor", json!({})).await;
+    let checks = answer["checks"].as_array().unwrap_or_else(|| panic!("{answer}"));
+    let of_forge: Vec<_> = checks.iter().filter(|check| check["name"] == "forge.default").collect();
+    assert!(of_forge.iter().all(|check| check["ok"] == true), "{answer}");
+    assert!(of_forge.iter().any(|check| check.to_string().contains("Administration: read")), "{answer}");
 }

@@ -46,6 +46,10 @@ impl Repository<'_> {
     /// What the batch's branch holds. `None`: there is no such branch.
     async fn found_commit(&self, plan: &CommitPlan) -> ForgeResult<Option<CommitAnswer>> {
         let Some(branch) = self.branch(&plan.branch).await? else { return Ok(None) };
+        // Release a482c83 makes the branch before the commit, and may have stopped between the two. A new batch gets a new branch.
+        if branch.commit.id == plan.start_sha {
+            return Ok(Some(CommitAnswer::TargetMoved));
+        }
         let head = self.commit(&branch.commit.id).await?;
         if let [parent] = &head.parents[..]
             && *parent != plan.start_sha
@@ -95,7 +99,7 @@ fn not_made(answer: ForgeResult<Reply>, plan: &CommitPlan) -> ForgeResult<Commit
         Ok(reply) if reply.status == 413 && reply.text().contains("quota") => Err(ForgeError::Refused { detail: reply.text() }),
         Ok(reply) if reply.status == 413 => Ok(CommitAnswer::Refused { reason: format!("the commit is too large: {}", reply.text()) }),
         Ok(reply) if reply.status == 422 && names_a_file(&reply.text()) => Ok(CommitAnswer::Refused { reason: reply.text() }),
-        // Another attempt has just made the branch, or somebody has just deleted it.
+        // Another attempt has just made the branch, or a person has just deleted it.
         Ok(reply) if reply.is_success() || reply.status == 409 || reply.text().contains("branch already exists") => {
             Err(ForgeError::Busy { detail: format!("the branch {} is not visible", plan.branch) })
         }

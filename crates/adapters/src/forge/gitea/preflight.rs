@@ -43,14 +43,14 @@ impl Repository<'_> {
             ),
             (cannot_read_issues, "Muster's token lacks the scope `read:issue`; make a token that has it".to_owned()),
         ];
-        let problems = [
-            (
-                self.may_need_signatures(&target).await? && !self.has_signing_key().await?,
-                format!(
-                    "The branch {branch} seems to require signed commits, and the server has no signing key; if so, no batch can merge \
+        let warnings = [(
+            self.may_need_signatures(&target).await? && !self.has_signing_key().await?,
+            format!(
+                "The branch {branch} seems to require signed commits, and the server has no signing key; if so, no batch can merge \
                      until you set `[repository.signing]` in app.ini"
-                ),
             ),
+        )];
+        let problems = [
             (
                 target.required_approvals > 0,
                 format!("The branch {branch} requires approvals, so each batch waits until people approve its pull request"),
@@ -60,7 +60,7 @@ impl Repository<'_> {
                 format!("The merge style is fast-forward only, so each other push to {branch} makes Muster start its batch again"),
             ),
         ];
-        Ok(Preflight { project_id: settings.id, refusals: found(refusals), problems: found(problems) })
+        Ok(Preflight { project_id: settings.id, refusals: found(refusals), problems: found(problems), warnings: found(warnings) })
     }
 
     /// Only an administrator can read the protection. For another user, a signed head is the only sign of this rule.

@@ -38,7 +38,7 @@ impl Repository<'_> {
         let (settings, branch) = (&self.settings, &self.project.target_branch);
         let mut refusals = self.lacking_rights().await?;
         if !refusals.is_empty() {
-            return Ok(Preflight { project_id: settings.database_id, refusals, problems: Vec::new() });
+            return Ok(Preflight { project_id: settings.database_id, refusals, problems: Vec::new(), warnings: Vec::new() });
         }
         let head = self.target_head().await?;
         let rules = self.rules().await?;
@@ -85,6 +85,13 @@ impl Repository<'_> {
         let cannot_queue = has_queue && permissions.is_some_and(|given| given.get("merge_queues").is_none_or(|level| level != "write"));
         let can_bypass = self.can_bypass(&rules).await? == Some(true);
         let days_left = self.github.term().await?.days_left.filter(|days| *days <= EXPIRES_SOON_DAYS);
+        let warnings = found([(
+            is_strict.is_none(),
+            format!(
+                "Muster may not read whether the protection of {branch} requires pull requests to be up to date, which would make it \
+                     start its batch again after each other push; give the App \"Administration: read\", or require the checks in a ruleset"
+            ),
+        )]);
         let problems = found([
             (
                 rules.approvals > 0,
@@ -114,13 +121,6 @@ impl Repository<'_> {
                 format!("A pull request must be up to date, so each other push to {branch} makes Muster start its batch again"),
             ),
             (
-                is_strict.is_none(),
-                format!(
-                    "Muster may not read whether the protection of {branch} requires pull requests to be up to date, which would make it \
-                     start its batch again after each other push; give the App \"Administration: read\", or require the checks in a ruleset"
-                ),
-            ),
-            (
                 rules.has("required_deployments"),
                 format!("The branch {branch} requires deployments, so each batch waits until its commit is deployed"),
             ),
@@ -143,7 +143,7 @@ impl Repository<'_> {
             ),
             (days_left.is_some(), format!("Muster's token expires in {} days; make a new one", days_left.unwrap_or_default())),
         ]);
-        Ok(Preflight { project_id: settings.database_id, refusals, problems })
+        Ok(Preflight { project_id: settings.database_id, refusals, problems, warnings })
     }
 
     async fn lacking_rights(&self) -> ForgeResult<Vec<String>> {
