@@ -3149,6 +3149,13 @@
   replacement: "false"
   killers: [contract::github::a_skipped_job_passes_only_if_the_other_jobs_of_its_run_have_passed, github::jobs::a_skipped_job_does_not_pass_while_the_failed_one_runs_again]
 
+- id: R-target-later-failure
+  what: "a job that fails after a required job was skipped does not make the target branch red"
+  file: crates/adapters/src/forge/checks.rs
+  text: "end(other) > end(check)"
+  replacement: "false"
+  killers: [github::jobs::a_skipped_job_makes_the_target_red_only_after_an_earlier_failure]
+
 - id: R-gate-by-its-run
   what: "a gate is judged by the jobs before it"
   file: crates/adapters/src/forge/checks.rs

@@ -18,6 +18,8 @@ CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
 RECORD = CHECKOUT / "tests/proof.json"
 # The proof writes these files, so a change of them is no change of the code.
 CODE = [".", ":!tests/proof.json", ":!docs/internals/GUARANTEES.md", ":!docs/internals/CRASH_MATRIX.md"]
+# `make proof ARGS=PART` would pass its ARGS on to the parts.
+MAKE = ["make", "--no-print-directory", "ARGS="]
 # The arguments of `make` for each part, the short parts first.
 PARTS = {
     "close-races": ["close-races"],
@@ -74,7 +76,7 @@ def main(wanted: list[str]) -> int:
 def run(part: str) -> list[str] | None:
     """Shows the output of a part. Returns its lines with results, or None if it failed."""
     print(f"\n=== {part}", flush=True)
-    command = ["make", "--no-print-directory", *PARTS[part]]
+    command = [*MAKE, *PARTS[part]]
     own: list[str] = []
     summaries: list[str] = []
     with subprocess.Popen(command, cwd=CHECKOUT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace") as process:
@@ -99,7 +101,7 @@ def write(record: dict[str, Run]) -> None:
     unfinished.parent.mkdir(exist_ok=True)
     unfinished.write_text(json.dumps(record, indent=2, sort_keys=True) + "\n")
     unfinished.replace(RECORD)
-    subprocess.run(["make", "--no-print-directory", "accept-guarantees"], cwd=CHECKOUT, check=True)
+    subprocess.run([*MAKE, "accept-guarantees"], cwd=CHECKOUT, check=True)
 
 
 if __name__ == "__main__":

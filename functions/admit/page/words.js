@@ -50,6 +50,7 @@ const STEPS = {
   blocked: "it waits for an operator",
   unblocked: "an operator has unblocked it",
   merging: "Muster waits for the result of a merge",
+  held_by_forge: "its checks have passed, but the forge does not allow the merge",
   conflict_suspected: "it may conflict with the target branch",
   merged: "it is merged",
   closed: "its merge request is closed",

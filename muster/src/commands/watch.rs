@@ -182,6 +182,7 @@ fn in_words(batch: &Value) -> String {
         "failing" => "it is being withdrawn",
         "unblocked" => "an operator has unblocked it",
         "merging" => &format!("Muster waits for the result of a merge on {}", forge.name),
+        "held_by_forge" => "its checks have passed, but the forge does not allow the merge",
         "conflict_suspected" => "it may conflict with the target branch",
         "merged" => "it is merged",
         "closed" => &format!("its {} is closed", forge.merge_request),

@@ -94,7 +94,7 @@ const FIND_EARLIER_DROP: &str = sql!(
 );
 
 /// Whether a merge train has dropped an earlier batch with one of the members. A single member must have been alone there, too, so that
-/// one failure never convicts it.
+/// its first drop never convicts it.
 pub async fn was_dropped_before(store: &Store, batch: &Batch) -> Result<bool, StoreError> {
     Ok(store.first::<(i64,)>(FIND_EARLIER_DROP, (DROPPED_FROM_TRAIN, batch.id, batch.members > 1)).await?.is_some())
 }

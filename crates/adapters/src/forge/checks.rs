@@ -94,6 +94,15 @@ impl Checks {
         self.required.iter().max_by_key(|check| check.state)
     }
 
+    /// The worst state on a target branch. There, a required job is often skipped at once, and an optional job that deploys fails later.
+    fn state_of_target(&self) -> Option<CheckState> {
+        let end = |check: &Check| check.job.as_ref().map(|job| job.ended);
+        let has_later_cause = |check: &Check| {
+            self.required.iter().chain(&self.optional).any(|other| check.cause.as_ref() == Some(&other.name) && end(other) > end(check))
+        };
+        self.required.iter().map(|check| if has_later_cause(check) { CheckState::Skipped } else { check.state }).max()
+    }
+
     pub fn state(&self) -> PipelineState {
         match self.worst().map(|check| check.state) {
             None => PipelineState::Absent,
@@ -142,9 +151,11 @@ pub(super) trait CheckedBranch {
     async fn is_red(&self, mut commit: String) -> ForgeResult<bool> {
         for _ in 0..ANCESTORS_MAX {
             // Some required checks run only for pull requests, so a missing one does not matter here.
-            let state = self.checks(&commit).await?.worst().map(|check| check.state);
-            if matches!(state, Some(CheckState::Passed | CheckState::Skipped | CheckState::Failed)) {
-                return Ok(state == Some(CheckState::Failed));
+            match self.checks(&commit).await?.state_of_target() {
+                Some(CheckState::Passed | CheckState::Skipped) => return Ok(false),
+                // In doubt the target is red, so that no request is blamed.
+                Some(CheckState::Unclear | CheckState::Failed) => return Ok(true),
+                Some(CheckState::Underway | CheckState::Manual | CheckState::Canceled | CheckState::Broken) | None => {}
             }
             let Some(parent) = self.first_parent(&commit).await? else { break };
             commit = parent;

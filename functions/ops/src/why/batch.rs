@@ -125,6 +125,7 @@ fn after_step(step: &str, has_auto_merge: bool, merger: &str) -> String {
         "pipeline_passed" => &format!("{merger} merges it"),
         "merging" if has_auto_merge => "the forge finishes the merge",
         "merging" => "Muster waits up to 2 minutes for the result of a merge, and the batch succeeds if Git shows it",
+        "held_by_forge" => "a person meets the rule that the forge shows on its page; if it stays held, the batch is BLOCKED",
         "conflict_suspected" => "the forge finishes its check for conflicts; if the conflict stays, a new batch takes the requests",
         "merged" | "closed" | "pipeline_failed" | "pipeline_canceled" | "pipeline_skipped" => "the next sweep settles it",
         _ => &format!("its pipeline passes, and {merger} merges it"),

@@ -167,3 +167,25 @@ async fn a_branch_without_its_commit_from_an_older_release_is_not_foreign() {
     tested.call_gitea(User::Muster, "POST", "/branches", json!({ "new_branch_name": plan.branch, "old_ref_name": plan.start_sha })).await;
     assert_eq!(tested.forge.ensure_commit(&tested.project, &plan).await, Ok(adapters::forge::CommitAnswer::TargetMoved));
 }
+
+#[tokio::test]
+async fn the_statuses_of_other_ci_systems_merge_nothing_and_tell_a_failure_from_a_cancellation() {
+    use adapters::forge::PipelineState::{Canceled, Failed};
+    use adapters::forge::TargetHealth::{Green, Red};
+    let tested = TestForge::new(ForgeKind::Gitea).await;
+    let (proposal, target) = (tested.propose(1).await, tested.head().await);
+    for (state, description, of_batch, of_target) in [
+        ("warning", "This commit has test failures", Failed, Red),
+        ("warning", "Pipeline was rejected", Canceled, Green),
+        ("failure", "Pipeline was canceled", Canceled, Green),
+        ("failure", "The build was aborted", Failed, Red),
+    ] {
+        for commit in [&proposal.head, &target] {
+            let status = json!({ "context": local::gitea::CHECK, "state": state, "description": description });
+            tested.call_gitea(User::Admin, "POST", &format!("/statuses/{commit}"), status).await;
+        }
+        assert_eq!(tested.facts_when(&proposal, "the facts", |_| true).await.pipeline, of_batch, "{description}");
+        assert_eq!(tested.order_merge(&proposal).await, adapters::forge::ArmAnswer::Waits, "{description}");
+        assert_eq!(tested.forge.target_health(&tested.project, &target).await, Ok(of_target), "{description}");
+    }
+}

@@ -18,7 +18,13 @@ fn check_of(kind: ForgeKind) -> &'static str {
 /// The answer to one order, after the forge has checked the merge request for conflicts.
 async fn first_answer(tested: &TestForge, proposal: &Proposal) -> ArmAnswer {
     tested.facts_when(proposal, "the check for conflicts", |facts| facts.mergeability == Mergeability::Ready).await;
-    tested.forge.arm_or_merge(&tested.project, proposal.iid, &proposal.head, &proposal.plan.message).await.expect("an answer")
+    let order = async || {
+        let answer =
+            tested.forge.arm_or_merge(&tested.project, proposal.iid, &proposal.head, &proposal.plan.message).await.expect("an answer");
+        // Gitea can begin its check again, late after a merge into the target branch.
+        Some(answer).filter(|answer| tested.forge.has_auto_merge() || !matches!(answer, ArmAnswer::NotYet { .. }))
+    };
+    until("an answer after the check for conflicts", order).await
 }
 
 pub async fn a_partition_without_checks_merges_at_the_first_order(kind: ForgeKind) {

@@ -1,6 +1,6 @@
 //! A required job, and the other jobs of its run.
 
-use adapters::forge::{JobFailure, PipelineState, Rerun};
+use adapters::forge::{JobFailure, PipelineState, Rerun, TargetHealth};
 
 use super::as_user;
 
@@ -34,4 +34,17 @@ async fn a_cancellation_after_the_start_of_a_job_does_not_excuse_its_failure() {
     tested.github().await.report(&proposal.head, Some("FAILURE"));
     tested.github().await.report_job(&proposal.head, "other", Some("CANCELLED"));
     assert_eq!(tested.facts_when(&proposal, "the facts", |_| true).await.pipeline, PipelineState::Failed);
+}
+
+#[tokio::test]
+async fn a_skipped_job_makes_the_target_red_only_after_an_earlier_failure() {
+    let (skipped, failed) = ((local::github::CHECK, "SKIPPED"), ("other", "FAILURE"));
+    for (jobs, expected) in [([skipped, failed], TargetHealth::Green), ([failed, skipped], TargetHealth::Red)] {
+        let tested = as_user().await;
+        let head = tested.head().await;
+        for (name, result) in jobs {
+            tested.github().await.report_job(&head, name, Some(result));
+        }
+        assert_eq!(tested.forge.target_health(&tested.project, &head).await, Ok(expected), "{jobs:?}");
+    }
 }
