@@ -63,18 +63,11 @@ pub async fn why(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreEr
     if !problems.is_empty() {
         return Ok(OpsAnswer::malformed(problems));
     }
-    let (found, unknown) = match (batch, operation) {
+    let (mut found, unknown) = match (batch, operation) {
         (Some(batch), _) => {
             let mut found = batch::why(relay, batch).await?;
             if let Some(found) = found.as_mut().filter(|found| found.code == Wait::People.operator_code()) {
                 found.reason += &awaited(relay, batch).await?;
-            }
-            // Muster itself waits for named checks, and only the forge has their names.
-            if let Some(found) =
-                found.as_mut().filter(|found| found.code == Wait::Pipeline.operator_code() && !relay.forge.has_auto_merge())
-                && let Some(note) = facts(relay, batch).await?.and_then(|facts| facts.pipeline_note)
-            {
-                found.reason += &format!("; {note}");
             }
             (found, format!("there is no batch {batch}"))
         }
@@ -87,5 +80,12 @@ pub async fn why(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreEr
         }
         (None, None) => return Ok(OpsAnswer::malformed(vec!["why needs either batch_id or operation_id".into()])),
     };
+    // Muster itself waits for named checks, and only the forge has their names.
+    if let Some(found) = found.as_mut().filter(|found| found.code == Wait::Pipeline.operator_code() && !relay.forge.has_auto_merge())
+        && let Some(batch) = batch.or_else(|| serde_json::from_value(found.holder["batch_id"].clone()).ok())
+        && let Some(note) = facts(relay, batch).await?.and_then(|facts| facts.pipeline_note)
+    {
+        found.reason += &format!("; {note}");
+    }
     Ok(found.map_or_else(|| OpsAnswer::refused(unknown, Value::Null), |why| OpsAnswer::done(&WhyAnswer { why })))
 }

@@ -79,12 +79,14 @@ async fn a_template_that_skips_the_checks_is_refused() {
 async fn why_names_a_required_check_with_a_typing_error() {
     let site = Site::new().await;
     site.protect(json!({ "enable_status_check": true, "status_check_contexts": ["ci/flies"] })).await;
-    site.grant("ann").await;
+    let request = site.grant("ann").await;
     let batch = site.opened().await;
     site.check().await;
-    until("an answer that names both checks", async || {
-        let answer = site.try_order("why", json!({ "batch_id": batch.id })).await.to_string();
-        answer.contains("no status matches the required ci/flies (the commit has ci/files)")
-    })
-    .await;
+    for question in [json!({ "batch_id": batch.id }), json!({ "operation_id": request })] {
+        until("an answer that names both checks", async || {
+            let answer = site.try_order("why", question.clone()).await.to_string();
+            answer.contains("no status matches the required ci/flies (the commit has ci/files)")
+        })
+        .await;
+    }
 }

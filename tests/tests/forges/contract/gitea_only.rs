@@ -169,7 +169,7 @@ async fn a_branch_without_its_commit_from_an_older_release_is_not_foreign() {
 }
 
 #[tokio::test]
-async fn the_statuses_of_other_ci_systems_merge_nothing_and_tell_a_failure_from_a_cancellation() {
+async fn a_warning_or_a_cancellation_of_another_ci_system_merges_nothing() {
     use adapters::forge::PipelineState::{Canceled, Failed};
     use adapters::forge::TargetHealth::{Green, Red};
     let tested = TestForge::new(ForgeKind::Gitea).await;
