@@ -104,7 +104,7 @@ async fn a_protection_that_muster_may_not_read_is_a_warning_of_doctor_and_no_fai
     (world.protected_checks, world.protection_is_strict) = (vec![local::github::CHECK], None);
     drop(world);
     let answer = crate::handlers::Handlers::new(&tested).await.try_order("doctor", json!({})).await;
-    let checks = answer["checks"].as_array().unwrap_or_else(|| panic!("{answer}"));
+    let checks = answer["doctor"]["checks"].as_array().unwrap_or_else(|| panic!("{answer}"));
     let of_forge: Vec<_> = checks.iter().filter(|check| check["name"] == "forge.default").collect();
     assert!(of_forge.iter().all(|check| check["ok"] == true), "{answer}");
     assert!(of_forge.iter().any(|check| check.to_string().contains("Administration: read")), "{answer}");
