@@ -2498,6 +2498,13 @@
   replacement: "false"
   killers: [rewrites::auto_merge_is_not_set_after_a_force_push]
 
+- id: R-calls-conditional
+  what: "a kept answer is used only if the forge says that it has not changed"
+  file: crates/adapters/src/forge/http/client/exchange.rs
+  text: "received.status == 304"
+  replacement: "true"
+  killers: [github::journeys::a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_change]
+
 - id: R-other-target
   what: "a merge request with another target branch ends its batch"
   file: crates/pipeline/src/settlement/look.rs

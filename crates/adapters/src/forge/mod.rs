@@ -6,6 +6,7 @@ pub mod gitea;
 pub mod github;
 pub mod gitlab;
 mod http;
+mod kept;
 mod kind;
 mod own_merge;
 mod remembered;

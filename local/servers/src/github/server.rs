@@ -7,10 +7,12 @@ use std::sync::Arc;
 use anyhow::Result;
 use axum::body::to_bytes;
 use axum::extract::{Request, State};
+use axum::http::header::ETAG;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 use time::OffsetDateTime;
 use tokio::sync::Mutex;
 
@@ -53,6 +55,7 @@ pub(super) async fn answer(State(world): State<Arc<Mutex<World>>>, request: Requ
         token: header("authorization").strip_prefix("Bearer ").unwrap_or_default().to_owned(),
     };
     let mut world = world.lock().await;
+    let calls_left = world.calls_left;
     let (status, body) = if header("user-agent").is_empty() || header("x-github-api-version") != "2022-11-28" {
         refused(400, "The call lacks User-Agent or X-GitHub-Api-Version")
     } else {
@@ -66,9 +69,19 @@ pub(super) async fn answer(State(world): State<Arc<Mutex<World>>>, request: Requ
             return (StatusCode::INTERNAL_SERVER_ERROR, format!("cannot write {}: {error}", record.display())).into_response();
         }
     }
+    // As GitHub documents it: a tag depends on the token, and a 304 does not count in the rate limit. GraphQL has no tags.
+    let tag = (call.method == "GET" && status == 200).then(|| format!("W/\"{}\"", hex::encode(Sha256::digest(format!("{}{body}", call.token)))));
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    let mut response = if body.is_null() { status.into_response() } else { (status, axum::Json(body)).into_response() };
+    let mut response = if tag.as_deref() == Some(header("if-none-match")) {
+        world.calls_left = calls_left;
+        StatusCode::NOT_MODIFIED.into_response()
+    } else if body.is_null() {
+        status.into_response()
+    } else {
+        (status, axum::Json(body)).into_response()
+    };
     let headers = response.headers_mut();
+    headers.extend(tag.and_then(|tag| HeaderValue::try_from(tag).ok()).map(|tag| (ETAG, tag)));
     headers.insert("x-ratelimit-limit", 5_000.into());
     headers.insert("x-ratelimit-remaining", world.calls_left.into());
     headers.insert("x-ratelimit-reset", (OffsetDateTime::now_utc().unix_timestamp() + 1_800).into());
@@ -118,7 +131,8 @@ impl World {
                 refused(403, message)
             });
         };
-        self.calls_left = left;
+        // GitHub does not count a read of the rate limit.
+        self.calls_left = left + u32::from(call.path == "rate_limit");
         self.follow_branches().await?;
         match route {
             _ if call.is_graphql() => Ok((200, self.graphql(call).await?)),

@@ -147,6 +147,31 @@ async fn a_batch_lands_once_although_each_write_fails_once() {
 }
 
 #[tokio::test]
+async fn a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_change() {
+    let tested = as_user().await;
+    let handlers = Handlers::new(&tested).await;
+    let kept = tested.head().await;
+    tested.push("main", &[("secret.txt", Some("x"))]).await;
+    handlers.grant("ann").await;
+    handlers.round().await;
+    tested.push("main", &[("other.txt", Some("x"))]).await;
+    handlers.sweep().await;
+    let (left, known) = {
+        let world = tested.github().await;
+        (world.calls_left, world.calls.len())
+    };
+    handlers.sweep().await;
+    let world = tested.github().await;
+    let (queries, reads): (Vec<_>, Vec<_>) = world.calls[known..].iter().partition(|call| call.starts_with("query"));
+    assert!(reads.len() >= 4 && queries.len() <= 4, "{reads:?} {queries:?}");
+    assert_eq!((left - world.calls_left) as usize, queries.len(), "{reads:?} {queries:?}");
+    drop(world);
+    tested.force_push(&kept).await;
+    handlers.finish(&tested, async |_| {}).await;
+    handlers.assert_landed(&tested, &["ann"], &["target_rewritten"]).await;
+}
+
+#[tokio::test]
 async fn a_low_budget_makes_batches_larger_and_fewer() {
     let tested = as_user().await;
     let handlers = Handlers::new(&tested).await;

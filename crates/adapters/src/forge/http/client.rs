@@ -19,6 +19,7 @@ use super::rate_limit::{budget, clock, retry_after_s};
 use super::reply::{Reply, is_html, words};
 use super::{Api, ForgeOptions};
 use crate::forge::ForgeError;
+use crate::forge::kept::Kept;
 
 /// Largest body we take into memory.
 const BODY_LIMIT: usize = 8 * 1024 * 1024;
@@ -43,6 +44,8 @@ pub(crate) struct Client {
     connect_timeout: Duration,
     call_timeout: Duration,
     calls: AtomicU64,
+    /// The last answers with an `ETag`, by their paths.
+    tagged: Kept<exchange::Received>,
     pub circuit: Circuit,
     probe: Option<Arc<dyn CallProbe>>,
 }
@@ -66,6 +69,7 @@ impl Client {
             connect_timeout,
             call_timeout,
             calls: AtomicU64::new(0),
+            tagged: Kept::default(),
             circuit: Circuit::default(),
             probe: options.probe.clone(),
         })

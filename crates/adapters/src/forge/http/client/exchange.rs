@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use reqwest::Method;
-use reqwest::header::HeaderMap;
+use reqwest::header::{ETAG, HeaderMap, IF_NONE_MATCH};
 use serde_json::Value;
 
 use super::{Client, body_of, json, judge};
@@ -19,6 +19,7 @@ pub(crate) struct Order<'o> {
 }
 
 /// An answer that no rule has read yet.
+#[derive(Clone, Default)]
 pub(crate) struct Received {
     pub status: u16,
     pub headers: HeaderMap,
@@ -34,18 +35,31 @@ impl Received {
 
 impl Client {
     /// The circuit records the error of `read`. `None`: the body is too large to take into memory.
+    ///
+    /// A repeated GET is conditional. The forge is still asked, so no answer is ever outdated. GitHub does not count a 304 in its rate limit.
     pub async fn exchange<T>(
         &self,
         order: &Order<'_>,
-        headers: HeaderMap,
+        mut headers: HeaderMap,
         read: impl FnOnce(Received) -> ForgeResult<T>,
     ) -> ForgeResult<Option<T>> {
         self.circuit.admit(Instant::now())?;
         let asking = async {
             let body = order.body.map(|body| json(order.call, body)).transpose()?;
+            let is_read = order.method == Method::GET;
+            let known = self.tagged.get(&order.path).filter(|_| is_read);
+            headers.extend(known.as_ref().and_then(|known| known.headers.get(ETAG)).map(|tag| (IF_NONE_MATCH, tag.clone())));
             let mut response = self.send_to(order.call, order.method.clone(), &order.path, headers, body).await?;
-            let body = body_of(self.call_timeout, &mut response).await?;
-            body.map(|body| read(Received { status: response.status().as_u16(), headers: response.headers().clone(), body })).transpose()
+            let Some(body) = body_of(self.call_timeout, &mut response).await? else { return Ok(None) };
+            let received = Received { status: response.status().as_u16(), headers: response.headers().clone(), body };
+            if let Some(mut known) = known.filter(|_| received.status == 304) {
+                known.headers.extend(received.headers);
+                return read(known).map(Some);
+            }
+            if is_read && received.status == 200 && received.headers.contains_key(ETAG) {
+                self.tagged.put(order.path.clone(), received.body.len(), received.clone());
+            }
+            read(received).map(Some)
         };
         self.noted(asking.await)
     }
