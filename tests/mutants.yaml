@@ -2505,6 +2505,13 @@
   replacement: "true"
   killers: [github::journeys::a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_change]
 
+- id: R-calls-later-look
+  what: "after a refused merge, the next look asks whether the start commit is on the target branch"
+  file: crates/pipeline/src/settlement/look.rs
+  text: "[\"merge_request_opened\", \"pipeline_absent\", \"pipeline_underway\"].contains(&batch.step.as_str())"
+  replacement: "true"
+  killers: [github::journeys::a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_change]
+
 - id: R-other-target
   what: "a merge request with another target branch ends its batch"
   file: crates/pipeline/src/settlement/look.rs

@@ -34,7 +34,7 @@ use shared::transactions::deliveries::{Delivery, LeaseDeliveries, LeaseToken, Sc
 
 use crate::deadline::FORGE_GRACE;
 use crate::forge::timely::Timely;
-use crate::forge::{Forge, ForgeError, ProjectRef};
+use crate::forge::{Forge, ForgeError, MrFacts, ProjectRef};
 use crate::outbound::Outbound;
 use crate::side_by_side::{FutureExt, side_by_side};
 pub use record::RelayReport;
@@ -108,15 +108,26 @@ impl Relay {
     /// # Errors
     /// Only if the database did not answer; leased rows are then free again when their lease runs out.
     pub fn drive_batch(&self, batch: BatchId, patience: Duration, deadline: Instant) -> BoxFuture<'_, Result<RelayReport, StoreError>> {
+        self.drive_seen(batch, None, patience, deadline)
+    }
+
+    /// As [`drive_batch`](Self::drive_batch), for a caller that has just read the merge request. A merge that is due now uses these facts.
+    pub(crate) fn drive_seen<'a>(
+        &'a self,
+        batch: BatchId,
+        seen: Option<&'a MrFacts>,
+        patience: Duration,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Result<RelayReport, StoreError>> {
         Box::pin(async move {
-            let mut report = self.drive(Scope::Batch(batch), deadline).await?;
+            let mut report = self.drive(Scope::Batch(batch), seen, deadline).await?;
             let patient_until = deadline.min(Instant::now() + patience);
             while let Some(wait) = batch::next_due(&self.store, batch).await? {
                 if Instant::now() + wait >= patient_until {
                     break;
                 }
                 tokio::time::sleep(wait).await;
-                let more = self.drive(Scope::Batch(batch), deadline).await?;
+                let more = self.drive(Scope::Batch(batch), None, deadline).await?;
                 if more == RelayReport::default() {
                     break; // Another relay holds the due effects.
                 }
@@ -149,7 +160,7 @@ impl Relay {
     }
 
     /// Performs the due effects of `scope`, and those that they cause, until none is due or `deadline` is near.
-    async fn drive(&self, scope: Scope, deadline: Instant) -> Result<RelayReport, StoreError> {
+    async fn drive(&self, scope: Scope, mut seen: Option<&MrFacts>, deadline: Instant) -> Result<RelayReport, StoreError> {
         let mut report = RelayReport::default();
         // The effects of a pass may cause those of the next pass. No effect is leased twice in one call, because a postponed effect is due
         // later.
@@ -161,7 +172,9 @@ impl Relay {
             }
             for delivery in leased {
                 // If a slow forge has used up the caller's time, the remaining effects must not stay leased.
-                let performed = if Instant::now() >= deadline { Performed::Untouched } else { self.performed(&delivery, token).await? };
+                let is_late = Instant::now() >= deadline;
+                // Only the first effect gets the facts, because each effect takes time and can change them.
+                let performed = if is_late { Performed::Untouched } else { self.performed(&delivery, token, seen.take()).await? };
                 self.record(vec![(delivery, performed)], token, &mut report).await?;
             }
         }
@@ -169,8 +182,8 @@ impl Relay {
     }
 
     /// The result of one effect. An error of the forge is a result, too. Only an unavailable database stops the other effects.
-    async fn performed(&self, delivery: &Delivery, token: LeaseToken) -> Result<Performed, StoreError> {
-        match self.perform(delivery, token).await {
+    async fn performed(&self, delivery: &Delivery, token: LeaseToken, seen: Option<&MrFacts>) -> Result<Performed, StoreError> {
+        match self.perform(delivery, token, seen).await {
             Ok(performed) => Ok(performed),
             Err(EffectError::Forge(error)) => self.after_forge_error(delivery, error).await,
             Err(EffectError::Store(error)) if error.is_outage() => Err(error),
@@ -182,7 +195,7 @@ impl Relay {
         }
     }
 
-    async fn perform(&self, delivery: &Delivery, token: LeaseToken) -> Effected {
+    async fn perform(&self, delivery: &Delivery, token: LeaseToken, seen: Option<&MrFacts>) -> Effected {
         if delivery.kind == kind::START_ROUND {
             let started = self.outbound.start_round(&delivery.partition).await;
             return Ok(started.map_or_else(|why| Performed::Later { delay_s: None, why }, |()| Performed::Done));
@@ -202,7 +215,7 @@ impl Relay {
                 }
                 Ok(opened)
             }
-            kind::ARM_MERGE => self.arm(batch).await,
+            kind::ARM_MERGE => self.arm(batch, seen).await,
             kind::DISARM_MERGE => self.disarm(batch).await,
             kind::WITHDRAW_MERGE_REQUEST => self.withdraw(batch, delivery).await,
             kind::DELETE_BRANCH => self.delete_branch(batch).await,
@@ -245,7 +258,7 @@ impl Relay {
         Box::pin(async move {
             let partitions = partitions_with_due_effects(&self.store).await?;
             let driven = side_by_side(partitions, deadline, |partition, until| {
-                async move { self.within(until).drive(Scope::Partition(partition), until).await }.boxed()
+                async move { self.within(until).drive(Scope::Partition(partition), None, until).await }.boxed()
             });
             let mut report = RelayReport::default();
             for one in driven.await {

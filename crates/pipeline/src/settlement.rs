@@ -16,7 +16,7 @@ use shared::StoreError;
 use shared::decide::settlement::{MergeRequestState, Next, TARGET_CHANGED, TARGET_REWRITTEN};
 use shared::ids::{BatchId, Principal};
 use shared::read::batch::{self, Batch, UNBLOCKED};
-use shared::state::FailCause;
+use shared::state::{BatchStatus, FailCause};
 use shared::store::Store;
 use shared::transactions::batch_row::SettleOutcome;
 use shared::transactions::block::Block;
@@ -73,6 +73,10 @@ pub fn settle(relay: &Relay, id: BatchId, patience: Duration, deadline: Instant)
                 break;
             }
             let Some(batch) = batch::find(&relay.store, id).await? else { return Ok(Progress::UnknownBatch) };
+            // No answer of the forge can change this state.
+            if batch.status == BatchStatus::Succeeded {
+                return Ok(Progress::Ended);
+            }
             let observed = observe(&*relay.forge, &batch).await;
             let decided = decide_fully(relay, &batch, &observed).await?;
             let flipped = match act(relay, &batch, &observed, decided).await? {

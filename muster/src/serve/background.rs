@@ -2,6 +2,7 @@
 //!
 //! Any number of servers may do this on one database at the same time: the database decides which one claims, settles and performs.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -13,6 +14,7 @@ use serde_json::{Value, json};
 use shared::ids::PartitionKey;
 use tokio::sync::mpsc::Receiver;
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval_at, sleep, timeout};
 
 use super::metrics::Metrics;
@@ -20,8 +22,6 @@ use super::metrics::Metrics;
 /// Time in which one invocation begins new work, as in a function with a time-out of 60 s.
 pub const INVOCATION: Duration = Duration::from_secs(42);
 const AUDIT_EVERY: Duration = Duration::from_secs(3600);
-/// Hints that are handled together, at most.
-const HINTS_AT_ONCE: usize = 10;
 /// Tries of one hint. After that, the next sweep finds the same by asking the forge.
 const HINT_TRIES: u32 = 3;
 const HINT_AGAIN_AFTER: Duration = Duration::from_secs(3);
@@ -121,16 +121,42 @@ async fn follow_up(background: Arc<Background>, mut partitions: Receiver<Partiti
     }
 }
 
+/// Each batch has its own task, so a slow forge delays no other batch. Hints that arrive during a settlement of their batch wait for its
+/// end, and then cause one more settlement together.
 async fn settle(background: Arc<Background>, mut hints: Receiver<String>, mut stop: Stop) {
+    // Has an entry for each batch that is being settled.
+    let (mut waiting, mut running) = (BTreeMap::<String, Vec<String>>::new(), JoinSet::<String>::new());
     loop {
-        let mut bodies = Vec::new();
-        tokio::select! {
+        let (batch, bodies) = tokio::select! {
             _ = stop.wait_for(|ended| *ended) => return,
-            received = hints.recv_many(&mut bodies, HINTS_AT_ONCE) => if received == 0 { return },
-        }
-        // The batches are settled in a separate task, because a batch with a slow forge must not delay the others.
-        tokio::spawn(settle_these(Arc::clone(&background), bodies));
+            hint = hints.recv() => {
+                let Some(hint) = hint else { return };
+                let batch = batch_of(&hint).unwrap_or_else(|| hint.clone());
+                if let Some(bodies) = waiting.get_mut(&batch) {
+                    bodies.push(hint);
+                    continue;
+                }
+                (batch, vec![hint])
+            }
+            Some(Ok(batch)) = running.join_next() => match waiting.remove(&batch) {
+                Some(bodies) if !bodies.is_empty() => (batch, bodies),
+                _ => continue,
+            },
+        };
+        waiting.insert(batch.clone(), Vec::new());
+        // The inner task continues after `stop`, and its panic does not lose the batch's name.
+        let task = tokio::spawn(settle_these(Arc::clone(&background), bodies));
+        running.spawn(async move {
+            let _ = task.await;
+            batch
+        });
     }
+}
+
+/// The token of the hint's batch. A batch's branch ends with it.
+fn batch_of(hint: &str) -> Option<String> {
+    let hint: Value = serde_json::from_str(hint).ok()?;
+    Some(hint["token"].as_str().or(hint["source_branch"].as_str())?.rsplit('/').next()?.to_owned())
 }
 
 async fn settle_these(background: Arc<Background>, mut bodies: Vec<String>) {

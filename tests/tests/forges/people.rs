@@ -22,6 +22,19 @@ async fn a_persons_auto_merge_is_cancelled() {
 }
 
 #[tokio::test]
+async fn a_persons_auto_merge_is_found_behind_a_page_of_comments_on_the_code() {
+    let site = Site::new().await;
+    site.grant("ann").await;
+    let batch = site.opened().await;
+    let comments = vec![json!({ "path": "access/db/ann.json", "new_position": 1, "body": "Why?" }); 50];
+    site.call(User::Person, "POST", &format!("{}/reviews", route(&batch)), json!({ "event": "COMMENT", "comments": comments })).await;
+    let (merge, order) = (format!("{}/merge", route(&batch)), json!({ "Do": "merge", "merge_when_checks_succeed": true }));
+    site.call(User::Person, "POST", &merge, order).await;
+    site.settle(&batch).await;
+    assert_eq!(site.repository.call(User::Person, "DELETE", &merge, Value::Null).await.expect("an answer").status, 404);
+}
+
+#[tokio::test]
 async fn a_requested_review_is_one_wait_without_a_time_limit() {
     let site = Site::new().await;
     site.protect(json!({ "block_on_official_review_requests": true })).await;

@@ -25,7 +25,7 @@ use tokio::sync::OnceCell;
 use super::git::{self, Git};
 use super::http::Api;
 use super::http::client::Client;
-use super::own_merge::readiness;
+use super::kept::Kept;
 use super::remembered::Remembered;
 use super::{
     ArmAnswer, BadForgeOptions, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
@@ -51,6 +51,12 @@ pub struct Gitea {
     repositories: Remembered<wire::Settings>,
     /// Most items in one page of a list, read once.
     page_size: OnceCell<usize>,
+    /// Pages of trees, by their routes. A route contains the id of a Git object, so its answer never changes.
+    trees: Kept<trees::Page>,
+    /// The texts of the files that this process has edited, by their blob ids.
+    written: Kept<String>,
+    /// The names of the repositories whose files do not fit on one page.
+    large: Kept<()>,
 }
 
 impl Gitea {
@@ -59,8 +65,9 @@ impl Gitea {
     /// # Errors
     /// The address is not an `http` or `https` URL, or the token cannot stand in a header.
     pub fn new(options: ForgeOptions) -> Result<Self, BadForgeOptions> {
-        let repositories = Remembered::default();
-        Ok(Self { client: Client::new(API, options)?, close_delay: CLOSE_DELAY, repositories, page_size: OnceCell::new() })
+        let (client, repositories, page_size) = (Client::new(API, options)?, Remembered::default(), OnceCell::new());
+        let (trees, written, large) = Default::default();
+        Ok(Self { client, close_delay: CLOSE_DELAY, repositories, page_size, trees, written, large })
     }
 
     /// Sets how long a closed pull request that could be merged counts as [`Locked`](super::MrState::Locked).
@@ -129,8 +136,8 @@ impl Forge for Gitea {
     }
 
     async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, _: &str) -> ForgeResult<ArmAnswer> {
-        let facts = self.repository(project).await?.facts(iid).await?;
-        Ok(readiness(self.words(), &facts, &project.target_branch, head_sha))
+        let facts = self.repository(project).await?.facts_for_merge(iid, project.has_no_checks()).await?;
+        Ok(facts.readiness(self.words(), &project.target_branch, head_sha))
     }
 
     async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<MergeAnswer> {

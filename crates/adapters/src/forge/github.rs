@@ -27,7 +27,6 @@ use std::time::Instant;
 use super::git::{self, Git};
 use super::http::Api;
 use super::http::client::Client;
-use super::own_merge::readiness;
 use super::remembered::Remembered;
 use super::{
     ArmAnswer, BadForgeOptions, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
@@ -140,7 +139,7 @@ impl Forge for GitHub {
 
     async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, _: &str) -> ForgeResult<ArmAnswer> {
         let facts = self.repository(project).await?.facts(iid).await?;
-        Ok(readiness(self.words(), &facts, &project.target_branch, head_sha))
+        Ok(facts.readiness(self.words(), &project.target_branch, head_sha))
     }
 
     async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<MergeAnswer> {

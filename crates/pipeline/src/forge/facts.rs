@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::{ArmAnswer, ForgeWords};
+
 /// State of a merge request, as the forge reports it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -118,6 +120,26 @@ impl MrFacts {
     pub fn is_due_to_merge(&self) -> bool {
         self.pipeline == PipelineState::Passed
             && matches!(self.mergeability, Mergeability::Ready | Mergeability::Unchecked | Mergeability::MaybeConflict)
+    }
+
+    /// Whether Muster may merge `head_sha` now, on a forge without auto-merge. Muster checks the pipeline itself, because a forge merges a
+    /// red commit if the branch has lost its protection.
+    pub fn readiness(&self, words: ForgeWords, target_branch: &str, head_sha: &str) -> ArmAnswer {
+        let name = words.name;
+        match (self.state, &self.head_sha) {
+            (MrState::Merged, _) => ArmAnswer::Merged,
+            (MrState::Closed | MrState::Locked, _) => ArmAnswer::Closed,
+            (MrState::Unknown, _) | (_, None) => {
+                ArmAnswer::NotYet { reason: format!("{name} does not show the state of the pull request") }
+            }
+            _ if self.target_branch != target_branch => {
+                ArmAnswer::Never { reason: format!("its target branch is {} instead of {target_branch}", self.target_branch) }
+            }
+            (_, Some(head)) if head != head_sha => ArmAnswer::ForeignHead { head_sha: head.clone() },
+            _ if !self.is_due_to_merge() => ArmAnswer::Waits,
+            _ if self.mergeability == Mergeability::Ready => ArmAnswer::Ready,
+            _ => ArmAnswer::NotYet { reason: format!("{name} checks the pull request for conflicts") },
+        }
     }
 }
 

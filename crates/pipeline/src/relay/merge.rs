@@ -8,12 +8,12 @@ use shared::transactions::note_progress::NoteProgress;
 
 use super::open::trailer;
 use super::{Effected, Performed, Relay, message, project_of};
-use crate::forge::{ArmAnswer, ForgeResult, MrState, PipelineState, Rerun};
+use crate::forge::{ArmAnswer, ForgeResult, MrFacts, MrState, PipelineState, Rerun};
 use crate::settlement::RUN_AGAIN;
 
 impl Relay {
     /// The batch was read just before. So a runner that was frozen until its batch was settled arms nothing.
-    pub(super) async fn arm(&self, batch: Batch) -> Effected {
+    pub(super) async fn arm(&self, batch: Batch, seen: Option<&MrFacts>) -> Effected {
         let (true, Some(iid), Some(head_sha)) = (batch.may_proceed(), batch.mr_iid, batch.head_sha.as_deref()) else {
             return Ok(Performed::Done);
         };
@@ -37,7 +37,12 @@ impl Relay {
             Some(_) => message::text(&self.store, &batch, batch.members).await?,
         };
         let message = format!("{text}\n\n{}", trailer(batch.token));
-        match self.forge.arm_or_merge(&project_of(&batch), iid, head_sha, &message).await? {
+        let known = seen.filter(|facts| facts.iid == iid && !self.forge.has_auto_merge());
+        let answer = match known.map(|facts| facts.readiness(self.forge.words(), &batch.target_branch, head_sha)) {
+            Some(ArmAnswer::Ready) => ArmAnswer::Ready,
+            _ => self.forge.arm_or_merge(&project_of(&batch), iid, head_sha, &message).await?,
+        };
+        match answer {
             ArmAnswer::Armed | ArmAnswer::Merged => {
                 let _ = self.store.run(&NoteProgress { batch: batch.id, step: "armed" }).await?;
                 Ok(Performed::Done)

@@ -35,6 +35,9 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                 asked.on_target = Some(landed.on_target);
                 (merge_sha, missing) = (landed.commit, landed.missing);
             }
+            Next::AskStart if asked.start_on_target.is_none() && observed.orders_first_merge(&*relay.forge, batch) => {
+                asked.start_on_target = Some(true);
+            }
             Next::AskStart if asked.start_on_target.is_none() => match relay.is_start_on_target(batch).await {
                 Ok(is_there) => asked.start_on_target = Some(is_there),
                 Err(error) => return Ok(unanswered(&error, batch)),

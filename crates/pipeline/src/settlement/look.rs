@@ -24,6 +24,16 @@ pub(super) struct Observed {
     pub facts: Option<MrFacts>,
 }
 
+impl Observed {
+    /// Whether this look is the first that orders a merge by Muster. That merge checks the start commit itself, directly before its call.
+    /// If it refuses, the next look finds the batch in another step, and asks.
+    pub fn orders_first_merge(&self, forge: &dyn Forge, batch: &Batch) -> bool {
+        let is_ready = |facts: &MrFacts| facts.pipeline == PipelineState::Passed && facts.mergeability == Mergeability::Ready;
+        let is_first = ["merge_request_opened", "pipeline_absent", "pipeline_underway"].contains(&batch.step.as_str());
+        !forge.has_auto_merge() && is_first && self.facts.as_ref().is_some_and(is_ready)
+    }
+}
+
 pub(super) async fn observe(forge: &dyn Forge, batch: &Batch) -> Observed {
     match forge.observe(&project_of(batch), &batch.branch(), batch.mr_iid).await {
         Ok(facts) => Observed { merge_request: facts.as_ref().map_or(MergeRequestState::None, |facts| state_of(batch, facts)), facts },

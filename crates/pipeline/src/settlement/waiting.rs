@@ -47,7 +47,7 @@ pub(super) async fn wait(
     {
         let _ = relay.store.run(&Rearm { batch: batch.id, effect }).await?;
     }
-    relay.drive_batch(batch.id, patience, deadline).await
+    relay.drive_seen(batch.id, observed.facts.as_ref(), patience, deadline).await
 }
 
 /// The effect that an open merge request needs, by the state of its batch.

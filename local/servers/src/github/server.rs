@@ -70,7 +70,8 @@ pub(super) async fn answer(State(world): State<Arc<Mutex<World>>>, request: Requ
         }
     }
     // As GitHub documents it: a tag depends on the token, and a 304 does not count in the rate limit. GraphQL has no tags.
-    let tag = (call.method == "GET" && status == 200).then(|| format!("W/\"{}\"", hex::encode(Sha256::digest(format!("{}{body}", call.token)))));
+    let tag =
+        (call.method == "GET" && status == 200).then(|| format!("W/\"{}\"", hex::encode(Sha256::digest(format!("{}{body}", call.token)))));
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let mut response = if tag.as_deref() == Some(header("if-none-match")) {
         world.calls_left = calls_left;

@@ -43,6 +43,15 @@ async fn git_finds_the_batch_after_each_merge_style() {
 }
 
 #[tokio::test]
+async fn a_tag_with_the_name_of_the_target_branch_does_not_make_a_batch_merged() {
+    let tested = TestForge::new(ForgeKind::Gitea).await;
+    let proposal = tested.propose(1).await;
+    tested.call_gitea(User::Person, "POST", "/tags", json!({ "tag_name": "main", "target": proposal.head })).await;
+    assert_eq!(tested.forge.is_on_target(&tested.project, &proposal.head).await, Ok(false));
+    assert_eq!(tested.contains(&proposal, "reader\n", Some(proposal.head.clone())).await, Containment::No);
+}
+
+#[tokio::test]
 async fn a_persons_squash_without_the_trailer_is_found_by_its_content() {
     let tested = TestForge::new(ForgeKind::Gitea).await;
     let proposal = tested.propose(1).await;

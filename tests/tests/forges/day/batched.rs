@@ -33,7 +33,7 @@ pub async fn run(gitea: &Gitea, load: &Load) -> [Run; 2] {
     let muster = Run {
         refused,
         peak_mb: Some(peak_mb(server.id().expect("the server runs"))),
-        ..Run::new(load, Way::Muster, calls.heads.len(), calls.count, &merges, &left)
+        ..Run::new(load, Way::Muster, calls.heads.len(), calls.count(), &merges, &left)
     };
     let (opening_s, merging_s) =
         (calls.opening.as_secs_f64() / calls.heads.len() as f64, calls.merging.as_secs_f64() / calls.merges as f64);

@@ -1,5 +1,6 @@
 //! A reverse proxy between Muster and Gitea that counts the calls, and times the writes that every batcher needs.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
@@ -15,7 +16,8 @@ const QUIET: Duration = Duration::from_millis(300);
 
 #[derive(Default)]
 pub struct Calls {
-    pub count: usize,
+    /// The number of calls of each route, such as `GET pulls/ID`.
+    pub routes: BTreeMap<String, usize>,
     /// The head commit of each pull request that was opened.
     pub heads: Vec<String>,
     pub merges: usize,
@@ -28,6 +30,10 @@ pub struct Calls {
 }
 
 impl Calls {
+    pub fn count(&self) -> usize {
+        self.routes.values().sum()
+    }
+
     pub fn is_quiet(&self) -> bool {
         self.running == 0 && self.last_ended.is_none_or(|ended| ended.elapsed() > QUIET)
     }
@@ -60,12 +66,14 @@ impl Meter {
     async fn forward(&self, client: &reqwest::Client, gitea: &str, request: Request) -> Response {
         let (head, body) = request.into_parts();
         let written = head.uri.path().rsplit('/').next().filter(|_| head.method == "POST").map(str::to_owned);
+        let route = format!("{} {}", head.method, route_of(head.uri.path()));
         let body = to_bytes(body, usize::MAX).await.expect("a body");
         self.calls().running += 1;
         let started = Instant::now();
         let answer = pass_on(client.request(head.method, format!("{gitea}{}", head.uri)).headers(head.headers).body(body)).await;
         let mut calls = self.calls();
-        (calls.count, calls.running, calls.last_ended) = (calls.count + 1, calls.running - 1, Some(Instant::now()));
+        *calls.routes.entry(route).or_default() += 1;
+        (calls.running, calls.last_ended) = (calls.running - 1, Some(Instant::now()));
         match written.as_deref().filter(|_| answer.status().is_success()) {
             Some("branches" | "contents") => calls.opening += started.elapsed(),
             Some("pulls") => {
@@ -77,5 +85,19 @@ impl Meter {
             _ => {}
         }
         answer.map(Into::into)
+    }
+}
+
+/// The path without the names and numbers in it.
+fn route_of(path: &str) -> String {
+    let parts: Vec<&str> = path.split('/').skip(3).collect();
+    match parts[..] {
+        ["repos", _, _] => "repository".to_owned(),
+        ["repos", _, _, "git", kind, _] => format!("git/{kind}/ID"),
+        ["repos", _, _, "branches", _, ..] => "branches/NAME".to_owned(),
+        ["repos", _, _, "pulls", _, "muster", ..] => "pulls/BASE/HEAD".to_owned(),
+        ["repos", _, _, kind, _, ref rest @ ..] => [&[kind, "ID"], rest].concat().join("/"),
+        ["repos", _, _, kind] => kind.to_owned(),
+        _ => parts.join("/"),
     }
 }

@@ -6,7 +6,7 @@ mod batched;
 mod clock;
 mod ideal;
 mod load;
-mod meter;
+pub mod meter;
 mod page;
 mod plot;
 mod results;

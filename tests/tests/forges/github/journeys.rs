@@ -169,6 +169,7 @@ async fn a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_ch
     tested.force_push(&kept).await;
     handlers.finish(&tested, async |_| {}).await;
     handlers.assert_landed(&tested, &["ann"], &["target_rewritten"]).await;
+    assert_eq!(tested.git(&["ls-tree", "main", "secret.txt"]).await, "");
 }
 
 #[tokio::test]

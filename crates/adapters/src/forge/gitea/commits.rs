@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use super::repository::{Repository, write_error};
-use crate::forge::git::adopt;
+use crate::forge::git::{adopt, blob_id_of};
 use crate::forge::http::client::is_timeout;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
@@ -18,13 +18,9 @@ use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ForgeResult
 
 impl Repository<'_> {
     pub async fn ensure_commit(&self, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
-        // In this order, because an earlier attempt can have made the commit before the target branch moved.
-        let has_moved = self.has_moved(plan).await?;
-        if let Some(answer) = self.found_commit(plan).await? {
-            return Ok(answer);
-        }
-        if has_moved {
-            return Ok(CommitAnswer::TargetMoved);
+        if self.has_moved(plan).await? {
+            // An earlier attempt can have made the commit before the target branch moved.
+            return Ok(self.found_commit(plan).await?.unwrap_or(CommitAnswer::TargetMoved));
         }
         let files = self.operations(plan).await?;
         let body = json!({ "branch": self.target_branch, "new_branch": plan.branch, "message": plan.message, "files": files });
@@ -68,6 +64,8 @@ impl Repository<'_> {
             Ok(match action {
                 FileAction::Create { path, content } => json!({ "operation": "create", "path": path, "content": STANDARD.encode(content) }),
                 FileAction::Update { path, content } => {
+                    // The settlement reads this blob after the merge.
+                    self.gitea.written.put(blob_id_of(content.as_bytes()), content.len(), content.clone());
                     json!({ "operation": "update", "path": path, "content": STANDARD.encode(content), "sha": old_blob(path)? })
                 }
                 FileAction::Delete { path } => json!({ "operation": "delete", "path": path, "sha": old_blob(path)? }),

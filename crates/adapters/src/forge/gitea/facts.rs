@@ -10,6 +10,7 @@ use time::format_description::well_known::Rfc3339;
 
 use super::repository::{Repository, parsed};
 use super::wire::{Branch, FAST_FORWARD_ONLY, Pull, User};
+use crate::forge::checks::CheckState;
 use crate::forge::own_merge::{held, held_without_checks};
 use crate::forge::{Approvals, ForgeResult, Mergeability, MrFacts, MrState, PipelineState};
 
@@ -29,65 +30,91 @@ struct Review {
     dismissed: bool,
 }
 
+const READ_PULL: &str = "read the pull request";
 const AUTO_MERGE_SET: &str = "pull_scheduled_merge";
 const APPROVED: &str = "APPROVED";
 const CHANGES_REQUESTED: &str = "REQUEST_CHANGES";
+
+/// What the pull request shows by itself.
+fn plain_facts(pull: &Pull) -> MrFacts {
+    MrFacts {
+        iid: pull.number,
+        url: pull.html_url.clone(),
+        state: match pull.state.as_str() {
+            _ if pull.merged => MrState::Merged,
+            "open" => MrState::Opened,
+            "closed" => MrState::Closed,
+            _ => MrState::Unknown,
+        },
+        armed: false,
+        closed_by_us: false,
+        closed_by: None,
+        // A deleted branch leaves the same timeline as a close with a later click on "Delete branch". Both count as a close, so that
+        // a batch that a person has rejected never lands.
+        branch_deleted: false,
+        source_branch: pull.head.label.clone(),
+        target_branch: pull.base.label.clone(),
+        head_sha: Some(pull.head.sha.clone()).filter(|sha| !sha.is_empty()),
+        pipeline: PipelineState::Absent,
+        pipeline_id: None,
+        pipeline_url: None,
+        pipeline_note: None,
+        mergeability: Mergeability::Waiting,
+        approvals: None,
+        merge_commit_sha: pull.merge_commit_sha.clone().filter(|sha| pull.merged && !sha.is_empty()),
+        squash_commit_sha: None,
+        merge_error: None,
+    }
+}
 
 impl Repository<'_> {
     pub async fn facts(&self, number: u64) -> ForgeResult<MrFacts> {
         self.find_facts(number).await?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))
     }
 
+    /// Reads no more after it has seen that no check has passed, because then Muster cannot merge.
+    pub async fn facts_for_merge(&self, number: u64, needs_no_checks: bool) -> ForgeResult<MrFacts> {
+        if !needs_no_checks
+            && let Some(pull) = self.find::<Pull>(READ_PULL, &format!("pulls/{number}")).await?
+            && self.checks(&pull.head.sha, &[]).await?.optional.iter().all(|check| check.state > CheckState::Skipped)
+        {
+            return Ok(plain_facts(&pull));
+        }
+        self.facts(number).await
+    }
+
     /// `None`: there is no such pull request. An administrator can delete one.
     pub async fn find_facts(&self, number: u64) -> ForgeResult<Option<MrFacts>> {
-        let reply = self.get("read the pull request", &format!("pulls/{number}")).await?;
-        // Gitea also answers 404 if Muster has lost its access. Then this read fails.
+        let reply = self.get(READ_PULL, &format!("pulls/{number}")).await?;
+        // Gitea also answers 404 if Muster has lost its access. Then the read of the branch fails.
+        let Some(pull) = parsed::<Pull>(&reply)? else { return self.target().await.map(|_| None) };
+        let plain = plain_facts(&pull);
+        if pull.merged {
+            return Ok(Some(plain));
+        }
         let target = self.target().await?;
-        let Some(pull) = parsed::<Pull>(&reply)? else { return Ok(None) };
         let checks = self.checks(&pull.head.sha, &target.required_checks()).await?;
         let pipeline = if target.required_checks().is_empty() { PipelineState::Passed } else { checks.state() };
-        let state = match pull.state.as_str() {
-            _ if pull.merged => MrState::Merged,
-            "open" => MrState::Opened,
-            // A close does not stop a merge that has begun, and Gitea does not show such a merge.
-            "closed"
-                if pipeline == PipelineState::Passed
-                    && self.was_just_closed(&pull, reply.clock)
-                    && !self.may_conflict(&pull, &target).await? =>
-            {
-                MrState::Locked
-            }
-            "closed" => MrState::Closed,
-            _ => MrState::Unknown,
-        };
+        // A close does not stop a merge that has begun, and Gitea does not show such a merge.
+        let may_merge = plain.state == MrState::Closed && pipeline == PipelineState::Passed && self.was_just_closed(&pull, reply.clock);
+        let state = if may_merge && !self.may_conflict(&pull, &target).await? { MrState::Locked } else { plain.state };
         let (is_open, is_closed) = (state == MrState::Opened, state == MrState::Closed);
         let (mergeability, approvals) = if is_open { self.mergeability(&pull, &target).await? } else { (Mergeability::Waiting, None) };
-        let events = if is_open || is_closed { self.timeline(number).await? } else { Vec::new() };
+        let events = if is_open || is_closed { self.timeline(&pull).await? } else { Vec::new() };
         let last = |kinds: &[&str]| events.iter().rfind(|event| kinds.contains(&event.kind.as_str()));
         let closer = last(&["close"]).filter(|_| is_closed).and_then(|event| event.user.clone());
         Ok(Some(MrFacts {
-            iid: pull.number,
-            url: pull.html_url,
             state,
             armed: is_open && last(&[AUTO_MERGE_SET, "pull_cancel_scheduled_merge"]).is_some_and(|event| event.kind == AUTO_MERGE_SET),
             // Muster is the author of its pull requests. So the token needs no right to read its own user.
             closed_by_us: closer.is_some() && closer == pull.user,
             closed_by: closer.map(|user| user.login),
-            // A deleted branch leaves the same timeline as a close with a later click on "Delete branch". Both count as a close, so that
-            // a batch that a person has rejected never lands.
-            branch_deleted: false,
-            source_branch: pull.head.label,
-            target_branch: pull.base.label,
-            head_sha: Some(pull.head.sha).filter(|sha| !sha.is_empty()),
             pipeline,
-            pipeline_id: None,
             pipeline_url: checks.url(),
             pipeline_note: checks.note(),
             mergeability,
             approvals,
-            merge_commit_sha: pull.merge_commit_sha.filter(|sha| pull.merged && !sha.is_empty()),
-            squash_commit_sha: None,
-            merge_error: None,
+            ..plain
         }))
     }
 
@@ -97,9 +124,11 @@ impl Repository<'_> {
         closed_at.zip(now).is_some_and(|(closed_at, now)| now.duration_since(closed_at.into()).unwrap_or_default() < self.gitea.close_delay)
     }
 
-    /// Gitea removes comments on code from a page after it has cut the page, so only an empty page ends this list.
-    async fn timeline(&self, number: u64) -> ForgeResult<Vec<Event>> {
-        self.list("read the timeline", &format!("issues/{number}/timeline"), 1, identity).await
+    /// Gitea removes comments on code from a page after it has cut the page, so only an empty page ends this list. Without such comments,
+    /// a page with only one event ends it too. That is usually Muster's own push.
+    async fn timeline(&self, pull: &Pull) -> ForgeResult<Vec<Event>> {
+        let full = if pull.state == "open" && pull.review_comments == 0 { 2 } else { 1 };
+        self.list("read the timeline", &format!("issues/{}/timeline", pull.number), full, identity).await
     }
 
     /// A conflict looks like an unfinished check. It is possible only if the target branch has changed one of our files.

@@ -5,28 +5,33 @@ use std::collections::BTreeMap;
 use super::repository::{Repository, parsed};
 use super::wire;
 use crate::forge::git::{Commit, Git};
-use crate::forge::{ExistingFile, ForgeResult, PathQuery};
+use crate::forge::http::encoding::encoded;
+use crate::forge::{ExistingFile, ForgeError, ForgeResult, PathQuery};
 
 /// Without these parameters Gitea computes the diff of each commit, and checks its signature.
 const BRIEF: &str = "stat=false&verification=false";
+/// Directly after a merge, its commit is among this many newest commits of the target branch.
+const NEWEST: usize = 5;
 
 impl Git for Repository<'_> {
     async fn reachable(&self, id: &str) -> ForgeResult<Option<Commit>> {
-        if self.is_on_target(id).await? { self.commit(id).await.map(Some) } else { Ok(None) }
+        let (newest, _) = self.commits(&format!("sha={}&limit={NEWEST}&files=false&{BRIEF}", self.target_ref())).await?;
+        match newest.into_iter().find(|commit| commit.id == id) {
+            None if self.is_on_target(id).await? => self.commit(id).await.map(Some),
+            found => Ok(found),
+        }
     }
 
     async fn commits_since(&self, start: &str, page: Option<&str>) -> ForgeResult<(Vec<Commit>, Option<String>)> {
-        let query = match page {
-            Some(query) => query.to_owned(),
-            // The head's id keeps the pages stable, and no tag with the branch's name can replace it.
-            None => match self.target().await?.commit.id {
-                head if head == start => return Ok((Vec::new(), None)),
-                head => format!("sha={head}&not={start}&limit={}&files=false&{BRIEF}", self.gitea.page_size().await?),
-            },
-        };
-        let reply = self.get("list commits", &format!("commits?{query}")).await?;
-        let commits: Vec<wire::Commit> = parsed(&reply)?.ok_or_else(|| self.lacks(&format!("the commits after {start}")))?;
-        Ok((commits.into_iter().map(Commit::from).collect(), reply.next_page))
+        if let Some(query) = page {
+            return self.commits(query).await;
+        }
+        let rest = format!("not={start}&limit={}&files=false&{BRIEF}", self.gitea.page_size().await?);
+        match self.commits(&format!("sha={}&{rest}", self.target_ref())).await? {
+            // The branch can move between two pages, so a long list begins again at the id of its head.
+            (commits, Some(_)) if !commits.is_empty() => self.commits(&format!("sha={}&{rest}", commits[0].id)).await,
+            all => Ok(all),
+        }
     }
 
     async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
@@ -39,13 +44,27 @@ impl Git for Repository<'_> {
 }
 
 impl Repository<'_> {
+    /// With the full name, no tag can take the place of the branch.
+    fn target_ref(&self) -> String {
+        encoded(&format!("refs/heads/{}", self.target_branch))
+    }
+
+    /// One page of commits, and the query of the next page.
+    async fn commits(&self, query: &str) -> ForgeResult<(Vec<Commit>, Option<String>)> {
+        let reply = self.get("list commits", &format!("commits?{query}")).await?;
+        let commits: Vec<wire::Commit> = parsed(&reply)?.ok_or_else(|| self.lacks(&format!("branch {}", self.target_branch)))?;
+        Ok((commits.into_iter().map(Commit::from).collect(), reply.next_page))
+    }
+
     pub async fn is_on_target(&self, id: &str) -> ForgeResult<bool> {
-        let head = self.target().await?.commit.id;
-        if head == id {
-            return Ok(true);
+        // 404: the commit is unknown, or Muster has lost its access. 500: the branch may be missing. A read of the branch shows which.
+        match self.commits(&format!("sha={id}&not={}&limit=1&files=false&{BRIEF}", self.target_ref())).await {
+            Err(ForgeError::NotFound { .. }) => self.target().await.map(|_| false),
+            Err(ForgeError::Unreachable { detail }) if detail.starts_with("500") => {
+                self.target().await.and(Err(ForgeError::Unreachable { detail }))
+            }
+            listed => Ok(listed?.0.is_empty()),
         }
-        let route = format!("commits?sha={id}&not={head}&limit=1&files=false&{BRIEF}");
-        Ok(self.find::<Vec<wire::Commit>>("list commits", &route).await?.is_some_and(|not_on_target| not_on_target.is_empty()))
     }
 
     pub async fn commit(&self, id: &str) -> ForgeResult<Commit> {

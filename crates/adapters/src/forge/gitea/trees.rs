@@ -15,16 +15,18 @@ use crate::forge::{Depth, EDITED_BYTES_MAX, ExistingFile, FileContent, FolderEnt
 const CALLS_AT_ONCE: usize = 4;
 /// If the paths are in more subfolders of one folder, a list of all its levels may need fewer calls than a list of each subfolder.
 const FEW_SUBFOLDERS: usize = 3;
+/// Up to this size of a repository, in kilobytes, Gitea lists all its files quickly.
+const SMALL_KB: u64 = 50_000;
 const READ_FILE: &str = "read a file";
 
-#[derive(Deserialize)]
-struct Page {
+#[derive(Clone, Default, Deserialize)]
+pub(super) struct Page {
     tree: Option<Vec<Entry>>,
     /// Older servers also call the last page `truncated`, so only this number shows the end.
     total_count: usize,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 struct Entry {
     path: String,
     mode: String,
@@ -60,7 +62,7 @@ impl Tree {
 }
 
 impl Repository<'_> {
-    /// The entries at these paths. It lists only folders on the way to them, and a path is absent only if its folder's list lacks it.
+    /// The entries at these paths. In a large repository it lists only folders on the way to them. A path is absent only if its folder's list lacks it.
     pub async fn entries(&self, commit: &str, paths: &BTreeSet<&str>) -> ForgeResult<BTreeMap<String, FolderEntry>> {
         let mut found = BTreeMap::new();
         let mut unread = if paths.is_empty() { Vec::new() } else { vec![Tree::root(commit)] };
@@ -82,10 +84,15 @@ impl Repository<'_> {
     /// Lists one level of the folder, or all levels if that needs fewer calls to find the paths.
     async fn list_towards(&self, tree: &Tree, paths: &BTreeSet<&str>) -> ForgeResult<(Vec<FolderEntry>, Depth)> {
         let subfolders = tree.inner(paths).filter_map(|path| Some(path.split_once('/')?.0)).collect::<BTreeSet<_>>().len();
-        if subfolders > FEW_SUBFOLDERS {
+        let (is_root, name) = (tree.prefix.is_empty(), &self.settings.full_name);
+        let may_be_small = is_root && self.settings.size < SMALL_KB && self.gitea.large.get(name).is_none();
+        if subfolders > if may_be_small { 0 } else { FEW_SUBFOLDERS } {
             let (first, pages) = self.page(tree, Depth::All, 1).await?;
             if pages <= subfolders {
                 return Ok((self.with_later_pages(tree, Depth::All, first, pages).await?, Depth::All));
+            }
+            if is_root {
+                self.gitea.large.put(name.clone(), 0, ());
             }
         }
         Ok((self.list_tree(tree, Depth::One).await?, Depth::One))
@@ -113,11 +120,18 @@ impl Repository<'_> {
     /// The entries of one page, and how many pages of this size the list has.
     async fn page(&self, tree: &Tree, depth: Depth, page: usize) -> ForgeResult<(Vec<FolderEntry>, usize)> {
         let route = format!("git/trees/{}?recursive={}&per_page=1000&page={page}", tree.id, depth == Depth::All);
-        let reply = self.get("list a folder", &route).await?;
-        let page: Page = match reply.status {
-            200 => reply.parse()?,
-            400 | 404 => return Err(self.lacks(&format!("commit or tree {}", tree.id))),
-            _ => return Err(reply.unexpected()),
+        let page = match self.gitea.trees.get(&self.route(&route)) {
+            Some(page) => page,
+            None => {
+                let reply = self.get("list a folder", &route).await?;
+                let page: Page = match reply.status {
+                    200 => reply.parse()?,
+                    400 | 404 => return Err(self.lacks(&format!("commit or tree {}", tree.id))),
+                    _ => return Err(reply.unexpected()),
+                };
+                self.gitea.trees.put(self.route(&route), reply.body.len(), page.clone());
+                page
+            }
         };
         let entry =
             |one: Entry| FolderEntry { path: format!("{}{}", tree.prefix, one.path), kind: Kind::of_mode(&one.mode), blob_id: one.sha };
@@ -158,6 +172,9 @@ impl Repository<'_> {
 
     /// Reads the blob by its id. To find a file by its path, Gitea reads the whole folder each time.
     pub async fn read_file(&self, commit: &str, path: &str, blob_id: &str) -> ForgeResult<FileContent> {
+        if let Some(text) = self.gitea.written.get(blob_id) {
+            return Ok(FileContent::Text(text));
+        }
         let body = self.gitea.client.bytes_of(READ_FILE, &self.route(&format!("git/blobs/{blob_id}")), 2 * EDITED_BYTES_MAX).await?;
         let content = body.and_then(|body| STANDARD.decode(serde_json::from_slice::<Blob>(&body).ok()?.content?).ok());
         match content.filter(|content| !content.is_empty() && content.len() <= EDITED_BYTES_MAX) {

@@ -9,6 +9,9 @@ pub(super) struct Settings {
     pub id: u64,
     /// `owner/name`.
     pub full_name: String,
+    /// In kilobytes, with the history.
+    #[serde(default)]
+    pub size: u64,
     pub archived: bool,
     pub mirror: bool,
     pub has_pull_requests: bool,
@@ -135,6 +138,9 @@ pub(super) struct Pull {
     pub mergeable: bool,
     #[serde(default)]
     pub draft: bool,
+    /// It is 0 if nobody has sent a comment on the code.
+    #[serde(default)]
+    pub review_comments: u64,
     pub merge_base: String,
     pub merge_commit_sha: Option<String>,
     pub closed_at: Option<String>,

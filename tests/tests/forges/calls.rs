@@ -1,0 +1,45 @@
+//! How many calls a small batch costs on Gitea.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use local::gitea::TARGET_BRANCH;
+use muster_tests::request;
+use serde_json::json;
+
+use crate::day::meter::Meter;
+use crate::site::{Site, adapter, stop_at};
+
+const CALLS_OF_A_BATCH: usize = 25;
+
+/// The batch gets the two hints that Gitea's webhooks cause: one for the passed check, and one for the merge.
+#[tokio::test]
+async fn a_small_batch_costs_25_calls_and_one_for_each_file() {
+    let files =
+        [("apps/staging/shop.yaml", "tag: v1\n"), ("apps/staging/mail.yaml", "tag: v2\n"), ("apps/production/shop.yaml", "tag: v3\n")];
+    let mut site = Site::with_files(&files).await;
+    site.set_partition(json!({ "allowed_prefixes": ["access/", "apps/"] })).await;
+    let meter = Meter::before(site.repository.gitea().url()).await;
+    site.relay.forge = Arc::new(adapter(site.repository.gitea(), &meter.url));
+    for (number, (path, _)) in files.iter().enumerate() {
+        let change = json!({ "edits": [{ "path": path, "at": ["tag"], "set": format!("new-{number}") }] });
+        let body = json!({ "subject_id": format!("app-{number}"), "target_key": "deploys", "action": "change", "change": change });
+        site.world.admitted(request(&body)).await;
+    }
+    let batch = site.opened().await;
+    site.check().await;
+    site.end(&batch).await;
+    site.settle(&batch).await;
+    site.world.age_seconds(3_600).await;
+    site.relay.drive_batch(batch.id, Duration::ZERO, stop_at()).await.expect("the database answers");
+    assert_eq!(site.repository.file(TARGET_BRANCH, files[2].0).await.expect("a tree").as_deref(), Some("tag: new-2\n"));
+
+    let mut routes = meter.calls().routes.clone();
+    assert_eq!((routes["POST pulls/ID/merge"], routes["DELETE branches/NAME"]), (1, 1), "{routes:#?}");
+    // A process reads this once in its life.
+    routes.remove("GET settings/api");
+    // A process reads the repository again after ten seconds. So it does that before and after the pipeline, and for the deletion.
+    routes.insert("GET repository".to_owned(), 3);
+    println!("{routes:#?}");
+    assert!(routes.values().sum::<usize>() <= CALLS_OF_A_BATCH + files.len(), "{routes:#?}");
+}
