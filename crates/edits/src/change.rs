@@ -4,10 +4,10 @@ use serde_json::Value;
 
 use crate::index::Index;
 use crate::locate::{Spot, keys_in_use, locate, name, push_item, push_pair, refuse_shared_within};
-use crate::number::rounded;
+use crate::number::{rounded, written};
 use crate::tree::{Id, Kind, Slot, Tree};
 use crate::values::{fits, plant, same, value_of};
-use crate::{Action, Cause, Edit, Order, Step, describe, folded, hcl};
+use crate::{Action, Cause, Edit, Order, Step, describe, folded, hcl, parts};
 
 /// Applies one edit. Returns the edits that undo it, in the order in which to apply them; none if nothing had to change.
 pub(crate) fn change(tree: &mut Tree, index: &mut Index, document: usize, edit: &Edit) -> Result<Vec<Edit>, Cause> {
@@ -39,7 +39,7 @@ pub(crate) fn change(tree: &mut Tree, index: &mut Index, document: usize, edit: 
     // The removed entry may have been the last one that named the tables around it.
     let create = around.may_vanish && matches!(edit.action, Action::Remove { .. } | Action::Unset);
     let order = edit.order.filter(|_| matches!(edit.action, Action::Remove { .. } | Action::Unset));
-    let inverse = |(action, was)| Edit { at: at.clone(), action, was, document, create, order, ..*edit };
+    let inverse = |(action, was)| Edit { at: at.clone(), action, was, document, named: None, create, order, ..*edit };
     Ok(back.into_iter().map(inverse).collect())
 }
 
@@ -49,6 +49,10 @@ fn keeps_selector(edit: &Edit) -> Result<(), Cause> {
         ([.., Step::Item(pairs), Step::Key(key)], Action::Set(value)) if pairs.get(key).is_some_and(|selects| selects != value) => {
             Err(Cause::Selector { key: key.clone() })
         }
+        ([.., Step::Item(pairs)], Action::Set(value)) => match parts::beginning(pairs).zip(value.as_str()) {
+            Some((beginning, new)) if new.starts_with(beginning) => Ok(()),
+            _ => Err(Cause::NotWritable { reason: "the new item must have the beginning that selects the old one".into() }),
+        },
         _ => Ok(()),
     }
 }
@@ -185,8 +189,13 @@ fn set(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
             if is_whole && edit.was.is_none() {
                 return Err(Cause::WholeBlock { found: name(&tree.nodes[id].kind) });
             }
-            refuse_shared_within(tree, id)?;
             let new = plant(tree, value, &[]);
+            // The anchor of a single value stays in the text. `locate` has checked that its aliases may change.
+            if tree.text(id).is_some() && tree.text(new).is_some() {
+                tree.nodes[new].anchor = tree.nodes[id].anchor;
+            } else {
+                refuse_shared_within(tree, id)?;
+            }
             tree.replace(slot, new);
             Ok(vec![(Action::Set(old), Some(some(value)))])
         }
@@ -218,15 +227,18 @@ fn unset(tree: &mut Tree, spot: Spot, edit: &Edit) -> Result<Back, Cause> {
     Ok(vec![(Action::Set(old), Some(None))])
 }
 
-/// Compares the value at the place with `was`.
-fn expect(edit: &Edit, found: Option<&Value>) -> Result<(), Cause> {
+/// Compares the value at the place with `was`. A text also matches a number or a boolean with the same characters.
+pub(crate) fn expect(edit: &Edit, found: Option<&Value>) -> Result<(), Cause> {
     let Some(was) = &edit.was else { return Ok(()) };
     let read = |value: Option<&Value>| value.map(rounded);
-    if read(found.and_then(some).as_ref()) == read(was.as_ref()) {
+    let bare = found.filter(|found| found.is_number() || found.is_boolean()).map(Value::to_string);
+    let bare = found.and_then(written).or(bare.as_deref());
+    if read(found.and_then(some).as_ref()) == read(was.as_ref()) || bare.is_some() && bare == was.as_ref().and_then(Value::as_str) {
         return Ok(());
     }
     let words = |value: Option<&Value>| value.map_or_else(|| "absent".to_owned(), describe::value);
-    Err(Cause::Changed { found: words(found), expected: words(was.as_ref()) })
+    let (found, expected) = (words(found), words(was.as_ref()));
+    Err(Cause::Changed { found: if found == expected { format!("the text {found:?}") } else { found }, expected })
 }
 
 fn some(value: &Value) -> Option<Value> {

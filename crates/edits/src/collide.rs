@@ -2,15 +2,17 @@
 
 use serde_json::{Map, Value};
 
-use crate::names::same_name;
+use crate::names::{folded, same_name};
 use crate::number::written;
-use crate::{Action, Edit, Step};
+use crate::{Action, Edit, Step, parts};
 
 /// Whether two edits of one file touch the same place: the same key, the same entry of a list, or a place inside it.
 ///
 /// Different entries of one list do not collide. Two ways to select a list item collide unless they contradict each other.
 pub fn collide(a: &Edit, b: &Edit) -> bool {
-    if matches!((a.document, b.document), (Some(a), Some(b)) if a != b) {
+    // A number, a kind or a name alone may mean the same document as any other selector.
+    let in_full = |edit: &Edit| edit.named.as_ref().filter(|named| named.contains('/')).map(|named| named.to_lowercase());
+    if a.document.zip(b.document).is_some_and(|(a, b)| a != b) || in_full(a).zip(in_full(b)).is_some_and(|(a, b)| a != b) {
         return false;
     }
     let (entry_a, entry_b) = (entry(a), entry(b));
@@ -24,6 +26,7 @@ enum Touched<'a> {
     Key(&'a str),
     Pairs(&'a Map<String, Value>),
     Entry(&'a Value),
+    Beginning(&'a str),
     By(&'a str, &'a Value),
 }
 
@@ -31,7 +34,7 @@ impl<'a> From<&'a Step> for Touched<'a> {
     fn from(step: &'a Step) -> Self {
         match step {
             Step::Key(key) => Self::Key(key),
-            Step::Item(pairs) => Self::Pairs(pairs),
+            Step::Item(pairs) => parts::beginning(pairs).map_or(Self::Pairs(pairs), Self::Beginning),
         }
     }
 }
@@ -55,7 +58,11 @@ impl Touched<'_> {
             // A place cannot be a map and a list at once, so one of the two edits will be refused.
             (Self::Key(_), _) | (_, Self::Key(_)) => true,
             (Self::Entry(a), Self::Entry(b)) => same(a, b),
-            (Self::Entry(_), _) | (_, Self::Entry(_)) => false,
+            (Self::Beginning(a), Self::Beginning(b)) => a.starts_with(b) || b.starts_with(a),
+            (Self::Beginning(start), Self::Entry(entry)) | (Self::Entry(entry), Self::Beginning(start)) => {
+                entry.as_str().is_some_and(|text| folded(text).starts_with(&folded(start)))
+            }
+            (Self::Entry(_) | Self::Beginning(_), _) | (_, Self::Entry(_) | Self::Beginning(_)) => false,
             (Self::By(a, x), Self::By(b, y)) => a != b || same(x, y),
             (Self::By(key, value), Self::Pairs(pairs)) | (Self::Pairs(pairs), Self::By(key, value)) => {
                 pairs.get(*key).is_none_or(|held| same(held, *value))

@@ -7,8 +7,8 @@ use serde_json::{Map, Value};
 use crate::number::written;
 use crate::{Action, Edit, Step};
 
-/// A longer value is cut in descriptions.
-const MAX_VALUE_CHARS: usize = 80;
+/// A longer value is cut in descriptions. An image with its registry, tag and digest fits.
+const MAX_VALUE_CHARS: usize = 240;
 
 /// Describes the edits of one file: `members + ann@example.com, − ben@example.com`.
 ///
@@ -20,11 +20,14 @@ pub fn describe(edits: &[Edit]) -> String {
         if !text.is_empty() {
             text.push_str(", ");
         }
+        if let Some(named) = &edit.named {
+            let _ = write!(text, "{} ", word(named, &[' ', ',']));
+        }
         let (sign, item) = match &edit.action {
             Action::Add { value, .. } => ("+", value),
             Action::Remove { value, .. } => ("−", value),
             Action::Set(to) => {
-                let _ = write!(text, "{} = {}", place(&edit.at), value(to));
+                let _ = write!(text, "{}{}{}", place(&edit.at), if edit.at.is_empty() { "" } else { " = " }, value(to));
                 list = None;
                 continue;
             }

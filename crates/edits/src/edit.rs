@@ -3,8 +3,8 @@
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
 
-use crate::Format;
 use crate::number::written;
+use crate::{Format, parts};
 
 /// One change of one place in one file.
 ///
@@ -29,6 +29,8 @@ pub struct Edit {
     pub format: Option<Format>,
     /// Number of the document in a YAML file with several documents, counted from 0.
     pub document: Option<usize>,
+    /// Instead of the number: the document's `Kind/name`, or only one of the two. As JSON it is a text in `document`.
+    pub named: Option<String>,
     /// Whether to create a missing file, list or parent. If `false`, an edit that needs a missing one is refused.
     pub create: bool,
     /// Whether `Add` and `Remove` find an item that differs only by letter case. For an object, this applies to the value of `by`.
@@ -37,6 +39,16 @@ pub struct Edit {
     pub order: Option<Order>,
     /// Whether a list or map with a YAML anchor may be changed, although aliases repeat it. As JSON: `"anchors": "edit"`.
     pub anchors: bool,
+    /// Whether a single value with an anchor may be changed, too. As JSON: `"anchors": "all"`.
+    pub anchored_value: bool,
+}
+
+impl Edit {
+    /// Whether it uses a way to name or write a place that only a change may use, because a revoke could not always undo it.
+    pub fn is_only_for_changes(&self) -> bool {
+        let has_such_format = matches!(self.format, Some(Format::Env | Format::Dockerfile | Format::Text));
+        self.named.is_some() || self.anchored_value || has_such_format || parts::is_in_text(&self.at)
+    }
 }
 
 /// Where a new item goes in its list, or a new key in its map. No other entry moves.
@@ -105,7 +117,10 @@ struct Members {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     format: Option<Format>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    document: Option<usize>,
+    document: Option<Document>,
+    /// Written if `at` has a step into a text. Release a482c83 would take that step for a key, and this member makes it refuse the edit.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    in_text: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     create: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -120,6 +135,14 @@ struct Members {
 #[serde(rename_all = "lowercase")]
 enum Anchors {
     Edit,
+    All,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(untagged, expecting = "\"document\" is a number from 0, or a text such as Deployment/shop")]
+enum Document {
+    Number(usize),
+    Named(String),
 }
 
 /// Distinguishes a written `null` from a missing member.
@@ -131,7 +154,7 @@ impl TryFrom<Members> for Edit {
     type Error = String;
 
     fn try_from(members: Members) -> Result<Self, String> {
-        let Members { at, add, remove, set, unset, by, was, format, document, create, any_case, order, anchors } = members;
+        let Members { at, add, remove, set, unset, by, was, format, document, in_text: _, create, any_case, order, anchors } = members;
         let in_list = add.is_some() || remove.is_some();
         if let (Some(key), Some(value)) = (&by, add.as_ref().or(remove.as_ref()))
             && value.get(key).is_none()
@@ -155,21 +178,33 @@ impl TryFrom<Members> for Edit {
         if in_list && was.is_some() {
             return Err("\"was\" is allowed only with \"set\" and \"unset\"".into());
         }
-        if !in_list && !matches!(at.last(), Some(Step::Key(_))) {
+        let names_value = match at.last() {
+            Some(Step::Key(_)) => true,
+            Some(Step::Item(pairs)) => parts::beginning(pairs).is_some(),
+            None => format == Some(Format::Text),
+        };
+        if !in_list && !names_value {
             return Err("with \"set\" and \"unset\", \"at\" ends with the key that changes".into());
         }
         let was = was.map(|value| (!value.is_null()).then_some(value));
-        Ok(Self { at, action, was, format, document, create, any_case, order, anchors: anchors.is_some() })
+        let (document, named) = match document {
+            Some(Document::Number(number)) => (Some(number), None),
+            Some(Document::Named(named)) => (None, Some(named)),
+            None => (None, None),
+        };
+        let anchored_value = matches!(anchors, Some(Anchors::All));
+        Ok(Self { at, action, was, format, document, named, create, any_case, order, anchors: anchors.is_some(), anchored_value })
     }
 }
 
 impl From<Edit> for Members {
     fn from(edit: Edit) -> Self {
-        let Edit { at, action, was, format, document, create, any_case, order, anchors } = edit;
+        let Edit { at, action, was, format, document, named, create, any_case, order, anchors, anchored_value } = edit;
         let was = was.map(|value| value.unwrap_or(Value::Null));
-        let anchors = anchors.then_some(Anchors::Edit);
+        let anchors = anchors.then_some(if anchored_value { Anchors::All } else { Anchors::Edit });
+        let (document, in_text) = (named.map(Document::Named).or(document.map(Document::Number)), parts::is_in_text(&at));
         let mut members =
-            Self { at, add: None, remove: None, set: None, unset: None, by: None, was, format, document, create, any_case, order, anchors };
+            Self { at, add: None, remove: None, set: None, unset: None, by: None, was, format, document, in_text, create, any_case, order, anchors };
         match action {
             Action::Add { value, by } => (members.add, members.by) = (Some(value), by),
             Action::Remove { value, by } => (members.remove, members.by) = (Some(value), by),

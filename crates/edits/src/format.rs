@@ -15,6 +15,12 @@ pub enum Format {
     Hcl,
     /// A plain list: one entry on each line. `#` starts a comment at the start of a line and after white space.
     Lines,
+    /// Lines of the form `NAME=VALUE`. [`Format::of`] gives neither this format nor the next two, because such names also hold other formats.
+    Env,
+    /// The default values of the `ARG` instructions.
+    Dockerfile,
+    /// A file with one value, such as `VERSION`.
+    Text,
 }
 
 impl Format {
@@ -41,6 +47,9 @@ impl fmt::Display for Format {
             Self::Toml => "TOML",
             Self::Hcl => "HCL",
             Self::Lines => "plain list",
+            Self::Env => "lines of NAME=VALUE",
+            Self::Dockerfile => "Dockerfile",
+            Self::Text => "one value",
         })
     }
 }

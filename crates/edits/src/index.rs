@@ -54,7 +54,7 @@ impl Index {
 
     /// The existing items of a list that have these pairs.
     pub fn holders(&mut self, tree: &Tree, list: Id, pairs: &Map<String, Value>) -> Vec<usize> {
-        let word = word_of_pairs(pairs);
+        let word = word_of_pairs(pairs).filter(|_| crate::parts::beginning(pairs).is_none());
         self.candidates(tree, list, word).into_iter().filter(|at| holds_pairs(tree, tree.items(list)[*at], pairs)).collect()
     }
 
@@ -141,7 +141,7 @@ fn name_of(tree: &Tree, item: Id, key: Option<&str>) -> Option<String> {
     }
 }
 
-fn resolved(tree: &Tree, id: Id) -> Id {
+pub(crate) fn resolved(tree: &Tree, id: Id) -> Id {
     match tree.nodes[id].kind {
         Kind::Alias(anchor) => tree.anchors.get(&anchor).copied().unwrap_or(id),
         _ => id,

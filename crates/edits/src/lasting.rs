@@ -12,7 +12,7 @@ pub fn lasting(edits: &[Edit]) -> Vec<Edit> {
 
 fn is_overwritten(edits: &[Edit], at: usize) -> bool {
     let edit = &edits[at];
-    edits[at + 1..].iter().filter(|later| later.document == edit.document).any(|later| match &later.action {
+    edits[at + 1..].iter().filter(|later| later.document == edit.document && later.named == edit.named).any(|later| match &later.action {
         Action::Set(_) | Action::Unset => edit.at.starts_with(&later.at),
         // Only an edit that selects its entry by pairs of the removed one. Any other selector may mean an entry that stays.
         Action::Remove { value, .. } => match edit.at.strip_prefix(&later.at[..]) {

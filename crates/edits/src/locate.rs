@@ -1,8 +1,8 @@
 //! Finds the place that an edit names, from the root of a document.
 
-use crate::index::Index;
+use crate::index::{Index, resolved};
 use crate::tree::{Id, Kind, Pair, Shape, Slot, Tree};
-use crate::{Action, Cause, Edit, Order, Step, describe, embedded};
+use crate::{Action, Cause, Edit, Order, Step, describe, embedded, parts};
 
 /// Where the path of an edit ends.
 #[derive(Debug, Clone, Copy)]
@@ -66,6 +66,7 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
             (Kind::List(_), Step::Item(pairs)) => match index.holders(tree, id, pairs)[..] {
                 [at] => Slot::Item { list: id, index: at },
                 [] if takes_away => return Ok((Spot::Nowhere, around)),
+                [] if parts::beginning(pairs).is_some() => return Err(Cause::Absent { what: describe::place(&edit.at[..=done]) }),
                 [] if !edit.create => return Err(missing()),
                 [] => {
                     let item = crate::values::plant(tree, &pairs.clone().into(), &keys_in_use(tree, id));
@@ -101,7 +102,7 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
 /// A value that an anchor shares with another place cannot be changed at one place alone. With `anchors`, the edit means all places.
 fn refuse_shared(tree: &Tree, id: Id, edit: &Edit) -> Result<(), Cause> {
     let node = &tree.nodes[id];
-    let allowed = edit.anchors && matches!(node.kind, Kind::List(_) | Kind::Map(_));
+    let allowed = edit.anchored_value || edit.anchors && matches!(node.kind, Kind::List(_) | Kind::Map(_));
     let shared = matches!(node.kind, Kind::Alias(_)) || !allowed && node.anchor.is_some_and(|anchor| tree.aliased.contains(&anchor));
     if shared { Err(Cause::Shared) } else { Ok(()) }
 }
@@ -159,15 +160,36 @@ pub(crate) fn name(kind: &Kind) -> &'static str {
     }
 }
 
-/// Whether a document has this place.
-pub(crate) fn exists(tree: &Tree, root: Id, at: &[Step]) -> bool {
-    let Some((step, rest)) = at.split_first() else { return true };
-    match step {
-        Step::Key(key) if key == embedded::STEP && matches!(tree.nodes[root].kind, Kind::Text(_)) => match tree.embedded.get(&root) {
-            Some(document) => exists(tree, document.root, rest),
-            None => embedded::read(tree.text(root).unwrap_or_default()).is_ok_and(|inner| exists(&inner, inner.documents[0], rest)),
-        },
-        Step::Key(key) => tree.live_pairs(root).any(|pair| tree.text(pair.key) == Some(key) && exists(tree, pair.value, rest)),
-        Step::Item(pairs) => tree.live_items(root).any(|item| crate::values::holds_pairs(tree, item, pairs) && exists(tree, item, rest)),
+/// Follows a path as far as it exists, also through aliases and merge keys. Returns the last node, and the steps that are left.
+pub(crate) fn follow<'s>(tree: &mut Tree, document: usize, at: &'s [Step]) -> Result<(Id, &'s [Step]), Cause> {
+    let mut id = tree.documents[document];
+    for (done, step) in at.iter().enumerate() {
+        let found: Vec<Id> = match step {
+            Step::Key(key) if key == embedded::STEP && matches!(tree.nodes[id].kind, Kind::Text(_)) => {
+                embedded::enter(tree, id)?;
+                vec![tree.embedded[&id].root]
+            }
+            Step::Key(key) => values_of(tree, id, key),
+            Step::Item(pairs) => {
+                let items = tree.live_items(id).map(|item| resolved(tree, item)).chain(tree.blocks.get(&id).copied());
+                items.filter(|item| crate::values::holds_pairs(tree, *item, pairs)).collect()
+            }
+        };
+        id = match (&found[..], step) {
+            ([], _) => return Ok((id, &at[done..])),
+            ([one], _) => *one,
+            (_, Step::Key(key)) => return Err(Cause::Repeated { what: key.clone() }),
+            (_, Step::Item(_)) => return Err(Cause::Ambiguous { what: describe::place(&at[..=done]) }),
+        };
     }
+    Ok((id, &[]))
+}
+
+/// The values of a key in a map, or else in the first map of its merge key that has the key.
+pub(crate) fn values_of(tree: &Tree, map: Id, key: &str) -> Vec<Id> {
+    let own = |map: Id, key: &str| -> Vec<Id> {
+        tree.live_pairs(resolved(tree, map)).filter(|pair| tree.text(pair.key) == Some(key)).map(|pair| resolved(tree, pair.value)).collect()
+    };
+    let merged = own(map, "<<").into_iter().flat_map(|merged| tree.live_items(merged).chain([merged]));
+    [map].into_iter().chain(merged).map(|map| own(map, key)).find(|found| !found.is_empty()).unwrap_or_default()
 }

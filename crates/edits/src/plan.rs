@@ -3,8 +3,9 @@
 use crate::change::change;
 use crate::exchange::{self, exchange};
 use crate::index::Index;
+use crate::locate::follow;
 use crate::tree::Tree;
-use crate::{Action, Cause, Edit, Format, Refusal, describe, lines, syntax};
+use crate::{Action, Cause, Edit, Format, Refusal, describe, documents, lines, parts, syntax};
 
 /// Most bytes that one call of [`apply`] reads and writes, in all attempts together. This takes a few seconds.
 const MAX_WORK_BYTES: usize = 128 * 1024 * 1024;
@@ -219,29 +220,25 @@ impl Open {
         if let (Format::Lines, Action::Add { value, .. }) = (self.format, &edit.action) {
             lines::check(value)?;
         }
-        let document = self.document(edit)?;
-        change(&mut self.tree, &mut self.index, document, edit)
+        let tree = &mut self.tree;
+        let Some(document) = documents::choose(tree, edit)? else {
+            return if edit.action == Action::Unset { Ok(Vec::new()) } else { Err(documents::which(tree)) };
+        };
+        if matches!(self.format, Format::Env | Format::Dockerfile) {
+            // Refuses a variable that the file defines twice.
+            follow(tree, document, &edit.at)?;
+        }
+        let whole = parts::of_whole_text(tree, document, edit)?;
+        let back = change(tree, &mut self.index, document, whole.as_ref().unwrap_or(edit))?;
+        if edit.named.as_ref().is_some_and(|named| !documents::is_named(tree, document, named)) {
+            return Err(Cause::NotWritable { reason: "the edit changes the kind or the name that selects its document".into() });
+        }
+        Ok(back)
     }
 
     /// Changes an entry that the member removes and adds again. `None`: both edits must be applied, one after the other.
     fn exchange(&mut self, removal: &Edit, addition: &Edit) -> Option<Vec<Edit>> {
-        let document = self.document(removal).ok().filter(|_| self.exists)?;
+        let document = documents::choose(&mut self.tree, removal).ok()?.filter(|_| self.exists)?;
         exchange(&mut self.tree, &mut self.index, document, removal, addition)
-    }
-
-    /// The document that an edit names, or the only document that has the edit's place.
-    fn document(&self, edit: &Edit) -> Result<usize, Cause> {
-        let count = self.tree.documents.len();
-        match edit.document {
-            Some(document) if document < count => Ok(document),
-            None if count == 1 => Ok(0),
-            None => match (0..count).filter(|at| crate::locate::exists(&self.tree, self.tree.documents[*at], &edit.at)).collect::<Vec<_>>()
-                [..]
-            {
-                [document] => Ok(document),
-                _ => Err(Cause::WhichDocument { count }),
-            },
-            Some(_) => Err(Cause::WhichDocument { count }),
-        }
     }
 }

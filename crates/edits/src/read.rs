@@ -2,9 +2,10 @@
 
 use serde_json::{Value, json};
 
+use crate::locate::follow;
 use crate::tree::{Id, Kind, Pair, Tree};
 use crate::values::value_of;
-use crate::{Cause, Format, Refusal, syntax};
+use crate::{Cause, Edit, Format, Refusal, describe, parts, syntax};
 
 /// Name of the only member of an object that represents an alias. It contains a control character, so no file uses it by chance.
 const ALIAS: &str = "\u{1f}alias";
@@ -24,6 +25,22 @@ pub fn documents(path: &str, text: &str, format: Option<Format>) -> Result<Vec<V
 /// If the file cannot be read.
 pub fn documents_as_written(path: &str, text: &str, format: Option<Format>) -> Result<Vec<Value>, Refusal> {
     read_with(path, text, format, as_written)
+}
+
+/// The value at the place of an edit, whatever its action is. `None`: the file does not have the place.
+///
+/// # Errors
+/// If the file cannot be read, or the edit does not select one document or one item.
+pub fn value_at(path: &str, text: &str, edit: &Edit) -> Result<Option<Value>, Refusal> {
+    let read = || {
+        let mut tree = syntax::read(edit.format.or_else(|| Format::of(path)).ok_or(Cause::UnknownFormat)?, text)?;
+        let (at, part) = parts::split(&edit.at);
+        let Some(document) = crate::documents::choose(&mut tree, edit)? else { return Ok(None) };
+        let (id, []) = follow(&mut tree, document, at)? else { return Ok(None) };
+        let Some(part) = part else { return Ok(Some(value_of(&tree, id))) };
+        Ok(tree.text(id).and_then(|text| Some(text[parts::range(text, part)?].into())))
+    };
+    read().map_err(|cause| Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause })
 }
 
 /// Whether a value of [`documents_as_written`] stands for a YAML alias.

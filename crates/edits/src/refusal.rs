@@ -22,7 +22,7 @@ pub enum Cause {
     TooLarge { bytes: usize },
     #[error("the file has about {entries} entries, and at most {} can be edited", crate::MAX_ENTRIES)]
     TooMany { entries: usize },
-    #[error("the file name does not show the format; send \"format\": yaml, json, toml, hcl or lines")]
+    #[error("the file name does not show the format; send \"format\": yaml, json, toml, hcl, lines, env, dockerfile or text")]
     UnknownFormat,
     #[error("an earlier edit reads this file as {other}; all edits of a file must have the same \"format\"")]
     TwoFormats { other: crate::Format },
@@ -34,12 +34,16 @@ pub enum Cause {
     Missing { what: String },
     #[error("the edit needs {expected} there, but the file has {found}")]
     WrongType { expected: &'static str, found: &'static str },
-    #[error("a YAML anchor (\"&\", \"*\") repeats this part in another place, which would also change; edit the file by hand")]
+    #[error("a YAML anchor (\"&\", \"*\") repeats this part in another place, which would also change; edit the file by hand, or name the place with the anchor and send \"anchors\": \"all\"")]
     Shared,
     #[error("{what} may come from another place through a merge key (\"<<\"); edit the file by hand")]
     Inherited { what: String },
-    #[error("{what} selects more than one item; give more pairs of the item")]
+    #[error("{what} selects more than one item; give more pairs of the item, or a longer beginning")]
     Ambiguous { what: String },
+    #[error("the file defines {what} more than once; edit the file by hand")]
+    Repeated { what: String },
+    #[error("the file has no {what}")]
+    Absent { what: String },
     #[error("\"at\" selects the item by {key:?}, which the edit changes; select it by another key, or remove the item and add it")]
     Selector { key: String },
     #[error("the place has {found}; \"set\" replaces it only if \"was\" contains its whole content")]
@@ -48,8 +52,13 @@ pub enum Cause {
     Changed { found: String, expected: String },
     #[error("the list already has {found}, which differs from {expected}; change its keys with \"set\", or remove it first")]
     OtherValues { found: String, expected: String },
-    #[error("the file has {count} documents; send \"document\" with the number of one, counted from 0")]
-    WhichDocument { count: usize },
+    #[error("the file has {count} documents; send \"document\" with the number of one, counted from 0{names}")]
+    WhichDocument { count: usize, names: String },
+    #[error("{found} documents of the file are {named:?}; send \"document\" with the number of one, counted from 0{names}")]
+    NotOneDocument { named: String, found: usize, names: String },
+    /// The edit could be applied, but its result would be wrong.
+    #[error("{0}")]
+    Mistake(String),
     #[error("this cannot be written there: {reason}")]
     NotWritable { reason: String },
     #[error("the edits of this file need too much time; send fewer edits in one request")]

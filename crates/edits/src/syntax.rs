@@ -6,7 +6,7 @@ use crate::rewrite::{Writer, rewrite};
 use crate::source::{Comments, Source};
 use crate::tree::Tree;
 use crate::verify::say_the_same;
-use crate::{Cause, Format, MAX_ENTRIES, MAX_FILE_BYTES, hcl, json, lines, toml, yaml};
+use crate::{Cause, Format, MAX_ENTRIES, MAX_FILE_BYTES, hcl, json, lines, single, toml, variables, yaml};
 
 /// Some editors write this mark at the start of a file. It is not part of the text, and edits keep it.
 const BYTE_ORDER_MARK: char = '\u{feff}';
@@ -34,6 +34,9 @@ pub(crate) fn read(format: Format, file: &str) -> Result<Tree, Cause> {
         Format::Toml => toml::read(text),
         Format::Hcl => hcl::read(text),
         Format::Lines => lines::read(text),
+        Format::Text => single::read(text),
+        // A name may appear twice there. Only an edit of that name is refused.
+        Format::Env | Format::Dockerfile => return variables::read(text, format == Format::Dockerfile).map_err(unreadable),
     };
     let tree = tree.map_err(unreadable)?;
     match repeated_key(&tree) {
@@ -51,6 +54,9 @@ pub(crate) fn write(format: Format, file: &str, tree: &Tree) -> Result<String, C
         Format::Toml => (&toml::Toml, Comments::Toml),
         Format::Hcl => (&hcl::Hcl, Comments::Hcl),
         Format::Lines => (&lines::Lines, Comments::Yaml),
+        Format::Text => (&single::Single, Comments::Yaml),
+        Format::Env => (&variables::Variables(Format::Env), Comments::Yaml),
+        Format::Dockerfile => (&variables::Variables(Format::Dockerfile), Comments::Yaml),
     };
     let written = rewrite(tree, &Source::new(text, comments), writer)?;
     let written = format!("{}{written}", &file[..file.len() - text.len()]);

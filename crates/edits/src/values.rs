@@ -65,6 +65,9 @@ pub(crate) fn fits(tree: &Tree, id: Id, wanted: &Value) -> bool {
 }
 
 pub(crate) fn holds_pairs(tree: &Tree, map: Id, pairs: &Map<String, Value>) -> bool {
+    if let (Some(beginning), Kind::Text(text)) = (crate::parts::beginning(pairs), &tree.nodes[map].kind) {
+        return text.starts_with(beginning);
+    }
     let holds = |key: &str, value| tree.live_pairs(map).any(|pair| tree.text(pair.key) == Some(key) && fits(tree, pair.value, value));
     matches!(tree.nodes[map].kind, Kind::Map(_)) && pairs.iter().all(|(key, value)| holds(key, value))
 }

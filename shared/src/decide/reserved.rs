@@ -96,7 +96,7 @@ impl Places {
 /// `None`: only [`collide`] can compare this edit.
 fn entry(edit: &Edit) -> Option<(String, String, Name)> {
     let (Action::Add { value, by } | Action::Remove { value, by }) = &edit.action else { return None };
-    let is_plain = edit.document.is_none() && edit.at.iter().all(|step| matches!(step, Step::Key(_)));
+    let is_plain = edit.document.is_none() && edit.named.is_none() && edit.at.iter().all(|step| matches!(step, Step::Key(_)));
     let name = match (by, value) {
         (Some(key), Value::Object(pairs)) => pairs.get(key)?,
         (None, Value::Object(_)) | (Some(_), _) => return None,

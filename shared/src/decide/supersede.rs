@@ -36,6 +36,7 @@ impl Footprint {
         let edited = |FileEdit { path, edit }: &FileEdit| {
             let file = hash(&json!([partition, path]));
             let place = match edit.action {
+                Action::Set(_) | Action::Unset if edit.named.is_some() => hash(&json!([file, edit.named, edit.at])),
                 Action::Set(_) | Action::Unset => hash(&json!([file, edit.document.unwrap_or_default(), edit.at])),
                 // The result for a list depends on the edits before, so only an equal edit replaces such an edit.
                 Action::Add { .. } | Action::Remove { .. } => hash(&json!([file, edit])),

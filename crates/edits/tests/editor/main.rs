@@ -6,5 +6,6 @@ mod chains;
 mod limits;
 mod names;
 mod places;
+mod releases;
 mod team;
 mod written;

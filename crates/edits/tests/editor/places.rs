@@ -55,6 +55,8 @@ fn edit() -> impl Strategy<Value = Edit> {
             any_case: false,
             order: Some(Order::Append),
             anchors: false,
+            named: None,
+            anchored_value: false,
         }
     })
 }

@@ -42,7 +42,7 @@ pub fn file(format: Format, style: u8, members: &[&str]) -> String {
         (Format::Toml, _) => format!("# the team\nname = \"core\"\nmembers = [\n{}]\n", lines(&json, "  ", ", # x")),
         (Format::Hcl, 0) => format!("# the team\nname = \"core\"\nmembers = [{}]\n", quoted.join(", ")),
         (Format::Hcl, _) => format!("# the team\nmembers = [\n{}]\nlimits = {{\n  cpu = 2\n}}\n", lines(&quoted, "  ", ",")),
-        (Format::Lines, _) => format!("# the team\n{}\n# end\n", members.iter().map(|name| format!("{name}\n")).collect::<String>()),
+        _ => format!("# the team\n{}\n# end\n", members.iter().map(|name| format!("{name}\n")).collect::<String>()),
     };
     if style % 2 == 1 { text.replace('\n', "\r\n") } else { text }
 }
@@ -54,7 +54,7 @@ pub fn read(format: Format, text: &str) -> Option<(Value, Vec<String>)> {
         Format::Json => serde_json::from_str(text).ok()?,
         Format::Toml => toml(text)?,
         Format::Hcl => hcl(text)?,
-        Format::Lines => {
+        _ => {
             let (comments, members): (Vec<_>, Vec<_>) =
                 text.lines().map(str::trim).partition(|line| line.is_empty() || line.starts_with('#'));
             return Some((comments.into(), members.into_iter().map(str::to_owned).collect()));
@@ -90,7 +90,7 @@ fn hcl(text: &str) -> Option<Value> {
 /// An edit of the list `members`.
 pub fn edit(format: Format, action: Action) -> Edit {
     let at = if format == Format::Lines { Vec::new() } else { vec![Step::Key("members".into())] };
-    Edit { at, action, was: None, format: Some(format), document: None, create: false, any_case: false, order: None, anchors: false }
+    Edit { at, action, was: None, format: Some(format), document: None, create: false, any_case: false, order: None, anchors: false, named: None, anchored_value: false }
 }
 
 pub fn joins(format: Format, name: &str) -> Edit {

@@ -1,0 +1,165 @@
+//! Finds edits of a deploy job that can be applied, but whose result nobody wants. Edits of accesses are not checked here.
+
+use serde_json::Value;
+
+use crate::locate::{follow, values_of};
+use crate::tree::{Id, Kind, Tree};
+use crate::values::same;
+use crate::{Action, Cause, Edit, Format, Refusal, Step, describe, distance, documents, embedded, parts, syntax};
+
+const BOOLEANS: [&str; 6] = ["true", "false", "yes", "no", "on", "off"];
+/// Shorter keys, such as `x` and `y`, all differ by one letter.
+const SLIP_CHARS_MIN: usize = 3;
+
+/// For each member, the refusal of its first wrong edit. An edit that [`apply`](crate::apply) refuses may have none.
+pub fn mistakes(path: &str, text: &str, members: &[&[Edit]]) -> Vec<Option<Refusal>> {
+    let format = members.iter().find_map(|edits| edits.first()?.format.or_else(|| Format::of(path)));
+    let mut tree = format.and_then(|format| syntax::read(format, text).ok());
+    let mut refusal = |edit: &Edit, all: &[Edit]| {
+        let cause = mistake(tree.as_mut()?, edit, all)?;
+        Some(Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause })
+    };
+    members.iter().map(|edits| edits.iter().find_map(|edit| refusal(edit, edits))).collect()
+}
+
+fn mistake(tree: &mut Tree, edit: &Edit, all: &[Edit]) -> Option<Cause> {
+    let numbers = match documents::choose(tree, edit).ok()? {
+        Some(number) if may_mean_another(tree, number, edit) => return Some(documents::which(tree)),
+        Some(number) => number..number + 1,
+        None => 0..tree.documents.len(),
+    };
+    let (at, part) = parts::split(&edit.at);
+    let in_document = |number: usize| {
+        let parent = follow(tree, number, &at[..at.len().saturating_sub(1)]).ok()?;
+        let parent = parent.1.is_empty().then_some(parent.0);
+        let (last, left) = follow(tree, number, at).ok()?;
+        let old = left.is_empty().then_some(last);
+        let place = Place { tree, edit, all, at, part, root: tree.documents[number], parent, old };
+        place.missing_key(last, left).or_else(|| place.wrong_result())
+    };
+    numbers.into_iter().find_map(in_document).map(Cause::Mistake)
+}
+
+/// Whether the edit names no document, and another one could get its key. Another kind with the same name is the same service.
+fn may_mean_another(tree: &mut Tree, number: usize, edit: &Edit) -> bool {
+    let (None, None, Action::Set(_), [parent @ .., _]) = (edit.document, &edit.named, &edit.action, parts::split(&edit.at).0) else {
+        return false;
+    };
+    (0..tree.documents.len()).filter(|other| *other != number).any(|other| {
+        let ((kind, name), (other_kind, other_name)) = (documents::identity(tree, number), documents::identity(tree, other));
+        let (is_same_kind, is_same_name) = (kind == other_kind, name.is_some() && name == other_name);
+        let is_rival = tree.count(tree.documents[other]) > 0 && (is_same_kind || !is_same_name);
+        is_rival && (edit.create && is_same_kind || documents::has(tree, other, parent))
+    })
+}
+
+/// The place of an edit in the file before the change.
+struct Place<'p> {
+    tree: &'p Tree,
+    edit: &'p Edit,
+    /// All edits of the member in this file.
+    all: &'p [Edit],
+    /// The steps to the whole value, and the step to its part.
+    at: &'p [Step],
+    part: Option<&'p str>,
+    root: Id,
+    parent: Option<Id>,
+    old: Option<Id>,
+}
+
+impl Place<'_> {
+    /// `last` is the last node on the way that exists, and `left` are the steps behind it.
+    fn missing_key(&self, last: Id, left: &[Step]) -> Option<String> {
+        let (Step::Key(key), found) = (left.first()?, &self.at[..self.at.len() - left.len()]) else { return None };
+        if matches!(&self.tree.nodes[last].kind, Kind::Text(text) if !text.is_empty()) && matches!(self.edit.action, Action::Set(_)) {
+            let text = describe::place(found);
+            return Some(format!("{text} is a text; a part of it is {text}.|tag, {text}.|ref or {text}.|yaml.KEY"));
+        }
+        let is_near = |other: &&str| {
+            let is_alike = key.len().abs_diff(other.len()) <= 2 && key.len().max(other.len()) >= SLIP_CHARS_MIN;
+            is_alike && distance(&key.to_lowercase(), &other.to_lowercase()) <= 1 || key.split('|').next() == Some(*other)
+        };
+        let is_meant = self.edit.create || self.edit.was == Some(None);
+        let near = self.keys(last).filter(is_near).find(|other| !is_meant && !self.is_edited(found, other))?;
+        Some(format!("there is no key {key:?}, but there is {near:?}; correct the key, or send \"create\" if it is right"))
+    }
+
+    fn wrong_result(&self) -> Option<String> {
+        let (tree, key) = (self.tree, self.key());
+        let old = self.old.and_then(|old| tree.text(old)).unwrap_or_default();
+        let new = match (&self.edit.action, self.old) {
+            (Action::Set(new), Some(old)) if same(tree, old, new) => return None,
+            (Action::Unset, None) => return None,
+            (Action::Set(new), _) => new,
+            _ => return self.encrypted(old),
+        };
+        self.encrypted(old).or_else(|| self.old_digest(&key, old, new)).or_else(|| self.wrong_text(&key, old, new.as_str()?))
+    }
+
+    /// SOPS signs all values, or only the encrypted ones. It may have to encrypt a new key.
+    fn encrypted(&self, old: &str) -> Option<String> {
+        let setting = |name: &str| {
+            let nested = values_of(self.tree, self.root, "sops").pop().and_then(|sops| values_of(self.tree, sops, name).pop());
+            self.tree.text(nested.or_else(|| values_of(self.tree, self.root, &format!("sops_{name}")).pop())?)
+        };
+        let is_of_sops = matches!(self.at.first(), Some(Step::Key(key)) if key == "sops" || key.starts_with("sops_"));
+        let is_unsigned = setting("mac_only_encrypted") == Some("true") && !matches!(old, "" | "~") && !is_of_sops;
+        let is_refused = old.starts_with("ENC[") || setting("mac").is_some() && !is_unsigned;
+        is_refused.then(|| "the value is encrypted, or SOPS has signed it; change the file with its own tool, and submit it whole".to_owned())
+    }
+
+    /// A container runtime pulls by the digest, and ignores the tag.
+    fn old_digest(&self, key: &str, old: &str, new: &Value) -> Option<String> {
+        if self.part == Some(parts::TAG) && old.contains('@') {
+            return (!new.as_str()?.contains('@')).then(|| "the image has a digest; write TAG@DIGEST, or set the whole text".to_owned());
+        }
+        let stem = if self.part == Some(parts::TAG) { "" } else { key.strip_suffix("tag")?.trim_start_matches("new") };
+        let parent = self.parent?;
+        let is_digest = |other: &&str| {
+            let value = values_of(self.tree, parent, other).pop().and_then(|id| self.tree.text(id)).unwrap_or_default();
+            let word = other.to_lowercase();
+            matches!((word.strip_prefix(stem), value.len()), (Some("digest"), 2..) | (Some("sha"), 64..))
+        };
+        let digest = self.keys(parent).filter(is_digest).find(|other| !self.is_edited(&self.at[..self.at.len() - 1], other))?;
+        Some(format!("{digest:?} beside the tag would still select the old image; set it too, or remove it with \"unset\""))
+    }
+
+    fn wrong_text(&self, key: &str, old: &str, new: &str) -> Option<String> {
+        let is_plain = self.old.is_some_and(|old| matches!(self.tree.nodes[old].kind, Kind::Plain(_)));
+        let is_boolean = |text: &str| BOOLEANS.contains(&text.to_lowercase().as_str());
+        // Kubernetes refuses a text in the place of a number. Tags and versions are texts, also if the last one had only digits.
+        let is_typed = !values_of(self.tree, self.root, "apiVersion").is_empty() && !["tag", "version", "cpu"].iter().any(|end| key.ends_with(end));
+        let is_image = key.ends_with("image") || new.contains('/') && !new.contains("://") || old.len() > new.len() && old.starts_with(new);
+        let lacks_part = new.ends_with([':', '@']) || new.contains(":@") || new.starts_with(':') && key.ends_with("image");
+        if is_plain && is_boolean(old) && (is_boolean(new) || new == "0" || new == "1") {
+            Some(format!("the value is a boolean, and {new:?} is a text; write KEY:=true or KEY:=false"))
+        } else if is_plain && is_typed && old.parse::<i64>().is_ok() && new.parse::<i64>().is_ok() {
+            Some(format!("the value is a number, and {new:?} is a text; write KEY:={new}"))
+        } else if !new.contains(char::is_whitespace) && (is_image && lacks_part || new.ends_with("?ref=") || new.ends_with("@sha256:")) {
+            Some(format!("a part of {new:?} is empty; check the variable that gives it"))
+        } else if self.edit.was.is_none() && old.contains('\n') && !new.contains([':', '\n']) && holds_map(old) {
+            Some(format!("the text is a YAML document; a key in it is {}.|yaml.KEY", describe::place(self.at)))
+        } else {
+            None
+        }
+    }
+
+    /// The last key of the place, in lower case.
+    fn key(&self) -> String {
+        if let Some(Step::Key(key)) = self.at.last() { key.to_lowercase() } else { String::new() }
+    }
+
+    fn keys(&self, map: Id) -> impl Iterator<Item = &str> {
+        self.tree.live_pairs(map).filter_map(move |pair| self.tree.text(pair.key))
+    }
+
+    /// Whether the member also changes this key of the map at `parent`.
+    fn is_edited(&self, parent: &[Step], key: &str) -> bool {
+        let in_document = self.all.iter().filter(|other| (other.document, &other.named) == (self.edit.document, &self.edit.named));
+        in_document.filter_map(|other| other.at.strip_prefix(parent)).any(|below| matches!(below, [Step::Key(own)] if own == key))
+    }
+}
+
+fn holds_map(text: &str) -> bool {
+    embedded::read(text).is_ok_and(|inner| !inner.pairs(inner.documents[0]).is_empty())
+}

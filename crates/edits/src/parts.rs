@@ -1,0 +1,68 @@
+//! Steps into a text: `|tag` is the tag of an image, `|ref` the `ref` of an address, and `{"^": "…"}` the list item that begins so.
+
+use std::ops::Range;
+
+use serde_json::{Map, Value};
+
+use crate::change::expect;
+use crate::locate::{follow, name};
+use crate::tree::{Kind, Tree};
+use crate::{Action, Cause, Edit, Step, describe};
+
+pub(crate) const TAG: &str = "|tag";
+const REF: &str = "|ref";
+
+/// The place of the whole text, and the step to its part.
+pub(crate) fn split(at: &[Step]) -> (&[Step], Option<&str>) {
+    match at {
+        [text @ .., Step::Key(key)] if key == TAG || key == REF => (text, Some(key)),
+        _ => (at, None),
+    }
+}
+
+/// The beginning by which this step selects a text in a list.
+pub(crate) fn beginning(pairs: &Map<String, Value>) -> Option<&str> {
+    pairs.get("^").filter(|_| pairs.len() == 1)?.as_str()
+}
+
+pub(crate) fn is_in_text(at: &[Step]) -> bool {
+    split(at).1.is_some() || at.iter().any(|step| matches!(step, Step::Item(pairs) if beginning(pairs).is_some()))
+}
+
+/// Where the part is. A tag includes the digest behind it. A colon before the last slash belongs to the registry's port.
+pub(crate) fn range(text: &str, part: &str) -> Option<Range<usize>> {
+    if part == TAG {
+        let image = text.split('@').next()?;
+        let name = image.rfind('/').unwrap_or(0);
+        return Some(name + image[name..].find(':')? + 1..text.len());
+    }
+    let start = text.find("?ref=").or_else(|| text.find("&ref="))? + "?ref=".len();
+    Some(start..text[start..].find(['&', '#']).map_or(text.len(), |end| start + end))
+}
+
+/// For an edit that sets a part: the edit that sets the whole text.
+pub(crate) fn of_whole_text(tree: &mut Tree, document: usize, edit: &Edit) -> Result<Option<Edit>, Cause> {
+    let ((at, Some(part)), Action::Set(value)) = (split(&edit.at), &edit.action) else { return Ok(None) };
+    let (id, []) = follow(tree, document, at)? else { return Err(Cause::Absent { what: describe::place(at) }) };
+    let Kind::Text(text) = &tree.nodes[id].kind else {
+        return Err(Cause::WrongType { expected: "a text", found: name(&tree.nodes[id].kind) });
+    };
+    let refuse = |reason| Cause::NotWritable { reason };
+    let range = range(text, part).ok_or_else(|| refuse(format!("{text:?} has no {}; set the whole text", &part[1..])))?;
+    let new = value.as_str().filter(|new| is_valid(new, part));
+    let new = new.ok_or_else(|| refuse(format!("{value} is not a text that can be a {}", &part[1..])))?;
+    if text[range.clone()] != *new {
+        expect(edit, Some(&Value::from(&text[range.clone()])))?;
+    }
+    let action = Action::Set(format!("{}{new}{}", &text[..range.start], &text[range.end..]).into());
+    Ok(Some(Edit { at: at.to_vec(), action, was: None, ..edit.clone() }))
+}
+
+fn is_valid(new: &str, part: &str) -> bool {
+    let is_word = |word: &str, more: &str| !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c));
+    match new.split_once('@') {
+        _ if part == REF => is_word(new, "_.-/+@%"),
+        Some((tag, digest)) => is_word(tag, "_.-") && digest.split_once(':').is_some_and(|(by, hash)| is_word(by, "") && is_word(hash, "")),
+        None => is_word(new, "_.-"),
+    }
+}
