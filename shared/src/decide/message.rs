@@ -8,13 +8,15 @@ const TITLE_MAX: usize = 255;
 const NAMED_REFS: usize = 20;
 /// A forge closes or reopens an issue if its number follows a word with one of these parts. GitLab does so also in code.
 pub const ISSUE_VERBS: [&str; 5] = ["clos", "fix", "resolv", "implement", "reopen"];
-const PLACES: [&str; 4] = ["{approval_refs}", "{count}", "{partition}", "{batch_id}"];
+const PLACES: [&str; 5] = ["{approval_refs}", "{changes}", "{count}", "{partition}", "{batch_id}"];
 
 /// Values for the placeholders of a template.
 #[derive(Debug, Clone, Default)]
 pub struct Values {
     /// As the requesters gave them.
     pub approval_refs: Vec<String>,
+    /// The changed values in one line, in which no forge reads a command.
+    pub changes: String,
     pub count: usize,
     pub partition: String,
     pub batch_id: String,
@@ -35,7 +37,7 @@ pub fn problems(template: &str) -> Vec<String> {
         "contains a control character other than a line feed",
     );
     let literal = PLACES.iter().fold(template.to_owned(), |text, place| text.replace(place, ""));
-    check(literal.contains(['{', '}']), "contains a brace that belongs to none of {approval_refs}, {count}, {partition} and {batch_id}");
+    check(literal.contains(['{', '}']), "contains a brace that belongs to none of {approval_refs}, {changes}, {count}, {partition} and {batch_id}");
     let lower = template.to_lowercase().replace(['_', '-'], " ");
     check(lower.contains("[skip ci]") || lower.contains("[ci skip]"), "contains [skip ci], so no pipeline would check a batch");
     check(lower.contains("muster batch:"), "contains the line Muster-Batch, which Muster writes itself");
@@ -61,7 +63,8 @@ pub fn message(template: &str, values: &Values) -> String {
         .replace("{count}", &values.count.to_string())
         .replace("{partition}", &values.partition)
         .replace("{batch_id}", &values.batch_id);
-    text.replace("{approval_refs}", &refs.join(", ")).trim_end().to_owned()
+    let end = if completes_a_command(values.changes.to_lowercase().trim_end_matches([':', '"'])) { "_" } else { "" };
+    text.replace("{approval_refs}", &refs.join(", ")).replace("{changes}", &format!("{}{end}", values.changes)).trim_end().to_owned()
 }
 
 /// The first line, as long as a title may be.
@@ -97,6 +100,7 @@ mod tests {
     fn values(refs: &[&str]) -> Values {
         Values {
             approval_refs: refs.iter().map(|text| (*text).to_owned()).collect(),
+            changes: "a.yaml: tag = {count} hotfix".into(),
             count: 3,
             partition: "default".into(),
             batch_id: "7".into(),
@@ -126,6 +130,11 @@ mod tests {
         {
             assert_eq!(message("[{approval_refs}] {approval_refs} #12", &values(&[given])), format!("[{written}] {written} #12"));
         }
+    }
+
+    #[test]
+    fn a_changed_value_is_no_placeholder_and_completes_no_command() {
+        assert_eq!(message("{changes} #12", &values(&[])), "a.yaml: tag = {count} hotfix_ #12");
     }
 
     #[test]

@@ -44,7 +44,7 @@ pub(super) fn description(batch: &Batch, requested: &[Requested], members: &Memb
 }
 
 /// The first lines that fit into `bytes_max`, and the number of the others.
-fn listed(lines: impl Iterator<Item = String>, total: usize, bytes_max: usize, what: &str) -> String {
+pub(super) fn listed(lines: impl Iterator<Item = String>, total: usize, bytes_max: usize, what: &str) -> String {
     let (mut text, mut left) = (String::new(), total);
     for line in lines {
         if text.len() + line.len() >= bytes_max {

@@ -32,10 +32,8 @@ impl Relay {
             }
         }
         // The project's rules also apply to merge commits.
-        let text = match &batch.message_template {
-            None => format!("Merge the round of partition {}", batch.partition),
-            Some(_) => message::text(&self.store, &batch, batch.members).await?,
-        };
+        let requested = shared::read::requesters::requested(&self.store, batch.id).await?;
+        let text = message::text(&self.store, &batch, &requested, format!("Merge the round of partition {}", batch.partition)).await?;
         let message = format!("{text}\n\n{}", trailer(batch.token));
         let known = seen.filter(|facts| facts.iid == iid && !self.forge.has_auto_merge());
         let answer = match known.map(|facts| facts.readiness(self.forge.words(), &batch.target_branch, head_sha)) {

@@ -65,8 +65,9 @@ impl Relay {
             return Ok(Performed::Done);
         }
         let changes = words(&rendered.files);
-        let message = message::text(&self.store, &batch, members.len()).await?;
         let requested = requested(&self.store, batch.id).await?;
+        let usual = format!("Muster: {} for {}", message::counted(&requested), batch.partition);
+        let message = message::text(&self.store, &batch, &requested, usual).await?;
         let plan = commit_plan(&batch, start_sha, &requested, rendered.files, &message);
         let head_sha = match self.forge.ensure_commit(&project, &plan).await? {
             CommitAnswer::Committed { head_sha } => head_sha,
