@@ -14,6 +14,9 @@ use crate::paths;
 use crate::request::{Change, FileChange, Request};
 use crate::rules::FILE as RULES_FILE;
 
+/// The `path_template` of a partition that keeps no accesses. No file has such a path, and every release refuses to write one.
+pub const NO_ACCESSES: &str = ".git/no-accesses/{target_key}/{subject_id}";
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Layout {
     /// Template for the path of each access's own file. Not used if there is a listing.
@@ -58,6 +61,9 @@ impl Layout {
     /// The change for a grant without its own change. The error says what the request lacks.
     pub fn grant(&self, request: &Request) -> Result<Change, String> {
         let Some(listing) = &self.listing else {
+            if self.path_template == NO_ACCESSES {
+                return Err("the partition keeps no accesses; an operator must first give it places or a path_template".into());
+            }
             let path = paths::from_template(&self.path_template, &request.subject, &request.target);
             return Ok(Change::of_files(vec![FileChange { path, content: Some(request.template_file()), base: None }]));
         };

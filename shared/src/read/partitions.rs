@@ -150,7 +150,7 @@ impl Partition {
         let listing = |form: Form| self.settings.listing.as_ref().filter(|listing| listing.form == form).map(|listing| &listing.written);
         let mut shown = json!({
             "partition": self.key, "project": self.settings.project, "target_branch": self.settings.target_branch,
-            "project_id": self.settings.project_id.map(|id| id.to_string()), "path_template": self.settings.path_template,
+            "project_id": self.settings.project_id.map(|id| id.to_string()), "path_template": Some(&self.settings.path_template).filter(|template| *template != crate::layout::NO_ACCESSES),
             "entry_template": listing(Form::EntryTemplate), "places": listing(Form::Places),
             "allowed_prefixes": self.settings.allowed_prefixes, "message_template": self.settings.message_template,
             "required_checks": self.settings.required_checks,

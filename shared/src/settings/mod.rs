@@ -8,11 +8,11 @@ use limits::{Limits, LimitsWish};
 
 use crate::decide::message;
 use crate::freeze::{Freeze, FreezeWish};
-use crate::layout::{Form, Layout, Listing};
+use crate::layout::{Form, Layout, Listing, NO_ACCESSES};
 use crate::portable;
 
-/// Settings to be changed. An omitted setting stays as it is. For a new partition only `project_id`, `message_template`, `freeze`,
-/// `required_checks`, `limits` and `closed` may be omitted.
+/// Settings to be changed. An omitted setting stays as it is. For a new partition `project`, `target_branch` and `allowed_prefixes`
+/// are needed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PartitionWish {
     pub project: Option<String>,
@@ -74,12 +74,12 @@ impl PartitionWish {
         let known = current
             .map(|now| &now.path_template)
             .filter(|known| spare.is_none() || wrong_template(known, allowed_prefixes.as_deref().unwrap_or_default()).is_empty());
-        let path_template = needed(&mut problems, "path_template", &self.path_template, known.or(spare.as_ref()));
+        let path_template = self.path_template.as_ref().or(known).or(spare.as_ref()).map_or(NO_ACCESSES, String::as_str).to_owned();
         let limits = self.limits.over(&current.map_or_else(Limits::default, |now| now.limits));
         problems.extend(project.as_deref().and_then(wrong_project));
         problems.extend(target_branch.as_deref().and_then(wrong_branch));
         problems.extend(allowed_prefixes.as_deref().map(wrong_prefixes).unwrap_or_default());
-        if let Some(template) = &path_template {
+        if let Some(template) = Some(&path_template).filter(|template| *template != NO_ACCESSES) {
             let prefixes = if spare.as_ref() == Some(template) { None } else { allowed_prefixes.as_deref() };
             problems.extend(wrong_template(template, prefixes.unwrap_or_default()));
             if current.is_none_or(|now| now.path_template != *template) {
@@ -101,8 +101,8 @@ impl PartitionWish {
         if self.project_id == Some(0) {
             problems.push("project_id 0 is not a valid project id".into());
         }
-        match (project, target_branch, path_template, allowed_prefixes) {
-            (Some(project), Some(target_branch), Some(path_template), Some(allowed_prefixes)) if problems.is_empty() => {
+        match (project, target_branch, allowed_prefixes) {
+            (Some(project), Some(target_branch), Some(allowed_prefixes)) if problems.is_empty() => {
                 // The id belongs to the old project, not to the new one.
                 let kept_id = current.filter(|now| now.project == project).and_then(|now| now.project_id);
                 let closed = self.closed.unwrap_or_else(|| current.is_some_and(|now| now.closed));
@@ -141,7 +141,7 @@ impl PartitionWish {
 }
 
 fn spare_template(prefixes: &[String]) -> String {
-    format!("{}{{target_key}}/{{subject_id}}.json", prefixes.iter().find(|prefix| prefix.ends_with('/')).map_or("", String::as_str))
+    format!("{}{{target_key}}/{{subject_id}}.json", prefixes.iter().find(|prefix| prefix.ends_with('/') && !prefix.starts_with('!')).map_or("", String::as_str))
 }
 
 /// The new value, else the present one, else a problem.
@@ -211,6 +211,6 @@ mod tests {
             assert!(problems.contains(part), "{part}\n{problems}");
         }
         let missing = PartitionWish::default().over(None).unwrap_err();
-        assert_eq!(missing.len(), 4, "{missing:?}");
+        assert_eq!(missing.len(), 3, "{missing:?}");
     }
 }
