@@ -679,6 +679,7 @@ paths:
       description: |
         Accepts the input of the function `ops`, with the caller as `actor`. The additional action `round` starts a round, as the
         function `claim-round` does. If the state does not allow an action, the answer has the outcome `refused` and a `reason`.
+        Callers who are no operators can use only the action `get`.
       requestBody:
         required: true
         content:
@@ -688,7 +689,7 @@ paths:
               required: [action]
               properties:
                 action:
-                  enum: [status, show, why, plan, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
+                  enum: [status, show, why, plan, get, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
                          list_rules, set_rules,
                          abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
@@ -1202,7 +1203,7 @@ components:
                   description: Muster applies them in their order.
                   type: array
                   minItems: 1
-                  maxItems: 100
+                  maxItems: 250
                   items: { $ref: "#/components/schemas/EntryEdit" }
                 files:
                   type: array
@@ -1224,7 +1225,8 @@ components:
         at:
           description: >-
             The place in the file. A string is a key. An object selects the list item that has its pairs. Without `at`, the place
-            is the root, or the lines of a plain list. The step `|yaml` enters the YAML document inside a text value.
+            is the root, or the lines of a plain list. The step `|yaml` enters the YAML document inside a text value. In a change,
+            a last step `|tag` or `|ref` is that part of a text, and `{"^": "…"}` selects the text in a list that begins so.
           type: array
           items: { type: [string, object] }
         add:
@@ -1244,12 +1246,15 @@ components:
             With `set` and `unset`, the value before the edit; `null` for none. If the file has another value, Muster rejects the
             request.
         format:
-          description: Format of the file, if its name does not show it.
-          enum: [yaml, json, toml, hcl, lines]
+          description: Format of the file, if its name does not show it. The last three are only for changes, and must be given.
+          enum: [yaml, json, toml, hcl, lines, env, dockerfile, text]
         document:
-          description: Number of the document, from 0, in a YAML file with several.
-          type: integer
+          description: The document in a YAML file with several, by its number from 0. A change can also give `Kind/name`.
+          type: [integer, string]
           minimum: 0
+        in_text:
+          description: Muster sets it if `at` has a step into a text, so that an older version refuses the edit. A caller need not send it.
+          type: boolean
         create:
           description: Creates a missing file, list or parent.
           type: boolean
@@ -1266,8 +1271,8 @@ components:
             `kept` for an item and `append` for a key.
           enum: [caseless, bytes, append, kept]
         anchors:
-          description: Allows changing a list or map with a YAML anchor, although aliases repeat it.
-          enum: [edit]
+          description: Allows changing a list or map with a YAML anchor, although aliases repeat it. In a change, `all` also allows a single value.
+          enum: [edit, all]
       oneOf:
         - required: [add]
         - required: [remove]
@@ -1495,6 +1500,10 @@ components:
           description: >-
             What the request changes, one line for each file, such as `teams/core.yaml: members + ann@example.com`. Not in lists.
             Empty when Muster no longer keeps the change.
+          type: array
+          items: { type: string }
+        added:
+          description: "The missing keys that a merged change has added, such as `apps/shop.yaml: image.tag`. Not in lists."
           type: array
           items: { type: string }
         attributes:

@@ -47,6 +47,7 @@ pub async fn run(words: Vec<OsString>) -> ExitCode {
         Command::Login(options) => Box::pin(commands::login(&cli.connection, options, &screen)).await,
         Command::Logout => Box::pin(commands::logout(&cli.connection, &screen)).await,
         Command::Set(options) => Box::pin(commands::set(&cli.connection, options, &screen)).await,
+        Command::Get(options) => Box::pin(commands::get(&cli.connection, options, &screen)).await,
         Command::Submit(options) => Box::pin(commands::submit(&cli.connection, options, &screen)).await,
         Command::Rules(command) => Box::pin(commands::rules(&cli.connection, command, &screen)).await,
         Command::Client(command) => Box::pin(commands::call(&cli.connection, command, &screen)).await,

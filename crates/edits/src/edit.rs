@@ -203,8 +203,22 @@ impl From<Edit> for Members {
         let was = was.map(|value| value.unwrap_or(Value::Null));
         let anchors = anchors.then_some(if anchored_value { Anchors::All } else { Anchors::Edit });
         let (document, in_text) = (named.map(Document::Named).or(document.map(Document::Number)), parts::is_in_text(&at));
-        let mut members =
-            Self { at, add: None, remove: None, set: None, unset: None, by: None, was, format, document, in_text, create, any_case, order, anchors };
+        let mut members = Self {
+            at,
+            add: None,
+            remove: None,
+            set: None,
+            unset: None,
+            by: None,
+            was,
+            format,
+            document,
+            in_text,
+            create,
+            any_case,
+            order,
+            anchors,
+        };
         match action {
             Action::Add { value, by } => (members.add, members.by) = (Some(value), by),
             Action::Remove { value, by } => (members.remove, members.by) = (Some(value), by),

@@ -25,7 +25,8 @@ pub(crate) fn again(edits: &[Edit], removed_at: usize) -> Option<usize> {
 /// Whether `edit` adds an entry with the name that `removal` removes, in the same list.
 pub(crate) fn adds_again(edit: &Edit, removal: &Edit) -> bool {
     let Some(((list, name, _), (other_list, other, _))) = entry(removal).zip(entry(edit)) else { return false };
-    let is_same = list == other_list && edit.named == removal.named && edit.any_case == removal.any_case && same_name(name, other, edit.any_case);
+    let is_same =
+        list == other_list && edit.named == removal.named && edit.any_case == removal.any_case && same_name(name, other, edit.any_case);
     is_same && matches!((&removal.action, &edit.action), (Action::Remove { .. }, Action::Add { .. }))
 }
 

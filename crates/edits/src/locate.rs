@@ -188,7 +188,10 @@ pub(crate) fn follow<'s>(tree: &mut Tree, document: usize, at: &'s [Step]) -> Re
 /// The values of a key in a map, or else in the first map of its merge key that has the key.
 pub(crate) fn values_of(tree: &Tree, map: Id, key: &str) -> Vec<Id> {
     let own = |map: Id, key: &str| -> Vec<Id> {
-        tree.live_pairs(resolved(tree, map)).filter(|pair| tree.text(pair.key) == Some(key)).map(|pair| resolved(tree, pair.value)).collect()
+        tree.live_pairs(resolved(tree, map))
+            .filter(|pair| tree.text(pair.key) == Some(key))
+            .map(|pair| resolved(tree, pair.value))
+            .collect()
     };
     let merged = own(map, "<<").into_iter().flat_map(|merged| tree.live_items(merged).chain([merged]));
     [map].into_iter().chain(merged).map(|map| own(map, key)).find(|found| !found.is_empty()).unwrap_or_default()

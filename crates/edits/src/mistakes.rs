@@ -105,7 +105,8 @@ impl Place<'_> {
         let is_of_sops = matches!(self.at.first(), Some(Step::Key(key)) if key == "sops" || key.starts_with("sops_"));
         let is_unsigned = setting("mac_only_encrypted") == Some("true") && !matches!(old, "" | "~") && !is_of_sops;
         let is_refused = old.starts_with("ENC[") || setting("mac").is_some() && !is_unsigned;
-        is_refused.then(|| "the value is encrypted, or SOPS has signed it; change the file with its own tool, and submit it whole".to_owned())
+        is_refused
+            .then(|| "the value is encrypted, or SOPS has signed it; change the file with its own tool, and submit it whole".to_owned())
     }
 
     /// A container runtime pulls by the digest, and ignores the tag.
@@ -128,7 +129,8 @@ impl Place<'_> {
         let is_plain = self.old.is_some_and(|old| matches!(self.tree.nodes[old].kind, Kind::Plain(_)));
         let is_boolean = |text: &str| BOOLEANS.contains(&text.to_lowercase().as_str());
         // Kubernetes refuses a text in the place of a number. Tags and versions are texts, also if the last one had only digits.
-        let is_typed = !values_of(self.tree, self.root, "apiVersion").is_empty() && !["tag", "version", "cpu"].iter().any(|end| key.ends_with(end));
+        let is_typed =
+            !values_of(self.tree, self.root, "apiVersion").is_empty() && !["tag", "version", "cpu"].iter().any(|end| key.ends_with(end));
         let is_image = key.ends_with("image") || new.contains('/') && !new.contains("://") || old.len() > new.len() && old.starts_with(new);
         let lacks_part = new.ends_with([':', '@']) || new.contains(":@") || new.starts_with(':') && key.ends_with("image");
         if is_plain && is_boolean(old) && (is_boolean(new) || new == "0" || new == "1") {

@@ -34,7 +34,9 @@ pub enum Cause {
     Missing { what: String },
     #[error("the edit needs {expected} there, but the file has {found}")]
     WrongType { expected: &'static str, found: &'static str },
-    #[error("a YAML anchor (\"&\", \"*\") repeats this part in another place, which would also change; edit the file by hand, or name the place with the anchor and send \"anchors\": \"all\"")]
+    #[error(
+        "a YAML anchor (\"&\", \"*\") repeats this part in another place, which would also change; edit the file by hand, or name the place with the anchor and send \"anchors\": \"all\""
+    )]
     Shared,
     #[error("{what} may come from another place through a merge key (\"<<\"); edit the file by hand")]
     Inherited { what: String },

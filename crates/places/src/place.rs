@@ -221,7 +221,19 @@ impl Place {
 
     /// An edit of a file of this place.
     pub fn edit(&self, document: Option<usize>, at: Vec<Step>, action: Action) -> Edit {
-        Edit { at, action, was: None, format: self.format, document, named: None, create: false, any_case: false, order: None, anchors: self.anchors, anchored_value: false }
+        Edit {
+            at,
+            action,
+            was: None,
+            format: self.format,
+            document,
+            named: None,
+            create: false,
+            any_case: false,
+            order: None,
+            anchors: self.anchors,
+            anchored_value: false,
+        }
     }
 
     /// The path and `at` for people to read.

@@ -108,6 +108,9 @@ async fn with_details(state: &AdmitState, mut request: RequestView) -> Result<Re
     let operation = &request.operation_id;
     let change = changes(&state.store, &[operation]).await.map_err(|error| problems::store(&error))?.pop().map(|(_, change)| change);
     request.changes = Some(asked(&change));
+    if request.action == Action::Change && request.status == OperationStatus::Merged {
+        request.added = change.iter().flat_map(shared::decide::words::added).collect();
+    }
     let granted = change.filter(|_| request.action == Action::Grant);
     request.attributes = granted.and_then(|change| attributes(&change, request.subject_id.as_str(), request.target_key.as_str()));
     request.waits = waits_for(&state.store, &request).await.map_err(|error| problems::store(&error))?;

@@ -15,6 +15,7 @@ mod doctor;
 mod drift;
 mod fields;
 mod forget;
+mod get;
 mod log;
 mod looks;
 mod offboard;
@@ -74,6 +75,7 @@ actions! { |relay, fields, stop_at|
     Reads "show" => looks::show(relay, fields),
     Reads "why" => why::why(relay, fields),
     Reads "plan" => plan::show(relay, fields),
+    Reads "get" => get::value(relay, fields, None),
     Reads "doctor" => doctor::examine(relay, fields, stop_at),
     Writes "trial" => trial::run(relay, fields, stop_at),
     Reads "list_partitions" => partitions::list(relay, fields),
@@ -132,6 +134,19 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
         tracing::info!(event = "ops", action = shortened(&action), outcome = answer.outcome());
         Ok(answer.into_value(Some(&shortened(&action))))
     })
+}
+
+/// Carries out the action `get` for a caller who is no operator.
+///
+/// # Errors
+/// As [`handle`].
+pub async fn get_for(
+    relay: &Relay,
+    caller: &shared::rules::Identity,
+    mut event: serde_json::Map<String, Value>,
+) -> Result<Value, StoreError> {
+    event.remove("action");
+    Ok(Box::pin(get::value(relay, Fields::new(event), Some(caller))).await?.into_value(Some("get")))
 }
 
 /// Tells the action `doctor` that people sign in through the company's issuer. Only the deployment knows this.

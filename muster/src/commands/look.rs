@@ -158,7 +158,7 @@ pub fn forge_words(one: &Value) -> ForgeWords {
 
 /// Why a request, a proposal or a batch is in its state.
 pub fn reason(one: &Value) -> Option<String> {
-    Reasons::of(one).explained()
+    Reasons::of(one).explained().map(|reason| if one["action"] == "change" { super::options::of_edits(&reason) } else { reason })
 }
 
 /// The server's estimate, to follow a sentence; empty if there is none.

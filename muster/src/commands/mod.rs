@@ -12,6 +12,7 @@ mod login;
 mod look;
 mod offboard;
 mod operate;
+mod options;
 mod orders;
 mod paged;
 mod proposals;
@@ -37,7 +38,7 @@ use crate::page::PageOptions;
 use crate::screen::{Screen, put};
 use crate::serve::{ServeOptions, wrong};
 pub use accesses::access_table;
-pub use change::{set, submit};
+pub use change::{get, set, submit};
 pub use init::init;
 pub use login::{login, logout};
 pub use rules::rules;
@@ -88,8 +89,10 @@ pub enum Command {
     Login(login::Login),
     /// Delete the stored session
     Logout,
-    /// Ask for new values of keys in a file, such as the tag of an image
+    /// Ask for new values of keys in files, such as the tag of an image
     Set(change::Set),
+    /// Print the value that a key has on the target branch
+    Get(change::Get),
     /// Ask for the changes of the files in your Git working tree
     Submit(change::Submit),
     /// Check, show and switch the rules that say who may ask for what, and who approves

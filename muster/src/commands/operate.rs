@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 use super::look::{given, text};
 use super::orders::{Accept, Audit, Ending, OnBatch, Partition, Pause, Plan, Recover, Resume, Round, Signed, Target, Why};
 use super::paged::items;
-use super::report;
+use super::{options, report};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::moment::until;
@@ -188,7 +188,7 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
         // Numbers and truth values keep their type; everything else is text.
         event.insert(name.to_owned(), serde_json::from_str(value).unwrap_or_else(|_| json!(value)));
     }
-    order(client, event, &set.signed, screen).await
+    order(client, event, &set.signed, screen).await.map_err(|failure| options::named(&failure, options::OF_PARTITION))
 }
 
 /// Reads a list of places, which may stand below the key `places`.

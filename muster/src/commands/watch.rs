@@ -134,6 +134,9 @@ fn end(request: &Value, status: &str, screen: &Screen) -> Result<(), Failure> {
         // For example, a revoke that found nothing to remove.
         let note = reason(request).filter(|_| Reasons::of(request).code.is_some()).map(|note| format!(": {note}")).unwrap_or_default();
         let commit = given(&request["merge_sha"]).map(|commit| format!("\nMerge commit: {commit}")).unwrap_or_default();
+        for key in super::paged::items(&request["added"]) {
+            screen.progress(&format!("This key was missing, and has been added: {}", text(key)));
+        }
         screen.answer(request, |screen| screen.state(&format!("{status}{took}{url}{note}{commit}")));
         return Ok(());
     }

@@ -1,4 +1,5 @@
-//! `POST /ops`: the actions of the function `ops`, and `round`, which runs the function `claim-round`. Only for operators.
+//! `POST /ops`: the actions of the function `ops`, and `round`, which runs the function `claim-round`. Other callers than
+//! operators have only `get`.
 
 use std::time::Instant;
 
@@ -19,6 +20,11 @@ const RETRY_S: u32 = 5;
 /// The problem to answer. A refusal because of the state is no problem, but an answer with the outcome `refused`.
 pub async fn order(background: &Background, caller: &Identity, warnings: &[String], body: &[u8]) -> Result<Value, Problem> {
     if !caller.is_operator {
+        if let Ok(Value::Object(event)) = serde_json::from_slice(body)
+            && event.get("action") == Some(&json!("get"))
+        {
+            return checked(ops::get_for(&background.relay, caller, event).await.map_err(|error| unavailable(error.into()))?);
+        }
         let refusal = NOT_AN_OPERATOR.because(format!(
             "nothing was done, because {} is not an operator; ask an operator, or let the settings OPERATOR_CLAIM and OPERATOR_VALUE match your token",
             caller.principal
@@ -41,7 +47,10 @@ pub async fn order(background: &Background, caller: &Identity, warnings: &[Strin
     if background.has_sign_in {
         ops::note_sign_in(&mut event);
     }
-    let answer = ops::handle(&background.relay, event, Instant::now() + INVOCATION).await.map_err(unavailable)?;
+    checked(ops::handle(&background.relay, event, Instant::now() + INVOCATION).await.map_err(unavailable)?)
+}
+
+fn checked(answer: Value) -> Result<Value, Problem> {
     match answer["problems"].as_array() {
         Some(problems) => Err(invalid(problems.iter().filter_map(|one| one.as_str().map(str::to_owned)).collect())),
         None => Ok(answer),

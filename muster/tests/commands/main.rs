@@ -22,6 +22,7 @@ mod manual;
 mod metrics;
 mod page;
 mod proposing;
+mod releasing;
 mod rules_file;
 mod running;
 mod signing_in;

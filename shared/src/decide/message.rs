@@ -37,7 +37,10 @@ pub fn problems(template: &str) -> Vec<String> {
         "contains a control character other than a line feed",
     );
     let literal = PLACES.iter().fold(template.to_owned(), |text, place| text.replace(place, ""));
-    check(literal.contains(['{', '}']), "contains a brace that belongs to none of {approval_refs}, {changes}, {count}, {partition} and {batch_id}");
+    check(
+        literal.contains(['{', '}']),
+        "contains a brace that belongs to none of {approval_refs}, {changes}, {count}, {partition} and {batch_id}",
+    );
     let lower = template.to_lowercase().replace(['_', '-'], " ");
     check(lower.contains("[skip ci]") || lower.contains("[ci skip]"), "contains [skip ci], so no pipeline would check a batch");
     check(lower.contains("muster batch:"), "contains the line Muster-Batch, which Muster writes itself");

@@ -118,6 +118,10 @@ pub fn render(members: &[(OperationId, Change)], base: &BaseFiles, allowed_prefi
             let undo = inverse.get(operation).cloned().unwrap_or_default();
             rendered.learnt.push((operation.clone(), Change { undo, behind: None, ..change.clone() }));
         }
+        if change.sets_values() {
+            let undo: Vec<FileEdit> = inverse.get(operation).into_iter().flatten().filter(|back| is_unset(back)).cloned().collect();
+            rendered.learnt.extend((undo != change.undo).then(|| (operation.clone(), Change { undo, ..change.clone() })));
+        }
         let before = rendered.files.len();
         rendered.files.extend(change.all_files().filter_map(|file| difference(file, at(base, &file.path))));
         if rendered.files.len() == before && !changing.contains(operation) {
@@ -150,6 +154,10 @@ fn written(change: &Change) -> impl Iterator<Item = &str> {
 
 fn adds(edit: &Edit) -> bool {
     matches!(edit.action, edits::Action::Add { .. } | edits::Action::Set(_))
+}
+
+fn is_unset(file: &FileEdit) -> bool {
+    file.edit.action == edits::Action::Unset
 }
 
 /// Whether the file already has this content.
@@ -185,6 +193,7 @@ fn edit(members: &[&(OperationId, Change)], base: &BaseFiles) -> Edited {
             lists.push(edits);
         }
     }
+    let of_values: BTreeSet<&OperationId> = members.iter().filter(|(_, change)| change.sets_values()).map(|(id, _)| id).collect();
     let mut edited = Edited::default();
     for (path, (operations, lists)) in by_path {
         let found = at(base, path);
@@ -198,8 +207,11 @@ fn edit(members: &[&(OperationId, Change)], base: &BaseFiles) -> Edited {
             }
         };
         let applied = edits::apply(path, text, &lists);
+        let checked = operations.iter().zip(&lists).map(|(id, edits)| if of_values.contains(id) { edits.as_slice() } else { &[] });
+        let mistakes = edits::mistakes(path, text.unwrap_or_default(), &checked.collect::<Vec<_>>());
+        let outcomes = applied.outcomes.into_iter().zip(mistakes).map(|(outcome, mistake)| mistake.map_or(outcome, Err));
         let mut changing = Vec::new();
-        for ((operation, edits), outcome) in operations.into_iter().zip(lists).zip(applied.outcomes) {
+        for ((operation, edits), outcome) in operations.into_iter().zip(lists).zip(outcomes) {
             match outcome {
                 Ok(result) if result.changed => {
                     changing.extend(edits);

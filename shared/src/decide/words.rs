@@ -44,6 +44,11 @@ pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
     lines
 }
 
+/// The keys that a change has added, such as `apps/shop.yaml: image.tag`.
+pub fn added(change: &Change) -> Vec<String> {
+    change.undo.iter().map(|file| format!("{}: {}", file.path, edits::place(&file.edit.at))).collect()
+}
+
 fn listed(edits: &[Edit]) -> String {
     let (named, rest) = edits.split_at(edits.len().min(NAMED_EDITS));
     let more = if rest.is_empty() { String::new() } else { format!(", and {} more", rest.len()) };

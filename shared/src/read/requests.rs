@@ -47,6 +47,9 @@ pub struct RequestView {
     /// Its changes in words, one line for each file. Only if a single request is read; empty after the content was purged.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub changes: Option<Vec<String>>,
+    /// The keys that a change has added because they were missing, each with its file. Only if a single request is read.
+    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub added: Vec<String>,
     /// The role and the other attributes that a grant asks for. Only if a single request is read, and its content is still stored.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub attributes: Option<Map<String, Value>>,

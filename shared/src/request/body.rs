@@ -18,7 +18,7 @@ use crate::state::Action;
 /// Most files in one request. Each file adds reads and calls of the forge to a round.
 pub const FILES_MAX: usize = 50;
 /// Most entries that one request changes.
-pub const EDITS_MAX: usize = 100;
+pub const EDITS_MAX: usize = 250;
 /// Highest `sequence`: every JSON library reads whole numbers up to this one exactly.
 const SEQUENCE_MAX: u64 = (1 << 53) - 1;
 

@@ -21,6 +21,7 @@ pub struct Change {
     /// In the order in which they are applied.
     pub edits: Vec<FileEdit>,
     /// The edits that undo those `edits` that do not name the old value. They are known only after a round has applied `edits` to the file.
+    /// A request with the action `change` has only those that remove the keys which it added.
     pub undo: Vec<FileEdit>,
     /// If a grant changes an existing access: the change that undoes the earlier grant. It is applied first.
     pub instead_of: Option<Box<Change>>,

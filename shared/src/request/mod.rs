@@ -136,6 +136,10 @@ impl Request {
             problems.push(format!("approval_ref is longer than {APPROVAL_REF_MAX} characters or contains a control character"));
         }
         let change = parsed.change.map(|change| check_change(&mut problems, change));
+        let mut edits = change.iter().flat_map(|change| &change.edits).filter(|_| parsed.action != Some(Action::Change));
+        if let Some(FileEdit { path, .. }) = edits.find(|file| file.edit.is_only_for_changes()) {
+            problems.push(format!("the edit of {path:?} has a format, a selector or anchors that only the action \"change\" may use"));
+        }
         if parsed.action == Some(Action::Change) {
             let given = [(end, has_end), ("temporary", parsed.temporary), ("attributes", !parsed.attributes.is_empty())];
             let unused = given.into_iter().filter(|(_, is_given)| *is_given);

@@ -141,7 +141,10 @@ impl PartitionWish {
 }
 
 fn spare_template(prefixes: &[String]) -> String {
-    format!("{}{{target_key}}/{{subject_id}}.json", prefixes.iter().find(|prefix| prefix.ends_with('/') && !prefix.starts_with('!')).map_or("", String::as_str))
+    format!(
+        "{}{{target_key}}/{{subject_id}}.json",
+        prefixes.iter().find(|prefix| prefix.ends_with('/') && !prefix.starts_with('!')).map_or("", String::as_str)
+    )
 }
 
 /// The new value, else the present one, else a problem.

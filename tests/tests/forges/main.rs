@@ -18,6 +18,7 @@ mod outages;
 mod people;
 mod protection;
 mod races;
+mod releases;
 mod serve;
 mod site;
 mod stand_in;

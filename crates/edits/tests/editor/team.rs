@@ -90,7 +90,19 @@ fn hcl(text: &str) -> Option<Value> {
 /// An edit of the list `members`.
 pub fn edit(format: Format, action: Action) -> Edit {
     let at = if format == Format::Lines { Vec::new() } else { vec![Step::Key("members".into())] };
-    Edit { at, action, was: None, format: Some(format), document: None, create: false, any_case: false, order: None, anchors: false, named: None, anchored_value: false }
+    Edit {
+        at,
+        action,
+        was: None,
+        format: Some(format),
+        document: None,
+        create: false,
+        any_case: false,
+        order: None,
+        anchors: false,
+        named: None,
+        anchored_value: false,
+    }
 }
 
 pub fn joins(format: Format, name: &str) -> Edit {

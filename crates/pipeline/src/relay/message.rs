@@ -32,7 +32,10 @@ pub(super) async fn text(store: &Store, batch: &Batch, requested: &[Requested], 
             let has_refs = template.contains("{approval_refs}");
             let approval_refs = if has_refs { batch::approval_refs(store, batch.id).await? } else { Vec::new() };
             let (changes, count) = (summary.unwrap_or_else(|| counted(requested)), requested.len());
-            message(template, &Values { approval_refs, changes, count, partition: batch.partition.to_string(), batch_id: batch.id.to_string() })
+            message(
+                template,
+                &Values { approval_refs, changes, count, partition: batch.partition.to_string(), batch_id: batch.id.to_string() },
+            )
         }
     };
     // With the dash, no line is a trailer, whatever the name of its file is.

@@ -17,20 +17,8 @@ pub struct Assignment {
 
 impl Assignment {
     pub fn parse(text: &str) -> Result<Self, String> {
-        // A leading dot is allowed, as in yq and jq.
-        let mut rest = text.strip_prefix('.').unwrap_or(text);
-        let mut at = Vec::new();
-        loop {
-            if !rest.starts_with('[') {
-                at.push(Step::Key(word(&mut rest, &[".", "[", "=", ":="])?));
-            }
-            while take(&mut rest, "[") {
-                at.push(Step::Item(selector(&mut rest)?));
-            }
-            if !take(&mut rest, ".") {
-                break;
-            }
-        }
+        let mut rest = text;
+        let at = steps(&mut rest)?;
         let value = if take(&mut rest, ":=") {
             let raw = serde_json::from_str::<Value>(rest).and_then(|_| as_written(rest));
             raw.map_err(|why| format!("the value after := is not JSON ({why}); for a text, write KEY=TEXT"))?
@@ -39,11 +27,40 @@ impl Assignment {
         } else {
             return Err(FORM.to_owned());
         };
-        match at.last() {
-            Some(Step::Key(_)) => Ok(Self { at, value }),
-            _ => Err("KEY ends with a list item; add the key that changes, as in images[name=shop].newTag".to_owned()),
+        Ok(Self { at: ending_in_value(at)?, value })
+    }
+}
+
+/// Reads a KEY without a value.
+pub fn place(mut text: &str) -> Result<Vec<Step>, String> {
+    let at = steps(&mut text)?;
+    if text.is_empty() { ending_in_value(at) } else { Err(format!("{text} is not a part of a KEY")) }
+}
+
+/// A leading dot is allowed, as in yq and jq. The dot alone is the whole file.
+fn steps(rest: &mut &str) -> Result<Vec<Step>, String> {
+    let mut at = Vec::new();
+    if take(rest, ".") && (rest.is_empty() || rest.starts_with('=') || rest.starts_with(":=")) {
+        return Ok(at);
+    }
+    loop {
+        if !rest.starts_with('[') {
+            at.push(Step::Key(word(rest, &[".", "[", "=", ":="])?));
+        }
+        while take(rest, "[") {
+            at.push(Step::Item(selector(rest)?));
+        }
+        if !take(rest, ".") {
+            return Ok(at);
         }
     }
+}
+
+fn ending_in_value(at: Vec<Step>) -> Result<Vec<Step>, String> {
+    if matches!(at.last(), Some(Step::Item(pairs)) if !pairs.contains_key("^")) {
+        return Err("KEY ends with a list item; add the key that changes, as in images[name=shop].newTag".to_owned());
+    }
+    Ok(at)
 }
 
 /// An empty text is refused, because it usually comes from a variable that is not set.
@@ -86,7 +103,12 @@ fn selector(rest: &mut &str) -> Result<Map<String, Value>, String> {
     loop {
         let name = word(rest, &["=", ",", "]"])?;
         if !take(rest, "=") {
-            return Err(if name.parse::<i64>().is_ok() { POSITION } else { "write a list item as [NAME=VALUE]" }.to_owned());
+            return Err(if name.parse::<i64>().is_ok() {
+                POSITION
+            } else {
+                "write a list item as [NAME=VALUE], or a text as [^=BEGINNING]"
+            }
+            .to_owned());
         }
         pairs.insert(name, word(rest, &[",", "]"])?.into());
         if take(rest, "]") {

@@ -1,7 +1,9 @@
 //! `muster set` and `muster submit`: requests for changes that are not accesses.
 
 mod assignment;
+mod get;
 mod location;
+pub(super) mod operands;
 mod set;
 mod submit;
 mod working_tree;
@@ -15,10 +17,12 @@ use shared::ids::NAME_MAX;
 
 use super::ask::Sending;
 use super::look::text;
+use super::options;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Client, Connection};
 use crate::moment::duration;
 use crate::screen::{Screen, put};
+pub use get::{Get, get};
 pub use set::{Set, set};
 pub use submit::{Submit, submit};
 
@@ -80,6 +84,7 @@ impl Options {
             "unknown-target" | "partition-not-configured" => failure.then(&format!(
                 "Choose another target with --target, or let an operator create it: muster target set {target} --partition NAME --reason TEXT"
             )),
+            "invalid-request" => options::named(&failure, options::OF_REQUEST),
             _ => failure,
         }
     }

@@ -1,99 +1,147 @@
-//! `muster set`: gives keys of one file new values.
+//! `muster set`: gives keys of files new values, or removes them.
 
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use clap::Args;
-use edits::{Action, Edit, Format};
+use edits::{Action, Edit, Format, Step};
 use serde_json::{Value, json};
-use shared::request::FileEdit;
+use shared::decide::words::asked;
+use shared::request::{Change, FileEdit};
 
-use super::assignment::{Assignment, text_value};
+use super::assignment::{Assignment, place, text_value};
 use super::location::Location;
+use super::operands::Reading;
 use super::{Options, diff, show_dry_run, wrong};
 use crate::client::Connection;
 use crate::client::failure::{Failure, Kind};
+use crate::commands::options;
 use crate::screen::Screen;
 
+const EXAMPLES: &str = "\
+Examples:
+  muster set shop.yaml image.tag=v2 replicas:=3 image.digest-
+  muster set shop.yaml cart.yaml image.tag=v2 prod.env TAG=v2 VERSION .=2.0
+  muster set 'all.yaml#Deployment/shop' 'spec.template.spec.containers[name=shop].image.|tag=v2'
+  muster set kustomization.yaml 'resources[^=https://example.com/base].|ref=v2'
+  muster set application.yaml 'spec.source.helm.values.|yaml.image.tag=v2'";
+
 #[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
 pub struct Set {
-    /// A YAML, JSON, TOML or HCL file: from the current folder in a Git checkout, else from the root of the repository
-    file: PathBuf,
-    /// A key and its text, such as image.tag=1.10 or 'images[name=shop].newTag=v2'; KEY:=JSON sets a number, a boolean or other JSON
-    #[arg(required = true, value_name = "KEY=VALUE", value_parser = Assignment::parse)]
-    assignments: Vec<Assignment>,
-    /// Change the file only if the key has this value now; with several keys, write KEY=VALUE and repeat the option
+    /// The file: from the current folder in a Git checkout, else from the root of the repository
+    file: String,
+    /// KEY=TEXT sets a text, KEY:=JSON a number, a boolean or other JSON, and KEY- removes the key. More files can follow, each before its
+    /// keys; files in a row share their keys. Muster changes all files or none
+    #[arg(required = true, value_name = "KEY=VALUE")]
+    words: Vec<String>,
+    /// Change the files only if the key has this value now; with several keys, write KEY=VALUE and repeat the option
     #[arg(long, value_name = "[KEY=]VALUE")]
     was: Vec<String>,
-    /// Create the file and the parents of a key if they are missing
+    /// Create a missing file and the parents of a key, and add a key that looks like a typing error
     #[arg(long)]
     create: bool,
-    /// Number of the document in a YAML file with several documents, counted from 0
-    #[arg(long, value_name = "NUMBER")]
-    document: Option<usize>,
-    /// yaml, json, toml or hcl, if the name of the file does not show it
-    #[arg(long, value_parser = |name: &str| serde_json::from_value::<Format>(json!(name)))]
-    format: Option<Format>,
+    /// Also change a value with a YAML anchor, or inside one; its aliases then repeat the change
+    #[arg(long)]
+    anchors: bool,
+    #[command(flatten)]
+    reading: Reading,
     #[command(flatten)]
     options: Options,
 }
 
 pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(), Failure> {
     let location = Location::current().map_err(wrong)?;
-    let path = location.repository_path(&set.file).map_err(wrong)?;
-    shared::paths::check_path(&path).map_err(wrong)?;
-    let edits = set.edits().map_err(wrong)?;
-    let in_file: Vec<FileEdit> = edits.iter().map(|edit| FileEdit { path: path.clone(), edit: edit.clone() }).collect();
-    let body = set.options.body(&set.subject(&path), json!({ "edits": in_file }));
+    let change = Change { edits: set.edits(&location).map_err(wrong)?, ..Change::default() };
+    let body = set.options.body(&subject(&change.edits), json!({ "edits": change.edits }));
     if !set.options.dry_run {
-        return set.options.send(connection, &body, &format!("{path}: {}", edits::describe(&edits)), screen).await;
+        return set.options.send(connection, &body, &asked([&change]).join("; "), screen).await;
     }
-    let Some(before) = read(&location.root.join(&path)).map_err(|why| wrong(format!("{path} cannot be read: {why}")))? else {
-        screen.progress(&format!("{path} is not in the working tree, so there is no diff. This request would be sent:"));
-        show_dry_run(&body, None, screen);
-        return Ok(());
-    };
-    let applied = edits::apply(&path, Some(&before), &[edits]);
-    if let Some(Err(refusal)) = applied.outcomes.first() {
-        return Err(Failure::new(Kind::No, refusal.to_string()));
+    let mut diffs = Some(String::new());
+    for (path, edits) in change.edits_by_path() {
+        if let Some(before) = read(&location.root.join(path)).map_err(|why| wrong(format!("{path} cannot be read: {why}")))? {
+            let changed = tried(path, &before, edits, screen)?;
+            diffs = diffs.map(|diffs| diffs + &changed);
+        } else {
+            screen.progress(&format!("{path} is not in the working tree, so there is no diff. This request would be sent:"));
+            diffs = None;
+        }
     }
-    let changed = applied.text.filter(|after| *after != before);
+    show_dry_run(&body, diffs.as_deref(), screen);
+    Ok(())
+}
+
+/// The diff of one file, as a round would change it.
+fn tried(path: &str, before: &str, edits: Vec<Edit>, screen: &Screen) -> Result<String, Failure> {
+    let mistake = edits::mistakes(path, before, &[&edits]).swap_remove(0);
+    let mut applied = edits::apply(path, Some(before), &[edits]);
+    let result = mistake.map_or(applied.outcomes.swap_remove(0), Err);
+    let result = result.map_err(|refusal| Failure::new(Kind::No, options::of_edits(&refusal.to_string())))?;
+    for added in result.inverse.iter().filter(|back| back.action == Action::Unset) {
+        screen.progress(&format!("This key is missing, and would be added: {path}: {}", edits::place(&added.at)));
+    }
+    let changed = applied.text.filter(|after| after != before);
     if changed.is_none() {
         screen.progress(&format!("{path} already has these values in the working tree."));
     }
-    show_dry_run(&body, Some(&changed.map(|after| diff(&path, Some(&before), Some(&after))).unwrap_or_default()), screen);
-    Ok(())
+    Ok(changed.map(|after| diff(path, Some(before), Some(&after))).unwrap_or_default())
 }
 
 fn read(file: &Path) -> std::io::Result<Option<String>> {
     file.try_exists()?.then(|| std::fs::read_to_string(file)).transpose()
 }
 
-impl Set {
-    /// The keys are part of the subject, because applications that share a file have their own build numbers.
-    fn subject(&self, path: &str) -> String {
-        let keys: BTreeSet<String> = self.assignments.iter().map(|one| edits::place(&one.at)).collect();
-        let document = self.document.map(|number| format!("#{number}")).unwrap_or_default();
-        format!("{path}{document}:{}", Vec::from_iter(keys).join(","))
+/// The keys are part of the subject, because applications that share a file have their own build numbers.
+fn subject(edits: &[FileEdit]) -> String {
+    let mut files: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for FileEdit { path, edit } in edits {
+        let document = edit.named.clone().or(edit.document.map(|number| number.to_string()));
+        let file = document.map_or_else(|| path.clone(), |document| format!("{path}#{document}"));
+        files.entry(file).or_default().insert(edits::place(&edit.at));
     }
+    files.into_iter().map(|(file, keys)| format!("{file}:{}", Vec::from_iter(keys).join(","))).collect::<Vec<_>>().join(",")
+}
 
-    fn edits(&self) -> Result<Vec<Edit>, String> {
-        let mut edits: Vec<Edit> = Vec::new();
-        for Assignment { at, value } in &self.assignments {
-            if edits.iter().any(|earlier| earlier.at == *at) {
-                return Err(format!("{} is set twice; set it once", edits::place(at)));
+/// The place and the action of a word. `None`: the word is a file.
+fn operand(word: &str) -> Result<Option<(Vec<Step>, Action)>, String> {
+    if let Some(Ok(at)) = word.strip_suffix('-').map(place) {
+        return Ok(Some((at, Action::Unset)));
+    }
+    if !word.contains('=') || word.starts_with("./") || Path::new(word).is_file() {
+        return Ok(None);
+    }
+    Assignment::parse(word).map(|Assignment { at, value }| Some((at, Action::Set(value)))).map_err(|why| format!("{word}: {why}"))
+}
+
+impl Set {
+    fn edits(&self, location: &Location) -> Result<Vec<FileEdit>, String> {
+        let (mut edits, mut files, mut has_keys) = (Vec::<FileEdit>::new(), vec![&self.file], false);
+        for word in &self.words {
+            let Some((at, action)) = operand(word)? else {
+                files.retain(|_| !has_keys);
+                files.push(word);
+                has_keys = false;
+                continue;
+            };
+            has_keys = true;
+            for file in &files {
+                let FileEdit { path, edit } = self.reading.edit(location, file, at.clone(), action.clone())?;
+                // A value with a space, but without quotes, must not become a file.
+                if **file != self.file && edit.format.or_else(|| Format::of(&path)).is_none() {
+                    return Err(format!(
+                        "{file} is neither KEY=TEXT nor a file whose name shows its format; for such a file, add --format"
+                    ));
+                }
+                let is_same = |other: &Edit| (&other.at, other.document, &other.named) == (&edit.at, edit.document, &edit.named);
+                if edits.iter().any(|earlier| earlier.path == path && is_same(&earlier.edit)) {
+                    return Err(format!("{} of {path} is set twice; set it once", edits::place(&at)));
+                }
+                let edit = Edit { create: self.create, anchors: self.anchors, anchored_value: self.anchors, ..edit };
+                edits.push(FileEdit { path, edit });
             }
-            edits.push(Edit {
-                at: at.clone(),
-                action: Action::Set(value.clone()),
-                was: None,
-                format: self.format,
-                document: self.document,
-                create: self.create,
-                any_case: false,
-                order: None,
-                anchors: false,
-            });
+        }
+        if let Some(last) = files.last().filter(|_| !has_keys) {
+            return Err(format!("no key follows {last}; write KEY=TEXT, KEY:=JSON or KEY-, and .=TEXT for a file with one value"));
         }
         for typed in &self.was {
             expect(&mut edits, typed).map_err(|why| format!("--was {typed}: {why}"))?;
@@ -102,18 +150,20 @@ impl Set {
     }
 }
 
-/// Adds the condition of one `--was` to the edit of its key.
-fn expect(edits: &mut [Edit], typed: &str) -> Result<(), String> {
-    let Assignment { at, value } = match edits {
+/// Adds the condition of one `--was` to the edits of its key, in all files.
+fn expect(edits: &mut [FileEdit], typed: &str) -> Result<(), String> {
+    let Assignment { at, value } = match &*edits {
         _ if typed.contains('=') => Assignment::parse(typed)?,
-        [only] => Assignment { at: only.at.clone(), value: text_value(typed)? },
+        [first, others @ ..] if others.iter().all(|other| other.edit.at == first.edit.at) => {
+            Assignment { at: first.edit.at.clone(), value: text_value(typed)? }
+        }
         _ => return Err("the command sets several keys; write --was KEY=VALUE".to_owned()),
     };
-    let key = edits::place(&at);
-    let edit = edits.iter_mut().find(|edit| edit.at == at);
-    let edit = edit.ok_or_else(|| format!("the command does not set {key}; write --was KEY=VALUE with a key that it sets"))?;
-    match edit.was.replace(Some(value).filter(|value| *value != Value::Null)) {
-        Some(_) => Err(format!("{key} has two conditions; give one")),
-        None => Ok(()),
+    let (key, was) = (edits::place(&at), Some(value).filter(|value| *value != Value::Null));
+    let earlier: Vec<_> = edits.iter_mut().filter(|file| file.edit.at == at).map(|file| file.edit.was.replace(was.clone())).collect();
+    match earlier.first() {
+        None => Err(format!("the command does not set {key}; write --was KEY=VALUE with a key that it sets")),
+        Some(Some(_)) => Err(format!("{key} has two conditions; give one")),
+        Some(None) => Ok(()),
     }
 }

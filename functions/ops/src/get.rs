@@ -1,0 +1,89 @@
+//! The action `get`: reads one value from the target branch.
+//!
+//! It shows a caller only what a refused change with `was` would show: a value in a file that the caller may change without an approval.
+
+use edits::Step;
+use pipeline::contents::base;
+use pipeline::forge::ProjectRef;
+use pipeline::relay::Relay;
+use serde_json::{Value, json};
+use shared::ids::{OperationId, PartitionKey, TargetKey};
+use shared::read::partitions::{partition, unknown_partition};
+use shared::read::rules::{RuleSet, rule_sets};
+use shared::read::{spellings, targets};
+use shared::request::{Change, FileEdit};
+use shared::rules::Identity;
+use shared::state::Action;
+use shared::{StoreError, paths};
+
+use crate::answer::OpsAnswer;
+use crate::fields::Fields;
+
+/// `caller` is `None` for an operator.
+pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Result<OpsAnswer, StoreError> {
+    fields.skip_signature();
+    let target = fields.needed_id("target_key", TargetKey::parse);
+    let mut edit = json!({ "unset": true });
+    for name in ["path", "at", "document", "format"] {
+        edit[name] = fields.value_or_null(name).unwrap_or_default();
+    }
+    let file = serde_json::from_value::<FileEdit>(edit).map_err(|why| why.to_string());
+    let file = file.and_then(|file| paths::check_path(&file.path).map(|()| file));
+    let problems = fields.end(file.as_ref().err().cloned().into_iter().collect());
+    let (Some(target), Ok(file), true) = (target, file, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
+    let (store, path) = (&relay.store, &file.path);
+    let target = spellings::target(store, &target).await?;
+    let key = match targets::target(store, &target).await? {
+        Some(known) => known.partition,
+        None if target.as_str() == "default" => PartitionKey::default_partition(),
+        None => return Ok(refused("not_found", format!("there is no target {target}"))),
+    };
+    let Some(found) = partition(store, &key).await? else { return Ok(refused("not_found", unknown_partition(&key))) };
+    let (layout, project) = (found.settings.layout(), ProjectRef::of(&found.settings));
+    let places = layout.places();
+    if found.settings.closed || !paths::is_allowed(path, &found.settings.allowed_prefixes) {
+        return Ok(refused("forbidden", format!("{path} lies outside the folders that requests for {target} may change")));
+    }
+    if let Some(caller) = caller {
+        let rules = rule_sets(store).await?.into_iter().find(|set| set.partition == key);
+        if places.touches_access(path, Some(&file.edit)) || rules.is_some_and(|set| !may_read(&set, caller, &target, path)) {
+            let why = "a reader may, and a caller who may change it without an approval; only operators read accesses";
+            return Ok(refused("forbidden", format!("{} may not read this value of {path}: {why}", caller.name())));
+        }
+    }
+    let members = vec![(OperationId::new(), Change { edits: vec![file.clone()], ..Change::default() })];
+    let read = match relay.forge.target_head(&project).await {
+        Ok(head) => base(&*relay.forge, &project, &head, &places, &members).await.map(|mut files| (head, files.remove(path))),
+        Err(error) => Err(error),
+    };
+    Ok(match read.map(|(head, found)| (head, found.and_then(|found| found.text))) {
+        Ok((head, Some(Ok(text)))) => shown(&file, &text).with("commit", head.into()),
+        Ok((_, Some(Err(why)))) => refused("unreadable", format!("{path}: {why}")),
+        Ok((_, None)) => refused("not_found", format!("the branch {} has no file {path}", project.target_branch)),
+        Err(error) => refused("unavailable", error),
+    })
+}
+
+fn may_read(set: &RuleSet, caller: &Identity, target: &TargetKey, path: &str) -> bool {
+    let mut open = set.rules.open_to(caller, Action::Change, target).filter(|rule| !rule.break_glass);
+    let deciding = open.find(|rule| rule.paths.iter().any(|pattern| pattern.matches_path(path)));
+    !set.is_stale && (set.rules.is_reader(caller) || deciding.is_some_and(|rule| rule.needed() == 0))
+}
+
+fn shown(FileEdit { path, edit }: &FileEdit, text: &str) -> OpsAnswer {
+    let place = format!("{path}: {}", edits::place(&edit.at));
+    let is_data = matches!(edit.at.first(), Some(Step::Key(key)) if key == "data" || key == "stringData");
+    let is_secret = is_data && edits::documents(path, text, edit.format).is_ok_and(|all| all.iter().any(|one| one["kind"] == "Secret"));
+    match edits::value_at(path, text, edit).map(|found| found.map(|value| edits::written(&value).map(Value::from).unwrap_or(value))) {
+        _ if is_secret => refused("forbidden", format!("{place}: the file has a Secret, so Muster does not show its data")),
+        Ok(Some(Value::String(text))) if text.starts_with("ENC[") => refused("forbidden", format!("{place}: the value is encrypted")),
+        Ok(Some(Value::Array(_) | Value::Object(_))) => refused("unreadable", format!("{place}: this is a list or a map; name one value")),
+        Ok(None | Some(Value::Null)) => refused("not_found", format!("{place}: there is no value")),
+        Ok(Some(value)) => OpsAnswer::read("value", value),
+        Err(refusal) => refused("unreadable", refusal),
+    }
+}
+
+fn refused(code: &str, reason: impl std::fmt::Display) -> OpsAnswer {
+    OpsAnswer::refused(reason, Value::Null).with("code", code.into())
+}

@@ -1,0 +1,84 @@
+//! Turns FILE and KEY of a command line into the place of an edit.
+
+use std::path::Path;
+
+use clap::Args;
+use edits::{Action, Edit, Format, Step};
+use serde_json::json;
+use shared::request::FileEdit;
+
+use super::assignment;
+use super::location::Location;
+
+#[derive(Debug, Args)]
+pub struct Place {
+    /// The file: from the current folder in a Git checkout, else from the root of the repository
+    file: String,
+    /// The key, such as image.tag or 'images[name=shop].newTag'; a dot for a file with one value
+    key: String,
+    #[command(flatten)]
+    reading: Reading,
+}
+
+// How the files of a command are read.
+#[derive(Debug, Args)]
+pub struct Reading {
+    /// The document of a YAML file with several: KIND/NAME, or its number from 0; for one file only, write FILE#DOCUMENT
+    #[arg(long)]
+    document: Option<String>,
+    /// yaml, json, toml, hcl, env, dockerfile or text, if the name of the file does not show it
+    #[arg(long, value_parser = |name: &str| serde_json::from_value::<Format>(json!(name)))]
+    format: Option<Format>,
+}
+
+impl Place {
+    /// An edit that only names the place.
+    pub fn edit(&self) -> Result<FileEdit, String> {
+        self.reading.edit(&Location::current()?, &self.file, assignment::place(&self.key)?, Action::Unset)
+    }
+}
+
+impl Reading {
+    pub fn edit(&self, location: &Location, file: &str, at: Vec<Step>, action: Action) -> Result<FileEdit, String> {
+        let own = file.rsplit_once('#').filter(|(file, _)| Format::of(file) == Some(Format::Yaml));
+        let (file, selector) = own.map_or((file, self.document.as_deref()), |(file, selector)| (file, Some(selector)));
+        let path = location.repository_path(Path::new(file))?;
+        shared::paths::check_path(&path)?;
+        let format = self.format.or_else(|| format_of(&path, &at));
+        if at.is_empty() && format != Some(Format::Text) {
+            return Err(format!("{path} is not a file with one value; name a key instead of the dot"));
+        }
+        if selector.is_some_and(|selector| selector.split('/').any(str::is_empty)) {
+            return Err("a part of the document's KIND/NAME is empty; check the variable that gives it".to_owned());
+        }
+        let document = selector.and_then(|selector| selector.parse().ok());
+        let named = selector.filter(|_| document.is_none()).map(str::to_owned);
+        let edit = Edit {
+            at,
+            action,
+            was: None,
+            format,
+            document,
+            named,
+            create: false,
+            any_case: false,
+            order: None,
+            anchors: false,
+            anchored_value: false,
+        };
+        Ok(FileEdit { path, edit })
+    }
+}
+
+/// The formats that an edit must name, because the server does not derive them from a file's name.
+fn format_of(path: &str, at: &[Step]) -> Option<Format> {
+    let name = path.rsplit('/').next()?.to_lowercase();
+    let has = |word: &str| name.split('.').any(|part| part == word);
+    let is_whole = at.is_empty() || matches!(at, [Step::Key(part)] if part == "|tag" || part == "|ref");
+    match Format::of(path) {
+        None if has("dockerfile") || has("containerfile") => Some(Format::Dockerfile),
+        None if has("env") => Some(Format::Env),
+        None | Some(Format::Lines) if is_whole => Some(Format::Text),
+        _ => None,
+    }
+}
