@@ -1528,6 +1528,17 @@ components:
             about_s:
               description: Estimated seconds until the merge, from the last batches of the partition; null if there is no estimate.
               type: [integer, "null"]
+        failed_job:
+          description: The job that failed when the request was tried alone. Not in lists. Omitted if the forge named no job.
+          type: object
+          required: [name, url, lines]
+          properties:
+            name: { type: string }
+            url: { $ref: "#/components/schemas/TextOrNull" }
+            lines:
+              description: Its errors about the request's files, as plain text. At most `log_lines` of the partition.
+              type: array
+              items: { type: string }
         next:
           description: What the requester of a FAILED or REJECTED request can do.
           type: string

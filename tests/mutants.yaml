@@ -2477,6 +2477,69 @@
   replacement: "false"
   killers: [bisect::a_request_at_its_failure_limit_is_tried_alone]
 
+- id: S-blame-others-first
+  what: "the members that the errors do not name go on before the named ones"
+  statement: claim.read_last_was_suspects
+  text: " OR named_requests IS NOT NULL"
+  replacement: ""
+  killers: [failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
+
+- id: S-blame-cleared-count
+  what: "a failure also counts for the members that the errors do not name"
+  statement: marks.clear_claimed_rows
+  text: ", r.content_attempts = r.content_attempts + 1"
+  replacement: ""
+  killers: [failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
+
+- id: R-blame-cleared-max
+  what: "errors that always mislead end in halving"
+  file: shared/src/decide/bisect.rs
+  text: "attempts <= CLEARED_MAX && attempts < attempts_max"
+  replacement: "true"
+  killers: [bisect_properties::true_errors_land_the_others_with_the_second_pipeline_and_false_errors_cost_few]
+
+- id: S-blame-lone-count
+  what: "a request that fails alone gets only job_retries more batches"
+  statement: marks.count_lone_failure
+  text: "r.lone_failures + 1"
+  replacement: "0"
+  killers: [github::journeys::a_status_that_fails_a_single_request_gets_a_second_batch]
+
+- id: S-blame-forget
+  what: "forget finds a name in the lines of a failed job"
+  statement: forget.rewrite_batch
+  text: "failed_job = ?"
+  replacement: "failed_job = COALESCE(failed_job, ?)"
+  killers: [failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
+
+- id: S-blame-lines-off
+  what: "log_lines also hides stored lines"
+  statement: failed_job.read
+  text: "settings.log_lines"
+  replacement: "10"
+  killers: [failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
+
+- id: S-blame-red-noted
+  what: "requests that failed on a red target branch go last"
+  statement: marks.note_red_target
+  text: "r.failed_on_red = 1"
+  replacement: "r.failed_on_red = 0"
+  killers: [red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
+
+- id: S-blame-red-new
+  what: "a batch that waits for the target branch gives way only to a newer request"
+  statement: red_target.list_last_waiting
+  text: " >= "
+  replacement: " <> "
+  killers: [red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
+
+- id: S-blame-red-ends
+  what: "after a merge, no request waits for the target branch"
+  statement: claim.read_last_was_suspects
+  text: "status = 3 AND code NOT IN"
+  replacement: "COALESCE(code, '') NOT IN"
+  killers: [red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
+
 - id: R-job-retries
   what: "the failed jobs of one request alone run again before it is convicted"
   file: shared/src/decide/settlement.rs

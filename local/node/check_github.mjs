@@ -72,7 +72,7 @@ function restChecker(server) {
     const described = operation.responses[status];
     if (!described && !GENERAL_ERRORS.includes(status)) return [...found, `the status ${status} is not described`];
     if (operation.operationId === UNREAD) return found;
-    return [...found, ...problems(`the answer ${status}`, ofBody(described) ?? (status >= 300 ? generalError : undefined), answer)];
+    return [...found, ...problems(`the answer ${status}`, ofBody(described) ?? (status >= 300 && status !== 302 ? generalError : undefined), answer)];
   };
 }
 

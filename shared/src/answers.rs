@@ -141,6 +141,22 @@ pub struct Waits {
     pub about_s: Option<u64>,
 }
 
+/// The job that failed for a request alone.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedJob {
+    pub name: String,
+    pub url: Option<String>,
+    /// Its errors about the request's files, as plain text.
+    #[serde(default)]
+    pub lines: Vec<String>,
+}
+
+impl FailedJob {
+    pub fn title(&self) -> String {
+        self.url.as_ref().map_or_else(|| self.name.clone(), |url| format!("{} ({url})", self.name))
+    }
+}
+
 /// The members of a request, a proposal or a batch that explain its state.
 #[derive(Debug, Default, Deserialize)]
 pub struct Reasons {
@@ -150,6 +166,7 @@ pub struct Reasons {
     pub settled_at: Option<String>,
     /// `None`: it does not wait, or the server is too old to say why.
     pub waits: Option<Waits>,
+    pub failed_job: Option<FailedJob>,
 }
 
 impl Reasons {

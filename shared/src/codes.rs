@@ -16,6 +16,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("commit_too_slow", "the forge took too long to make the commit"),
     ("conflict", "the batch conflicts with a newer commit on the target branch"),
     ("dropped_from_train", "the pipeline of the merge train failed, and the forge removed the batch from the train"),
+    ("failed_alone", "a job failed for this request alone, maybe by chance, so Muster tries it again"),
     ("jobs_not_run", "the pipeline failed, but no script did: for example, a runner was lost"),
     ("needs_rebase", "the target branch has newer commits, and the forge merges only branches that are up to date"),
     ("no_progress_in_time", "the batch made no progress within the limit no_progress_s"),
@@ -31,6 +32,10 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("requeued", "an operator ended the batch and let its requests wait again"),
     ("target_changed", "a user of the forge pointed the batch at another target branch"),
     ("target_moved", "the target branch got a new commit while Muster made the commit of the batch"),
+    (
+        "target_red",
+        "the target branch itself is broken, so other requests go first; Muster withdraws a change if a newer one sets the same places",
+    ),
     ("target_rewritten", "a force-push removed the commit on which the batch was built from the target branch"),
     ("target_was_red", "the pipeline failed while the target branch itself was broken"),
     // The batch fails by its content, or by the decision of a person.

@@ -3,6 +3,7 @@
 //! A struct update changes single fields: `Admit { key: key("k"), ..admit(grant("alice", "db")) }`.
 
 use serde_json::{Value, json};
+use shared::decide::job_output::Findings;
 use shared::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal, RequestKey, SubjectId, TargetKey};
 use shared::request::Request;
 use shared::state::{FailCause, Trigger};
@@ -200,7 +201,14 @@ pub fn begin_fail(batch: BatchId, cause: FailCause) -> BeginFail {
         FailCause::Infrastructure => ("forge_down", "the forge did not answer"),
         FailCause::Rejected => ("closed_by_person", "a person closed the merge request"),
     };
-    BeginFail { batch, by: "settler-1".to_owned(), cause, code: code.to_owned(), message: message.to_owned() }
+    BeginFail {
+        batch,
+        by: "settler-1".to_owned(),
+        cause,
+        code: code.to_owned(),
+        message: message.to_owned(),
+        findings: Findings::default(),
+    }
 }
 
 pub fn fail(batch: BatchId, by: &str) -> Fail {

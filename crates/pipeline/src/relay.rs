@@ -22,6 +22,7 @@ use std::time::{Duration, Instant};
 
 use shared::BoxFuture;
 use shared::StoreError;
+use shared::decide::job_output::Findings;
 use shared::ids::BatchId;
 use shared::outbox::kind;
 use shared::read::batch::{self, Batch};
@@ -279,7 +280,7 @@ pub fn signature(of: &str) -> String {
 }
 
 pub(crate) fn begin_fail(batch: BatchId, cause: FailCause, code: &str, message: String) -> BeginFail {
-    BeginFail { batch, by: signature("settlement"), cause, code: code.to_owned(), message }
+    BeginFail { batch, by: signature("settlement"), cause, code: code.to_owned(), message, findings: Findings::default() }
 }
 
 /// The project of a batch.

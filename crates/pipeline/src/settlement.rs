@@ -6,19 +6,22 @@
 mod convictions;
 mod deciding;
 mod implied;
+mod job_output;
 mod look;
+mod red_target;
 mod waiting;
 
 use std::time::{Duration, Instant};
 
 use shared::BoxFuture;
 use shared::StoreError;
-use shared::decide::settlement::{MergeRequestState, Next, TARGET_CHANGED, TARGET_REWRITTEN};
+use shared::decide::settlement::{FAILED_ALONE, MergeRequestState, Next, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN};
 use shared::ids::{BatchId, Principal};
 use shared::read::batch::{self, Batch, UNBLOCKED};
 use shared::state::{BatchStatus, FailCause};
 use shared::store::Store;
 use shared::transactions::batch_row::SettleOutcome;
+use shared::transactions::begin_fail::BeginFail;
 use shared::transactions::block::Block;
 use shared::transactions::command::{Command, REASON_MAX};
 use shared::transactions::deliveries::clip;
@@ -39,7 +42,7 @@ pub(crate) use waiting::{PIPELINE_PASSED, WAITS_FOR_PEOPLE};
 const WAITS_FOR_TARGET: &str = "waits_for_target";
 /// Step of a batch whose failed jobs run once more.
 pub(crate) const RUN_AGAIN: &str = "pipeline_run_again";
-/// Code of a batch that is made again, because only a new commit gets a new pipeline.
+/// Code of an unblocked batch that is made again, because only a new commit gets a new pipeline.
 const CANNOT_RERUN: &str = "pipeline_cannot_rerun";
 /// Steps in one call: begin to fail, withdraw, fail, and a few lost races between them.
 const STEPS_MAX: u32 = 8;
@@ -123,11 +126,24 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
             tracing::error!(event = "alarm", alarm = "batch_overdue", batch = %batch.id, step = batch.step);
             return Ok(Step::Wait(None));
         }
-        Next::WaitForTarget => return Ok(Step::Wait(Some(WAITS_FOR_TARGET))),
+        Next::WaitForTarget => {
+            let Some(findings) = red_target::gives_way(relay, batch, observed).await? else {
+                return Ok(Step::Wait(Some(WAITS_FOR_TARGET)));
+            };
+            (
+                store
+                    .run(&BeginFail { findings, ..begin_fail(batch.id, FailCause::Infrastructure, TARGET_RED, message(TARGET_RED)) })
+                    .await?,
+                None,
+            )
+        }
         Next::RunAgain => match run_again(&*relay.forge, batch, observed.facts.as_ref()).await {
             Some(Rerun::Started) => return Ok(Step::Wait(Some(RUN_AGAIN))),
-            Some(Rerun::Impossible) => {
+            Some(Rerun::Impossible) if batch.is_unblocked() => {
                 (store.run(&begin_fail(batch.id, FailCause::Infrastructure, CANNOT_RERUN, message(CANNOT_RERUN))).await?, None)
+            }
+            Some(Rerun::Impossible) => {
+                (store.run(&begin_fail(batch.id, FailCause::Infrastructure, FAILED_ALONE, message(FAILED_ALONE))).await?, None)
             }
             // The old run must not be judged before there is a new one.
             None => return Ok(Step::Wait(batch.is_unblocked().then_some(UNBLOCKED))),
@@ -157,6 +173,10 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
             convictions::hold(store, batch, observed.facts.as_ref()).await?;
             let code = convictions::FAILS_EVERYBODY;
             (store.run(&begin_fail(batch.id, FailCause::Infrastructure, code, message(code))).await?, None)
+        }
+        Next::BeginFail { cause: cause @ FailCause::Content, code } => {
+            let findings = job_output::read(relay, batch, observed).await?;
+            (store.run(&BeginFail { findings, ..begin_fail(batch.id, cause, code, message(code)) }).await?, None)
         }
         Next::BeginFail { cause, code } => (store.run(&begin_fail(batch.id, cause, code, message(code))).await?, None),
     };

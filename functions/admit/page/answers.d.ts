@@ -52,6 +52,7 @@ export interface Request extends Intent, Reasons {
   merge_request: MergeRequest | null;
   binding: { status: string } | null;
   waits?: { reason: string; about_s: number | null };
+  failed_job?: { name: string; url: string | null; lines: string[] };
   next?: string;
   may_withdraw?: boolean;
   withdraw_requested: boolean;

@@ -2,7 +2,7 @@
 
 import { nextPage } from "muster/address.js";
 import { read } from "muster/api.js";
-import { between, duration, element, empty, factList, link, linked, screenOf, table, time } from "muster/elements.js";
+import { between, duration, element, empty, factList, link, linked, outside, screenOf, table, time } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
 import { withdrawRequest } from "muster/withdraw.js";
 import { attributesInWords, BATCH_STATES, counted, forgeWords, label, mergeRequestLink, OUTCOMES, reasonOf, REQUEST_STATES, sentence,
@@ -92,6 +92,8 @@ export async function requestView(id) {
   const approvers = request.approvers?.join(", ");
   return screenOf([`${request.action} ${request.subject_id} on ${request.target_key} `, requestState(request)], withdrawRequest(request),
     reason && element("p", { class: "notice" }, reason),
+    request.failed_job && element("div", { class: "card" },
+      element("p", {}, "Failed job: ", outside(request.failed_job.url, request.failed_job.name)), changeList(request.failed_job.lines)),
     request.next && element("p", {}, `What you can do: ${request.next}.`),
     element("div", { class: "card" }, factList([
       ["Role", attributesInWords(request.attributes)], ["Ends", time(request.expires_at)], ["Changes", changeList(request.changes ?? [])],

@@ -1,7 +1,7 @@
 //! Removes from an answer what its caller may not read of other callers' requests.
 
 use adapters::problem::Problem;
-use shared::answers::{Paused, StatusView};
+use shared::answers::{FailedJob, Paused, StatusView};
 use shared::read::access_list::AccessView;
 use shared::read::batches::BatchView;
 use shared::read::requests::{self, RequestView};
@@ -58,6 +58,7 @@ pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView) -> RequestVie
     if !sight.sees_access(&About::request(&request)) {
         if request.changes_access || request.action == Action::Revoke {
             (request.attributes, request.changes) = (None, None);
+            request.failed_job = request.failed_job.map(|job| FailedJob { lines: Vec::new(), ..job });
         }
         request.binding = request.binding.filter(|binding| binding.operation_id == request.operation_id);
     }

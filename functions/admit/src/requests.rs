@@ -9,6 +9,7 @@ use shared::decide::words::asked;
 use shared::ids::{OperationId, SubjectId, TargetKey};
 use shared::layout::attributes::attributes;
 use shared::read::changes::changes;
+use shared::read::failed_job::failed_job;
 use shared::read::requests::{self as read, RequestFilter, RequestView};
 use shared::read::view::{Listed, Page};
 use shared::read::waits::waits_for;
@@ -113,6 +114,7 @@ async fn with_details(state: &AdmitState, mut request: RequestView) -> Result<Re
     }
     let granted = change.filter(|_| request.action == Action::Grant);
     request.attributes = granted.and_then(|change| attributes(&change, request.subject_id.as_str(), request.target_key.as_str()));
+    request.failed_job = failed_job(&state.store, &request).await.map_err(|error| problems::store(&error))?;
     request.waits = waits_for(&state.store, &request).await.map_err(|error| problems::store(&error))?;
     Ok(request)
 }

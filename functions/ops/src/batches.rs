@@ -7,6 +7,7 @@ use std::time::Instant;
 use pipeline::relay::Relay;
 use pipeline::settlement::{PATIENCE, settle};
 use serde_json::{Value, json};
+use shared::decide::job_output::Findings;
 use shared::ids::BatchId;
 use shared::read::ops_show;
 use shared::state::{BatchStatus, FailCause};
@@ -59,6 +60,7 @@ pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Ins
         cause: ending.cause,
         code: ending.code.to_owned(),
         message: ending.message(&command),
+        findings: Findings::default(),
     };
     let (outcome, state) = run(relay, transaction, batch, command).await?;
     let answer = OpsAnswer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, |now| now.code() == Some(ending.code)));

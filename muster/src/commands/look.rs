@@ -115,6 +115,7 @@ fn show_request(one: &Value, commit: Option<String>, screen: &Screen) {
         ("request", fact("operation_id")),
         ("status", fact("status")),
         ("why", reason(one)),
+        ("failed job", Reasons::of(one).failed_job.map(|job| [vec![job.title()], job.lines].concat().join("; "))),
         ("superseded by", fact("superseded_by")),
         ("waits", Reasons::of(one).waits.map(|waits| format!("{}{}", waits.reason, time_left(&waits)))),
         ("next", fact("next")),

@@ -157,7 +157,9 @@ fn end(request: &Value, status: &str, screen: &Screen) -> Result<(), Failure> {
         ),
         _ => String::new(),
     };
-    Err(Failure::new(Kind::No, format!("the request is {status}{why}{url}{next}")).with(request.clone()))
+    let job =
+        Reasons::of(request).failed_job.map(|job| [vec![format!("\nFailed job: {}", job.title())], job.lines].concat().join("\n  | "));
+    Err(Failure::new(Kind::No, format!("the request is {status}{why}{url}{}{next}", job.unwrap_or_default())).with(request.clone()))
 }
 
 /// The step of the request's batch, which every caller may see.
@@ -227,7 +229,14 @@ async fn estimate(client: &Client, request: &Value) -> String {
 mod tests {
     use serde_json::json;
 
-    use super::in_words;
+    use super::{Screen, end, in_words};
+
+    #[test]
+    fn a_failed_request_ends_with_the_job_and_its_lines() {
+        let job = json!({ "name": "lint", "url": "http://ci/7", "lines": ["a.yaml", "4:3 error"] });
+        let failure = end(&json!({ "action": "change", "failed_job": job }), "FAILED", &Screen::new(false)).expect_err("a failure");
+        assert!(failure.message().contains("\nFailed job: lint (http://ci/7)\n  | a.yaml\n  | 4:3 error\n"), "{}", failure.message());
+    }
 
     #[test]
     fn a_step_is_explained_in_the_words_of_its_forge() {

@@ -17,6 +17,14 @@ pub fn limit_of_rest(rest: usize) -> u64 {
     (rest / 2).max(1) as u64
 }
 
+/// After this many failures, a member stays a suspect even if the errors name only other members: they may mislead each time.
+const CLEARED_MAX: u64 = 3;
+
+/// Whether a member goes on with the new requests if the errors name only other members. The arguments are those of [`peer_limit`].
+pub fn is_cleared(attempts: u64, attempts_max: u64) -> bool {
+    attempts <= CLEARED_MAX && attempts < attempts_max
+}
+
 /// Numbers of members of a batch that failed by its content, by action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Members {

@@ -20,6 +20,8 @@ pub struct Candidate {
     pub suspect: Option<Suspect>,
     /// A revoke from a failed batch.
     pub is_urgent: bool,
+    /// It has failed on the red target branch, and no batch has shown since that the branch is repaired.
+    pub waits_for_target: bool,
     /// The requester. Callers take turns.
     pub caller: String,
 }
@@ -70,23 +72,48 @@ pub fn choose(
     limits: ClaimLimits,
     last_was_suspects: bool,
 ) -> Chosen {
+    // Requests that wait for the target branch go last, because any other request may repair it.
+    if candidates.iter().any(|one| one.waits_for_target) {
+        let others = choose_among(candidates, paths, limits, last_was_suspects, |one| !one.waits_for_target);
+        if !others.members.is_empty() {
+            return others;
+        }
+    }
+    choose_among(candidates, paths, limits, last_was_suspects, |_| true)
+}
+
+type Filter = fn(&Candidate) -> bool;
+
+fn choose_among(
+    candidates: &[Candidate],
+    paths: &BTreeMap<OperationId, Vec<Touched>>,
+    limits: ClaimLimits,
+    last_was_suspects: bool,
+    may_go: Filter,
+) -> Chosen {
     // An urgent revoke does not wait for a bisection, and is not claimed together with grants that may fail.
-    let urgent: Vec<Candidate> = candidates.iter().filter(|one| one.is_urgent).cloned().collect();
+    let urgent: Vec<Candidate> = candidates.iter().filter(|one| one.is_urgent && may_go(one)).cloned().collect();
     if let Some(first) = urgent.iter().min_by_key(|one| one.admission()) {
         let kind = first.suspect.map(|suspect| suspect.of);
-        return take(&urgent, paths, limits, kind);
+        return take(&urgent, paths, limits, kind, may_go);
     }
-    let oldest_suspect = candidates.iter().filter(|one| one.suspect.is_some()).min_by_key(|one| one.admission());
+    let oldest_suspect = candidates.iter().filter(|one| one.suspect.is_some() && may_go(one)).min_by_key(|one| one.admission());
     let suspects = oldest_suspect.and_then(|one| one.suspect).map(|suspect| suspect.of);
     let turns = if last_was_suspects { [None, suspects] } else { [suspects, None] };
     // The oldest candidate has no conflict, so one of the two turns takes it.
-    let taken = turns.map(|kind| take(candidates, paths, limits, kind));
+    let taken = turns.map(|kind| take(candidates, paths, limits, kind, may_go));
     taken.into_iter().find(|chosen| !chosen.members.is_empty()).unwrap_or_default()
 }
 
-fn take(candidates: &[Candidate], paths: &BTreeMap<OperationId, Vec<Touched>>, limits: ClaimLimits, kind: Option<u64>) -> Chosen {
+fn take(
+    candidates: &[Candidate],
+    paths: &BTreeMap<OperationId, Vec<Touched>>,
+    limits: ClaimLimits,
+    kind: Option<u64>,
+    may_go: Filter,
+) -> Chosen {
     let touched_by = |one: &Candidate| paths.get(&one.operation).map(Vec::as_slice).unwrap_or_default();
-    let is_wanted = |one: &Candidate| one.suspect.map(|suspect| suspect.of) == kind;
+    let is_wanted = |one: &Candidate| one.suspect.map(|suspect| suspect.of) == kind && may_go(one);
     let peer_limit = candidates.iter().filter(|one| is_wanted(one)).filter_map(|one| one.suspect).map(|suspect| suspect.peer_limit).min();
     let max_requests = limits.max_requests.min(peer_limit.map_or(usize::MAX, |limit| limit as usize));
     let takes_turns = kind.is_none() && candidates.len() > max_requests && have_several_callers(candidates);
@@ -179,6 +206,7 @@ mod tests {
                     admitted_us: at as i64,
                     suspect: None,
                     is_urgent: false,
+                    waits_for_target: false,
                     caller: String::new(),
                 }
             })
@@ -270,6 +298,14 @@ mod tests {
         for last_was_suspects in [false, true] {
             assert_eq!(rows(&choose(&candidates, &paths, WIDE, last_was_suspects)), [2]);
         }
+    }
+
+    #[test]
+    fn requests_that_wait_for_the_target_branch_go_last_and_keep_their_places() {
+        let (mut candidates, paths) = world(&[(1, &["a"]), (1, &["b"]), (1, &["a"]), (1, &["c"])]);
+        (candidates[0].waits_for_target, candidates[1].waits_for_target, candidates[1].is_urgent) = (true, true, true);
+        assert_eq!(rows(&choose(&candidates, &paths, WIDE, false)), [3]);
+        assert_eq!(rows(&choose(&candidates[..3], &paths, WIDE, false)), [1]);
     }
 
     #[test]

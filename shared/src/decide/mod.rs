@@ -4,6 +4,7 @@ pub mod belongs;
 pub mod bisect;
 pub mod claim_set;
 pub mod forgotten;
+pub mod job_output;
 pub mod landed;
 pub mod message;
 pub mod render;

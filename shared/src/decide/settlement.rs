@@ -14,6 +14,12 @@ const MERGED_OTHER_CONTENT: &str = "merged_other_content";
 /// Code of a batch if its pipeline failed by its content.
 pub const PIPELINE_FAILED: &str = "pipeline_failed";
 
+/// Code of a batch whose only request is tried again in a new batch, because the forge cannot run its jobs again.
+pub const FAILED_ALONE: &str = "failed_alone";
+
+/// Code of a batch that failed on a red target branch, and has given its slot to other requests.
+pub const TARGET_RED: &str = "target_red";
+
 /// Code of a batch that a merge train or a merge queue has dropped, without blame.
 pub const DROPPED_FROM_TRAIN: &str = "dropped_from_train";
 
@@ -29,7 +35,7 @@ const MERGE_CALL_S: i64 = 20;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Next {
     Wait,
-    /// The target branch's own pipeline fails. No time limit applies until this pipeline has passed again.
+    /// The target branch's own pipeline fails. No time limit applies. The batch ends when other requests can be tried.
     WaitForTarget,
     /// The merge request needs an action of people. No time limit applies, because a withdrawn merge request would lose its approvals.
     WaitForPeople,

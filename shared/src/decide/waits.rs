@@ -152,9 +152,10 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             say(format!("{what} is blocked until an operator has checked it{}", cause.unwrap_or_default()), None)
         }
         Wait::Withdrawal => say(format!("{what} has failed and is being withdrawn; then the next round begins"), None),
-        Wait::TargetBranch => {
-            say(format!("{what} waits until the pipeline of the target branch passes again; a person must repair the branch"), None)
-        }
+        Wait::TargetBranch => say(
+            format!("{what} waits until the pipeline of the target branch passes again; a push or a new request must repair the branch"),
+            None,
+        ),
         Wait::People => {
             let merge_request = words.unwrap_or(ForgeWords::GITLAB).merge_request;
             say(format!("{what} waits for people: its {merge_request} lacks an approval, or has an open thread"), None)

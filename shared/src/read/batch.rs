@@ -46,6 +46,10 @@ pub struct Batch {
     job_retries: u64,
     /// This many convictions in a row, without a success between them, pause the partition.
     pub convictions: u64,
+    /// Earlier batches in which a member failed alone, and whose jobs could not run again.
+    pub lone_failures: u64,
+    /// Most lines of a failed job that a requester reads.
+    pub log_lines: usize,
     overdue: Option<Overdue>,
 }
 
@@ -103,12 +107,13 @@ const READ_BATCH: &str = sql!(
 );
 
 const READ_PROJECT: &str = "/* batch.read_project */ \
-    SELECT project, project_id, target_branch, allowed_prefixes, infra_attempts, job_retries, convictions, message_template, \
+    SELECT project, project_id, target_branch, allowed_prefixes, infra_attempts, job_retries, convictions, log_lines, message_template, \
            path_template, entry_template, required_checks \
     FROM merge_partition WHERE partition_key = ?";
 
 const COUNT_CLAIMED_ROWS: &str = "/* batch.count_claimed_rows */ \
-    SELECT COUNT(*), CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED) FROM merge_batch_request WHERE batch_id = ?";
+    SELECT COUNT(*), CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED), CAST(COALESCE(MAX(lone_failures), 0) AS UNSIGNED) \
+    FROM merge_batch_request WHERE batch_id = ?";
 
 const FIND_BY_TOKEN: &str = "/* batch.find_by_token */ \
     SELECT b.id, p.project_id FROM merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.claim_token = ?";
@@ -167,6 +172,7 @@ struct ProjectRow {
     infra_attempts: u64,
     job_retries: u64,
     convictions: u64,
+    log_lines: usize,
     message_template: Option<String>,
     path_template: String,
     entry_template: Option<String>,
@@ -179,7 +185,8 @@ pub async fn find(store: &Store, batch: BatchId) -> Result<Option<Batch>, StoreE
     let partition = row.partition_key;
     let missing = || StoreError::corrupt(format!("batch {batch} belongs to the partition {partition}, which does not exist"));
     let settings = store.first::<ProjectRow>(READ_PROJECT, (&partition,)).await?.ok_or_else(missing)?;
-    let (members, infra_attempts) = store.first::<(usize, u64)>(COUNT_CLAIMED_ROWS, (batch,)).await?.unwrap_or_default();
+    let (members, infra_attempts, lone_failures) =
+        store.first::<(usize, u64, u64)>(COUNT_CLAIMED_ROWS, (batch,)).await?.unwrap_or_default();
     Ok(Some(Batch {
         id: batch,
         token: row.claim_token,
@@ -208,6 +215,8 @@ pub async fn find(store: &Store, batch: BatchId) -> Result<Option<Batch>, StoreE
         infra_attempts_max: settings.infra_attempts,
         job_retries: settings.job_retries,
         convictions: settings.convictions,
+        lone_failures,
+        log_lines: settings.log_lines,
         overdue: [Overdue::NotStarted, Overdue::NoProgress, Overdue::Total].into_iter().find(|limit| *limit as usize == row.overdue),
     }))
 }

@@ -49,7 +49,7 @@ macro_rules! select_partition {
              JSON_OBJECT('max_requests', max_requests, 'max_bytes', max_bytes, 'min_requests', min_requests, \
                  'max_wait_s', max_wait_s, 'not_started_s', not_started_s, 'no_progress_s', no_progress_s, 'total_s', total_s, \
                  'content_attempts', content_attempts, 'infra_attempts', infra_attempts, 'job_retries', job_retries, 'convictions', convictions, \
-                 'gather_ms', gather_ms, 'priority_max', priority_max, 'waiting_max', waiting_max) AS limits, \
+                 'log_lines', log_lines, 'gather_ms', gather_ms, 'priority_max', priority_max, 'waiting_max', waiting_max) AS limits, \
              pause_reason, pause_by, DATE_FORMAT(pause_until, '%Y-%m-%dT%H:%i:%s.%fZ') AS pause_until, pause_spares_revokes, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
              DATE_FORMAT(closed_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS closed_at, DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, \

@@ -4,7 +4,7 @@ use mysql_async::Value as Sql;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::answers::Waits;
+use crate::answers::{FailedJob, Waits};
 use crate::codes;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
@@ -59,6 +59,9 @@ pub struct RequestView {
     /// Why it waits, and for about how long. Only if a single request is read.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub waits: Option<Waits>,
+    /// Only if a single request is read.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub failed_job: Option<FailedJob>,
     /// What its requester can do after it failed or was rejected.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,

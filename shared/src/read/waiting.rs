@@ -25,7 +25,7 @@ const LOOKED_AT_MAX: usize = 20_000;
 
 const READ_OLDEST_WAITING: &str = "/* claim.read_oldest_waiting */ \
     SELECT id, operation_id, bytes, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6)) AS waited_s, suspect_of, peer_limit, is_urgent, \
-        requested_by, CAST(UNIX_TIMESTAMP(rank_at) * 1000000 AS SIGNED) AS rank_us, \
+        failed_on_red, requested_by, CAST(UNIX_TIMESTAMP(rank_at) * 1000000 AS SIGNED) AS rank_us, \
         CAST(UNIX_TIMESTAMP(COALESCE(admitted_at, created_at)) * 1000000 AS SIGNED) AS admitted_us, admitted_at IS NOT NULL AS is_change \
     FROM merge_batch_request FORCE INDEX (idx_waiting_rank) \
     WHERE partition_key = ? AND batch_id IS NULL AND created_at < CURRENT_TIMESTAMP(6) \
@@ -37,7 +37,7 @@ const READ_OLDEST_WAITING: &str = "/* claim.read_oldest_waiting */ \
 const READ_OLDEST_REVOKES: &str = sql!(
     "/* claim.read_oldest_revokes */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
-        r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
+        r.failed_on_red, r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
         CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change \
     FROM binding b FORCE INDEX (idx_status_expires) \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = b.operation_id \
@@ -51,7 +51,7 @@ const READ_OLDEST_REVOKES: &str = sql!(
 /// The first requests of each caller, even if another caller sent many requests before.
 const READ_FIRST_OF_CALLERS: &str = "/* claim.read_first_of_callers */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
-        r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
+        r.failed_on_red, r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
         CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change \
     FROM (SELECT id, ROW_NUMBER() OVER (PARTITION BY requested_by ORDER BY turn, id) AS place \
         FROM merge_batch_request FORCE INDEX (idx_caller_turn) WHERE partition_key = ? AND batch_id IS NULL) AS f \
@@ -82,12 +82,19 @@ const READ_PATHS_OF_WAITING: &str = sql!(
     STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id WHERE p.path NOT LIKE '/%'"
 );
 
-/// What earlier batches mean for this one: whether the last one had suspects, and the lower limit after a commit that was too slow.
-const READ_LAST_WAS_SUSPECTS: &str = "/* claim.read_last_was_suspects */ \
-    SELECT suspect_of IS NOT NULL, \
+/// What earlier batches mean for this one:
+///
+/// 1. Whether it is the turn of the new requests. It also is if errors have named members, so that the other members go on at once.
+/// 2. Whether the last batch has left open if the target branch is red.
+/// 3. The lower limit after a commit that was too slow.
+const READ_LAST_WAS_SUSPECTS: &str = sql!(
+    "/* claim.read_last_was_suspects */ \
+    SELECT suspect_of IS NOT NULL OR named_requests IS NOT NULL, \
+           status = {BatchStatus::Failed} AND code NOT IN ('pipeline_failed', 'failed_alone', 'target_was_red'), \
            (SELECT reduced_max_requests FROM merge_partition WHERE partition_key = ? AND reduced_until > CURRENT_TIMESTAMP(6)) \
     FROM merge_batch FORCE INDEX (idx_partition_created) \
-    WHERE partition_key = ? AND id <> ? ORDER BY created_at DESC, id DESC LIMIT 1";
+    WHERE partition_key = ? AND id <> ? ORDER BY created_at DESC, id DESC LIMIT 1"
+);
 
 /// A row of the waiting set.
 #[derive(FromRow)]
@@ -99,6 +106,7 @@ struct Waiting {
     suspect_of: Option<u64>,
     peer_limit: Option<u64>,
     is_urgent: bool,
+    failed_on_red: bool,
     requested_by: Option<String>,
     rank_us: i64,
     admitted_us: i64,
@@ -244,8 +252,9 @@ pub(crate) async fn look<R: Rows + Send>(
         Claimable::All => READ_OLDEST_WAITING,
         Claimable::Revokes => READ_OLDEST_REVOKES,
     };
-    let earlier = rows.read::<(bool, Option<usize>)>(READ_LAST_WAS_SUSPECTS, (partition, partition, batch).into()).await?.pop();
-    let (last_was_suspects, reduced) = earlier.unwrap_or_default();
+    let earlier =
+        rows.read::<(bool, Option<bool>, Option<usize>)>(READ_LAST_WAS_SUSPECTS, (partition, partition, batch).into()).await?.pop();
+    let (last_was_suspects, may_be_red, reduced) = earlier.unwrap_or_default();
     let limits = ClaimLimits { max_requests: limits.max_requests.min(reduced.unwrap_or(usize::MAX)), ..limits };
     let mut window = (limits.max_requests * WINDOW_FACTOR).min(WINDOW_MAX);
     let mut touched = BTreeMap::new();
@@ -256,6 +265,7 @@ pub(crate) async fn look<R: Rows + Send>(
         if !is_all && claimable == Claimable::All {
             add_first_of_callers(rows, partition, limits, &mut read).await?;
         }
+        read.iter_mut().for_each(|row| row.failed_on_red &= may_be_red == Some(true));
         let changes: BTreeSet<u64> = read.iter().filter(|row| row.is_change).map(|row| row.id).collect();
         let candidates: Vec<Candidate> = read.into_iter().map(Candidate::from).collect();
         let unread: Vec<&OperationId> = candidates.iter().map(|one| &one.operation).filter(|id| !touched.contains_key(*id)).collect();
@@ -268,7 +278,9 @@ pub(crate) async fn look<R: Rows + Send>(
         let sets_value = |one: &Candidate| changes.contains(&one.row) || touched.get(&one.operation).is_some_and(|all| has_edits(all));
         // No rank is later than its admission. So an older request for the same place may be unread only if this holds.
         let may_overtake = |one: &Candidate| one.admitted_us > last_rank_us && sets_value(one);
-        if chosen.is_full && !chosen.members.iter().any(may_overtake) || is_all || window == LOOKED_AT_MAX {
+        // The repair of the target branch may be among the unread requests.
+        let is_last_choice = chosen.members.iter().any(|one| one.waits_for_target);
+        if chosen.is_full && !is_last_choice && !chosen.members.iter().any(may_overtake) || is_all || window == LOOKED_AT_MAX {
             return Ok(Seen { candidates, touched, chosen, limits });
         }
         window = LOOKED_AT_MAX;
@@ -310,6 +322,7 @@ impl From<Waiting> for Candidate {
             admitted_us: row.admitted_us,
             suspect,
             is_urgent: row.is_urgent,
+            waits_for_target: row.failed_on_red,
             caller,
         }
     }

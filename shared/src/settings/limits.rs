@@ -72,6 +72,8 @@ limits! {
     job_retries: 1 in 0..=10,
     /// After this many convictions in a row, without a success between them, the partition is paused.
     convictions: 3 in 2..=1_000,
+    /// Most lines of a failed job that a FAILED request shows.
+    log_lines: 10 in 0..=30,
     /// Time for which a round that a request asked for waits for more requests.
     gather_ms: 1_000 in 0..=10_000,
     /// Highest priority that a caller who is not an operator may give.

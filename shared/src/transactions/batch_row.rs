@@ -27,6 +27,8 @@ pub struct BatchRow {
     pub settled_by: Option<String>,
     /// The failed batch from which this batch got its suspects.
     pub suspect_of: Option<u64>,
+    /// JSON: the members whose files the errors of the pipeline name.
+    pub named_requests: Option<String>,
     pub version: u64,
 }
 
@@ -46,7 +48,7 @@ const FIND_PARTITION: &str = "/* batch.find_partition */ SELECT 1 FROM merge_par
 /// Locks the batch, because `note_progress` does not lock the gate. Without this lock it could raise the version between this read and the
 /// write.
 const LOCK_BATCH: &str = "/* batch.lock */ \
-    SELECT id, partition_key, claim_token, status, fail_cause, fail_code, message, mr_iid, mr_url, settled_by, suspect_of, version \
+    SELECT id, partition_key, claim_token, status, fail_cause, fail_code, message, mr_iid, mr_url, settled_by, suspect_of, named_requests, version \
     FROM merge_batch FORCE INDEX (PRIMARY) WHERE id = ? FOR UPDATE";
 
 /// Begins the transaction, and locks the gate of the batch's partition, and then the batch. Waits for both locks. `None`: there is no such

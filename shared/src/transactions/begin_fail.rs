@@ -5,6 +5,7 @@
 
 use serde_json::json;
 
+use crate::decide::job_output::Findings;
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::Effect;
@@ -22,12 +23,13 @@ pub struct BeginFail {
     pub code: String,
     /// What a person reads: at most 1,024 characters.
     pub message: String,
+    pub findings: Findings,
 }
 
 const BEGIN_FAIL_OF_ACTIVE_BATCH: &str = sql!(
     "/* begin_fail.mark_active_unfailing_batch */ \
-    UPDATE merge_batch SET fail_code = ?, fail_cause = ?, message = ?, fail_at = CURRENT_TIMESTAMP(6), step = 'failing', \
-        updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    UPDATE merge_batch SET fail_code = ?, fail_cause = ?, message = ?, named_requests = ?, failed_job = ?, fail_at = CURRENT_TIMESTAMP(6), \
+        step = 'failing', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND fail_code IS NULL"
 );
 
@@ -46,7 +48,9 @@ impl Guarded for BeginFail {
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SettleOutcome>, StoreError> {
         let Some(row) = lock_gate_of(tx, self.batch).await? else { return refuse(SettleOutcome::UnknownBatch) };
         let key = format!("begin_fail:{}:{}", row.token.hex(), self.by);
-        if tx.write(BEGIN_FAIL_OF_ACTIVE_BATCH, (&self.code, self.cause, &self.message, self.batch)).await? == 0 {
+        let Findings { named, job } = &self.findings;
+        let (named, job) = ((!named.is_empty()).then(|| json!(named).to_string()), job.as_ref().map(|job| json!(job).to_string()));
+        if tx.write(BEGIN_FAIL_OF_ACTIVE_BATCH, (&self.code, self.cause, &self.message, named, job, self.batch)).await? == 0 {
             if tx.is_resumed()
                 && tx.first::<(i64,)>("/* begin_fail.was_ours */ SELECT 1 FROM audit_record WHERE dedup_key = ?", (&key,)).await?.is_some()
             {

@@ -4,14 +4,16 @@
 //! Refusals: `Preempted`, `UnknownBatch`.
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
-use crate::decide::bisect::Members;
-use crate::decide::settlement::{MERGE_UNCERTAIN_S, TARGET_CHANGED, TARGET_REWRITTEN};
+use crate::decide::bisect::{Members, is_cleared};
+use crate::decide::settlement::{FAILED_ALONE, MERGE_UNCERTAIN_S, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN};
 use crate::error::StoreError;
-use crate::ids::BatchId;
+use crate::ids::{BatchId, OperationId};
 use crate::outbox::{Effect, kind};
+use crate::packet::Statement;
 use crate::sql::sql;
 use crate::state::{Action, BatchStatus, FailCause, MemberOutcome};
 use crate::transactions::batch_row::SettleOutcome;
+use crate::transactions::marks::{CLEAR_CLAIMED_ROWS, COUNT_LONE_FAILURE, NOTE_RED_TARGET, mark};
 use crate::transactions::members::{self, Member, MemberEnd, OfBatch};
 use crate::transactions::settling::{self, Partition, Settling};
 use crate::tx::{Decision, Guarded, Tx, commit, refuse, rerun};
@@ -75,6 +77,7 @@ pub const FORGE_CODES: [&str; 2] = ["commit_refused", "forge_refused"];
 /// Message for each of several members, because the cause may be another member.
 const REFUSED_TOGETHER: &str = "the forge refused the batch because of one of its requests; smaller batches find out which one";
 const FAILED_TOGETHER: &str = "the pipeline of the batch failed, maybe because of another request; smaller batches find out which one";
+const NAMED_BY_ERRORS: &str = "the errors of the pipeline name a file of this request, so Muster tries it alone";
 
 /// Why a batch ends as FAILED, for the records of its members.
 pub(super) struct Reason {
@@ -93,15 +96,20 @@ pub(super) async fn end_members(
 ) -> Result<Decision<SettleOutcome>, StoreError> {
     let batch = row.after_write();
     let revokes = members.iter().filter(|member| member.action == Action::Revoke).count();
+    let named = serde_json::from_str(row.named_requests.as_deref().unwrap_or("[]"));
+    let named = named.map_err(|why| StoreError::corrupt(format!("the named requests of batch {}: {why}", row.id)))?;
     let verdict =
-        Verdict { reason, members: Members { grants: members.len() - revokes, revokes }, attempts_max: partition.content_attempts };
+        Verdict { reason, named, members: Members { grants: members.len() - revokes, revokes }, attempts_max: partition.content_attempts };
     let ends: Vec<MemberEnd> = members.into_iter().map(|member| verdict.end_of(member)).collect();
     effects.extend([Effect::publish_batch("batch.failed", &batch, BatchStatus::Failed), Effect::delete_branch(&batch)]);
     let is_outdated = reason.cause == FailCause::Infrastructure && reason.code.as_deref().is_some_and(|code| OUTDATED.contains(&code));
     let waits = ends.iter().any(|end| end.outcome == MemberOutcome::Requeued);
     let is_too_slow = reason.code.as_deref() == Some(COMMIT_TOO_SLOW);
-    let writes = if is_too_slow { vec![(REDUCE_BATCHES, (ends.len().div_ceil(2), &batch.partition).into())] } else { Vec::new() };
-    if ((is_outdated || is_too_slow) && waits) || ends.iter().any(leaves_suspect) || others_wait(partition, reason.cause) {
+    let mut writes = if is_too_slow { vec![(REDUCE_BATCHES, (ends.len().div_ceil(2), &batch.partition).into())] } else { Vec::new() };
+    let marks = verdict.marks(batch.id, &ends);
+    let goes_on = !marks.is_empty() || reason.code.as_deref() == Some(TARGET_RED);
+    writes.extend(marks);
+    if ((is_outdated || is_too_slow) && waits) || goes_on || ends.iter().any(leaves_suspect) || others_wait(partition, reason.cause) {
         // The waiting requests do not wait for the schedule, nor does a change that is to be rendered on the branch's new head.
         effects.push(Effect::on_batch(kind::START_ROUND, &batch));
     }
@@ -127,31 +135,49 @@ fn others_wait(partition: Partition, cause: FailCause) -> bool {
 
 struct Verdict<'t> {
     reason: &'t Reason,
+    /// The members whose files the errors name.
+    named: Vec<OperationId>,
     members: Members,
     attempts_max: u64,
 }
 
 impl Verdict<'_> {
     /// A withdrawn request does not wait again and does not become FAILED, but it can be REJECTED by a person.
-    /// If several members fail by their content, each is a suspect. Only a member that fails alone is convicted.
+    /// If several members fail by their content, each is a suspect, unless the errors name only others. Only a member that fails alone is
+    /// convicted.
     fn end_of(&self, member: Member) -> MemberEnd {
+        let (is_named, attempts) = (self.named.contains(&member.operation), member.content_attempts + 1);
         let (outcome, peer_limit) = match self.reason.cause {
             FailCause::Rejected => (MemberOutcome::Rejected, None),
             FailCause::Content | FailCause::Infrastructure if member.withdraw_requested => (MemberOutcome::Withdrawn, None),
             FailCause::Content if self.members.grants + self.members.revokes == 1 => (MemberOutcome::Failed, None),
-            FailCause::Content => {
-                let limit = self.members.peer_limit(member.action, member.content_attempts + 1, self.attempts_max);
-                (MemberOutcome::Requeued, Some(limit))
-            }
-            FailCause::Infrastructure => (MemberOutcome::Requeued, None),
+            FailCause::Content if is_named => (MemberOutcome::Requeued, Some(1)),
+            FailCause::Content if !self.named.is_empty() && is_cleared(attempts, self.attempts_max) => (MemberOutcome::Requeued, None),
+            FailCause::Content => (MemberOutcome::Requeued, Some(self.members.peer_limit(member.action, attempts, self.attempts_max))),
+            FailCause::Infrastructure => (MemberOutcome::Requeued, (self.reason.code.as_deref() == Some(FAILED_ALONE)).then_some(1)),
         };
         let code = self.reason.code.clone();
         let is_one_of_many = self.members.grants + self.members.revokes > 1;
         let evidence = match code.as_deref() {
             Some(code) if is_one_of_many && FORGE_CODES.contains(&code) => Some(REFUSED_TOGETHER.to_owned()),
+            _ if is_named && self.reason.cause == FailCause::Content => Some(NAMED_BY_ERRORS.to_owned()),
             _ if is_one_of_many && self.reason.cause == FailCause::Content => Some(FAILED_TOGETHER.to_owned()),
             _ => self.reason.evidence.clone(),
         };
         MemberEnd { member, outcome, peer_limit, code, evidence }
+    }
+
+    fn marks(&self, batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
+        let rows = |is_marked: &dyn Fn(&MemberEnd) -> bool| -> Vec<u64> {
+            ends.iter().filter(|end| end.outcome == MemberOutcome::Requeued && is_marked(end)).map(|end| end.member.waiting_row).collect()
+        };
+        match (self.reason.cause, self.reason.code.as_deref()) {
+            (FailCause::Content, _) => mark(CLEAR_CLAIMED_ROWS, batch, &rows(&|end| end.peer_limit.is_none())),
+            (_, Some(FAILED_ALONE)) => mark(COUNT_LONE_FAILURE, batch, &rows(&|_| true)),
+            (_, Some(TARGET_RED)) => {
+                mark(NOTE_RED_TARGET, batch, &rows(&|end| self.named.is_empty() || self.named.contains(&end.member.operation)))
+            }
+            _ => Vec::new(),
+        }
     }
 }

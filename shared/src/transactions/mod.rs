@@ -13,6 +13,7 @@ pub mod deliveries;
 pub mod fail;
 pub mod fail_as_ordered;
 pub mod forget;
+mod marks;
 pub mod members;
 pub mod note_forge;
 pub mod note_merge_attempt;

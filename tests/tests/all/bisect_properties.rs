@@ -7,11 +7,13 @@ use muster_tests::*;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, TestRunner};
-use shared::decide::bisect::{limit_of_rest, peer_limit};
+use shared::decide::bisect::{is_cleared, limit_of_rest, peer_limit};
 use shared::decide::claim_set::{Candidate, ClaimLimits, Suspect, choose};
+use shared::decide::job_output::Findings;
 use shared::ids::{ClaimToken, OperationId};
 use shared::state::FailCause;
 use shared::transactions::batch_row::SettleOutcome;
+use shared::transactions::begin_fail::BeginFail;
 use shared::transactions::claim::{Claim, ClaimOutcome};
 
 /// Members of one round, at most: the default batch size of a partition.
@@ -32,6 +34,11 @@ struct Course {
 
 /// Runs rounds over `requests` new requests until none waits. A pipeline fails if and only if its batch has a bad one.
 fn land_all(requests: u64, bad: &BTreeSet<u64>) -> Course {
+    land_with_errors(requests, bad, |_, _| false)
+}
+
+/// `names`: whether the errors of the batch with this number name a request.
+fn land_with_errors(requests: u64, bad: &BTreeSet<u64>, names: impl Fn(u64, u64) -> bool) -> Course {
     let operation = OperationId::new();
     let fresh = |row| Candidate {
         row,
@@ -41,6 +48,7 @@ fn land_all(requests: u64, bad: &BTreeSet<u64>) -> Course {
         admitted_us: 0,
         suspect: None,
         is_urgent: false,
+        waits_for_target: false,
         caller: String::new(),
     };
     let mut waiting: Vec<Candidate> = (1..=requests).map(fresh).collect();
@@ -81,8 +89,16 @@ fn land_all(requests: u64, bad: &BTreeSet<u64>) -> Course {
             course.convicted.extend(members);
             continue;
         }
+        let has_names = members.iter().any(|row| names(batch, *row)) && !members.iter().all(|row| names(batch, *row));
+        last_was_suspects |= has_names;
         for one in waiting.iter_mut().filter(|one| members.contains(&one.row)) {
-            one.suspect = Some(Suspect { of: batch, peer_limit: peer_limit(members.len(), course.attempts[&one.row], ATTEMPTS_MAX) });
+            let attempts = course.attempts[&one.row];
+            let limit = if has_names && names(batch, one.row) {
+                Some(1)
+            } else {
+                (!has_names || !is_cleared(attempts, ATTEMPTS_MAX)).then(|| peer_limit(members.len(), attempts, ATTEMPTS_MAX))
+            };
+            one.suspect = limit.map(|peer_limit| Suspect { of: batch, peer_limit });
         }
     }
     course
@@ -110,6 +126,32 @@ fn all_bad_requests_are_convicted_and_all_others_land() {
         Ok(())
     });
     holds.unwrap_or_else(|why| panic!("{why}"));
+}
+
+#[test]
+fn whatever_the_errors_name_only_the_bad_requests_are_convicted() {
+    let mut runner = TestRunner::new(Config { cases: 300, failure_persistence: None, ..Config::default() });
+    let named = prop::collection::vec(prop_oneof![any::<u64>(), (0..64).prop_map(|bit| 1_u64 << bit)], 1..8);
+    let holds = runner.run(&(requests_and_bad(), named), |((requests, bad), named)| {
+        let course = land_with_errors(requests, &bad, |batch, row| named[batch as usize % named.len()] >> (row - 1) & 1 == 1);
+        prop_assert_eq!(&course.convicted, &bad);
+        prop_assert_eq!(course.landed.len() + bad.len(), requests as usize);
+        prop_assert!(course.pipelines <= 3 * requests as usize, "{} pipelines", course.pipelines);
+        Ok(())
+    });
+    holds.unwrap_or_else(|why| panic!("{why}"));
+}
+
+#[test]
+fn true_errors_land_the_others_with_the_second_pipeline_and_false_errors_cost_few() {
+    for bad in 1..=64 {
+        let set = BTreeSet::from([bad]);
+        let course = land_with_errors(64, &set, |_, row| row == bad);
+        assert_eq!((course.last_landed, course.pipelines), (2, 3));
+        // Each log names another good request.
+        let misled = land_with_errors(64, &set, |batch, row| row == (bad + batch - 1) % 64 + 1);
+        assert!(misled.pipelines <= 26, "{} pipelines with the bad one at {bad}", misled.pipelines);
+    }
 }
 
 #[test]
@@ -167,7 +209,8 @@ async fn limits_of_suspects(world: &World) -> BTreeMap<u64, u64> {
 }
 
 /// Lands these requests in the database, where the transactions call the two functions with stored data.
-async fn lands_in_the_database(requests: usize, bad: &BTreeSet<u64>) {
+/// If `misleads`, the errors of each batch name one of its good members.
+async fn lands_in_the_database(requests: usize, bad: &BTreeSet<u64>, misleads: bool) {
     let world = World::with_waiting(requests).await;
     world.sql("UPDATE merge_partition SET max_requests = 16, content_attempts = 5", ()).await;
     let is_bad: BTreeSet<&OperationId> = bad.iter().map(|&row| &world.waiting[row as usize - 1]).collect();
@@ -182,7 +225,9 @@ async fn lands_in_the_database(requests: usize, bad: &BTreeSet<u64>) {
         let limit = suspect_of.map_or(16, |of| limits[&of]);
         assert!(members.len() as u64 <= limit, "{} members where {limit} are allowed, of the suspects of {suspect_of:?}", members.len());
         if members.iter().any(|member| is_bad.contains(member)) {
-            assert_eq!(world.run(&begin_fail(batch, FailCause::Content)).await, SettleOutcome::Settled);
+            let named = members.iter().filter(|member| misleads && !is_bad.contains(member)).take(1).cloned().collect();
+            let failure = BeginFail { findings: Findings { named, job: None }, ..begin_fail(batch, FailCause::Content) };
+            assert_eq!(world.run(&failure).await, SettleOutcome::Settled);
             assert_eq!(world.run(&fail(batch, "settler")).await, SettleOutcome::Settled);
         } else {
             assert_eq!(world.run(&succeed(batch, "settler")).await, SettleOutcome::Settled);
@@ -197,13 +242,14 @@ async fn lands_in_the_database(requests: usize, bad: &BTreeSet<u64>) {
 
 #[tokio::test]
 async fn sets_of_bad_requests_are_convicted_in_the_database() {
-    lands_in_the_database(9, &(1..=9).collect()).await;
+    lands_in_the_database(9, &(1..=9).collect(), false).await;
+    lands_in_the_database(12, &BTreeSet::from([12]), true).await;
     let sets = (2_u64..=16).prop_flat_map(|requests| (Just(requests), prop::collection::btree_set(1..=requests, 1..=4)));
     // Each run tries other sets, and prints them, so that a failure can be repeated.
     let mut runner = TestRunner::default();
     for _ in 0..4 {
         let (requests, bad) = sets.new_tree(&mut runner).expect("a set").current();
         println!("{requests} requests, bad: {bad:?}");
-        lands_in_the_database(requests as usize, &bad).await;
+        lands_in_the_database(requests as usize, &bad, false).await;
     }
 }

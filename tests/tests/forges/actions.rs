@@ -74,15 +74,15 @@ async fn a_file_that_appears_directly_before_the_commit_is_no_refusal_of_the_con
 }
 
 #[tokio::test]
-async fn a_failure_that_may_be_a_cancellation_blames_a_request_only_the_second_time() {
+async fn a_failure_that_may_be_a_cancellation_blames_a_request_only_the_third_time() {
     let site = Site::new().await;
     let request = site.grant("ann").await;
-    for _ in 0..2 {
+    for _ in 0..3 {
         let batch = site.opened().await;
         let head = batch.head_sha.as_deref().expect("a commit");
         site.repository.post_described_status(head, Status::Failure, "The build was aborted").await.expect("a status");
         site.end(&batch).await;
     }
-    assert_eq!(site.codes().await, ["jobs_not_run", "pipeline_failed"]);
+    assert_eq!(site.codes().await, ["jobs_not_run", "failed_alone", "pipeline_failed"]);
     assert_eq!(site.status_of(&request).await, "FAILED");
 }

@@ -12,7 +12,7 @@ use adapters::forge::{
 };
 use jobs::{
     a_cancelled_pipeline_is_no_failure, a_gate_is_judged_by_the_jobs_before_it,
-    a_skipped_job_passes_only_if_the_other_jobs_of_its_run_have_passed,
+    a_skipped_job_passes_only_if_the_other_jobs_of_its_run_have_passed, the_end_of_the_log_of_the_failed_job_is_read,
 };
 use local::gitea::User;
 use muster_tests::forge::{TestForge, client, create, merge_request};
@@ -55,6 +55,7 @@ on_every_forge! {
     a_cancelled_pipeline_is_no_failure,
     a_skipped_job_passes_only_if_the_other_jobs_of_its_run_have_passed,
     a_gate_is_judged_by_the_jobs_before_it,
+    the_end_of_the_log_of_the_failed_job_is_read,
     a_foreign_head_is_not_merged,
     a_conflict_is_reported,
     a_force_push_removes_a_commit_from_the_target,

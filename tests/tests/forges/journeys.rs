@@ -95,7 +95,11 @@ async fn a_bisection_convicts_only_the_request_that_ci_refuses() {
     assert_eq!(site.status_of(&bad).await, "FAILED");
     let message: String = site.world.scalar("SELECT message FROM operation WHERE operation_id = ?", (&bad,)).await;
     assert!(message.starts_with(&format!("pipeline_failed: {}/pulls/", site.repository.url())), "{message}");
-    assert!(site.world.count("merge_batch").await <= 5, "{:?}", site.codes().await);
+    // The description of the status names the file, so the others need one more batch.
+    assert_eq!(site.codes().await, ["pipeline_failed", "failed_alone", "pipeline_failed"]);
+    assert_eq!(site.world.count("merge_batch").await, 4);
+    let job: String = site.world.scalar("SELECT failed_job FROM merge_batch WHERE failed_job IS NOT NULL", ()).await;
+    assert!(job.contains("access/db/mallory.json: the role superuser is forbidden"), "{job}");
     site.assert_landed(&["ann", "bob", "cleo"]).await;
 }
 

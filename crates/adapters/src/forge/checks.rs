@@ -25,7 +25,7 @@ pub(super) enum CheckState {
     Failed,
 }
 
-/// A status of a commit, or a check run. Its description is left out, because it can name the person of another request.
+/// A status of a commit, or a check run.
 #[derive(Clone)]
 pub(super) struct Check {
     pub name: String,
@@ -33,6 +33,8 @@ pub(super) struct Check {
     pub word: String,
     pub state: CheckState,
     pub url: Option<String>,
+    /// Only on Gitea. It can name the person of another request, so no note has it.
+    pub description: String,
     /// The run of the forge's own CI in which it is a job.
     pub run: Option<u64>,
     pub job: Option<Job>,
@@ -92,6 +94,21 @@ impl Checks {
     /// The check that decides.
     pub fn worst(&self) -> Option<&Check> {
         self.required.iter().max_by_key(|check| check.state)
+    }
+
+    /// The checks that have made the pipeline fail. The cause stands for a job that was skipped, or is a gate.
+    pub fn failed(&self) -> std::vec::IntoIter<&Check> {
+        let is_cause = |check: &Check| {
+            self.required
+                .iter()
+                .any(|failed| failed.state >= CheckState::Unclear && *failed.cause.as_ref().unwrap_or(&failed.name) == check.name)
+        };
+        // A required job may also have failed by itself after its cause.
+        let has_failed_itself = |check: &Check| check.word == "failure" && self.required.iter().any(|required| required.name == check.name);
+        let all = self.required.iter().chain(&self.optional).filter(|check| check.state >= CheckState::Unclear);
+        let mut failed: Vec<&Check> = all.filter(|check| is_cause(check) || has_failed_itself(check)).collect();
+        failed.sort_by_key(|check| !is_cause(check));
+        failed.into_iter()
     }
 
     /// The worst state on a target branch. There, a required job is often skipped at once, and an optional job that deploys fails later.

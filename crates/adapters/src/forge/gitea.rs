@@ -8,6 +8,7 @@ mod commits;
 mod facts;
 mod history;
 mod merge;
+mod output;
 mod preflight;
 mod pulls;
 mod repository;
@@ -29,8 +30,8 @@ use super::kept::Kept;
 use super::remembered::Remembered;
 use super::{
     ArmAnswer, BadForgeOptions, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
-    Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
-    OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
+    Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef,
+    MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
 };
 
 const API: Api = Api {
@@ -183,6 +184,10 @@ impl Forge for Gitea {
         let repository = self.repository(project).await?;
         let Some(head) = &facts.head_sha else { return Ok(JobFailure::Running) };
         Ok(checks::failure(&repository.checks(head, &repository.target().await?.required_checks()).await?))
+    }
+
+    async fn job_output(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Vec<JobOutput>> {
+        self.repository(project).await?.job_output(facts.head_sha.as_deref().unwrap_or_default()).await
     }
 
     /// The API has no route for this.

@@ -13,6 +13,7 @@ mod history;
 mod jobs;
 mod limits;
 mod merge;
+mod output;
 mod preflight;
 mod pulls;
 mod repository;
@@ -30,8 +31,8 @@ use super::http::client::Client;
 use super::remembered::Remembered;
 use super::{
     ArmAnswer, BadForgeOptions, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
-    Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
-    OpenMergeRequest, PathQuery, PipelineState, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
+    Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef,
+    MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
 };
 use async_trait::async_trait;
 use sign_in::{App, SignIn};
@@ -188,6 +189,11 @@ impl Forge for GitHub {
             return repository.job_failure(repository.pull(facts.iid).await?.tested_commit()).await;
         }
         repository.job_failure(head).await
+    }
+
+    async fn job_output(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Vec<JobOutput>> {
+        let repository = self.repository(project).await?;
+        repository.job_output(repository.pull(facts.iid).await?.tested_commit()).await
     }
 
     async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Rerun> {

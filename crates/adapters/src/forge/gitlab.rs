@@ -35,8 +35,8 @@ use tokio::sync::OnceCell;
 use super::http::{Api, client, reply};
 use super::{
     ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry, Forge,
-    ForgeCondition, ForgeError, ForgeWords, JobFailure, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest,
-    PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, git,
+    ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
+    OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, git,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;
@@ -168,6 +168,10 @@ impl Forge for GitLab {
 
     async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> Result<JobFailure, ForgeError> {
         jobs::failure(&self.client, project, pipeline_of(facts)?).await
+    }
+
+    async fn job_output(&self, project: &ProjectRef, facts: &MrFacts) -> Result<Vec<JobOutput>, ForgeError> {
+        jobs::output::read(&self.client, project, pipeline_of(facts)?, facts.head_sha.as_deref().unwrap_or_default()).await
     }
 
     async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> Result<Rerun, ForgeError> {

@@ -20,6 +20,7 @@ pub use merging::{
     ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, MergeAnswer, MergeRequestPlan, MergeRequestRef, OpenMergeRequest,
 };
 use serde::Serialize;
+pub use shared::decide::job_output::JobOutput;
 pub use shared::decide::render::Kind;
 pub use shared::forge_words::ForgeWords;
 use shared::settings::Settings;
@@ -167,6 +168,9 @@ pub trait Forge: Send + Sync {
 
     /// Why the pipeline of this merge request failed.
     async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<JobFailure>;
+
+    /// The texts and the ends of the logs of a few failed jobs. A log that cannot be read is empty.
+    async fn job_output(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Vec<JobOutput>>;
 
     /// Runs the failed jobs of this merge request's pipeline again. Jobs that already run are left alone.
     async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Rerun>;

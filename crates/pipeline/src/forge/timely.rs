@@ -113,6 +113,10 @@ impl Forge for Timely {
         self.in_time(self.forge.job_failure(project, facts)).await
     }
 
+    async fn job_output(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Vec<JobOutput>> {
+        self.in_time(self.forge.job_output(project, facts)).await
+    }
+
     async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Rerun> {
         self.in_time(self.forge.run_again(project, facts)).await
     }

@@ -48,14 +48,16 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
             Next::AskJobs if asked.jobs.is_none() => {
                 let Some(facts) = &observed.facts else { return Ok(unknown(batch)) };
                 match relay.forge.job_failure(&project_of(batch), facts).await {
-                    Ok(JobFailure::Script { runs }) => asked.jobs = Some(Jobs::Script { runs }),
+                    Ok(JobFailure::Script { runs }) => asked.jobs = Some(Jobs::Script { runs: runs.saturating_add(batch.lone_failures) }),
                     // In doubt, the requests get a second batch before they are blamed.
                     Ok(JobFailure::Unclear { reasons }) if batch.state().infra_attempts == 0 => {
                         asked.jobs = Some(Jobs::Infrastructure);
                         said = Some(format!("jobs failed with {reasons}"));
                     }
-                    // No further run is possible, so it counts as if all runs were used.
-                    Ok(JobFailure::ScriptWithoutRerun | JobFailure::Unclear { .. }) => asked.jobs = Some(Jobs::Script { runs: u64::MAX }),
+                    // Each run of such a job needs a new batch.
+                    Ok(JobFailure::ScriptWithoutRerun | JobFailure::Unclear { .. }) => {
+                        asked.jobs = Some(Jobs::Script { runs: 1 + batch.lone_failures })
+                    }
                     Ok(JobFailure::Running) => asked.jobs = Some(Jobs::Running),
                     Ok(JobFailure::Infrastructure { reasons }) => {
                         asked.jobs = Some(Jobs::Infrastructure);

@@ -69,8 +69,8 @@ pub(super) async fn active(relay: &Relay, batch: &ActiveBatch, details: &BatchDe
         }
         Wait::TargetBranch => {
             let reason = format!("the pipeline of batch {id} failed, and the pipeline of the target branch fails too");
-            let next = "a maintainer repairs the target branch; when its pipeline has passed, Muster takes the requests into a new batch. \
-                        Until then no time limit applies";
+            let next = "a push or a new request repairs the target branch, and Muster then takes the requests into a new batch. Until then \
+                        no time limit applies. New requests go first; `requeue` frees the slot at once";
             held(name, json!("the target branch"), since, reason, next)
         }
         Wait::People => {

@@ -54,6 +54,11 @@ impl World {
                 let rollup = (!nodes.is_empty()).then(|| json!({ "contexts": page(&nodes, &variables["after"]) }));
                 json!({ "object": { "statusCheckRollup": rollup } })
             }
+            "query Output" => {
+                let of_commit = self.checks.iter().enumerate().filter(|(_, check)| variables["commit"] == check.commit);
+                let nodes: Vec<Value> = of_commit.map(|(at, _)| self.output_view(at)).collect();
+                json!({ "object": { "statusCheckRollup": { "contexts": { "nodes": nodes } } } })
+            }
             "query Pulls" => {
                 let is_asked = |pull: &Pull| {
                     (variables["states"].is_null() || pull.is_open()) && variables["head"].as_str().is_none_or(|head| head == pull.branch)
@@ -85,6 +90,19 @@ impl World {
             "startedAt": started, "completedAt": ended,
             "__typename": "CheckRun", "databaseId": at + 1, "name": check.name, "status": status, "conclusion": check.result, "detailsUrl": self.url,
             "checkSuite": { "workflowRun": { "databaseId": first + 1, "event": "pull_request", "workflow": { "id": "ci" } } },
+        })
+    }
+
+    fn output_view(&self, at: usize) -> Value {
+        let check = &self.checks[at];
+        if check.is_status {
+            let description = check.message.map(|(path, message)| format!("{path}: {message}"));
+            return json!({ "__typename": "StatusContext", "context": check.name, "description": description });
+        }
+        let annotation = check.message.map(|(path, message)| json!({ "annotationLevel": "FAILURE", "path": path, "message": message }));
+        json!({
+            "__typename": "CheckRun", "databaseId": at + 1, "name": check.name, "conclusion": check.result, "title": null, "summary": null,
+            "annotations": { "nodes": annotation.as_slice() },
         })
     }
 

@@ -53,6 +53,7 @@ impl World {
                 None => not_found(),
             },
             ("PUT", ["pulls", number, "merge"]) if index(number) < self.pulls.len() => self.merge(index(number), body).await?,
+            ("GET", ["actions", "jobs", job, "logs"]) if index(job) < self.checks.len() => (302, Value::Null),
             (method, ["actions", "runs", run, action]) if index(run) < self.checks.len() => self.run(index(run), method, action),
             _ => not_found(),
         })

@@ -16,6 +16,7 @@ use sha2::{Digest, Sha256};
 use time::OffsetDateTime;
 use tokio::sync::Mutex;
 
+use super::rest::index;
 use super::world::{PROJECT, PROJECT_ID, TOKEN, World};
 
 /// Status and body.
@@ -56,6 +57,10 @@ pub(super) async fn answer(State(world): State<Arc<Mutex<World>>>, request: Requ
     };
     let mut world = world.lock().await;
     let calls_left = world.calls_left;
+    // GitHub's storage of logs refuses GitHub's tokens.
+    if let Some(check) = call.path.strip_prefix("/logs/").and_then(|job| world.checks.get(index(job))) {
+        return if header("authorization").is_empty() { check.log.clone().into_response() } else { StatusCode::FORBIDDEN.into_response() };
+    }
     let (status, body) = if header("user-agent").is_empty() || header("x-github-api-version") != "2022-11-28" {
         refused(400, "The call lacks User-Agent or X-GitHub-Api-Version")
     } else {
@@ -82,6 +87,11 @@ pub(super) async fn answer(State(world): State<Arc<Mutex<World>>>, request: Requ
         (status, axum::Json(body)).into_response()
     };
     let headers = response.headers_mut();
+    if status == StatusCode::FOUND
+        && let Ok(stored_at) = format!("{}/logs/{}", world.url, call.path.rsplit('/').nth(1).unwrap_or_default()).parse()
+    {
+        headers.insert("location", stored_at);
+    }
     headers.extend(tag.and_then(|tag| HeaderValue::try_from(tag).ok()).map(|tag| (ETAG, tag)));
     headers.insert("x-ratelimit-limit", 5_000.into());
     headers.insert("x-ratelimit-remaining", world.calls_left.into());

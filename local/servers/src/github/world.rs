@@ -50,6 +50,9 @@ pub struct Check {
     pub is_status: bool,
     pub has_steps: bool,
     pub attempt: u64,
+    pub log: String,
+    /// Path and message of an annotation. A status has them as its description.
+    pub message: Option<(&'static str, &'static str)>,
 }
 
 /// The answer to the next call whose method, path and GraphQL operation contain `call`.
@@ -218,7 +221,16 @@ impl World {
     pub fn report_job(&mut self, commit: &str, name: &'static str, result: Option<&'static str>) -> &mut Check {
         let at = self.checks.iter().position(|check| check.commit == commit && check.name == name).unwrap_or_else(|| {
             let commit = commit.to_owned();
-            self.checks.push(Check { name, commit, result, is_status: false, has_steps: true, attempt: 1 });
+            self.checks.push(Check {
+                name,
+                commit,
+                result,
+                is_status: false,
+                has_steps: true,
+                attempt: 1,
+                log: String::new(),
+                message: None,
+            });
             self.checks.len() - 1
         });
         self.checks[at].result = result;

@@ -12,6 +12,8 @@ pub struct Knobs {
     pub gitlab_version: u32,
     /// `failure_reason` of the job that fails a pipeline.
     pub job_failure_reason: String,
+    /// The log of each job.
+    pub job_log: String,
     /// Pipelines that fail at first, and pass when their jobs are run again.
     pub flaky_pipelines: u32,
     /// Merge requests have pipelines of their branch instead of their own.
@@ -85,6 +87,7 @@ impl Default for Knobs {
         Self {
             gitlab_version: 19,
             job_failure_reason: "script_failure".to_owned(),
+            job_log: String::new(),
             flaky_pipelines: 0,
             branch_pipelines: false,
             child_pipelines: false,

@@ -64,6 +64,7 @@ fn project_routes() -> Router<Arc<App>> {
         .route("/pipelines/{pid}/cancel", post(pipelines::cancel))
         .route("/pipelines/{pid}/retry", post(pipelines::retry))
         .route("/pipelines/{pid}/jobs", get(pipelines::jobs))
+        .route("/jobs/{job}/trace", get(pipelines::trace))
         .route("/pipelines/{pid}/bridges", get(pipelines::bridges))
 }
 

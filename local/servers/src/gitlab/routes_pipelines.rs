@@ -119,6 +119,11 @@ pub(crate) async fn jobs(call: Call) -> ApiResult<Response> {
     Ok(paged(&call, &views))
 }
 
+/// `GET jobs/:job/trace`
+pub(crate) async fn trace(call: Call) -> String {
+    call.app.world().knobs.job_log.clone()
+}
+
 /// `GET pipelines/:id/bridges?scope[]=`: the trigger job of a pipeline with a child.
 pub(crate) async fn bridges(call: Call) -> ApiResult<Response> {
     let Call { app, params, .. } = &call;

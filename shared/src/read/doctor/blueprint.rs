@@ -21,10 +21,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V18__checks_without_a_backslash.sql"),
     include_str!("../../../../migrations/V19__rules_and_approvals.sql"),
     include_str!("../../../../migrations/V20__required_checks.sql"),
+    include_str!("../../../../migrations/V22__what_the_pipeline_said.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 20;
+pub const VERSION: i64 = 22;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

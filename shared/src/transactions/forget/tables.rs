@@ -126,9 +126,9 @@ const REWRITE_MEMBER: &str = "/* forget.rewrite_member */ \
     UPDATE merge_batch_member SET evidence = ? WHERE batch_id = ? AND operation_id = ?";
 
 const WINDOW_OF_BATCHES: &str = numbers_of!("merge_batch", "id", "2000");
-const ROWS_OF_BATCHES: &str = rows_of!("merge_batch", "requested_by, settled_by, message", "id, version", "id");
+const ROWS_OF_BATCHES: &str = rows_of!("merge_batch", "requested_by, settled_by, message, failed_job", "id, version", "id");
 const REWRITE_BATCH: &str = "/* forget.rewrite_batch */ \
-    UPDATE merge_batch SET requested_by = ?, settled_by = ?, message = ?, version = version + 1 WHERE id = ? AND version = ?";
+    UPDATE merge_batch SET requested_by = ?, settled_by = ?, message = ?, failed_job = ?, version = version + 1 WHERE id = ? AND version = ?";
 
 const WINDOW_OF_PARTITIONS: &str = window_of!("merge_partition", "partition_key");
 const ROWS_OF_PARTITIONS: &str = rows_of!("merge_partition", "pause_by, pause_reason", "partition_key, version", "partition_key");
@@ -176,7 +176,7 @@ pub(super) const TABLES: [Table; 8] = [
     },
     Table {
         name: "merge_batch",
-        columns: &[Id, Text, Text],
+        columns: &[Id, Text, Text, Json],
         first: "0",
         window: WINDOW_OF_BATCHES,
         find: ROWS_OF_BATCHES,

@@ -77,14 +77,14 @@ const INSERT_ABSENT_PARTITION: &str = "/* set_partition.insert_absent_partition 
     INSERT INTO merge_partition (project, target_branch, project_id, path_template, entry_template, allowed_prefixes, \
         message_template, required_checks, freeze_windows, freeze_time_zone, \
         max_requests, max_bytes, min_requests, max_wait_s, not_started_s, no_progress_s, total_s, content_attempts, infra_attempts, \
-        job_retries, convictions, gather_ms, priority_max, waiting_max, closed_at, partition_key) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
+        job_retries, convictions, log_lines, gather_ms, priority_max, waiting_max, closed_at, partition_key) \
+    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
 
 const UPDATE_READ_PARTITION: &str = "/* set_partition.update_read_partition */ \
     UPDATE merge_partition SET project = ?, target_branch = ?, project_id = ?, path_template = ?, entry_template = ?, \
         allowed_prefixes = ?, message_template = ?, required_checks = ?, freeze_windows = ?, freeze_time_zone = ?, \
         max_requests = ?, max_bytes = ?, min_requests = ?, max_wait_s = ?, not_started_s = ?, no_progress_s = ?, total_s = ?, \
-        content_attempts = ?, infra_attempts = ?, job_retries = ?, convictions = ?, gather_ms = ?, \
+        content_attempts = ?, infra_attempts = ?, job_retries = ?, convictions = ?, log_lines = ?, gather_ms = ?, \
         priority_max = ?, waiting_max = ?, \
         closed_at = IF(?, COALESCE(closed_at, CURRENT_TIMESTAMP(6)), NULL), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE partition_key = ? AND version = ?";

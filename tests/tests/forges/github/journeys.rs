@@ -78,6 +78,23 @@ async fn a_bisection_convicts_the_bad_request_after_its_job_has_run_again() {
 }
 
 #[tokio::test]
+async fn a_status_that_fails_a_single_request_gets_a_second_batch() {
+    let tested = as_user().await;
+    let handlers = Handlers::new(&tested).await;
+    let request = handlers.grant("ann").await;
+    for expected in ["WAITING", "FAILED"] {
+        let round = handlers.round().await;
+        assert_eq!(round["members"], serde_json::json!([request]), "it is tried alone");
+        let head = handlers.active().await.and_then(|batch| batch.head_sha).expect("a commit");
+        tested.github().await.report(&head, Some("FAILURE")).is_status = true;
+        handlers.grant(&format!("behind-{expected}")).await;
+        handlers.sweep().await;
+        assert_eq!(handlers.status_of(&request).await, expected);
+    }
+    assert_eq!(handlers.codes().await, ["failed_alone", "pipeline_failed"]);
+}
+
+#[tokio::test]
 async fn a_batch_lands_through_the_merge_queue_after_the_queue_has_dropped_it_once() {
     let tested = as_user().await;
     tested.github().await.rules.push(("main", rule("merge_queue")));

@@ -47,7 +47,16 @@ impl Status {
         };
         let url = Url::parse(base).and_then(|base| base.join(&self.target_url)).ok().filter(|_| !self.target_url.is_empty());
         let job = workflow_of(&self.context).map(|workflow| Job { workflow, started: self.id, ended: self.id });
-        Check { name: self.context, word: self.status, state, url: url.map(String::from), run: None, job, cause: None }
+        Check {
+            name: self.context,
+            word: self.status,
+            state,
+            url: url.map(String::from),
+            description: self.description,
+            run: None,
+            job,
+            cause: None,
+        }
     }
 }
 

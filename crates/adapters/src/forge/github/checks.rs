@@ -40,7 +40,7 @@ fn check_of(node: &Value) -> Check {
         ended: time("completedAt").unwrap_or(i64::MAX),
     });
     let (name, url) = (first(&["context", "name"]).unwrap_or_default(), first(&["targetUrl", "detailsUrl"]));
-    Check { name, word, state, url, run: run["databaseId"].as_u64(), job, cause: None }
+    Check { name, word, state, url, description: String::new(), run: run["databaseId"].as_u64(), job, cause: None }
 }
 
 /// A newer run replaces a check of the same name, workflow and event. All other checks with a required name must pass.

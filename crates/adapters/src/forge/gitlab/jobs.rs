@@ -1,5 +1,7 @@
 //! Finds out why a pipeline failed, and runs its failed jobs again.
 
+pub(super) mod output;
+
 use std::collections::BTreeSet;
 
 use serde::Deserialize;
@@ -28,6 +30,12 @@ const MOST_REASONS: usize = 10;
 
 #[derive(Debug, Deserialize)]
 struct Job {
+    #[serde(default)]
+    id: u64,
+    web_url: Option<String>,
+    /// Of a status that another system has reported.
+    target_url: Option<String>,
+    description: Option<String>,
     #[serde(default)]
     name: String,
     #[serde(default)]

@@ -2,6 +2,7 @@
 
 mod contents;
 pub(crate) mod exchange;
+pub(crate) mod logs;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,0 +1,27 @@
+//! Asks the forge what the failed jobs of a batch have said.
+
+use shared::StoreError;
+use shared::decide::job_output::{Findings, findings};
+use shared::read::batch::{self, Batch};
+use shared::request::Change;
+
+use super::look::Observed;
+use crate::relay::{Relay, project_of};
+
+/// Finds nothing if the forge does not answer: the batch then fails all the same, and is halved.
+pub(super) async fn read(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Findings, StoreError> {
+    let Some(facts) = &observed.facts else { return Ok(Findings::default()) };
+    let jobs = relay.forge.job_output(&project_of(batch), facts).await.unwrap_or_else(|error| {
+        tracing::warn!(event = "job_output_unread", batch = %batch.id, %error);
+        Vec::new()
+    });
+    let contents = batch::kept_contents(&relay.store, batch.id).await?;
+    let members: Vec<_> = contents.iter().map(|(operation, change)| (operation.clone(), paths(change))).collect();
+    Ok(findings(&jobs, &members, batch.log_lines))
+}
+
+/// For a grant by places, only `undo` has the files.
+fn paths(change: &Change) -> Vec<&str> {
+    let edited = change.all_edits().chain(&change.undo).map(|edit| edit.path.as_str());
+    change.all_files().map(|file| file.path.as_str()).chain(edited).collect()
+}

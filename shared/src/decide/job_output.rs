@@ -1,0 +1,120 @@
+//! Finds the errors in the output of failed jobs, and the requests whose files they name.
+//!
+//! The result is a guess. It orders the next attempts, and never convicts a request.
+
+mod files;
+mod lines;
+
+use std::collections::BTreeSet;
+
+use crate::answers::FailedJob;
+use crate::ids::OperationId;
+use files::{Files, Owners};
+use lines::{Tone, cleaned, is_end, shortened, tone, words};
+
+/// A line that names a file is the heading of the next errors, until this many other lines have followed it.
+const HEADING_LINES: usize = 3;
+const URL_BYTES_MAX: usize = 1_000;
+
+/// A failed job, check or status, as the forge reports it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct JobOutput {
+    pub name: String,
+    pub url: Option<String>,
+    /// Its status text and annotations. Each line is an error.
+    pub messages: String,
+    /// The end of its log.
+    pub log: String,
+}
+
+/// What the failed jobs say about the members of a batch.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Findings {
+    /// The members whose files the errors name. Empty if they name all members.
+    pub named: Vec<OperationId>,
+    /// Only for a single member, so it cannot quote another member.
+    pub job: Option<FailedJob>,
+}
+
+struct Error {
+    owners: Owners,
+    /// The line itself has the file and a word for an error.
+    is_explicit: bool,
+    text: String,
+}
+
+/// The last line that named a file.
+#[derive(Default)]
+struct Heading {
+    owners: Owners,
+    /// The line, if it is only a path. Then its errors are indented. Otherwise it is part of a list.
+    path: Option<String>,
+    lines_since: usize,
+}
+
+/// `members`: each with the paths that it changes. `lines_max`: most lines for the requester.
+pub fn findings(jobs: &[JobOutput], members: &[(OperationId, Vec<&str>)], lines_max: usize) -> Findings {
+    let files = Files::new(members.iter().map(|(_, paths)| paths.as_slice()));
+    let of_job = |job: &JobOutput| errors(&files, &job.messages, true).into_iter().chain(errors(&files, &job.log, false)).collect();
+    let found: Vec<Vec<Error>> = jobs.iter().map(of_job).collect();
+    if members.len() == 1 {
+        let best = jobs.iter().zip(&found).min_by_key(|(_, errors)| errors.is_empty());
+        return Findings { named: Vec::new(), job: best.map(|(job, errors)| for_requester(job, errors, &files, lines_max)) };
+    }
+    let has_explicit = found.iter().flatten().any(|error| error.is_explicit);
+    let named: Owners =
+        found.into_iter().flatten().filter(|error| error.is_explicit == has_explicit).flat_map(|error| error.owners).collect();
+    let is_some = named.len() < members.len();
+    Findings { named: named.into_iter().filter(|_| is_some).map(|at| members[at].0.clone()).collect(), job: None }
+}
+
+fn for_requester(job: &JobOutput, errors: &[Error], files: &Files<'_>, lines_max: usize) -> FailedJob {
+    let mut seen = BTreeSet::new();
+    let lines = errors.iter().map(|error| shortened(&files.without_others(&error.text))).filter(|line| seen.insert(line.clone()));
+    let is_link = |url: &String| {
+        url.len() <= URL_BYTES_MAX
+            && url.bytes().all(|byte| byte.is_ascii_graphic())
+            && (url.starts_with("https://") || url.starts_with("http://"))
+    };
+    FailedJob { name: shortened(&cleaned(&job.name)), url: job.url.clone().filter(is_link), lines: lines.take(lines_max).collect() }
+}
+
+/// The errors about the members' files, in their order.
+fn errors(files: &Files<'_>, text: &str, is_each_line_an_error: bool) -> Vec<Error> {
+    let (mut found, mut heading, mut follows_colon) = (Vec::new(), Heading::default(), false);
+    for line in text.lines().map(cleaned).filter(|line| !line.is_empty()) {
+        let owners = files.named_in(&line, &heading.owners);
+        let is_command = line.starts_with(['$', '+']);
+        let tone = if is_each_line_an_error { Some(Tone::Error) } else { tone(&line).filter(|_| !is_command) };
+        let is_error = tone == Some(Tone::Error);
+        // Such as `apps/kiosk.yaml:4: the tag is too long`.
+        let begins_with_file = line
+            .trim_start()
+            .split_once(':')
+            .is_some_and(|(path, rest)| !rest.is_empty() && !path.contains(' ') && !files.named_in(path, &heading.owners).is_empty());
+        let is_detail = std::mem::take(&mut follows_colon);
+        let ends_heading = is_command || is_end(&line) || files.has_others(&line) || (heading.path.is_some() && !line.starts_with(' '));
+        let is_one_word = words(&line).count() == 1;
+        match tone {
+            Some(Tone::Warning) => {}
+            Some(Tone::Passed) if !is_detail => heading = Heading::default(),
+            _ if !owners.is_empty() && (is_error || begins_with_file) => {
+                (heading, follows_colon) = (Heading { owners: owners.clone(), ..Heading::default() }, line.ends_with(':'));
+                found.push(Error { owners, is_explicit: is_error, text: line });
+            }
+            _ if owners.is_empty() && !heading.owners.is_empty() && !ends_heading && (is_error || is_detail) => {
+                (heading.lines_since, follows_colon) = (0, line.ends_with(':'));
+                let lines = heading.path.clone().into_iter().chain([line]);
+                found.extend(lines.map(|text| Error { owners: heading.owners.clone(), is_explicit: false, text }));
+            }
+            _ if !owners.is_empty() || ends_heading || is_one_word || line.contains('/') || heading.lines_since == HEADING_LINES => {
+                heading = Heading { owners, path: is_one_word.then_some(line), lines_since: 0 };
+            }
+            _ => heading.lines_since += 1,
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests;
