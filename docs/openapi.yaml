@@ -690,7 +690,7 @@ paths:
               properties:
                 action:
                   enum: [status, show, why, plan, get, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
-                         list_rules, set_rules,
+                         list_rules, set_rules, split_partition,
                          abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
@@ -1143,10 +1143,12 @@ components:
     NewRequest:
       type: object
       additionalProperties: false
-      required: [subject_id, target_key, action]
+      required: [subject_id, action]
       properties:
         subject_id: { $ref: "#/components/schemas/RelationshipId" }
-        target_key: { $ref: "#/components/schemas/RelationshipId" }
+        target_key:
+          $ref: "#/components/schemas/RelationshipId"
+          description: A grant and a revoke need it. A change without it has the target `default`, and finds its partition by its paths.
         action: { $ref: "#/components/schemas/Action" }
         expires_at:
           description: >-

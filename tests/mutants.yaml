@@ -802,6 +802,111 @@
   replacement: "AND ? IS NOT NULL"
   killers: [ops::rules::an_older_read_changes_nothing]
 
+- id: R-folder-overlap
+  what: "folders of one branch do not overlap"
+  file: shared/src/transactions/set_partition/mod.rs
+  text: "!one.settings.closed && !settings.closed"
+  replacement: "one.settings.closed && settings.closed"
+  killers: [ops::folders::folders_of_one_branch_cannot_overlap]
+
+- id: S-folder-gates
+  what: "the gates of a branch are locked before its folders are compared"
+  statement: set_partition.lock_gate
+  text: " FOR UPDATE"
+  replacement: ""
+  killers: [ops::folders::races::of_two_operators_who_take_one_folder_the_second_is_refused]
+
+- id: R-folder-across
+  what: "a change has one partition"
+  file: shared/src/decide/route.rs
+  text: "owners.len() > 1"
+  replacement: "false"
+  killers: [ops::folders::a_change_finds_its_partition_by_its_paths]
+
+- id: R-folder-named-target
+  what: "a named target reaches only its partition and those split from it"
+  file: shared/src/decide/route.rs
+  text: "target.as_str() == NO_TARGET"
+  replacement: "true"
+  killers: [ops::folders::a_change_finds_its_partition_by_its_paths]
+
+- id: S-folder-backlog
+  what: "the limit of waiting requests is that of the found partition"
+  statement: admit.read_backlogs
+  text: "asked.sibling, "
+  replacement: ""
+  killers: [ops::folders::the_limits_of_the_found_partition_apply_also_without_a_partition_called_default]
+
+- id: S-folder-access
+  what: "a folder with an access does not move"
+  statement: folders.read_paths
+  text: "binding.operation_id IS NOT NULL"
+  replacement: "FALSE"
+  killers: [ops::folders::a_folder_with_an_access_a_batch_or_half_a_change_does_not_move]
+
+- id: R-folder-batch
+  what: "a folder does not move during a batch for it"
+  file: shared/src/transactions/set_partition/folders.rs
+  text: "status == OperationStatus::InBatch"
+  replacement: "status == OperationStatus::Closed"
+  killers: [ops::folders::a_folder_with_an_access_a_batch_or_half_a_change_does_not_move]
+
+- id: S-folder-history
+  what: "the paths of merged requests move with their folder"
+  statement: folders.read_paths
+  text: "WHERE p.partition_key = ?"
+  replacement: "WHERE request.status <> 3 AND p.partition_key = ?"
+  killers: [ops::folders::a_change_that_failed_before_the_split_is_recovered_in_the_new_partition_and_in_order]
+
+- id: S-folder-admissions
+  what: "a split waits for running admissions"
+  statement: set_partition.read_targets
+  text: "WHERE partition_key = ?"
+  replacement: "WHERE FALSE AND partition_key = ?"
+  killers: [ops::folders::races::a_change_that_is_admitted_during_the_split_waits_in_the_new_partition]
+
+- id: S-folder-pause
+  what: "a split does not end a pause"
+  statement: split_partition.copy_pause
+  text: "= parent.pause_until"
+  replacement: "= IF(parent.pause_by IS NULL, NULL, '2001-01-01')"
+  killers: [ops::folders::a_folder_moves_with_its_waiting_changes_and_their_sequence_numbers]
+
+- id: S-folder-rules
+  what: "a partition that joins a branch gets its rules"
+  statement: set_partition.copy_rules
+  text: "WHERE partition_key = ?"
+  replacement: "WHERE FALSE AND partition_key = ?"
+  killers: [ops::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
+
+- id: R-folder-rules-stay
+  what: "a partition with rules joins no branch without them"
+  file: shared/src/transactions/set_partition/mod.rs
+  text: "own_rules && !branch_rules && moves(now, settings)"
+  replacement: "false"
+  killers: [ops::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
+
+- id: S-folder-earlier-merge
+  what: "a merge before the batch began is not the cause"
+  statement: batch.find_merge_of_sibling
+  text: "other.updated_at >= ("
+  replacement: "other.updated_at <> ("
+  killers: [ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
+
+- id: R-folder-attempt
+  what: "the merge of a sibling blocks no batch"
+  file: shared/src/decide/settlement.rs
+  text: "batch.sibling_merged"
+  replacement: "false"
+  killers: [ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
+
+- id: S-folder-turn-ends
+  what: "a batch without progress loses the turn"
+  statement: turns.read_newest_batches
+  text: " AND b.progress_at > CURRENT_TIMESTAMP(6) - INTERVAL p.no_progress_s SECOND"
+  replacement: ""
+  killers: [ops::folders::turns::partitions_that_have_lost_take_their_turns_in_order]
+
 - id: S-set-partition-unconfirms-rules
   what: "a partition that moves has no confirmed rules"
   statement: set_partition.unconfirm_rules
@@ -3299,7 +3404,7 @@
 - id: R-target-moved-attempt
   what: "a moved target uses up no attempt"
   file: shared/src/transactions/members.rs
-  text: "matches!(end.code.as_deref(), Some(COMMIT_TOO_SLOW | TARGET_MOVED))"
+  text: "matches!(end.code.as_deref(), Some(COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED))"
   replacement: "end.code.as_deref() == Some(COMMIT_TOO_SLOW)"
   killers: [slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
 

@@ -30,6 +30,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ),
     ("pipeline_skipped", "the pipeline was skipped, and the project does not merge without one"),
     ("requeued", "an operator ended the batch and let its requests wait again"),
+    ("sibling_merged", "another partition merges into the same branch, and the forge merges only branches that are up to date"),
     ("target_changed", "a user of the forge pointed the batch at another target branch"),
     ("target_moved", "the target branch got a new commit while Muster made the commit of the batch"),
     (

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::ids::{SubjectId, TargetKey};
+use crate::portable::folded;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 /// Longest path, in bytes: the width of `request_path.path`.
@@ -102,11 +103,48 @@ fn is_invisible(c: char) -> bool {
 }
 
 /// Whether the path is below one of the prefixes. A prefix names a folder and ends with `/`, or names one file, or is empty and allows
-/// everything.
+/// everything. A prefix such as `!apps/production/` excludes a part of another one.
 pub fn is_allowed(path: &str, prefixes: &[String]) -> bool {
-    prefixes
-        .iter()
-        .any(|prefix| if prefix.is_empty() || prefix.ends_with('/') { path.starts_with(prefix.as_str()) } else { path == prefix })
+    let is_below = |prefix: &str| if prefix.is_empty() || prefix.ends_with('/') { path.starts_with(prefix) } else { path == prefix };
+    included(prefixes).any(is_below) && !is_excluded(path, prefixes)
+}
+
+pub fn is_excluded(path: &str, prefixes: &[String]) -> bool {
+    excluded(prefixes).any(|part| contains(part, path))
+}
+
+/// The parts that the prefixes exclude. Outside of all other prefixes, `!` is the first character of a name.
+pub fn excluded(prefixes: &[String]) -> impl Iterator<Item = &str> {
+    prefixes.iter().filter_map(|prefix| prefix.strip_prefix('!')).filter(move |part| prefixes.iter().any(|outer| contains(outer, part)))
+}
+
+fn included(prefixes: &[String]) -> impl Iterator<Item = &str> {
+    prefixes.iter().map(String::as_str).filter(move |prefix| !excluded(prefixes).any(|part| prefix.strip_prefix('!') == Some(part)))
+}
+
+/// Whether `inner` is `outer` or lies below it, on a system that ignores letter case.
+pub fn contains(outer: &str, inner: &str) -> bool {
+    outer.is_empty() || format!("{}/", folded(inner)).starts_with(&format!("{}/", folded(outer.trim_end_matches('/'))))
+}
+
+/// A folder or a file that both lists of prefixes include.
+pub fn overlap<'p>(one: &'p [String], other: &'p [String]) -> Option<&'p str> {
+    let is_in = |part: &str, prefixes: &[String]| included(prefixes).any(|outer| contains(outer, part)) && !is_excluded(part, prefixes);
+    included(one).chain(included(other)).find(|part| is_in(part, one) && is_in(part, other))
+}
+
+/// The prefixes that are left without these folders, and the prefixes of the folders. Parts that were excluded stay excluded.
+pub fn divide(prefixes: &[String], folders: &[String]) -> Result<(Vec<String>, Vec<String>), String> {
+    if let Some(folder) = folders.iter().find(|folder| !is_allowed(folder, prefixes)) {
+        return Err(format!("{folder:?} does not lie below its allowed_prefixes {prefixes:?}"));
+    }
+    let moves = |part: &&str| folders.iter().any(|folder| contains(folder, part));
+    let (mut own, mut rest): (Vec<String>, Vec<String>) =
+        (folders.to_vec(), included(prefixes).filter(|part| !moves(part)).map(String::from).collect());
+    let holes: Vec<&String> = folders.iter().filter(|folder| rest.iter().any(|outer| contains(outer, folder))).collect();
+    excluded(prefixes).for_each(|part| if moves(&part) { &mut own } else { &mut rest }.push(format!("!{part}")));
+    rest.extend(holes.into_iter().map(|folder| format!("!{folder}")));
+    Ok((rest, own))
 }
 
 /// Checks a prefix that an operator sets.
@@ -242,6 +280,47 @@ mod tests {
         };
         assert!(touches("a/b", "a/b") && touches("a", "a/b") && touches("a/b/c", "a/b"));
         assert!(!touches("a/b", "a/bc") && !touches("a/b", "a/c") && !touches("a/b", "b"));
+    }
+
+    fn list(text: &str) -> Vec<String> {
+        text.split(' ').map(String::from).collect()
+    }
+
+    #[test]
+    fn folders_overlap_if_they_are_nested_or_differ_only_by_letter_case() {
+        for (one, other, shared) in [
+            ("a/", "a/", Some("a/")),
+            ("a/", "x/ a/b/", Some("a/b/")),
+            ("", "a/b.yaml", Some("a/b.yaml")),
+            ("Ärzte/", "a\u{308}rzte/x/", Some("a\u{308}rzte/x/")),
+            ("a", "a/b/", Some("a/b/")),
+            ("a/ !a/b/c/", "a/b/", Some("a/b/")),
+            ("a/ !a/b/", "a/ !a/b/", Some("a/")),
+            ("a/", "ab/ a.yaml", None),
+            ("a/ !a/b/", "a/b/c/ a/B/", None),
+            (" !a/", "a/ !a/b/", None),
+        ] {
+            let (one, other) = (list(one), list(other));
+            assert_eq!((overlap(&one, &other), overlap(&other, &one).is_some()), (shared, shared.is_some()), "{one:?} {other:?}");
+        }
+        assert!(
+            is_allowed("!old/x", &list("a/ !old/")) && !is_allowed("a/B/x", &list("a/ !a/b/")) && !is_allowed("!a/b/x", &list("a/ !a/b/"))
+        );
+    }
+
+    #[test]
+    fn a_division_gives_each_path_to_one_side() {
+        let paths = ["a/x", "a/b/x", "a/b/c/x", "a/bc", "d/x", "e"];
+        for (prefixes, folders) in [("a/ d/", "d/"), ("a/", "a/b/"), ("", "a/b/ e"), ("a/ !a/b/c/", "a/b/"), ("a/ a/b/ d/ !a/b/c/", "a/")] {
+            let (prefixes, folders) = (list(prefixes), list(folders));
+            let (rest, own) = divide(&prefixes, &folders).expect("its own folders");
+            assert_eq!(overlap(&rest, &own), None, "{rest:?} {own:?}");
+            for path in paths {
+                let (had, moves) = (is_allowed(path, &prefixes), is_allowed(path, &folders));
+                assert_eq!((is_allowed(path, &rest), is_allowed(path, &own)), (had && !moves, had && moves), "{path}: {rest:?} {own:?}");
+            }
+        }
+        assert!(divide(&list("a/ !a/b/"), &list("a/b/")).is_err() && divide(&list("a/"), &list("A/b/")).is_err());
     }
 
     #[test]

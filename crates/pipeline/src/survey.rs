@@ -8,6 +8,7 @@ use std::ops::Bound;
 
 use places::Places;
 use shared::ids::{SubjectId, TargetKey};
+use shared::paths::is_excluded;
 use shared::request::{Change, FileChange};
 
 use crate::contents::texts;
@@ -27,6 +28,8 @@ pub struct Only<'o> {
     pub target: Option<&'o TargetKey>,
     /// The survey then also finds other mentions of this person.
     pub subject: Option<&'o SubjectId>,
+    /// The allowed prefixes of the partition. The parts that they exclude belong to other partitions.
+    pub prefixes: &'o [String],
 }
 
 /// The files of a layout at one commit.
@@ -64,7 +67,7 @@ impl<'s> Survey<'s> {
         }
         let (mut by_target, mut others) = (BTreeMap::<String, Vec<FolderEntry>>::new(), Vec::new());
         let wanted = only.target.map(TargetKey::folded);
-        for file in files.into_values().filter(|file| places.is_source(&file.path, None)) {
+        for file in files.into_values().filter(|file| places.is_source(&file.path, None) && !is_excluded(&file.path, only.prefixes)) {
             match places.target_of_path(&file.path).map(|target| edits::folded(&target)) {
                 Some(target) if wanted.as_ref().is_some_and(|wanted| *wanted != target) => {}
                 Some(target) => by_target.entry(target).or_default().push(file),

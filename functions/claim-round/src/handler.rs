@@ -14,9 +14,9 @@ use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
 use shared::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
-use shared::read::batch;
 use shared::read::freeze::prospect;
 use shared::read::waiting::{Prospect, open_partitions};
+use shared::read::{batch, turns};
 use shared::state::Trigger;
 use shared::transactions::claim::{Claim, ClaimOutcome};
 
@@ -102,7 +102,12 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
     let partitions = match &order.manual.partition {
         // Another invocation has begun the round that was asked for.
         Some(partition) if order.was_asked && !asked.is_for(partition) => return RoundsReport { rounds: Vec::new(), problems: Vec::new() },
-        Some(partition) if order.trigger == Trigger::FollowUp => asked.partitions_and(partition),
+        Some(partition) if order.trigger == Trigger::FollowUp => {
+            // If this read fails, the siblings wait for the schedule.
+            let (mut all, behind) = (asked.partitions_and(partition), turns::behind(&relay.store, partition).await.unwrap_or_default());
+            all.extend(Vec::from_iter(behind.into_iter().filter(|key| !all.contains(key))));
+            all
+        }
         Some(partition) => vec![partition.clone()],
         None => match open_partitions(&relay.store).await {
             Ok(partitions) => partitions,
@@ -189,6 +194,10 @@ async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, stop_at: In
         Prospect::Claimable { .. } => {}
     }
     if let Some(reason) = relay.budget_forbids(order.trigger).await? {
+        return Ok(Round { reason: Some(reason), ..Round::new(partition, ClaimOutcome::HeldBack.name()) });
+    }
+    if let Some(sibling) = turns::ahead_of(&relay.store, partition).await? {
+        let reason = format!("it is the turn of the partition {sibling}, because merges into the same branch have outdated its batch");
         return Ok(Round { reason: Some(reason), ..Round::new(partition, ClaimOutcome::HeldBack.name()) });
     }
     match claim(relay, partition, order).await? {

@@ -164,7 +164,8 @@ impl Reader<'_> {
 
     async fn part(&mut self, forge: &dyn Forge) -> Result<(String, Part), ForgeError> {
         let (scope, project) = (self.scope, self.scope.project());
-        let only = Only { target: scope.target.as_ref(), subject: scope.subject.as_ref() };
+        let only =
+            Only { target: scope.target.as_ref(), subject: scope.subject.as_ref(), prefixes: &scope.partition.settings.allowed_prefixes };
         let survey = match self.survey.take() {
             Some(survey) => survey,
             None => Survey::begin(forge, &project, forge.target_head(&project).await?, &scope.places, only).await?,

@@ -11,9 +11,11 @@ use shared::StoreError;
 use shared::read::doctor::{self, Check};
 use shared::read::partitions::{Partition, partitions};
 use shared::read::spellings::being_forgotten;
+use shared::read::{siblings, turns};
 
 use crate::answer::OpsAnswer;
 use crate::fields::Fields;
+use crate::split::DOES_NOT_PAY;
 use crate::stalls;
 
 /// Time for one partition's preflight: a hanging forge must not hide the other answers.
@@ -35,7 +37,14 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Res
     if checks.iter().any(|check| check.name == "schema.columns" && !check.is_wrong()) {
         checks.push(forgetting(&being_forgotten(&relay.store, FORGOTTEN_MAX + 1).await?));
         for partition in partitions(&relay.store).await?.iter().filter(|one| one.closed_at.is_none()) {
-            checks.extend(if Instant::now() < stop_at { preflight(&*relay.forge, partition).await } else { vec![unasked(partition)] });
+            // Muster may not read this setting on every forge, so it also looks at the batches.
+            let mut is_strict = turns::was_outdated(&relay.store, &partition.key).await?;
+            let has_time = Instant::now() < stop_at;
+            checks.extend(if has_time { preflight(&*relay.forge, partition, &mut is_strict).await } else { vec![unasked(partition)] });
+            if is_strict && siblings::keys(&relay.store, &partition.key).await?.len() > 1 {
+                let todo = "allow merges of outdated branches, use a merge queue, or give all folders to one partition";
+                checks.push(Check::warning(format!("forge.{}", partition.key), DOES_NOT_PAY, todo));
+            }
         }
     }
     for check in checks.iter().filter(|check| check.is_wrong()) {
@@ -93,7 +102,7 @@ fn unasked(partition: &Partition) -> Check {
     )
 }
 
-async fn preflight(forge: &dyn Forge, partition: &Partition) -> Vec<Check> {
+async fn preflight(forge: &dyn Forge, partition: &Partition, is_strict: &mut bool) -> Vec<Check> {
     let name = format!("forge.{}", partition.key);
     let settings = &partition.settings;
     // The project is found by its path, so that a renamed or replaced project is noticed.
@@ -107,6 +116,7 @@ async fn preflight(forge: &dyn Forge, partition: &Partition) -> Vec<Check> {
         )],
         Ok(Err(error)) => vec![Check::failed(name, error.to_string(), todo)],
         Ok(Ok(found)) => {
+            *is_strict |= found.must_be_up_to_date;
             let mut problems = [found.refusals, found.problems].concat();
             if let Some(id) = settings.project_id.filter(|id| *id != found.project_id) {
                 problems.push(format!(

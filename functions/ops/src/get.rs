@@ -7,10 +7,11 @@ use pipeline::contents::base;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
-use shared::ids::{OperationId, PartitionKey, TargetKey};
+use shared::decide::route::NO_TARGET;
+use shared::ids::{OperationId, TargetKey};
 use shared::read::partitions::{partition, unknown_partition};
 use shared::read::rules::{RuleSet, rule_sets};
-use shared::read::{spellings, targets};
+use shared::read::{siblings, spellings, targets};
 use shared::request::{Change, FileEdit};
 use shared::rules::Identity;
 use shared::state::Action;
@@ -33,10 +34,12 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
     let (Some(target), Ok(file), true) = (target, file, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
     let (store, path) = (&relay.store, &file.path);
     let target = spellings::target(store, &target).await?;
-    let key = match targets::target(store, &target).await? {
-        Some(known) => known.partition,
-        None if target.as_str() == "default" => PartitionKey::default_partition(),
-        None => return Ok(refused("not_found", format!("there is no target {target}"))),
+    if target.as_str() != NO_TARGET && targets::target(store, &target).await?.is_none() {
+        return Ok(refused("not_found", format!("there is no target {target}")));
+    }
+    let key = match siblings::route(store, &target, &[path]).await? {
+        Ok(key) => key,
+        Err(why) => return Ok(refused("forbidden", why)),
     };
     let Some(found) = partition(store, &key).await? else { return Ok(refused("not_found", unknown_partition(&key))) };
     let (layout, project) = (found.settings.layout(), ProjectRef::of(&found.settings));

@@ -26,6 +26,7 @@ mod recover;
 mod reopen;
 mod retention;
 mod rules;
+mod split;
 mod stalls;
 mod targets;
 mod trial;
@@ -83,6 +84,7 @@ actions! { |relay, fields, stop_at|
     Reads "list_rules" => rules::list(relay, fields),
     Reads "log" => log::list(relay, fields),
     Writes "set_partition" => partitions::set(relay, fields),
+    Writes "split_partition" => split::split(relay, fields),
     Writes "set_target" => targets::set(relay, fields, stop_at),
     Writes "set_rules" => rules::set(relay, fields, stop_at),
     Writes "pause" => partitions::pause(relay, fields),

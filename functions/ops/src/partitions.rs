@@ -11,6 +11,7 @@ use shared::ids::PartitionKey;
 use shared::layout::Listing;
 use shared::moment::Moment;
 use shared::read::partitions::{EXCEPT_REVOKES, partition, partitions};
+use shared::read::siblings;
 use shared::settings::limits::{Limits, LimitsWish};
 use shared::settings::{PartitionWish, Settings};
 use shared::transactions::command::CommandOutcome;
@@ -21,6 +22,7 @@ use crate::answer::OpsAnswer;
 use crate::audit::rewritten;
 use crate::fields::Fields;
 use crate::rules;
+use crate::split::{DOES_NOT_PAY, NOT_TESTED_TOGETHER};
 
 /// Added to the answer for the partition `default`.
 const NEW_TARGETS: &str = "a grant for an unknown target creates the target in this partition, even if its name is a typing error; \
@@ -43,12 +45,12 @@ pub async fn set(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreEr
     let (Some(command), Some(key), Ok(settings), true) = (command, key, settings, problems.is_empty()) else {
         return Ok(OpsAnswer::malformed(problems));
     };
-    let mut warnings = Vec::new();
+    let (mut warnings, mut is_strict) = (Vec::new(), false);
     if !settings.closed {
         match preflight(&*relay.forge, &settings).await {
-            Preflighted::Known { project_id, problems } => {
+            Preflighted::Known { project_id, problems, must_be_up_to_date } => {
                 wish.project_id = Some(project_id);
-                warnings = problems;
+                (warnings, is_strict) = (problems, must_be_up_to_date);
             }
             Preflighted::Unknown { warning } => warnings.push(warning),
             Preflighted::Refused { reason } => return Ok(OpsAnswer::refused(reason, json!(current.map(|now| now.to_json())))),
@@ -60,14 +62,16 @@ pub async fn set(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreEr
     if matches!(outcome, CommandOutcome::Done { .. }) && current.as_ref().is_some_and(|now| moves(&now.settings, &settings)) {
         warnings.extend(rules::read_after_move(relay, &key).await?);
     }
+    let is_shared = siblings::keys(&relay.store, &key).await?.len() > 1;
+    warnings.extend((is_shared && is_strict).then(|| DOES_NOT_PAY.to_owned()));
     let now = json!(current.map(|now| now.to_json()));
     let answer = OpsAnswer::from_outcome(outcome, |refusal| match refusal {
         PartitionRefusal::Invalid(problems) => OpsAnswer::malformed(problems),
-        PartitionRefusal::BranchTaken { .. } | PartitionRefusal::BatchActive { .. } | PartitionRefusal::StillInUse(_) => {
+        PartitionRefusal::Sibling(_) | PartitionRefusal::BatchActive { .. } | PartitionRefusal::StillInUse(_) => {
             OpsAnswer::refused(refusal, now)
         }
     });
-    let notes: &[&str] = if takes_new_targets { &[NEW_TARGETS] } else { &[] };
+    let notes: Vec<&str> = takes_new_targets.then_some(NEW_TARGETS).into_iter().chain(is_shared.then_some(NOT_TESTED_TOGETHER)).collect();
     Ok(answer.with("warnings", json!(warnings)).with("notes", json!(notes)))
 }
 
@@ -123,6 +127,7 @@ enum Preflighted {
     Known {
         project_id: u64,
         problems: Vec<String>,
+        must_be_up_to_date: bool,
     },
     /// The forge did not answer: the partition is stored without its project's number.
     Unknown {
@@ -145,7 +150,11 @@ async fn preflight(forge: &dyn Forge, settings: &Settings) -> Preflighted {
     };
     match answer {
         Ok(found) if !found.refusals.is_empty() => Preflighted::Refused { reason: found.refusals.join(" ") },
-        Ok(found) => Preflighted::Known { project_id: found.project_id, problems: [found.problems, found.warnings].concat() },
+        Ok(found) => Preflighted::Known {
+            project_id: found.project_id,
+            must_be_up_to_date: found.must_be_up_to_date,
+            problems: [found.problems, found.warnings].concat(),
+        },
         Err(error @ ForgeError::NotFound { .. }) => {
             let asked = format!("Muster asked {} at {} (FORGE and FORGE_URL)", forge.words().name, forge.place());
             Preflighted::Refused { reason: format!("{error}, and that the user of Muster's token is a member of the project. {asked}") }

@@ -12,9 +12,10 @@ use shared::decide::forgotten::Forgotten;
 use shared::ids::{PartitionKey, SubjectId};
 use shared::read::doctor::fence::{ADD_FENCE, is_fenced};
 use shared::read::obsolete_proposals::Obsolete;
-use shared::read::partitions::{Partition, partition, unknown_partition};
+use shared::read::partitions::{Partition, partition, partitions, unknown_partition};
 use shared::read::rules::{RuleSet, rule_sets};
 use shared::read::rules_files::rules_files;
+use shared::read::siblings;
 use shared::rules::FILE;
 use shared::store::Store;
 use shared::transactions::command::{Command, CommandOutcome};
@@ -47,6 +48,10 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
     let answer = OpsAnswer::from_outcome(outcome, |obstacles| {
         OpsAnswer::refused(format!("the rules stay as they are: {}", obstacles.join("; ")), Value::Null).with("obstacles", json!(obstacles))
     });
+    let keys = siblings::keys(&relay.store, &key).await?;
+    let names = keys.iter().map(PartitionKey::as_str).collect::<Vec<_>>().join(", ");
+    let answer =
+        if keys.len() > 1 { answer.with("notes", json!([format!("rules are on or off for the whole branch: {names}")])) } else { answer };
     if !is_off {
         return Ok(answer);
     }
@@ -87,7 +92,9 @@ async fn usable_file(relay: &Relay, partition: &Partition) -> Result<Result<Snap
     if settings.closed {
         return Ok(Err(vec![format!("the partition {} is closed; open it with set_partition first", partition.key)]));
     }
-    let mut obstacles: Vec<String> = settings.layout().conflict_with_rules().into_iter().collect();
+    let (keys, all) = (siblings::keys(&relay.store, &partition.key).await?, partitions(&relay.store).await?);
+    let conflict = |one: &Partition| Some(format!("in the partition {}, {}", one.key, one.settings.layout().conflict_with_rules()?));
+    let mut obstacles: Vec<String> = all.iter().filter(|one| keys.contains(&one.key)).filter_map(conflict).collect();
     if !is_fenced(&relay.store).await? {
         obstacles.push(format!("the database has no fence, so an older version of Muster could ignore the rules: {ADD_FENCE}"));
     }

@@ -165,6 +165,10 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
             screen.answer(&answer, |screen| report::partitions(&answer["partitions"], screen));
             return Ok(());
         }
+        Partition::Split { partition, folders, from, signed } => {
+            let members = [("partition", json!(partition)), ("folders", json!(folders)), ("from", json!(from))];
+            return order(client, event("split_partition", &members), &signed, screen).await;
+        }
         Partition::Set(set) => set,
     };
     let prefixes = if set.allowed_prefixes.is_empty() { Value::Null } else { json!(set.allowed_prefixes) };

@@ -135,6 +135,19 @@ pub enum Partition {
     List,
     /// Create or change a partition; omitted settings do not change
     Set(Box<SetPartition>),
+    /// Move folders, with their waiting changes, into a new partition on the same branch
+    Split {
+        /// Name of the new partition
+        partition: String,
+        /// A folder or a file, such as apps/production/; repeat the option for several
+        #[arg(long = "folder", value_name = "PATH", required = true)]
+        folders: Vec<String>,
+        /// The partition that has the folders now
+        #[arg(long, value_name = "PARTITION", default_value = "default")]
+        from: String,
+        #[command(flatten)]
+        signed: Signed,
+    },
 }
 
 #[derive(Debug, Args)]

@@ -9,6 +9,7 @@ pub mod landed;
 pub mod message;
 pub mod render;
 pub mod reserved;
+pub mod route;
 pub mod settlement;
 pub mod supersede;
 pub mod twins;

@@ -29,6 +29,9 @@ pub const TARGET_REWRITTEN: &str = "target_rewritten";
 /// Code of a batch whose merge request has got another target branch.
 pub const TARGET_CHANGED: &str = "target_changed";
 
+/// Code of a batch that must be up to date, after a merge of another partition on its branch. It uses up no attempt.
+pub const SIBLING_MERGED: &str = "sibling_merged";
+
 /// A call to merge has ended after this time, with or without an answer.
 const MERGE_CALL_S: i64 = 20;
 
@@ -218,7 +221,9 @@ fn hold(merge_request: &MergeRequestState) -> Next {
 
 /// The members did not cause the failure: they wait again, unless this was the last attempt.
 pub fn infrastructure(batch: &BatchState, code: &'static str) -> Next {
-    if batch.infra_attempts + 1 >= batch.infra_attempts_max {
+    if code == "needs_rebase" && batch.sibling_merged {
+        Next::BeginFail { cause: FailCause::Infrastructure, code: SIBLING_MERGED }
+    } else if batch.infra_attempts + 1 >= batch.infra_attempts_max {
         Next::Block { code: "infra_attempts_exhausted" }
     } else {
         Next::BeginFail { cause: FailCause::Infrastructure, code }

@@ -121,6 +121,11 @@ impl Listing {
         let name = self.form.name();
         let mut problems = Vec::new();
         for start in self.places.fixed_starts() {
+            if let Some(part) =
+                paths::excluded(allowed_prefixes).find(|part| crate::portable::folded(part).starts_with(&start.to_lowercase()))
+            {
+                problems.push(format!("the path {start:?} of {name} may have accesses in the excluded {part:?}"));
+            }
             if !allowed_prefixes.is_empty() && !paths::is_allowed(&start, allowed_prefixes) {
                 problems.push(format!("the path {start:?} of {name} does not lie below any of the allowed_prefixes {allowed_prefixes:?}; a prefix for a folder ends with /"));
             }

@@ -9,6 +9,7 @@ use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
 use crate::layout::Layout;
 use crate::read::changes::changes;
 use crate::read::partitions::stored_checks;
+use crate::read::siblings::shares_branch;
 use crate::sql::sql;
 use crate::state::BatchStatus;
 use crate::store::Store;
@@ -43,6 +44,7 @@ pub struct Batch {
     pub required_checks: Option<Vec<String>>,
     infra_attempts: u64,
     infra_attempts_max: u64,
+    sibling_merged: bool,
     job_retries: u64,
     /// This many convictions in a row, without a success between them, pause the partition.
     pub convictions: u64,
@@ -82,6 +84,7 @@ impl Batch {
             failing: self.fail_code.is_some(),
             infra_attempts: self.infra_attempts,
             infra_attempts_max: self.infra_attempts_max,
+            sibling_merged: self.sibling_merged,
             overdue: self.overdue,
             merge_attempt_age_s: self.merge_attempt_age_s,
             members: self.members as u64,
@@ -114,6 +117,16 @@ const READ_PROJECT: &str = "/* batch.read_project */ \
 const COUNT_CLAIMED_ROWS: &str = "/* batch.count_claimed_rows */ \
     SELECT COUNT(*), CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED), CAST(COALESCE(MAX(lone_failures), 0) AS UNSIGNED) \
     FROM merge_batch_request WHERE batch_id = ?";
+
+/// A running batch counts, because the forge may have merged it before Muster knows.
+const FIND_MERGE_OF_SIBLING: &str = sql!(
+    "/* batch.find_merge_of_sibling */ SELECT 1 FROM merge_partition own STRAIGHT_JOIN merge_batch other FORCE INDEX (idx_status_updated) \
+    STRAIGHT_JOIN merge_partition sibling FORCE INDEX (PRIMARY) ON sibling.partition_key = other.partition_key AND ",
+    shares_branch!("own"),
+    " WHERE own.partition_key = ? AND other.partition_key <> own.partition_key AND other.mr_iid IS NOT NULL \
+        AND (other.status = {BatchStatus::Running} \
+          OR other.status = {BatchStatus::Succeeded} AND other.updated_at >= (SELECT created_at FROM merge_batch WHERE id = ?)) LIMIT 1"
+);
 
 const FIND_BY_TOKEN: &str = "/* batch.find_by_token */ \
     SELECT b.id, p.project_id FROM merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.claim_token = ?";
@@ -187,6 +200,8 @@ pub async fn find(store: &Store, batch: BatchId) -> Result<Option<Batch>, StoreE
     let settings = store.first::<ProjectRow>(READ_PROJECT, (&partition,)).await?.ok_or_else(missing)?;
     let (members, infra_attempts, lone_failures) =
         store.first::<(usize, u64, u64)>(COUNT_CLAIMED_ROWS, (batch,)).await?.unwrap_or_default();
+    let is_open = row.status.is_active() && row.mr_iid.is_some();
+    let sibling_merged = is_open && store.first::<(i64,)>(FIND_MERGE_OF_SIBLING, (&partition, batch)).await?.is_some();
     Ok(Some(Batch {
         id: batch,
         token: row.claim_token,
@@ -213,6 +228,7 @@ pub async fn find(store: &Store, batch: BatchId) -> Result<Option<Batch>, StoreE
         message_template: settings.message_template,
         infra_attempts,
         infra_attempts_max: settings.infra_attempts,
+        sibling_merged,
         job_retries: settings.job_retries,
         convictions: settings.convictions,
         lone_failures,

@@ -21,6 +21,22 @@ pub struct Partition {
     pub created_at: String,
     pub updated_at: String,
     pub version: u64,
+    pub position: Position,
+}
+
+/// Its place among the partitions of its branch.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Position {
+    pub number: u32,
+    /// The partition that had its folders before.
+    pub split_from: Option<PartitionKey>,
+}
+
+impl Position {
+    /// For a partition that joins these.
+    pub fn after(siblings: &[Partition], split_from: Option<PartitionKey>) -> Self {
+        Self { number: siblings.iter().map(|one| one.position.number + 1).max().unwrap_or(0), split_from }
+    }
 }
 
 /// The only exception to a pause.
@@ -53,7 +69,8 @@ macro_rules! select_partition {
              pause_reason, pause_by, DATE_FORMAT(pause_until, '%Y-%m-%dT%H:%i:%s.%fZ') AS pause_until, pause_spares_revokes, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
              DATE_FORMAT(closed_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS closed_at, DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, \
-             DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS updated_at, version FROM merge_partition ",
+             DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS updated_at, version, branch_position, split_from \
+             FROM merge_partition ",
             $rest
         )
     };
@@ -88,6 +105,8 @@ pub(crate) struct Row {
     created_at: String,
     updated_at: String,
     version: u64,
+    branch_position: u32,
+    split_from: Option<PartitionKey>,
 }
 
 /// Answers an operator who names an unknown partition.
@@ -141,6 +160,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
         created_at: row.created_at,
         updated_at: row.updated_at,
         version: row.version,
+        position: Position { number: row.branch_position, split_from: row.split_from },
     })
 }
 
@@ -161,6 +181,7 @@ impl Partition {
             })),
             "closed_at": self.closed_at, "created_at": self.created_at, "updated_at": self.updated_at, "version": self.version,
         });
+        shown["split_from"] = json!(self.position.split_from);
         for (name, value) in Limits::NAMES.iter().zip(self.settings.limits.values()) {
             shown[*name] = value.into();
         }

@@ -11,6 +11,7 @@ use super::json::{self, Members};
 use super::limits::NESTING_MAX;
 use super::text::other_than_json;
 use super::{PRIORITY_MAX, REASON_MAX};
+use crate::decide::route::NO_TARGET;
 use crate::moment::Span;
 use crate::paths;
 use crate::state::Action;
@@ -72,10 +73,11 @@ impl<'j> Body<'j> {
         let unread = |why| other_than_json(text).map_or_else(|| format!("the body is not a request: {why}"), str::to_owned);
         let Members(members) = serde_json::from_str(text).map_err(unread)?;
         let mut fields = Fields::new("", &MEMBERS, members, problems);
+        let is_change = fields.given("action").is_some_and(|name| name.get().trim_matches(['"', ' ']).eq_ignore_ascii_case("change"));
         let mut body = Self {
             idempotency_key: fields.text("idempotency_key"),
             subject_id: fields.needed("subject_id"),
-            target_key: fields.needed("target_key"),
+            target_key: if is_change { fields.text("target_key").or(Some(NO_TARGET.into())) } else { fields.needed("target_key") },
             expires_at: fields.text("expires_at"),
             approval_ref: fields.text("approval_ref"),
             reason: fields.text("reason").map(|text| text.trim().to_owned()).filter(|text| !text.is_empty()),

@@ -160,6 +160,11 @@ impl Change {
         self.files.len() + self.edits_by_path().len()
     }
 
+    /// The files that it writes, deletes or edits.
+    pub fn named_paths(&self) -> Vec<&str> {
+        self.files.iter().map(|file| file.path.as_str()).chain(self.edits_by_path().into_keys()).collect()
+    }
+
     /// Its edits by file, each list in its order.
     pub fn edits_by_path(&self) -> BTreeMap<&str, Vec<Edit>> {
         by_path(&self.edits)

@@ -5,18 +5,23 @@ use mysql_async::prelude::FromRow;
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::packet::Statement;
+use crate::read::siblings::shares_branch;
 use crate::transactions::batch_row::{BatchRow, SettleOutcome, lock_and_write};
 use crate::transactions::members::{self, Member};
 use crate::tx::{Tx, typed};
 
 /// MariaDB may read all waiting requests for an EXISTS, but not for a LIMIT.
-const READ_PARTITION: &str = "/* settling.read_partition */ \
+const READ_PARTITION: &str = concat!(
+    "/* settling.read_partition */ \
     SELECT p.content_attempts, \
         (SELECT 1 FROM merge_batch_request r FORCE INDEX (idx_waiting_rank) \
             WHERE r.partition_key = p.partition_key AND r.batch_id IS NULL LIMIT 1) IS NOT NULL AS requests_wait, \
         (SELECT 1 FROM merge_batch_request r FORCE INDEX (idx_suspects_rank) \
-            WHERE r.partition_key = p.partition_key AND r.batch_id IS NULL AND r.suspect_of IS NOT NULL LIMIT 1) IS NOT NULL AS suspects_wait \
-    FROM merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?";
+            WHERE r.partition_key = p.partition_key AND r.batch_id IS NULL AND r.suspect_of IS NOT NULL LIMIT 1) IS NOT NULL AS suspects_wait, \
+        EXISTS (SELECT 1 FROM merge_partition sibling WHERE sibling.partition_key <> p.partition_key AND ",
+    shares_branch!("p"),
+    ") AS has_siblings FROM merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?"
+);
 
 /// The partition of a batch. The batch's own members do not wait.
 #[derive(Debug, Clone, Copy, FromRow)]
@@ -25,6 +30,8 @@ pub struct Partition {
     pub content_attempts: u64,
     pub requests_wait: bool,
     pub suspects_wait: bool,
+    /// Other partitions share its branch, and may wait for their turn.
+    pub has_siblings: bool,
 }
 
 /// A batch after the write that ends it. Its members are still claimed.

@@ -7,10 +7,11 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use crate::error::StoreError;
-use crate::ids::PartitionKey;
+use crate::ids::{PartitionKey, Principal};
 use crate::rules::Rules;
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
+use crate::transactions::set_partition::lock_branch;
 use crate::tx::{Decision, Guarded, Tx, commit, refuse};
 
 /// Width of `rule_set.problem`, in characters.
@@ -24,10 +25,10 @@ pub struct Snapshot {
     pub rules: Rules,
 }
 
-/// Turns the rules of a partition on or off, or replaces them. It raises the partition's version, which guards admissions and decisions.
+/// Turns the rules of all partitions of a branch on or off, or replaces them. It raises their versions, which guard admissions and decisions.
 ///
 /// Guard: the partition and its rules are in the versions read. Refusal: `ReadIsOld`.
-/// Locks, in house order: gate, rules, owners, audit.
+/// Locks, in house order: gates, rules, owners, audit.
 #[derive(Debug, Clone)]
 pub struct StoreRules {
     pub partition: PartitionKey,
@@ -45,9 +46,6 @@ pub struct StoreRules {
 pub struct ReadIsOld;
 
 pub type StoreRulesOutcome = CommandOutcome<ReadIsOld>;
-
-const LOCK_GATE: &str =
-    "/* store_rules.lock_gate */ SELECT version FROM merge_partition FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE";
 
 const LOCK_RULES: &str = "/* store_rules.lock_rules */ SELECT commit_sha, blob_id, version FROM rule_set FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE";
 
@@ -78,7 +76,8 @@ impl Guarded for StoreRules {
     type Outcome = StoreRulesOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<StoreRulesOutcome>, StoreError> {
-        let gate = tx.first::<(u64,)>(LOCK_GATE, (&self.partition,)).await?;
+        let branch = lock_branch(tx, &self.partition).await?;
+        let gate = branch.iter().find(|one| one.key == self.partition).map(|own| (own.version,));
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
         }
@@ -87,13 +86,23 @@ impl Guarded for StoreRules {
         if gate != Some((self.partition_version,)) || stored.as_ref().map(|(_, _, version)| *version) != self.read_version {
             return refuse(CommandOutcome::Refused(ReadIsOld));
         }
-        if stored.as_ref().map(|(_, blob_id, _)| blob_id) == self.snapshot.as_ref().map(|new| &new.blob_id) {
+        let mut is_changed = false;
+        for one in &branch {
+            let (blob_id, version) =
+                tx.first::<(String, String, u64)>(LOCK_RULES, (&one.key,)).await?.map(|(_, blob, at)| (blob, at)).unzip();
+            // Only an operator turns rules on. An older version may have left them off in a sibling.
+            let stays_off = version.is_none() && self.command.actor == Principal::muster();
+            if blob_id.as_ref() != self.snapshot.as_ref().map(|new| &new.blob_id) && !stays_off {
+                // Both rows have been locked since they were read.
+                tx.write_exactly(1, RAISE_READ_PARTITION, (&one.key, one.version)).await?;
+                self.write_rules(tx, &one.key, version).await?;
+                self.write_owners(tx, &one.key).await?;
+                is_changed = true;
+            }
+        }
+        if !is_changed {
             return refuse(CommandOutcome::Already { state: before });
         }
-        // Both rows have been locked since they were read.
-        tx.write_exactly(1, RAISE_READ_PARTITION, (&self.partition, self.partition_version)).await?;
-        self.write_rules(tx).await?;
-        self.write_owners(tx).await?;
         let after = self.snapshot.as_ref().map_or(Value::Null, |new| self.state(&new.commit_sha, &new.blob_id));
         let concerns = Concerns { partition: Some(self.partition.clone()), ..Concerns::default() };
         self.command.conclude(tx, &concerns, Change { before, after }).await
@@ -110,21 +119,19 @@ impl StoreRules {
         json!({ "partition": self.partition, "commit_sha": commit_sha, "blob_id": blob_id })
     }
 
-    async fn write_rules(&self, tx: &mut Tx<'_>) -> Result<(), StoreError> {
+    async fn write_rules(&self, tx: &mut Tx<'_>, partition: &PartitionKey, read_version: Option<u64>) -> Result<(), StoreError> {
         let Some(new) = &self.snapshot else {
-            return tx.write_exactly(1, DELETE_READ_RULES, (&self.partition, self.read_version)).await;
+            return tx.write_exactly(1, DELETE_READ_RULES, (partition, read_version)).await;
         };
         let content = serde_json::to_string(&new.rules)?;
-        match self.read_version {
-            Some(version) => {
-                tx.write_exactly(1, REPLACE_READ_RULES, (&new.commit_sha, &new.blob_id, content, &self.partition, version)).await
-            }
-            None => tx.write_exactly(1, INSERT_ABSENT_RULES, (&new.commit_sha, &new.blob_id, content, &self.partition)).await,
+        match read_version {
+            Some(version) => tx.write_exactly(1, REPLACE_READ_RULES, (&new.commit_sha, &new.blob_id, content, partition, version)).await,
+            None => tx.write_exactly(1, INSERT_ABSENT_RULES, (&new.commit_sha, &new.blob_id, content, partition)).await,
         }
     }
 
-    async fn write_owners(&self, tx: &mut Tx<'_>) -> Result<(), StoreError> {
-        tx.write(DELETE_OWNERS, (&self.partition,)).await?;
+    async fn write_owners(&self, tx: &mut Tx<'_>, partition: &PartitionKey) -> Result<(), StoreError> {
+        tx.write(DELETE_OWNERS, (partition,)).await?;
         let rules = self.snapshot.iter().flat_map(|new| &new.rules.rules);
         let owners: BTreeSet<(&str, String)> =
             rules.flat_map(|rule| rule.approvers.iter().map(|person| (rule.name.as_str(), person.folded()))).collect();
@@ -132,7 +139,7 @@ impl StoreRules {
             return Ok(());
         }
         let listed: Value = owners.iter().map(|(rule, person)| json!({ "rule": rule, "person": person })).collect();
-        tx.write_exactly(owners.len(), INSERT_OWNERS, (&self.partition, listed.to_string())).await
+        tx.write_exactly(owners.len(), INSERT_OWNERS, (partition, listed.to_string())).await
     }
 }
 

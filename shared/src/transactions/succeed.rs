@@ -82,7 +82,7 @@ impl Guarded for Succeed {
         let batch = row.after_write();
         let ends = members.into_iter().map(|member| self.end_of(member, row.mr_url.clone())).collect();
         let mut effects = vec![Effect::publish_batch("batch.succeeded", &batch, BatchStatus::Succeeded), Effect::delete_branch(&batch)];
-        if partition.requests_wait {
+        if partition.requests_wait || partition.has_siblings {
             effects.push(Effect::on_batch(kind::START_ROUND, &batch)); // The waiting requests do not wait for the schedule.
         }
         if members::end(tx, &batch, &self.by, ends, OfBatch { writes, effects, ..OfBatch::default() }).await? {

@@ -105,6 +105,8 @@ macro_rules! commands {
             Pause: "pause",
             /// Closes the partition.
             SetPartition: "set_partition",
+            /// Moves a folder with a waiting change.
+            SplitPartition: "split_partition",
             SetTarget: "set_target",
             RecordCommand: "record_command",
             Purge: "purge",

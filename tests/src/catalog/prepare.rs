@@ -78,7 +78,7 @@ impl Command {
             admitted("bob", grant).await;
         }
         let batch = world.claimed(&named("round", &fresh)).await;
-        let waiting = admitted("carol", if self == Self::AdmitSuperseding { change } else { grant }).await;
+        let waiting = admitted("carol", if matches!(self, Self::AdmitSuperseding | Self::SplitPartition) { change } else { grant }).await;
         match self.batch() {
             Batch::Running => {}
             Batch::Blocked => assert_eq!(world.run(&block(batch)).await, SettleOutcome::Settled),

@@ -30,7 +30,7 @@ use shared::transactions::reconcile_late_merge::ReconcileLateMerge;
 use shared::transactions::record_command::RecordCommand;
 use shared::transactions::record_render::{Expelled, RecordRender};
 use shared::transactions::recover::{Recover, RecoverTo};
-use shared::transactions::set_partition::SetPartition;
+use shared::transactions::set_partition::{SetPartition, SplitPartition};
 use shared::transactions::set_target::SetTarget;
 use shared::transactions::store_rules::{NoteRules, StoreRules};
 use shared::transactions::unblock::Unblock;
@@ -134,6 +134,10 @@ impl Command {
             Self::SetPartition => {
                 let wish = PartitionWish { closed: Some(true), ..PartitionWish::default() };
                 spawned(store, SetPartition { partition: partition_key(IDLE), wish, command: ordered("set_partition") })
+            }
+            Self::SplitPartition => {
+                let (partition, from, folders) = (partition_key("apps"), partition_key("default"), vec!["access/apps/".to_owned()]);
+                spawned(store, SplitPartition { partition, from, folders, command: ordered("split_partition") })
             }
             Self::SetTarget => {
                 let (target, command) = (target("db"), ordered("set_target"));

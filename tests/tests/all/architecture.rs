@@ -17,7 +17,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 21] = [
+const STATELESS: [&str; 22] = [
     "begin_fail",
     "end_forgetting",
     "end_proposal",
@@ -38,6 +38,7 @@ const STATELESS: [&str; 21] = [
     "record_merge_request",
     "set_partition",
     "set_target",
+    "split_partition",
     "store_rules",
 ];
 /// Its last approval runs the statements of `admit`. Its other statements change only a proposal.

@@ -389,6 +389,8 @@ async fn the_database_user_of_ops_can_run_every_action() {
     order(json!({"action": "set_target", "target_key": "new", "capacity": 4})).await;
     order(json!({"action": "set_partition", "partition": "default", "max_requests": 7})).await;
     order(json!({"action": "set_rules", "partition": "default", "on": false})).await;
+    all.journey.world.admitted(muster_tests::set("shop", &[("tag", "v1")])).await;
+    order(json!({"action": "split_partition", "partition": "apps", "folders": ["access/apps/"]})).await;
     let by_hand = [("access/new/eve.json", Some("{}\n"))];
     all.journey.forge.push_as("dora", "main", &by_hand, "By hand").await.expect("a push");
     order(json!({"action": "drift", "partition": "default"})).await;

@@ -8,6 +8,7 @@ mod contradicted;
 mod described;
 mod doctoring;
 mod explaining;
+mod folders;
 mod forgetting;
 mod log;
 mod looks;
@@ -117,6 +118,7 @@ async fn every_writing_action_lists_all_errors_of_its_event() {
         let own: &[&str] = match *action {
             "set_partition" | "resume" | "trial" => &["partition"],
             "set_target" => &["target_key", "partition", "capacity"],
+            "split_partition" => &["partition", "folders is missing"],
             "set_rules" => &["partition", "on is missing"],
             "pause" => &["partition", "until"],
             "abort" | "requeue" | "unblock" | "accept" | "reopen" => &["batch_id"],

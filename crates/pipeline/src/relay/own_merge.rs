@@ -67,6 +67,7 @@ impl Relay {
         let message = clip(&format!("{code}: {}", batch.mr_url.as_deref().unwrap_or_default()));
         let _ = match infrastructure(&batch.state(), code) {
             Next::Block { code } => self.store.run(&Block { batch: batch.id, code: code.into(), message }).await?,
+            Next::BeginFail { cause, code } => self.store.run(&begin_fail(batch.id, cause, code, message)).await?,
             _ => self.store.run(&begin_fail(batch.id, FailCause::Infrastructure, code, message)).await?,
         };
         Ok(())

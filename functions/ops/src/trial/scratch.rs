@@ -49,7 +49,8 @@ impl<'t> Trial<'t> {
     pub fn new(forge: &'t dyn Forge, partition: &Partition, name: &str) -> Self {
         let settings = &partition.settings;
         let real = ProjectRef::of(settings);
-        let allowed = settings.allowed_prefixes.iter().find(|prefix| prefix.ends_with('/')).map_or("", String::as_str);
+        let allowed =
+            settings.allowed_prefixes.iter().find(|prefix| prefix.ends_with('/') && !prefix.starts_with('!')).map_or("", String::as_str);
         let values = Values { count: 1, partition: partition.key.to_string(), batch_id: "trial".to_owned(), ..Values::default() };
         // If Muster merges by itself, the trial waits for no check.
         let required_checks = real.required_checks.clone().filter(|_| forge.has_auto_merge());

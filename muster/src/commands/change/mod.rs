@@ -36,7 +36,7 @@ struct Options {
     /// Name of what changes, such as shop-api; each subject has its own --sequence [default: made from the arguments]
     #[arg(long)]
     subject: Option<String>,
-    /// Where it changes, such as production; the target selects the partition
+    /// Where it changes, such as production; the target selects the branch, and the paths select its partition
     #[arg(long, env = "MUSTER_TARGET", default_value = "default")]
     target: String,
     /// A number that grows with each build; a request with a lower number than an earlier one exits 7

@@ -11,6 +11,8 @@ pub struct BatchState {
     /// Highest number of infrastructure failures of any member.
     pub infra_attempts: u64,
     pub infra_attempts_max: u64,
+    /// Another partition has merged into the branch since this batch began, or may just have done so.
+    pub sibling_merged: bool,
     pub overdue: Option<Overdue>,
     /// Seconds since Muster's last call to merge began. `None`: there was no call, or the forge refused it.
     pub merge_attempt_age_s: Option<i64>,

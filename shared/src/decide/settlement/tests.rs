@@ -16,6 +16,7 @@ pub(super) fn batch(status: BatchStatus, failing: bool) -> BatchState {
         failing,
         infra_attempts: 0,
         infra_attempts_max: 5,
+        sibling_merged: false,
         overdue: None,
         merge_attempt_age_s: None,
         members: 1,

@@ -21,6 +21,7 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V18__checks_without_a_backslash.sql"),
     include_str!("../../../../migrations/V19__rules_and_approvals.sql"),
     include_str!("../../../../migrations/V20__required_checks.sql"),
+    include_str!("../../../../migrations/V21__partitions_that_share_a_branch.sql"),
     include_str!("../../../../migrations/V22__what_the_pipeline_said.sql"),
 ];
 
@@ -82,6 +83,7 @@ impl Blueprint {
         match (words.next(), words.next()) {
             (Some("PRIMARY"), Some("KEY")) => self.add_key(table, "PRIMARY", line, true),
             (Some("UNIQUE"), Some("KEY")) => self.add_key(table, words.next().unwrap_or_default(), line, true),
+            (Some("DROP"), Some("KEY")) => self.keys.retain(|key| key.table != table || !line.contains(&format!(" {},", key.name))),
             (Some("KEY"), Some(name)) => self.add_key(table, name, line, false),
             // If a migration replaces a CHECK under the same name, the CHECK is listed only once.
             (Some("CONSTRAINT"), Some(name)) if self.checks.contains(&(table, name)) => {}

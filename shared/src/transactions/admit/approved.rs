@@ -31,7 +31,9 @@ impl Approved<'_> {
         state.proposals.clear();
         let members = completed(&members, &state)?;
         let request = &members[0].request;
-        if state.targets.get(&request.target).is_some_and(|target| target.partition != *self.partition) {
+        // All partitions of a branch have the same owners, so a change may follow its folder.
+        let is_on_branch = state.siblings_of(&request.target).iter().any(|one| one.key == *self.partition);
+        if !is_on_branch && state.targets.get(&request.target).is_some_and(|target| target.partition != *self.partition) {
             return Ok(Err((Ending::NotAdmitted, "the target is in another partition now".into())));
         }
         let last = state.accesses.get(&(request.subject.clone(), request.target.clone())).map(|access| &access.operation);

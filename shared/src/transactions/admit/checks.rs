@@ -13,7 +13,8 @@ use crate::state::Action;
 pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, strict_targets: bool) -> Result<Admitted<'m>, AdmitOutcome> {
     let request = &member.request;
     let Some(target) = state.targets.get(&request.target) else { return Err(AdmitOutcome::UnknownTarget) };
-    let partition = state.partitions.get(&target.partition);
+    let key = state.route(request, &request.target).map_err(|why| AdmitOutcome::PathRefused { problems: vec![why] })?;
+    let partition = state.partitions.get(&key);
     if target.is_new && strict_targets && partition.is_some() {
         return Err(AdmitOutcome::UnknownTarget);
     }
@@ -33,10 +34,10 @@ pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, strict_targets:
     }
     let partition = partition.ok_or(AdmitOutcome::PartitionNotConfigured)?;
     if partition.is_closed {
-        return Err(AdmitOutcome::PartitionClosed { partition: target.partition.clone() });
+        return Err(AdmitOutcome::PartitionClosed { partition: key });
     }
     if !member.is_operator {
-        within_limits(member, &target.partition, partition, state)?;
+        within_limits(member, &key, partition, state)?;
     }
     if request.expires_at.is_some_and(|at| at.to_sql() <= state.now) {
         return Err(AdmitOutcome::ExpiresInThePast);
@@ -104,7 +105,7 @@ pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, strict_targets:
     let touching = undone.map(|undone| removing(undone, &partition.layout));
     Ok(Admitted {
         member,
-        partition: target.partition.clone(),
+        partition: key,
         paths: touching.as_ref().unwrap_or(&change).path_rows(|path| partition.layout.has_entries_in(path)),
         change,
         from,

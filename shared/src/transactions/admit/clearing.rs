@@ -18,7 +18,8 @@ pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result
     let Some(identity) = &member.caller else { return Ok(Clearing::Enters(Cleared::default())) };
     let request = &member.request;
     let requester = identity.person.clone();
-    let key = state.targets.get(&request.target).map(|target| &target.partition);
+    let routed = state.route(request, &request.target).ok();
+    let key = routed.as_ref().or(state.targets.get(&request.target).map(|target| &target.partition));
     let Some(set) = key.and_then(|key| state.rules.get(key)) else {
         return match key.and_then(|key| state.partitions.get(key)) {
             // The rules were turned off between two reads.

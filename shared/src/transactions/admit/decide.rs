@@ -7,6 +7,7 @@ use super::clearing::{Clearing, clear};
 use super::pairs::{self, Position};
 use super::stored_state::{Access, StoredState};
 use super::{Admission, AdmitOutcome, Member, Terms, proposing};
+use crate::decide::route::ancestors;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::moment::Moment;
@@ -92,7 +93,9 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
                 Ok((mut admitted, Clearing::Enters(cleared))) => {
                     admitted.cleared = cleared;
                     state.proposals.end_open(member);
-                    admitted.position = (member.request.action == Action::Change).then(|| state.pairs.append(&admitted, now));
+                    let origin = ancestors(&admitted.partition, state.siblings_of(&member.request.target)).last().cloned();
+                    let origin = origin.filter(|_| member.request.action == Action::Change);
+                    admitted.position = origin.map(|origin| state.pairs.append(&admitted, &origin, now));
                     let created_at = admitted.position.as_ref().map_or(now, |position| position.admitted_at);
                     keys.insert(key, (member, created_at));
                     admitted.turn = take(&admitted, state);

@@ -13,7 +13,7 @@ use super::decide::Admitted;
 use super::{AdmitOutcome, Member};
 use crate::decide::supersede::{Footprint, superseded};
 use crate::error::StoreError;
-use crate::ids::{OperationId, pair_key};
+use crate::ids::{OperationId, PartitionKey, pair_key};
 use crate::moment::Moment;
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
 use crate::request::Request;
@@ -179,11 +179,11 @@ impl Pairs {
         }
     }
 
-    /// Adds an admitted change to its pair.
-    pub fn append(&mut self, Admitted { member, partition, change, .. }: &Admitted<'_>, now: Moment) -> Position {
+    /// Adds an admitted change to its pair. `origin` is its partition before all splits, so it also replaces a change from before a split.
+    pub fn append(&mut self, Admitted { member, change, .. }: &Admitted<'_>, origin: &PartitionKey, now: Moment) -> Position {
         let pair = self.all.entry(key_of(&member.request)).or_default();
         let admitted_at = pair.last_admitted_at.max(self.last_admitted_at).map_or(now, |last| now.max(last.plus_us(1)));
-        let places = Footprint::of(partition.as_str(), change);
+        let places = Footprint::of(origin.as_str(), change);
         let open: Vec<_> = pair.open.iter().map(|one| (&one.listed.places, one.status != OperationStatus::InBatch)).collect();
         let mut answers = superseded(&places, &open).into_iter();
         let superseded: Vec<OpenChange> = pair.open.extract_if(.., |_| answers.next().unwrap_or_default()).collect();

@@ -129,7 +129,7 @@ pub(super) fn repeated(member: &Member, state: &StoredState) -> Option<AdmitOutc
     if status != ProposalStatus::Open {
         return Some(AdmitOutcome::ProposalEnded { proposal, status });
     }
-    let rules = state.targets.get(&member.request.target).and_then(|target| state.rules.get(&target.partition));
+    let rules = state.route(&member.request, &member.request.target).ok().and_then(|key| state.rules.get(&key));
     let approvers = rules.and_then(|set| set.rules.named(&rule)).map(|rule| approvers(rule, member)).unwrap_or_default();
     // With our own id, the COMMIT without an answer took effect.
     let is_duplicate = proposal != ProposalId::from(&member.operation);

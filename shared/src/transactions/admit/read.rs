@@ -21,8 +21,9 @@ use super::stored_state::{Backlog, KnownKey, StoredState};
 use super::{Admission, Member};
 use crate::decide::belongs::named_ids;
 use crate::error::StoreError;
-use crate::ids::{OperationId, Principal, SubjectId, TargetKey};
+use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::packet::Statement;
+use crate::read::siblings::{self, READ_OF_TARGETS};
 use crate::read::spellings::{self, READ_STORED};
 use crate::state::{Action, OperationStatus};
 use crate::tx::{Tx, typed};
@@ -40,7 +41,8 @@ struct KeyRow {
 }
 
 /// Tries the short read first. The full read begins with the names as the members spell them. It is repeated if a name is stored in another
-/// spelling, if this store meets its first partition with rules, or if an access changed between two statements.
+/// spelling, if a change belongs to a sibling of its target's partition, if this store meets its first partition with rules, or if an access
+/// changed between two statements.
 pub(super) async fn stored_state(tx: &mut Tx<'_>, members: &[Member], has_seen_rules: &AtomicBool) -> Result<StoredState, StoreError> {
     if let Some(state) = new_grant::read(tx, members, has_seen_rules).await? {
         return Ok(state);
@@ -61,7 +63,10 @@ pub(super) async fn stored_state(tx: &mut Tx<'_>, members: &[Member], has_seen_r
 /// The keys are read last. Each statement sees what was committed before it. So if the same request was sent twice and its first copy has
 /// just taken the access or the seat, its key is found here.
 async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rules: &AtomicBool) -> Result<StoredState, StoreError> {
-    let targets: BTreeSet<&TargetKey> = names.iter().map(|names| &names.target).collect();
+    let targets: BTreeSet<_> = names.iter().map(|names| (&names.target, &names.sibling)).collect();
+    let targets: Value = targets.into_iter().map(|(target, sibling)| json!({ "target": target, "partition": sibling })).collect();
+    let of_changes = members.iter().zip(names).filter(|(one, _)| one.request.action == Action::Change).map(|(_, names)| &names.target);
+    let of_changes: BTreeSet<&TargetKey> = of_changes.collect();
     let accesses = accesses::AccessesToRead::by(members, names);
     let keys = members.iter().enumerate().map(|(at, one)| json!({ "position": at, "principal": one.principal, "key": one.key }));
     let (touched, named) = named_paths(members, names);
@@ -69,7 +74,9 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
     let mut reads = pairs::reads(members);
     let of_pairs = reads.len();
     reads.push((READ_STORED, (spellings::names(members.iter().map(|one| (&one.request.subject, &one.request.target))),).into()));
-    reads.extend([of_list(READ_TARGETS, json!(targets)), of_list(READ_BACKLOGS, callers(members, names))]);
+    reads.extend([of_list(READ_TARGETS, targets.clone()), of_list(READ_BACKLOGS, callers(members, names))]);
+    // After the targets: if a folder moves between the two statements, its changes find another partition, and the read is repeated.
+    reads.extend((!of_changes.is_empty()).then(|| of_list(READ_OF_TARGETS, json!(of_changes))));
     reads.extend(accesses.reads());
     reads.push(of_list(READ_KNOWN_KEYS, keys.collect()));
     if !touched.is_empty() {
@@ -84,6 +91,9 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
     targets::add(typed(READ_TARGETS, next())?, &mut state)?;
     for (principal, partition, last_turn, waiting) in typed(READ_BACKLOGS, next())? {
         state.backlogs.insert((principal, partition), Backlog { last_turn, waiting });
+    }
+    if !of_changes.is_empty() {
+        state.siblings = siblings::by_target(typed(READ_OF_TARGETS, next())?)?;
     }
     accesses.add(&mut next, &mut state)?;
     for KeyRow { position, payload_hash, operation_id, status, created_at } in typed(READ_KNOWN_KEYS, next())? {
@@ -111,9 +121,10 @@ fn of_list(sql: &'static str, list: Value) -> Statement {
 fn callers(members: &[Member], names: &[Names]) -> Value {
     let limited: BTreeSet<&Principal> =
         members.iter().filter(|one| !one.is_operator && one.request.action != Action::Revoke).map(|one| &one.principal).collect();
-    let callers: BTreeSet<(&Principal, &TargetKey)> =
-        members.iter().zip(names).map(|(one, names)| (&one.principal, &names.target)).collect();
-    let row = |(caller, target)| json!({ "principal": caller, "is_limited": i64::from(limited.contains(caller)), "target": target });
+    let callers: BTreeSet<(&Principal, &TargetKey, &Option<PartitionKey>)> =
+        members.iter().zip(names).map(|(one, names)| (&one.principal, &names.target, &names.sibling)).collect();
+    let is_limited = |caller: &Principal| i64::from(limited.contains(caller));
+    let row = |(caller, target, sibling)| json!({ "principal": caller, "is_limited": is_limited(caller), "target": target, "partition": sibling });
     callers.into_iter().map(row).collect()
 }
 
@@ -123,9 +134,8 @@ fn named_paths(members: &[Member], names: &[Names]) -> (Vec<Value>, BTreeSet<Str
     let (mut touched, mut named) = (Vec::new(), BTreeSet::new());
     for (member, names) in members.iter().zip(names).filter(|(member, _)| !member.is_operator) {
         let Some(change) = &member.request.change else { continue };
-        let written = change.files.iter().map(|file| file.path.as_str());
-        let paths: Vec<&str> = written.chain(change.edits_by_path().into_keys()).collect();
-        touched.extend(paths.iter().map(|path| json!({ "target": names.target, "path": path })));
+        let paths = change.named_paths();
+        touched.extend(paths.iter().map(|path| json!({ "target": names.target, "partition": names.sibling, "path": path })));
         named.extend(named_ids(paths));
     }
     (touched, named)

@@ -9,6 +9,7 @@ use super::proposing::Proposals;
 use super::replace::FailedGrant;
 use super::spelled::Spellings;
 use crate::decide::belongs::Neighbours;
+use crate::decide::route::{Sibling, route};
 use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::layout::Layout;
 use crate::read::rules::RuleSet;
@@ -26,6 +27,8 @@ pub(super) struct StoredState {
     pub targets: BTreeMap<TargetKey, Target>,
     /// The partitions of these targets, if they exist.
     pub partitions: BTreeMap<PartitionKey, Partition>,
+    /// For the targets of changes: all partitions on the branch.
+    pub siblings: BTreeMap<TargetKey, Vec<Sibling>>,
     pub accesses: BTreeMap<(SubjectId, TargetKey), Access>,
     /// Accesses that changed between two statements of the read, so the facts of their grants are missing.
     pub changed_while_read: Vec<(SubjectId, TargetKey)>,
@@ -45,6 +48,19 @@ pub(super) struct StoredState {
 impl StoredState {
     pub fn before_read(has_seen_rules: &AtomicBool) -> Self {
         Self { has_read_rules: has_seen_rules.load(Ordering::Relaxed), ..Self::default() }
+    }
+
+    /// The partition of a request with this stored target. The error says why a change fits no single partition.
+    pub fn route(&self, request: &Request, target: &TargetKey) -> Result<PartitionKey, String> {
+        let home = self.targets.get(target).map_or_else(PartitionKey::default_partition, |target| target.partition.clone());
+        match request.change.as_ref().filter(|_| request.action == Action::Change) {
+            Some(change) => route(target, &home, self.siblings_of(target), &change.named_paths()),
+            None => Ok(home),
+        }
+    }
+
+    pub fn siblings_of(&self, target: &TargetKey) -> &[Sibling] {
+        self.siblings.get(target).map_or(&[], Vec::as_slice)
     }
 
     /// The access in force that this grant changes, with its partition.

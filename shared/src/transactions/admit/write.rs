@@ -47,8 +47,7 @@ const INSERT_NEW_KEYS: &str = "/* admit.insert_new_keys */ \
     INSERT INTO idempotency_record (principal, request_key, payload_hash, operation_id, expires_at) \
     VALUES (?, ?, ?, ?, CURRENT_TIMESTAMP(6) + INTERVAL 7 DAY)";
 
-const INSERT_UNKNOWN_TARGET: &str =
-    "/* admit.insert_unknown_target */ INSERT INTO target (target_key, partition_key) VALUES (?, 'default')";
+const INSERT_UNKNOWN_TARGET: &str = "/* admit.insert_unknown_target */ INSERT INTO target (target_key, partition_key) VALUES (?, ?)";
 
 const TAKE_FREE_SEATS: &str = "/* admit.take_free_seats */ \
     UPDATE target SET used = used + ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
@@ -217,7 +216,12 @@ fn guards(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Statement> {
         let Some(target) = state.targets.get(key) else { continue };
         let partition = &target.partition;
         match target.seats {
-            _ if target.is_new => guards.push((INSERT_UNKNOWN_TARGET, (key,).into())),
+            _ if target.is_new => {
+                // If no partition is called `default`, the target joins the partition that its first change has found.
+                let found = admitted.iter().find(|one| one.member.request.target == *key).map_or(partition, |one| &one.partition);
+                let has_default = state.siblings_of(key).iter().any(|one| one.key == *partition);
+                guards.push((INSERT_UNKNOWN_TARGET, (key, if has_default { partition } else { found }).into()));
+            }
             Some(_) if seats + adopted > 0 => {
                 merged.extend((seats > 1).then(|| note_group(&format!("target:{key}"), seats)));
                 if seats > 0 {

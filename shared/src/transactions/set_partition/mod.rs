@@ -1,18 +1,28 @@
-//! Creates or changes a partition. No other transaction creates one.
+//! Creates or changes a partition. Only this transaction and [`SplitPartition`] create one.
 //!
-//! Guard: the row is in the version read under the gate, or absent.
-//! Refusals: `Invalid`, `BranchTaken`, `BatchActive`, `StillInUse`.
-//! Locks, in house order: gate, rules, audit. Closing a partition also locks its targets, and moving it to another project its batches.
+//! Guard: the row is in the version read under the gates of its branch, or absent. Its folders overlap no others there.
+//! Refusals: `Invalid`, `Sibling`, `BatchActive`, `StillInUse`.
+//! Locks, in house order: gates, rules, audit. Closing a partition also locks its targets, moving it to another project its batches, and
+//! taking over a folder its requests.
 
+mod branch;
+mod folders;
+mod split;
+
+use std::collections::BTreeSet;
 use std::fmt;
 
 use mysql_async::Value as Column;
 use serde_json::{Value, json};
 
+pub(crate) use self::branch::lock_branch;
+use self::branch::{copy_rules, has_rules, lock_siblings};
+pub use self::split::SplitPartition;
 use crate::error::StoreError;
 use crate::ids::{BatchId, PartitionKey};
 use crate::layout::Listing;
-use crate::read::partitions::{self, Partition, partition_from, select_partition};
+use crate::paths::overlap;
+use crate::read::partitions::{self, Partition, Position, partition_from, select_partition};
 use crate::settings::{PartitionWish, Settings};
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
@@ -33,8 +43,8 @@ pub type SetPartitionOutcome = CommandOutcome<PartitionRefusal>;
 pub enum PartitionRefusal {
     /// Everything that is wrong with the settings, one sentence each.
     Invalid(Vec<String>),
-    /// Another partition uses this branch. Two partitions would allow two active batches on it.
-    BranchTaken { project: String, target_branch: String, by: String },
+    /// Why the settings conflict with another partition on the branch.
+    Sibling(String),
     /// Project and branch cannot be changed during an active batch.
     BatchActive { batch: BatchId },
     /// Why the partition cannot be closed.
@@ -45,11 +55,7 @@ impl fmt::Display for PartitionRefusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Invalid(problems) => f.write_str(&problems.join("; ")),
-            Self::BranchTaken { project, target_branch, by } => write!(
-                f,
-                "the partition {by} already uses branch {target_branch} of {project}, and a branch can have only one partition; use that \
-                 partition, or choose another branch"
-            ),
+            Self::Sibling(why) => f.write_str(why),
             Self::BatchActive { batch } => write!(
                 f,
                 "batch {batch} is active on the present branch, so project and target_branch cannot change; wait until it has ended, or requeue it"
@@ -67,21 +73,18 @@ const LOCK_PARTITION: &str = select_partition!("set_partition.lock_gate", "FORCE
 
 const READ_PARTITION: &str = select_partition!("set_partition.read_written", "WHERE partition_key = ?");
 
-const READ_BRANCH_HOLDER: &str = "/* set_partition.read_branch_holder */ \
-    SELECT partition_key FROM merge_partition WHERE target_branch = ? AND (project = ? OR project_id = ?) AND partition_key <> ? LIMIT 1";
-
 const READ_ACTIVE_BATCH: &str =
     "/* set_partition.read_active_batch */ SELECT id FROM merge_batch WHERE partition_key = ? AND active_slot = 1";
 
 const INSERT_ABSENT_PARTITION: &str = "/* set_partition.insert_absent_partition */ \
-    INSERT INTO merge_partition (project, target_branch, project_id, path_template, entry_template, allowed_prefixes, \
+    INSERT INTO merge_partition (branch_position, split_from, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, \
         message_template, required_checks, freeze_windows, freeze_time_zone, \
         max_requests, max_bytes, min_requests, max_wait_s, not_started_s, no_progress_s, total_s, content_attempts, infra_attempts, \
         job_retries, convictions, log_lines, gather_ms, priority_max, waiting_max, closed_at, partition_key) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
+    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
 
 const UPDATE_READ_PARTITION: &str = "/* set_partition.update_read_partition */ \
-    UPDATE merge_partition SET project = ?, target_branch = ?, project_id = ?, path_template = ?, entry_template = ?, \
+    UPDATE merge_partition SET branch_position = ?, split_from = ?, project = ?, target_branch = ?, project_id = ?, path_template = ?, entry_template = ?, \
         allowed_prefixes = ?, message_template = ?, required_checks = ?, freeze_windows = ?, freeze_time_zone = ?, \
         max_requests = ?, max_bytes = ?, min_requests = ?, max_wait_s = ?, not_started_s = ?, no_progress_s = ?, total_s = ?, \
         content_attempts = ?, infra_attempts = ?, job_retries = ?, convictions = ?, log_lines = ?, gather_ms = ?, \
@@ -107,14 +110,14 @@ const UNCONFIRM_RULES: &str = "/* set_partition.unconfirm_rules */ \
 
 const READ_TARGETS: &str = "/* set_partition.read_targets */ SELECT target_key FROM target WHERE partition_key = ? ORDER BY target_key";
 
-/// Locks these targets: it waits for running admissions, and later admissions wait until they can read `closed_at`.
+/// Locks these targets: it waits for running admissions, and later admissions wait until they can read the new partition.
 /// A locking read cannot be joined to JSON_TABLE (error 3569), so it is a write that changes nothing but versions.
 const HOLD_READ_TARGETS: &str = sql!(
     "/* set_partition.hold_read_targets */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
         target_key {NAME} PATH '$')) AS j \
     STRAIGHT_JOIN target t FORCE INDEX (PRIMARY) ON t.target_key = j.target_key \
-    SET t.version = t.version + 1 WHERE t.partition_key = ?"
+    SET t.version = t.version + 1"
 );
 
 const COUNT_USES: &str = sql!(
@@ -131,6 +134,7 @@ impl Guarded for SetPartition {
     type Outcome = SetPartitionOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SetPartitionOutcome>, StoreError> {
+        lock_branch(tx, &self.partition).await?;
         let current = tx.first::<partitions::Row>(LOCK_PARTITION, (&self.partition,)).await?.map(partition_from).transpose()?;
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
@@ -142,7 +146,8 @@ impl Guarded for SetPartition {
         if let Some(now) = current.as_ref().filter(|now| now.settings == settings) {
             return refuse(CommandOutcome::Already { state: now.to_json() });
         }
-        if let Some(refusal) = self.in_the_way(tx, current.as_ref(), &settings).await? {
+        let siblings = lock_siblings(tx, &self.partition, &settings).await?;
+        if let Some(refusal) = self.in_the_way(tx, current.as_ref(), &settings, &siblings).await? {
             return refuse(CommandOutcome::Refused(refusal));
         }
         if current.as_ref().is_some_and(|now| is_another_project(&now.settings, &settings)) {
@@ -151,19 +156,26 @@ impl Guarded for SetPartition {
         if current.as_ref().is_some_and(|now| moves(&now.settings, &settings)) {
             tx.write(UNCONFIRM_RULES, (&self.partition,)).await?;
         }
-        let inserted = match &current {
-            Some(now) => tx.insert_new(UPDATE_READ_PARTITION, self.columns(&settings, Some(now.version))).await?,
-            None => tx.insert_new(INSERT_ABSENT_PARTITION, self.columns(&settings, None)).await?,
-        };
-        match inserted {
-            Inserted::New(_) => {}
-            // Another command created it, or took this branch, since the read. The next attempt finds out which.
-            Inserted::Duplicate(_) => return rerun(CommandOutcome::Preempted),
+        let staying = current.as_ref().filter(|now| !moves(&now.settings, &settings));
+        let joining = Position::after(&siblings, current.as_ref().and_then(|now| now.position.split_from.clone()));
+        let position = staying.map_or(joining, |now| now.position.clone());
+        if !write(tx, &self.partition, &settings, &position, current.as_ref().map(|now| now.version)).await? {
+            return rerun(CommandOutcome::Preempted);
         }
-        let written = tx.first::<partitions::Row>(READ_PARTITION, (&self.partition,)).await?.map(partition_from).transpose()?;
-        let Some(written) = written.filter(|written| written.settings == settings) else {
-            return Err(StoreError::corrupt(format!("the partition {} is not as it was just written", self.partition)));
-        };
+        if let Some(sibling) = siblings.first()
+            && !has_rules(tx, &self.partition).await?
+        {
+            copy_rules(tx, &sibling.key, &self.partition).await?;
+        }
+        // A sibling may have had one of the folders, and still have requests for it.
+        let has_same_folders =
+            staying.is_some_and(|now| !now.settings.closed && now.settings.allowed_prefixes == settings.allowed_prefixes);
+        for sibling in siblings.iter().filter(|_| !has_same_folders && !settings.closed) {
+            if let Err(why) = folders::take(tx, &sibling.key, &self.partition, &settings.allowed_prefixes).await? {
+                return refuse(CommandOutcome::Refused(PartitionRefusal::Sibling(why)));
+            }
+        }
+        let written = written(tx, &self.partition, &settings).await?;
         let change = Change { before: current.as_ref().map_or(Value::Null, Partition::to_json), after: written.to_json() };
         let concerns = Concerns { partition: Some(self.partition.clone()), ..Concerns::default() };
         self.command.conclude(tx, &concerns, change).await
@@ -190,17 +202,26 @@ impl SetPartition {
         tx: &mut Tx<'_>,
         current: Option<&Partition>,
         settings: &Settings,
+        siblings: &[Partition],
     ) -> Result<Option<PartitionRefusal>, StoreError> {
-        let holder = (&settings.target_branch, &settings.project, settings.project_id, &self.partition);
-        if let Some((by,)) = tx.first::<(String,)>(READ_BRANCH_HOLDER, holder).await? {
-            let (project, target_branch) = (settings.project.clone(), settings.target_branch.clone());
-            return Ok(Some(PartitionRefusal::BranchTaken { project, target_branch, by }));
+        for Partition { key, settings: other, .. } in siblings.iter().filter(|one| !one.settings.closed && !settings.closed) {
+            if let Some(part) = overlap(&settings.allowed_prefixes, &other.allowed_prefixes) {
+                return Ok(Some(PartitionRefusal::Sibling(format!(
+                    "the partition {key} on the same branch already has {part:?}, by its allowed_prefixes {:?}; move a folder with \
+                     `muster partition split`, or leave it out with a prefix such as \"!apps/production/\"",
+                    other.allowed_prefixes
+                ))));
+            }
+        }
+        let own_rules = has_rules(tx, &self.partition).await?;
+        let branch_rules = if let Some(sibling) = siblings.first() { has_rules(tx, &sibling.key).await? } else { own_rules };
+        if let Some(conflict) = settings.layout().conflict_with_rules().filter(|_| own_rules || branch_rules) {
+            return Ok(Some(PartitionRefusal::Invalid(vec![conflict])));
         }
         let Some(now) = current.map(|now| &now.settings) else { return Ok(None) };
-        if let Some(conflict) = settings.layout().conflict_with_rules()
-            && tx.first::<(i64,)>(FIND_RULES, (&self.partition,)).await?.is_some()
-        {
-            return Ok(Some(PartitionRefusal::Invalid(vec![conflict])));
+        if own_rules && !branch_rules && moves(now, settings) {
+            let why = "the partitions of the new branch have no rules, and this one has; turn their rules on first";
+            return Ok(Some(PartitionRefusal::Sibling(why.into())));
         }
         if moves(now, settings)
             && let Some((batch,)) = tx.first::<(u64,)>(READ_ACTIVE_BATCH, (&self.partition,)).await?
@@ -224,11 +245,7 @@ impl SetPartition {
     }
 
     async fn still_in_use(&self, tx: &mut Tx<'_>) -> Result<Option<Vec<String>>, StoreError> {
-        let targets = tx.rows::<(String,)>(READ_TARGETS, (&self.partition,)).await?;
-        for chunk in targets.chunks(CHUNK) {
-            let keys: Vec<&String> = chunk.iter().map(|(key,)| key).collect();
-            tx.write(HOLD_READ_TARGETS, (json!(keys).to_string(), &self.partition)).await?; // A target that moved to another partition meanwhile needs no lock.
-        }
+        hold_targets(tx, vec![&self.partition]).await?;
         let key = &self.partition;
         let Some((waiting, batch, live)) = tx.first::<(u64, Option<u64>, u64)>(COUNT_USES, (key, key, key)).await? else {
             return Err(StoreError::corrupt("a count without a row"));
@@ -243,25 +260,52 @@ impl SetPartition {
         .collect();
         Ok((!holders.is_empty()).then_some(holders))
     }
+}
 
-    /// Columns in the order of both statements.
-    fn columns(&self, settings: &Settings, read_version: Option<u64>) -> Vec<Column> {
-        let mut columns: Vec<Column> = vec![
-            (&settings.project).into(),
-            (&settings.target_branch).into(),
-            settings.project_id.into(),
-            settings.layout().stored_path_template().into(),
-            settings.listing.as_ref().map(Listing::column).into(),
-            json!(settings.allowed_prefixes).to_string().into(),
-            settings.message_template.as_deref().into(),
-            settings.required_checks.as_ref().map(|names| json!(names).to_string()).into(),
-            settings.freeze.windows.as_deref().into(),
-            settings.freeze.time_zone.as_deref().into(),
-        ];
-        columns.extend(settings.limits.values().into_iter().map(Column::from));
-        columns.push(settings.closed.into());
-        columns.push((&self.partition).into());
-        columns.extend(read_version.map(Column::from));
-        columns
+/// Creates the partition, or changes it in the version read. `false`: another command has created it or taken its position meanwhile.
+async fn write(
+    tx: &mut Tx<'_>,
+    key: &PartitionKey,
+    settings: &Settings,
+    position: &Position,
+    read_version: Option<u64>,
+) -> Result<bool, StoreError> {
+    let mut columns: Vec<Column> = vec![
+        position.number.into(),
+        position.split_from.clone().into(),
+        (&settings.project).into(),
+        (&settings.target_branch).into(),
+        settings.project_id.into(),
+        settings.layout().stored_path_template().into(),
+        settings.listing.as_ref().map(Listing::column).into(),
+        json!(settings.allowed_prefixes).to_string().into(),
+        settings.message_template.as_deref().into(),
+        settings.required_checks.as_ref().map(|names| json!(names).to_string()).into(),
+        settings.freeze.windows.as_deref().into(),
+        settings.freeze.time_zone.as_deref().into(),
+    ];
+    columns.extend(settings.limits.values().into_iter().map(Column::from));
+    columns.push(settings.closed.into());
+    columns.push(key.into());
+    columns.extend(read_version.map(Column::from));
+    let sql = if read_version.is_some() { UPDATE_READ_PARTITION } else { INSERT_ABSENT_PARTITION };
+    Ok(matches!(tx.insert_new(sql, columns).await?, Inserted::New(_)))
+}
+
+async fn written(tx: &mut Tx<'_>, key: &PartitionKey, settings: &Settings) -> Result<Partition, StoreError> {
+    let written = tx.first::<partitions::Row>(READ_PARTITION, (key,)).await?.map(partition_from).transpose()?;
+    written
+        .filter(|written| written.settings == *settings)
+        .ok_or_else(|| StoreError::corrupt(format!("the partition {key} is not as it was just written")))
+}
+
+async fn hold_targets(tx: &mut Tx<'_>, partitions: Vec<&PartitionKey>) -> Result<(), StoreError> {
+    let mut targets = BTreeSet::new();
+    for key in partitions {
+        targets.extend(tx.rows::<(String,)>(READ_TARGETS, (key,)).await?.into_iter().map(|(target,)| target));
     }
+    for chunk in Vec::from_iter(targets).chunks(CHUNK) {
+        tx.write(HOLD_READ_TARGETS, (json!(chunk).to_string(),)).await?;
+    }
+    Ok(())
 }

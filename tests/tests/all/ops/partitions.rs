@@ -83,7 +83,7 @@ async fn one_response_lists_all_errors_of_a_partition() {
         assert!(problems.contains(part), "{part} is missing in {problems}");
     }
     let answer = refused(&journey, "set_partition", json!({ "partition": "new" }), "missing").await;
-    assert_eq!(answer["problems"].as_array().map(Vec::len), Some(4), "{answer}");
+    assert_eq!(answer["problems"].as_array().map(Vec::len), Some(3), "{answer}");
 }
 
 #[tokio::test]
@@ -121,7 +121,7 @@ async fn an_unknown_project_is_refused_but_a_forge_outage_only_warns() {
 }
 
 #[tokio::test]
-async fn a_branch_can_have_only_one_partition() {
+async fn a_folder_of_a_branch_can_have_only_one_partition() {
     let journey = Journey::new().await;
     let answer = refused(&journey, "set_partition", with(access(), json!({ "partition": "second" })), "the partition default").await;
     assert_eq!(answer["before"], Value::Null);

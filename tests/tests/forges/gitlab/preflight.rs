@@ -16,7 +16,10 @@ async fn refusals(world: &World) -> Vec<String> {
 async fn a_correct_project_has_no_problems() {
     let world = World::new().await;
     let found = world.gitlab.preflight(&world.project).await.unwrap();
-    assert_eq!(found, Preflight { project_id: 7, refusals: Vec::new(), problems: Vec::new(), warnings: Vec::new() });
+    assert_eq!(
+        found,
+        Preflight { project_id: 7, refusals: Vec::new(), problems: Vec::new(), warnings: Vec::new(), must_be_up_to_date: false }
+    );
 }
 
 #[tokio::test]

@@ -43,8 +43,12 @@ impl Repository<'_> {
             ),
             (cannot_read_issues, "Muster's token lacks the scope `read:issue`; make a token that has it".to_owned()),
         ];
+        let protection = self.protection(&target).await?;
+        let must_be_up_to_date = settings.merge_style() == Some(FAST_FORWARD_ONLY) || protection["block_on_outdated_branch"] == true;
+        // For a user who cannot read the protection, a signed head is the only sign of this rule.
+        let is_signed = !settings.permissions.admin && target.commit.verification.as_ref().is_some_and(|signature| signature.verified);
         let warnings = [(
-            self.may_need_signatures(&target).await? && !self.has_signing_key().await?,
+            (is_signed || protection["require_signed_commits"] == true) && !self.has_signing_key().await?,
             format!(
                 "The branch {branch} seems to require signed commits, and the server has no signing key; if so, no batch can merge \
                      until you set `[repository.signing]` in app.ini"
@@ -60,18 +64,23 @@ impl Repository<'_> {
                 format!("The merge style is fast-forward only, so each other push to {branch} makes Muster start its batch again"),
             ),
         ];
-        Ok(Preflight { project_id: settings.id, refusals: found(refusals), problems: found(problems), warnings: found(warnings) })
+        Ok(Preflight {
+            project_id: settings.id,
+            refusals: found(refusals),
+            problems: found(problems),
+            warnings: found(warnings),
+            must_be_up_to_date,
+        })
     }
 
-    /// Only an administrator can read the protection. For another user, a signed head is the only sign of this rule.
-    async fn may_need_signatures(&self, target: &Branch) -> ForgeResult<bool> {
-        if !self.settings.permissions.admin {
-            return Ok(target.commit.verification.as_ref().is_some_and(|signature| signature.verified));
-        }
+    /// Null if there is none. Only an administrator can read it.
+    async fn protection(&self, target: &Branch) -> ForgeResult<Value> {
         let name = &target.effective_branch_protection_name;
+        if name.is_empty() || !self.settings.permissions.admin {
+            return Ok(Value::Null);
+        }
         let route = format!("branch_protections/{}", encoded_path(name).replace('/', "%2F"));
-        let rule: Option<Value> = if name.is_empty() { None } else { self.find("read the protection", &route).await? };
-        Ok(rule.is_some_and(|rule| rule["require_signed_commits"] == true))
+        Ok(self.find::<Value>("read the protection", &route).await?.unwrap_or_default())
     }
 
     async fn has_signing_key(&self) -> ForgeResult<bool> {

@@ -38,7 +38,13 @@ impl Repository<'_> {
         let (settings, branch) = (&self.settings, &self.project.target_branch);
         let mut refusals = self.lacking_rights().await?;
         if !refusals.is_empty() {
-            return Ok(Preflight { project_id: settings.database_id, refusals, problems: Vec::new(), warnings: Vec::new() });
+            return Ok(Preflight {
+                project_id: settings.database_id,
+                refusals,
+                problems: Vec::new(),
+                warnings: Vec::new(),
+                must_be_up_to_date: false,
+            });
         }
         let head = self.target_head().await?;
         let rules = self.rules().await?;
@@ -143,7 +149,7 @@ impl Repository<'_> {
             ),
             (days_left.is_some(), format!("Muster's token expires in {} days; make a new one", days_left.unwrap_or_default())),
         ]);
-        Ok(Preflight { project_id: settings.database_id, refusals, problems, warnings })
+        Ok(Preflight { project_id: settings.database_id, refusals, problems, warnings, must_be_up_to_date: is_strict == Some(true) })
     }
 
     async fn lacking_rights(&self) -> ForgeResult<Vec<String>> {

@@ -82,7 +82,7 @@ pub(super) async fn preflight(client: &Client, project: &ProjectRef) -> Result<P
     problems.extend(approvals::problems(client, project).await?);
     problems.extend(push_rules::problems(client, project).await?);
     problems.extend(hooks::problems(client, project).await?);
-    Ok(Preflight { project_id: found.id, refusals, problems, warnings: Vec::new() })
+    Ok(Preflight { project_id: found.id, refusals, problems, warnings: Vec::new(), must_be_up_to_date: slow_merges(&found).is_some() })
 }
 
 /// Settings that prevent every merge, or replace our commit by another one.

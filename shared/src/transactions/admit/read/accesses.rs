@@ -70,7 +70,7 @@ impl<'n> AccessesToRead<'n> {
         let mut asked = Self { keys: Vec::new(), is_revoked: BTreeMap::new() };
         let mut sorted: Vec<_> = members.iter().map(|member| &member.request).zip(names).collect();
         sorted.sort_by_key(|(request, _)| (&request.subject, &request.target));
-        for (request, Names { target, subjects }) in sorted {
+        for (request, Names { target, subjects, .. }) in sorted {
             for subject in subjects {
                 asked.keys.push((subject, target));
                 if request.action != Action::Change {

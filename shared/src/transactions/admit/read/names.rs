@@ -1,7 +1,7 @@
 //! The names under which the rows of a request may be stored.
 
 use crate::error::StoreError;
-use crate::ids::{SubjectId, TargetKey};
+use crate::ids::{PartitionKey, SubjectId, TargetKey};
 use crate::read::spellings::{SUBJECT, TARGET};
 use crate::request::Request;
 use crate::transactions::admit::stored_state::StoredState;
@@ -11,11 +11,13 @@ pub(super) struct Names {
     pub target: TargetKey,
     /// The request's spelling, then the other stored ones, oldest first.
     pub subjects: Vec<SubjectId>,
+    /// The partition of a change, if it is not that of its target.
+    pub sibling: Option<PartitionKey>,
 }
 
 impl Names {
     pub fn given(request: &Request) -> Self {
-        Self { target: request.target.clone(), subjects: vec![request.subject.clone()] }
+        Self { target: request.target.clone(), subjects: vec![request.subject.clone()], sibling: None }
     }
 
     /// The target has the request's spelling if such a target exists, and otherwise the spelling that was stored first.
@@ -28,6 +30,8 @@ impl Names {
         for other in state.spellings.of_name(SUBJECT, request.subject.folded()).filter(|other| *other != request.subject.as_str()) {
             names.subjects.push(SubjectId::parse(other)?);
         }
+        let home = state.targets.get(&names.target).map(|target| &target.partition);
+        names.sibling = state.route(request, &names.target).ok().filter(|key| home.is_some_and(|home| home != key));
         Ok(names)
     }
 }

@@ -4,12 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use mysql_async::Row;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::of_list;
 use super::statements::READ_RULES;
 use crate::error::StoreError;
-use crate::ids::TargetKey;
 use crate::packet::Statement;
 use crate::read::rules::RuleSetRow;
 use crate::sql::sql;
@@ -51,7 +50,7 @@ const READ_PROPOSED_KEYS: &str = sql!(
 pub(super) async fn look_around(
     tx: &mut Tx<'_>,
     members: &[Member],
-    targets: &BTreeSet<&TargetKey>,
+    targets: &Value,
     others: Vec<Statement>,
     state: &mut StoredState,
 ) -> Result<Vec<Vec<Row>>, StoreError> {
@@ -60,7 +59,7 @@ pub(super) async fn look_around(
     }
     let mut reads = vec![
         of_list(READ_OPEN_PROPOSALS, json!(members.iter().map(|one| key_of(&one.request)).collect::<BTreeSet<_>>())),
-        of_list(READ_RULES, json!(targets)),
+        of_list(READ_RULES, targets.clone()),
         of_list(COUNT_OPEN_PROPOSALS, json!(members.iter().map(|one| &one.principal).collect::<BTreeSet<_>>())),
         of_list(READ_PROPOSED_KEYS, members.iter().map(|one| json!({ "principal": one.principal, "key": one.key })).collect()),
     ];

@@ -9,6 +9,7 @@ macro_rules! target_columns {
         concat!(
             "DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d %H:%i:%s.%f') AS now, \
             target.partition_key, target.capacity, target.used, target.closed_at IS NOT NULL AS is_closed, \
+            settings.partition_key AS settings_key, \
             settings.version AS partition_version, settings.closed_at IS NOT NULL AS partition_is_closed, settings.path_template, \
             settings.entry_template, settings.priority_max, settings.waiting_max, settings.allowed_prefixes, \
             rule_set.partition_key IS NOT NULL AS has_rules, \
@@ -32,13 +33,14 @@ macro_rules! join_partition_state {
     };
 }
 
-/// Targets with their partitions. The partition of an unknown target is `default`.
+/// Targets with their partitions. The partition of an unknown target is `default`. Here and below, `$.partition` names the sibling to which
+/// the paths of a change lead.
 pub(super) const READ_TARGETS: &str = sql!(
     "/* admit.read_targets */ SELECT asked.target_key, ",
     target_columns!(),
-    " FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS asked \
+    " FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', sibling {KEY} PATH '$.partition')) AS asked \
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key \
-    LEFT JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = COALESCE(target.partition_key, 'default')",
+    LEFT JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = COALESCE(asked.sibling, target.partition_key, 'default')",
     join_partition_state!()
 );
 
@@ -55,8 +57,8 @@ pub(super) const READ_TARGET: &str = sql!(
 pub(super) const READ_RULES: &str = sql!(
     "/* admit.read_rules */ SELECT ",
     rule_set_columns!(),
-    " FROM (SELECT DISTINCT COALESCE(target.partition_key, 'default') AS partition_key \
-        FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS asked \
+    " FROM (SELECT DISTINCT COALESCE(asked.sibling, target.partition_key, 'default') AS partition_key \
+        FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', sibling {KEY} PATH '$.partition')) AS asked \
         LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key) AS named \
     STRAIGHT_JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = named.partition_key"
 );
@@ -146,9 +148,9 @@ pub(super) const READ_BACKLOGS: &str = sql!(
         (SELECT waiting.turn",
     from_waiting_of!("caller"),
     " ORDER BY waiting.partition_key, waiting.requested_by, waiting.turn LIMIT 1) AS first_turn \
-        FROM (SELECT DISTINCT asked.principal, asked.is_limited, COALESCE(target.partition_key, 'default') AS partition_key \
+        FROM (SELECT DISTINCT asked.principal, asked.is_limited, COALESCE(asked.sibling, target.partition_key, 'default') AS partition_key \
             FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$.principal', is_limited TINYINT PATH '$.is_limited', \
-                target_key {NAME} PATH '$.target')) AS asked \
+                target_key {NAME} PATH '$.target', sibling {KEY} PATH '$.partition')) AS asked \
             LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key) AS caller) AS turns \
     STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = turns.partition_key \
     WHERE turns.last_turn IS NOT NULL"
@@ -158,10 +160,10 @@ pub(super) const READ_BACKLOGS: &str = sql!(
 pub(super) const READ_CREATORS: &str = sql!(
     "/* admit.read_creators */ \
     SELECT created.path, request.subject_id, request.target_key \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', path {FILE_PATH} PATH '$.path')) AS asked \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', sibling {KEY} PATH '$.partition', path {FILE_PATH} PATH '$.path')) AS asked \
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key \
     STRAIGHT_JOIN request_path created FORCE INDEX (idx_created_path) \
-        ON created.partition_key = COALESCE(target.partition_key, 'default') AND created.path = asked.path AND created.creates = 1 \
+        ON created.partition_key = COALESCE(asked.sibling, target.partition_key, 'default') AND created.path = asked.path AND created.creates = 1 \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = created.operation_id \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
     WHERE binding.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \

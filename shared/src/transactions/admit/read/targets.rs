@@ -16,6 +16,7 @@ pub(super) struct TargetRow {
     capacity: Option<u64>,
     used: Option<u64>,
     is_closed: bool,
+    settings_key: Option<PartitionKey>,
     partition_version: Option<u64>,
     partition_is_closed: bool,
     path_template: Option<String>,
@@ -37,14 +38,14 @@ pub(super) fn add(rows: Vec<TargetRow>, state: &mut StoredState) -> Result<(), S
         };
         if let (Some(version), Some(path_template), Some(prefixes), Some(priority_max), Some(waiting_max)) =
             (row.partition_version, row.path_template, row.allowed_prefixes, row.priority_max, row.waiting_max)
-            && !state.partitions.contains_key(&target.partition)
+            && let Some(key) = row.settings_key.filter(|key| !state.partitions.contains_key(key))
         {
-            let corrupt = |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of {}: {why}", target.partition));
+            let corrupt = |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of {key}: {why}"));
             let allowed_prefixes = serde_json::from_str(&prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
             let layout = Layout::stored(&path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
             let (is_closed, is_idle, has_rules) = (row.partition_is_closed, row.is_idle, row.has_rules);
             let partition = Partition { version, is_closed, is_idle, has_rules, layout, allowed_prefixes, priority_max, waiting_max };
-            state.partitions.insert(target.partition.clone(), partition);
+            state.partitions.insert(key, partition);
         }
         state.targets.insert(row.target_key, target);
         state.now = row.now;

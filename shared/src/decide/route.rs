@@ -1,0 +1,40 @@
+//! Decides which partition of a branch gets a change: the one that owns its paths.
+
+use std::collections::BTreeMap;
+use std::iter::successors;
+
+use crate::ids::{PartitionKey, TargetKey};
+use crate::paths::is_allowed;
+
+/// The target of a change that names none.
+pub const NO_TARGET: &str = "default";
+
+/// One of the partitions that share a branch.
+#[derive(Debug, Clone)]
+pub struct Sibling {
+    pub key: PartitionKey,
+    /// Empty if the partition is closed.
+    pub prefixes: Vec<String>,
+    pub split_from: Option<PartitionKey>,
+}
+
+/// The partition, then the one from which it was split, and so on, as long as they share the branch.
+pub fn ancestors<'s>(key: &'s PartitionKey, siblings: &'s [Sibling]) -> impl Iterator<Item = &'s PartitionKey> {
+    let find = move |key: &PartitionKey| siblings.iter().find(|one| one.key == *key);
+    let parent = move |key: &&'s PartitionKey| Some(&find(find(key)?.split_from.as_ref()?)?.key);
+    successors(Some(key), parent).take(siblings.len() + 1)
+}
+
+/// `home` is the partition of the target, and gets paths that no partition owns. A named target reaches only `home` and the partitions
+/// that were split from it, so a rule for that target never allows more files than before. The error says what to send instead.
+pub fn route(target: &TargetKey, home: &PartitionKey, siblings: &[Sibling], paths: &[&str]) -> Result<PartitionKey, String> {
+    let own_path = |one: &Sibling| paths.iter().copied().find(|path| is_allowed(path, &one.prefixes));
+    let owners: BTreeMap<&PartitionKey, &str> = siblings.iter().filter_map(|one| Some((&one.key, own_path(one)?))).collect();
+    let owned = || owners.iter().map(|(key, path)| format!("{path:?} belongs to the partition {key}")).collect::<Vec<_>>().join(", and ");
+    match owners.keys().next() {
+        None => Ok(home.clone()),
+        Some(_) if owners.len() > 1 => Err(format!("{}; a change lands in one partition, so send one change for each", owned())),
+        Some(&owner) if target.as_str() == NO_TARGET || ancestors(owner, siblings).any(|key| key == home) => Ok(owner.clone()),
+        Some(_) => Err(format!("{}, but the target {target} belongs to {home}; leave the target out, or name another one", owned())),
+    }
+}

@@ -1,0 +1,63 @@
+//! The partitions that share a target branch.
+
+use std::collections::BTreeMap;
+
+use serde_json::json;
+
+use crate::decide::route::{self, Sibling};
+use crate::error::StoreError;
+use crate::ids::{PartitionKey, TargetKey};
+use crate::read::targets;
+use crate::sql::sql;
+use crate::store::Store;
+
+/// Whether `sibling` has the branch of the partition with this alias. A project keeps its id when it gets a new path.
+macro_rules! shares_branch {
+    ($own:literal) => {
+        concat!(
+            concat!("sibling.target_branch = ", $own, ".target_branch"),
+            concat!(" AND (LOWER(sibling.project) = LOWER(", $own, ".project) OR sibling.project_id = ", $own, ".project_id)")
+        )
+    };
+}
+pub(crate) use shares_branch;
+
+pub(crate) const READ_KEYS: &str = concat!(
+    "/* siblings.read_keys */ SELECT sibling.partition_key FROM merge_partition own STRAIGHT_JOIN merge_partition sibling ON ",
+    shares_branch!("own"),
+    " WHERE own.partition_key = ? ORDER BY sibling.branch_position, sibling.partition_key"
+);
+
+/// The partitions on the branch of each target. If no partition is called `default`, a change without a target may find any partition.
+pub(crate) const READ_OF_TARGETS: &str = sql!(
+    "/* siblings.read_of_targets */ \
+    SELECT asked.target_key, sibling.partition_key, sibling.allowed_prefixes, sibling.closed_at IS NULL, sibling.split_from \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS asked \
+    LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key \
+    LEFT JOIN merge_partition own FORCE INDEX (PRIMARY) ON own.partition_key = COALESCE(target.partition_key, 'default') \
+    STRAIGHT_JOIN merge_partition sibling ON (own.partition_key IS NULL AND asked.target_key = 'default') OR ",
+    shares_branch!("own")
+);
+
+pub(crate) type TargetRow = (TargetKey, PartitionKey, String, bool, Option<PartitionKey>);
+
+pub(crate) fn by_target(rows: Vec<TargetRow>) -> Result<BTreeMap<TargetKey, Vec<Sibling>>, StoreError> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for (target, key, prefixes, is_open, split_from) in rows {
+        let prefixes = if is_open { serde_json::from_str(&prefixes)? } else { Vec::new() };
+        all.entry(target).or_default().push(Sibling { key, prefixes, split_from });
+    }
+    Ok(all)
+}
+
+/// The partitions on the branch of this one, including itself.
+pub async fn keys(store: &Store, partition: &PartitionKey) -> Result<Vec<PartitionKey>, StoreError> {
+    Ok(store.rows::<(PartitionKey,)>(READ_KEYS, (partition,)).await?.into_iter().map(|(key,)| key).collect())
+}
+
+/// The partition that would get a change of these paths, as [`route::route`] decides.
+pub async fn route(store: &Store, target: &TargetKey, paths: &[&str]) -> Result<Result<PartitionKey, String>, StoreError> {
+    let home = targets::target(store, target).await?.map_or_else(PartitionKey::default_partition, |found| found.partition);
+    let siblings = by_target(store.rows(READ_OF_TARGETS, (json!([target]).to_string(),)).await?)?.remove(target).unwrap_or_default();
+    Ok(route::route(target, &home, &siblings, paths))
+}

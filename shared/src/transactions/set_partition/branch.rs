@@ -1,0 +1,57 @@
+//! The partitions of one branch: their gates are locked together, their folders do not overlap, and all of them have rules or none.
+
+use super::{FIND_RULES, LOCK_PARTITION};
+use crate::error::StoreError;
+use crate::ids::PartitionKey;
+use crate::read::partitions::{Partition, Row, partition_from};
+use crate::read::siblings::READ_KEYS;
+use crate::settings::Settings;
+use crate::tx::Tx;
+
+const FIND_ON_BRANCH: &str = "/* set_partition.find_on_branch */ SELECT partition_key FROM merge_partition \
+    WHERE target_branch = ? AND (LOWER(project) = LOWER(?) OR project_id = ?) AND partition_key <> ? LIMIT 1";
+
+const COPY_RULES: &str = "/* set_partition.copy_rules */ \
+    INSERT INTO rule_set (partition_key, commit_sha, blob_id, content, confirmed_at, problem) \
+    SELECT ?, commit_sha, blob_id, content, confirmed_at, problem FROM rule_set WHERE partition_key = ?";
+
+const COPY_OWNERS: &str = "/* set_partition.copy_owners */ \
+    INSERT INTO owner (partition_key, rule_name, person) SELECT ?, rule_name, person FROM owner WHERE partition_key = ?";
+
+/// Locks the gates of this partition and its siblings, in the order of their positions. No partition can join the branch after that.
+pub(crate) async fn lock_branch(tx: &mut Tx<'_>, key: &PartitionKey) -> Result<Vec<Partition>, StoreError> {
+    let mut locked: Vec<Partition> = Vec::new();
+    loop {
+        let keys = tx.rows::<(PartitionKey,)>(READ_KEYS, (key,)).await?;
+        if keys.iter().map(|(key,)| key).eq(locked.iter().map(|one| &one.key)) {
+            return Ok(locked);
+        }
+        locked.clear();
+        for key in keys {
+            locked.extend(tx.first::<Row>(LOCK_PARTITION, key).await?.map(partition_from).transpose()?);
+        }
+    }
+}
+
+/// Locks and returns the other partitions on the branch of these settings.
+pub(super) async fn lock_siblings(tx: &mut Tx<'_>, key: &PartitionKey, settings: &Settings) -> Result<Vec<Partition>, StoreError> {
+    let (branch, mut locked) = ((&settings.target_branch, &settings.project, settings.project_id, key), Vec::<Partition>::new());
+    // The found partition may leave the branch before it is locked. So the search is repeated under the locks.
+    while let Some((found,)) = tx.first::<(PartitionKey,)>(FIND_ON_BRANCH, branch).await? {
+        if locked.iter().any(|one| one.key == found) {
+            return Ok(locked.into_iter().filter(|one| one.key != *key).collect());
+        }
+        locked = lock_branch(tx, &found).await?;
+    }
+    Ok(Vec::new())
+}
+
+pub(super) async fn has_rules(tx: &mut Tx<'_>, key: &PartitionKey) -> Result<bool, StoreError> {
+    Ok(tx.first::<(i64,)>(FIND_RULES, (key,)).await?.is_some())
+}
+
+/// `to` has no rules yet. If `from` has none either, nothing is written.
+pub(super) async fn copy_rules(tx: &mut Tx<'_>, from: &PartitionKey, to: &PartitionKey) -> Result<(), StoreError> {
+    tx.write(COPY_RULES, (to, from)).await?;
+    tx.write(COPY_OWNERS, (to, from)).await.map(drop)
+}
