@@ -2963,6 +2963,41 @@
   replacement: "self.obstacle(access, true).filter(|_| false)"
   killers: [refusals::what_cannot_be_read_is_named_and_stops_only_a_revoke_that_it_may_hide]
 
+- id: R-chain-own-target
+  what: "an entry that requires its own target does not keep it"
+  file: crates/places/src/revoke.rs
+  text: "required.as_deref() != Some(target)"
+  replacement: "required.is_none() || required.is_some()"
+  killers: [chains::revokes_in_any_order_remove_exactly_the_entries_that_need_their_targets]
+
+- id: R-chain-missing-link
+  what: "a revoke follows a chain in which the person lacks a link"
+  file: crates/places/src/revoke.rs
+  text: "node.place == *place && agree(&node.marks, marks)"
+  replacement: "node.place == *place && agree(&node.marks, marks) && false"
+  killers: [chains::revokes_in_any_order_remove_exactly_the_entries_that_need_their_targets]
+
+- id: R-chain-holds
+  what: "a revoke does not hold while an entry requires its target"
+  file: crates/places/src/plan.rs
+  text: "self.with_dependents(&wish.access).values().flatten().next()"
+  replacement: "self.entries(&wish.access).first()"
+  killers: [chains::a_revoke_does_not_hold_while_an_entry_requires_its_target]
+
+- id: R-chain-slow-settlement
+  what: "only the settlement of an active batch records a required access"
+  file: crates/pipeline/src/settlement/implied.rs
+  text: "now.status.is_active()"
+  replacement: "now.status.is_active() || true"
+  killers: [places::chains::a_slow_settlement_of_a_grant_does_not_bring_back_a_revoked_access]
+
+- id: S-chain-offboarded
+  what: "an offboard ends the access that a grant in a batch requires"
+  statement: accesses.read_newer_offboard
+  text: "o.reason = ?"
+  replacement: "o.reason <> ?"
+  killers: [places::chains::an_offboard_also_ends_the_access_that_a_grant_in_a_batch_requires]
+
 - id: R-places-read-back
   what: "a change whose result the reader does not find is refused"
   file: crates/places/src/write.rs

@@ -5,7 +5,7 @@
 
 mod convictions;
 mod deciding;
-mod implied;
+pub mod implied;
 mod job_output;
 mod look;
 mod red_target;

@@ -115,7 +115,7 @@ pub struct Outcome {
     pub looked_at: String,
     /// For a revoke without an entry: the target's list should exist, but no file has it. The file may have moved.
     pub is_file_missing: bool,
-    /// Other accesses of the person that `requires` added or removed.
+    /// Other accesses of the person that `requires` added (only for a grant) or ended (only for a revoke).
     pub implied: Vec<Wish>,
 }
 

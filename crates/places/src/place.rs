@@ -4,6 +4,7 @@ use edits::{Action, Edit, Format, Order, Step, folded};
 use serde_json::Value;
 
 use crate::form::Form;
+use crate::scan::Node;
 use crate::text::{Capture, Marks, Mode, Part, ROLE, SUBJECT, TARGET, Text, scalar};
 use crate::{Access, Attributes};
 
@@ -154,6 +155,16 @@ impl Place {
     /// Whether each list of this place belongs to one person.
     pub fn is_below_person(&self) -> bool {
         self.path.has(SUBJECT) || self.at.iter().any(|way| way.has(SUBJECT))
+    }
+
+    /// The number of steps of a node up to the one that names the person, if it has that step.
+    pub fn steps_to_person(&self, node: &Node) -> Option<usize> {
+        node.ends.get(self.at.iter().position(|way| way.has(SUBJECT))?).copied()
+    }
+
+    /// The folded target that an entry with these marks requires.
+    pub fn required(&self, marks: &Marks) -> Option<String> {
+        Some(folded(&self.requires.as_ref()?.fill(marks).ok()?))
     }
 
     pub fn requires_own_target(&self) -> bool {

@@ -79,6 +79,16 @@ pub(crate) fn removal(place: &Place, found: &Found, is_all: bool) -> Option<Edit
     Some(edit)
 }
 
+/// The edit that removes the key or item which this number of steps of a node leads to.
+pub(crate) fn removal_at(place: &Place, node: &Node, steps: usize) -> Edit {
+    match &node.at[steps - 1] {
+        Step::Key(_) => place.edit(node.document, node.at[..steps].to_vec(), Action::Unset),
+        Step::Item(pairs) => {
+            place.edit(node.document, node.at[..steps - 1].to_vec(), Action::Remove { value: pairs.clone().into(), by: None })
+        }
+    }
+}
+
 pub(crate) fn below(at: &[Step], key: &str) -> Vec<Step> {
     at.iter().cloned().chain([Step::Key(key.to_owned())]).collect()
 }
@@ -95,7 +105,7 @@ impl Survey<'_> {
     /// Whether the files have the result of a wish.
     pub fn holds(&self, wish: &Wish) -> Result<(), String> {
         let Some(attributes) = &wish.attributes else {
-            if let Some(found) = self.entries(&wish.access).first() {
+            if let Some(found) = self.with_dependents(&wish.access).values().flatten().next() {
                 return Err(format!("{} still has an entry of {:?}", shown(&found.node), found.access.subject));
             }
             return self.obstacle(&wish.access, true).map_or(Ok(()), |problem| Err(hidden(&problem.sentence, wish)));

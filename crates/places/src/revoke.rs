@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use edits::{Action, Edit, Step, folded};
 
-use crate::place::{Shape, Way, YAML};
-use crate::plan::{PERSON, Plan, at_beside, container, hidden};
+use crate::grant::REQUIRED_MAX;
+use crate::place::{Shape, YAML};
+use crate::plan::{PERSON, Plan, at_beside, container, hidden, removal_at};
 use crate::scan::{Found, Node};
 use crate::survey::Survey;
 use crate::text::{SUBJECT, agree};
@@ -20,7 +21,7 @@ pub(crate) struct Earlier<'e> {
 
 impl Survey<'_> {
     pub fn revoke(&self, wish: &Wish, earlier: &Earlier<'_>) -> Result<Plan, String> {
-        let access = &wish.access;
+        let (access, going) = (&wish.access, self.with_dependents(&wish.access));
         if let Some(problem) = self.obstacle(access, true).or_else(|| self.dependent_obstacle(access)) {
             return Err(hidden(&problem.sentence, wish));
         }
@@ -31,16 +32,14 @@ impl Survey<'_> {
         }
         let mut removed = Vec::new();
         let mut leaving = Vec::new();
-        for (target, entries) in self.with_dependents(access) {
-            let (of, is_own) = (&entries[0].access, target == folded(&access.target));
-            let left: Vec<&Found> = self.entries(of).iter().copied().filter(|found| !has(&entries, found)).collect();
-            if !is_own {
-                let access = Access { subject: access.subject.clone(), target: of.target.clone() };
-                plan.outcome.implied.push(Wish { access, attributes: self.attributes(&left) });
-            }
-            if left.is_empty() {
+        for (target, entries) in going {
+            let of = &entries[0].access;
+            if entries.len() == self.entries(of).len() {
                 plan.ended += 1;
                 leaving.extend(&entries);
+                if target != folded(&access.target) {
+                    plan.outcome.implied.push(Wish { access: Access { target: of.target.clone(), ..access.clone() }, ..wish.clone() });
+                }
             }
             removed.extend(entries);
         }
@@ -54,19 +53,34 @@ impl Survey<'_> {
     }
 
     /// The entries of an access, and those that cannot stay without it, by folded target.
-    fn with_dependents(&self, access: &Access) -> BTreeMap<String, Vec<&Found>> {
+    pub fn with_dependents(&self, access: &Access) -> BTreeMap<String, Vec<&Found>> {
+        let revoked = folded(&access.target);
+        let lost = self.dependents(&access.subject).filter(|(required, _)| self.is_lost(&access.subject, required, &revoked, &[]));
+        let dependents = lost.flat_map(|(_, entries)| entries).filter(|found| folded(&found.access.target) != revoked);
         let mut removed: BTreeMap<String, Vec<&Found>> = BTreeMap::new();
-        let mut open: Vec<&Found> = self.entries(access).iter().chain(self.dependents(access)).rev().copied().collect();
-        while let Some(found) = open.pop() {
-            let entries = removed.entry(folded(&found.access.target)).or_default();
-            if !has(entries, found) {
-                entries.push(found);
-                if entries.len() == self.entries(&found.access).len() {
-                    open.extend(self.dependents(&found.access));
-                }
-            }
+        for found in self.entries(access).iter().chain(dependents) {
+            removed.entry(folded(&found.access.target)).or_default().push(found);
         }
         removed
+    }
+
+    /// Whether the person loses a target with the revoked one: each of its entries requires a target that is lost. An entry that requires
+    /// its own target does not keep it. If the person lacks this link of the chain, the lists of the target show what it requires.
+    fn is_lost(&self, subject: &str, target: &str, revoked: &str, chain: &[&str]) -> bool {
+        if target == revoked || chain.contains(&target) || chain.len() > REQUIRED_MAX {
+            return target == revoked;
+        }
+        let access = Access { subject: subject.to_owned(), target: target.to_owned() };
+        let is_other = |required: &Option<String>| required.as_deref() != Some(target);
+        let of_entries = self.entries(&access).iter().map(|found| self.place(found).required(&found.marks));
+        let mut required: BTreeSet<Option<String>> = of_entries.filter(is_other).collect();
+        if required.is_empty() {
+            let mut scopes = self.places.scopes_of(&access);
+            scopes.retain(|(place, marks)| self.nodes(&access).any(|node| node.place == *place && agree(&node.marks, marks)));
+            required.extend(scopes.iter().map(|(place, marks)| self.places.all[*place].required(marks)).filter(is_other));
+        }
+        let chain = [chain, &[target]].concat();
+        !required.is_empty() && required.iter().all(|one| one.as_ref().is_some_and(|one| self.is_lost(subject, one, revoked, &chain)))
     }
 
     fn remove_all(&self, plan: &mut Plan, removed: &[&Found], earlier: &Earlier<'_>) {
@@ -75,7 +89,7 @@ impl Survey<'_> {
         let mut counted = BTreeSet::new();
         for found in removed.iter().filter(|found| counted.insert((container(&found.node, found.node.at.len()), found.position))) {
             let (place, node) = (self.place(found), &found.node);
-            let person = place.at.iter().position(|way: &Way| way.has(SUBJECT)).map_or(node.at.len(), |step| node.ends[step]);
+            let person = place.steps_to_person(node).unwrap_or(node.at.len());
             let mut outermost = None;
             for steps in (0..=node.at.len()).rev().filter(|_| place.shape != Shape::File) {
                 let key = container(node, steps);
@@ -107,13 +121,7 @@ impl Survey<'_> {
         for (found, steps) in emptied.iter().filter(|(found, steps)| !emptied.iter().any(|outer| goes_with(&found.node, steps - 1, outer)))
         {
             let (place, node) = (self.place(found), &found.node);
-            let edit = match &node.at[steps - 1] {
-                Step::Key(_) => place.edit(node.document, node.at[..*steps].to_vec(), Action::Unset),
-                Step::Item(pairs) => {
-                    place.edit(node.document, node.at[..steps - 1].to_vec(), Action::Remove { value: pairs.clone().into(), by: None })
-                }
-            };
-            plan.push(&node.path, edit);
+            plan.push(&node.path, removal_at(place, node, *steps));
             if !place.is_below_person() {
                 plan.closes.insert(folded(&found.access.target));
             }
@@ -144,8 +152,4 @@ impl Survey<'_> {
         };
         !scopes.is_empty() && !scopes.iter().any(is_explained)
     }
-}
-
-fn has(entries: &[&Found], found: &Found) -> bool {
-    entries.iter().any(|entry| std::ptr::eq(*entry, found))
 }

@@ -71,24 +71,16 @@ impl Places {
 
     /// The places of an access, and of the entries that may require its target.
     pub(crate) fn with_dependents(&self, access: &Access) -> Vec<Scope> {
-        self.closure(access, |place, marks| {
-            let target = with_unknown(&place.target, marks);
-            let mut scopes = Vec::new();
-            for other in self.places().filter(|other| !other.requires_own_target()) {
-                let Some(required) = &other.requires else { continue };
-                let readings = match &required.0[..] {
-                    [Part::Literal(fixed)] if !place.target.matches(fixed, marks, Mode::Name).is_empty() => vec![person(access)],
-                    [Part::Literal(_)] => Vec::new(),
-                    [_, _, ..] if target.contains(UNKNOWN) && *required != place.target => vec![person(access)],
-                    _ => required.matches(&target, &person(access), Mode::Name),
-                };
-                for marks in readings.into_iter().filter(|marks| !other.has_misplaced_slash(marks)).map(without_unknown) {
-                    // The other places of a dependent target show whether its access ends.
-                    scopes.extend(self.places().filter(|place| place.target == other.target).map(|place| (place.index, marks.clone())));
-                }
-            }
-            scopes
-        })
+        let mut scopes = self.closure(access, |place, marks| {
+            let others = self.places().filter(|other| !other.requires_own_target());
+            others.flat_map(|other| other.requires.iter().flat_map(move |name| naming(other, name, place, marks, access))).collect()
+        });
+        // The other places of a dependent target show whether its access ends.
+        for (place, marks) in scopes.clone().into_iter().skip(self.scopes_of(access).len()) {
+            let beside = self.places().flat_map(|other| naming(other, &other.target, &self.all[place], &marks, access));
+            scopes.extend(beside.filter(|scope| !scopes.contains(scope)).collect::<Vec<_>>());
+        }
+        scopes
     }
 
     /// The places that may have a target of which `marks` fix some parts.
@@ -115,6 +107,18 @@ impl Places {
         }
         scopes
     }
+}
+
+/// The scopes of `other` in which `name` may be the target that `place` has with these marks.
+fn naming(other: &Place, name: &Text, place: &Place, marks: &Marks, access: &Access) -> Vec<Scope> {
+    let target = with_unknown(&place.target, marks);
+    let readings = match &name.0[..] {
+        [Part::Literal(fixed)] if !place.target.matches(fixed, marks, Mode::Name).is_empty() => vec![person(access)],
+        [Part::Literal(_)] => Vec::new(),
+        [_, _, ..] if target.contains(UNKNOWN) && *name != place.target => vec![person(access)],
+        _ => name.matches(&target, &person(access), Mode::Name),
+    };
+    readings.into_iter().filter(|marks| !other.has_misplaced_slash(marks)).map(|marks| (other.index, without_unknown(marks))).collect()
 }
 
 fn person(access: &Access) -> Marks {

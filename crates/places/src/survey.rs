@@ -24,8 +24,8 @@ pub(crate) struct Survey<'s> {
     pub places: &'s Places,
     scans: &'s BTreeMap<String, Scan>,
     entries: HashMap<Key, Vec<&'s Found>>,
-    /// By the person and the target that the entry requires.
-    dependents: HashMap<Key, Vec<&'s Found>>,
+    /// By the person, and then by the target that the entry requires.
+    dependents: HashMap<String, BTreeMap<String, Vec<&'s Found>>>,
     /// The number of accesses of each person.
     counts: HashMap<String, usize>,
     /// Leavers and records, by place and person.
@@ -74,8 +74,8 @@ impl<'s> Survey<'s> {
         if place.purpose != Purpose::Accesses {
             return self.beside.entry((place.index, subject)).or_default().push(found);
         }
-        if let Some(Ok(required)) = place.requires.as_ref().map(|required| required.fill(&found.marks)) {
-            self.dependents.entry((subject.clone(), folded(&required))).or_default().push(found);
+        if let Some(required) = place.required(&found.marks) {
+            self.dependents.entry(subject.clone()).or_default().entry(required).or_default().push(found);
         }
         let entries = self.entries.entry((subject.clone(), target)).or_default();
         *self.counts.entry(subject).or_default() += usize::from(entries.is_empty());
@@ -90,9 +90,9 @@ impl<'s> Survey<'s> {
         self.entries.get(&key(access)).map_or(&[], Vec::as_slice)
     }
 
-    /// The person's entries that require this target.
-    pub fn dependents(&self, access: &Access) -> &[&'s Found] {
-        self.dependents.get(&key(access)).map_or(&[], Vec::as_slice)
+    /// The person's entries that require a target, by that target.
+    pub fn dependents(&self, subject: &str) -> impl Iterator<Item = (&String, &Vec<&'s Found>)> {
+        self.dependents.get(&folded(subject)).into_iter().flatten()
     }
 
     pub fn count_accesses(&self, subject: &str) -> usize {

@@ -12,11 +12,11 @@ use pipeline::relay::Relay;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::StoreError;
-use shared::ids::{OperationId, PartitionKey, RequestKey, SubjectId};
+use shared::ids::{OperationId, PartitionKey, RequestKey, SubjectId, TargetKey};
 use shared::read::accesses::{Unended, unended};
 use shared::read::obsolete_proposals::Obsolete;
 use shared::read::partitions::partitions;
-use shared::request::{self, Entries, Request};
+use shared::request::Request;
 use shared::state::{Action, OperationStatus};
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_one};
 use shared::transactions::command::{Change, Command, CommandOutcome, Concerns};
@@ -49,6 +49,7 @@ struct Report {
     unreadable: Shown,
     refused: Vec<String>,
     parts_read: usize,
+    seen: BTreeSet<(SubjectId, TargetKey)>,
 }
 
 pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
@@ -70,7 +71,10 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Re
             next = Some(Position { partition: scope.partition.key.to_string(), branch });
             break;
         }
-        revoke_all(relay, &scope.partition.key, &subject, &command, &mut report).await?;
+        // A settlement may record a required access during the first pass, before it can see the revokes.
+        for _ in 0..=usize::from(scope.places.has_requirements()) {
+            revoke_all(relay, &scope.partition.key, &subject, &command, &mut report).await?;
+        }
     }
     let Report { requests, entries, mentions, unreadable, refused, .. } = report;
     let state = json!({ "subject_id": subject, "revokes": requests.len() });
@@ -147,7 +151,7 @@ async fn revoke_all(
     report: &mut Report,
 ) -> Result<(), StoreError> {
     let mut accesses = unended(&relay.store, subject).await?;
-    accesses.retain(|access| access.partition == *partition);
+    accesses.retain(|access| access.partition == *partition && report.seen.insert((access.subject.clone(), access.target.clone())));
     let has_revoke = |access: &Unended| {
         access.action == Action::Revoke
             && matches!(access.status, OperationStatus::Waiting | OperationStatus::InBatch | OperationStatus::Failed)
@@ -174,14 +178,13 @@ async fn revoke_all(
         report.requests.extend(others.iter().map(|access| json!({ "target_key": access.target, "partition": partition })));
         return Ok(());
     }
-    let members: Vec<Member> = others.iter().map(|access| revoke(access, command, None)).collect::<Result<_, _>>()?;
+    let members: Vec<Member> = others.iter().map(|access| revoke(access, command, false)).collect::<Result<_, _>>()?;
     for (access, answer) in others.iter().zip(admit_all(&relay.store, &members, Terms::STRICT_TARGETS).await) {
         let is_listed = report.entries.iter().any(|entry| entry["target_key"] == access.target.as_str());
         let answer = match answer {
             // Muster cannot undo the grant, but the layout finds the entries.
             Ok(AdmitOutcome::PathRefused { .. }) if is_listed => {
-                let entries = request::Change { entries: Some(Entries::Removed), ..request::Change::default() };
-                Ok(admit_one(&relay.store, revoke(access, command, Some(entries))?, Terms::STRICT_TARGETS).await?)
+                Ok(admit_one(&relay.store, revoke(access, command, true)?, Terms::STRICT_TARGETS).await?)
             }
             other => other,
         };
@@ -201,9 +204,9 @@ async fn revoke_all(
     Ok(())
 }
 
-fn revoke(access: &Unended, command: &Command, change: Option<request::Change>) -> Result<Member, StoreError> {
+fn revoke(access: &Unended, command: &Command, by_places: bool) -> Result<Member, StoreError> {
     let operation = OperationId::new();
-    let request = Request { change, ..Request::expiry_revoke(access.subject.clone(), access.target.clone()) };
+    let request = Request::offboarding(access.subject.clone(), access.target.clone(), by_places);
     Ok(Member {
         principal: command.actor.clone(),
         key: RequestKey::parse(format!("offboard:{operation}"))?,

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
-use crate::request::Change;
+use crate::request::{Change, OFFBOARD_REASON};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::store::Store;
@@ -74,6 +74,12 @@ const READ_NEWER_REVOKE: &str = sql!(
     SELECT 1 FROM binding b FORCE INDEX (PRIMARY) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
     WHERE b.subject_id = ? AND b.target_key = ? AND b.status = {AccessStatus::Closed} AND o.action = {Action::Revoke} \
         AND o.operation_id > ?"
+);
+
+const READ_NEWER_OFFBOARD: &str = sql!(
+    "/* accesses.read_newer_offboard */ \
+    SELECT 1 FROM binding b FORCE INDEX (PRIMARY) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
+    WHERE b.subject_id = ? AND b.target_key = ? AND o.action = {Action::Revoke} AND o.reason = ? AND o.operation_id > ?"
 );
 
 const READ_STILL_ACTIVE: &str = sql!(
@@ -156,6 +162,16 @@ pub async fn unended(store: &Store, subject: &SubjectId) -> Result<Vec<Unended>,
 /// Whether a revoke that was admitted after this request has ended the access.
 pub async fn is_revoked_since(store: &Store, subject: &SubjectId, target: &TargetKey, request: &OperationId) -> Result<bool, StoreError> {
     Ok(store.first::<(i64,)>(READ_NEWER_REVOKE, (subject, target, request)).await?.is_some())
+}
+
+/// Whether an offboard has asked for the end of the access after this request.
+pub async fn is_offboarded_since(
+    store: &Store,
+    subject: &SubjectId,
+    target: &TargetKey,
+    request: &OperationId,
+) -> Result<bool, StoreError> {
+    Ok(store.first::<(i64,)>(READ_NEWER_OFFBOARD, (subject, target, OFFBOARD_REASON, request)).await?.is_some())
 }
 
 /// Whether the access is still in force as it was read. A revoke or a change shows in the access before its file is changed.

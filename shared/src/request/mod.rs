@@ -38,6 +38,8 @@ pub const BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const BATCH_ITEMS_MAX: usize = 1_000;
 /// Highest priority; each step moves a request five minutes ahead, so overtaking is bounded at 45 minutes.
 pub const PRIORITY_MAX: u8 = 9;
+/// The `reason` of each revoke of an offboard. A round and a settlement know such a revoke by it.
+pub const OFFBOARD_REASON: &str = "muster offboard";
 /// Value of `expires_at` for an access without an end. It also removes an existing end.
 const NEVER: &str = "never";
 /// Longest `approval_ref`, in characters.
@@ -190,6 +192,12 @@ impl Request {
     /// The revoke that Muster itself admits when a grant has expired.
     pub fn expiry_revoke(subject: SubjectId, target: TargetKey) -> Self {
         Self { action: Action::Revoke, ..Self::found(subject, target) }
+    }
+
+    /// The revoke of an offboard. With `by_places`, it needs no stored grant, and removes only what the places find.
+    pub fn offboarding(subject: SubjectId, target: TargetKey, by_places: bool) -> Self {
+        let change = by_places.then(|| Change { entries: Some(Entries::Removed), ..Change::default() });
+        Self { change, reason: Some(OFFBOARD_REASON.to_owned()), ..Self::expiry_revoke(subject, target) }
     }
 
     /// The grant that Muster itself admits to restore the earlier state of an access.

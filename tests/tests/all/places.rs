@@ -1,6 +1,7 @@
 //! Accesses in the files of a team's own repository, through the real handlers.
 
 mod cases;
+mod chains;
 mod histories;
 mod offboarding;
 mod reading;

@@ -3,7 +3,7 @@
 //! It runs before the transaction that records the merge, and each step is idempotent. So the next settlement finishes it after a crash.
 
 use shared::StoreError;
-use shared::decide::render::Expelled;
+use shared::decide::render::{Expelled, Members};
 use shared::ids::{OperationId, Principal, RequestKey, SubjectId, TargetKey};
 use shared::read::batch::{self, Batch};
 use shared::read::{accesses, spellings};
@@ -14,18 +14,30 @@ use shared::transactions::admit::{Member, Terms, admit_all};
 use shared::transactions::adopt::{ACCESSES_MAX, Adopt, Present};
 
 /// Records the accesses that `requires` added or removed.
-pub(super) async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Result<(), StoreError> {
+///
+/// # Errors
+/// The database did not answer.
+pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Result<(), StoreError> {
     if !batch.layout.places().has_requirements() {
         return Ok(());
     }
+    let mut members = batch::contents(store, batch.id).await?;
+    members.retain(|(operation, _)| missing.iter().all(|one| one.operation != *operation));
+    revoke_required(store, batch, &members).await?;
     let mut implied = std::collections::BTreeMap::new();
-    for (operation, change) in batch::contents(store, batch.id).await? {
-        let Some(purpose) = change.purpose.filter(|_| missing.iter().all(|one| one.operation != operation)) else { continue };
-        let subject = SubjectId::parse(purpose.access.subject)?;
-        implied.extend(change.implied.into_iter().map(|one| ((subject.clone(), one.target), one.granted)));
+    for (_, change) in &members {
+        let Some(wish) = change.wish() else { continue };
+        let subject = SubjectId::parse(wish.access.subject)?;
+        // An older release also noted the accesses of which a revoke left an entry.
+        let named = change.implied.iter().filter(|one| one.granted.is_some() == wish.attributes.is_some());
+        implied.extend(named.map(|one| ((subject.clone(), one.target.clone()), one.granted.clone())));
     }
     let implied = spellings::as_stored(store, implied).await?;
     let known = accesses::states(store, implied.keys().map(|(subject, target)| (subject, target))).await?;
+    // Another process may have ended the batch. Then `known` may show a later revoke, which must stay in force.
+    if !batch::find(store, batch.id).await?.is_some_and(|now| now.status.is_active()) {
+        return Ok(());
+    }
     let (mut added, mut removed) = (Vec::new(), Vec::new());
     for (number, (access, granted)) in implied.into_iter().enumerate() {
         let from = known.get(&access).cloned();
@@ -36,16 +48,8 @@ pub(super) async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -
             }
             // This revoke finds no entry in the next round, and closes the access.
             None if status == Some(AccessStatus::Active) => {
-                let (key, request) =
-                    (RequestKey::parse(format!("implied:{}:{number}", batch.token.hex()))?, Request::expiry_revoke(subject, target));
-                removed.push(Member {
-                    principal: Principal::muster(),
-                    key,
-                    operation: OperationId::new(),
-                    request,
-                    is_operator: true,
-                    caller: None,
-                });
+                let key = format!("implied:{}:{number}", batch.token.hex());
+                removed.push(by_muster(key, Request::expiry_revoke(subject, target))?);
             }
             Some(_) | None => {}
         }
@@ -59,13 +63,30 @@ pub(super) async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -
         }
     }
     admit(store, batch, &removed).await;
+    // An offboard that has begun meanwhile may not have seen the new accesses.
+    revoke_required(store, batch, &members).await
+}
+
+/// An offboard cannot see the accesses that a grant in a batch will add by `requires`. So Muster revokes them when that grant is merged.
+async fn revoke_required(store: &Store, batch: &Batch, members: &Members) -> Result<(), StoreError> {
+    for (grant, change) in members.iter().filter(|(_, change)| !change.implied.is_empty()) {
+        let Some(access) = change.wish().filter(|wish| wish.attributes.is_some()).map(|wish| wish.access) else { continue };
+        let subject = SubjectId::parse(access.subject)?;
+        if accesses::is_offboarded_since(store, &subject, &TargetKey::parse(access.target)?, grant).await? {
+            for (number, required) in change.implied.iter().enumerate() {
+                let request = Request::offboarding(subject.clone(), required.target.clone(), true);
+                admit(store, batch, &[by_muster(format!("required:{}:{grant}:{number}", batch.token.hex()), request)?]).await;
+            }
+        }
+    }
     Ok(())
 }
 
 /// A batch that is merged late may contain a grant whose access was revoked meanwhile. Its entry is back, so Muster revokes it again.
 pub(super) async fn revoke_again(store: &Store, batch: &Batch) -> Result<(), StoreError> {
-    let mut revokes = Vec::new();
-    for (grant, change) in batch::kept_contents(store, batch.id).await? {
+    let (members, mut revokes) = (batch::kept_contents(store, batch.id).await?, Vec::new());
+    revoke_required(store, batch, &members).await?;
+    for (grant, change) in members {
         let Some(purpose) = change.purpose.as_ref().filter(|purpose| matches!(purpose.kind, PurposeKind::Grant | PurposeKind::Restore))
         else {
             continue;
@@ -74,19 +95,16 @@ pub(super) async fn revoke_again(store: &Store, batch: &Batch) -> Result<(), Sto
         if accesses::is_revoked_since(store, &subject, &target, &grant).await? {
             let change = Change { entries: Some(Entries::Removed), ..undo(&change).unwrap_or_default() };
             let request = Request { change: Some(change), ..Request::expiry_revoke(subject, target) };
-            let key = RequestKey::parse(format!("late:{}:{grant}", batch.token.hex()))?;
-            revokes.push(Member {
-                principal: Principal::muster(),
-                key,
-                operation: OperationId::new(),
-                request,
-                is_operator: true,
-                caller: None,
-            });
+            revokes.push(by_muster(format!("late:{}:{grant}", batch.token.hex()), request)?);
         }
     }
     admit(store, batch, &revokes).await;
     Ok(())
+}
+
+fn by_muster(key: String, request: Request) -> Result<Member, StoreError> {
+    let (principal, key) = (Principal::muster(), RequestKey::parse(key)?);
+    Ok(Member { principal, key, operation: OperationId::new(), request, is_operator: true, caller: None })
 }
 
 async fn admit(store: &Store, batch: &Batch, revokes: &[Member]) {

@@ -18,7 +18,7 @@ use crate::text::{Marks, ROLE, agree, is_same};
 use crate::{Access, Attributes, Wish};
 
 /// Most targets that one grant may require. A longer chain is a cycle that makes ever longer names.
-const REQUIRED_MAX: usize = 30;
+pub(crate) const REQUIRED_MAX: usize = 30;
 
 /// A grant, compared with the entries of its access.
 struct Compared<'s> {

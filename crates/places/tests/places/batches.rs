@@ -18,7 +18,10 @@ fn layouts() -> Vec<Repository> {
     let vanishing = json!([{ "path": "t.json", "at": ["{target_key}", "{subject_id}"], "value": "{role}", "empty": "remove" }]);
     let lines = json!([{ "path": "{target_key}.csv", "entry": ["{subject_id}", "{subject_id},{role}"] }]);
     vec![
-        Repository::new(teams, &[("org.yaml", "member: [ann]\n"), ("teams/x.yaml", "a:\n  members: [Ann]\nb:\n  title: B\n")]),
+        Repository::new(
+            teams,
+            &[("org.yaml", "member: [ann]\n"), ("teams/x.yaml", "a:\n  members: [Ann]\n  chairs: [ann, ben]\nb:\n  title: B\n")],
+        ),
         Repository::new(persons, &[("u.yaml", "users:\n- login: Ann\n  teams: [a, b]\n")]),
         Repository::new(vanishing, &[("t.json", r#"{"a": {"ann": "admin", "Ann": "member"}, "b": {"ben": "admin", "eve": "admin"}}"#)]),
         Repository::new(lines, &[("a.csv", "ann\nAnn, admin\n"), ("b.csv", "")]),

@@ -4,6 +4,7 @@
 mod batches;
 mod blocks;
 mod cases;
+mod chains;
 mod language;
 mod refusals;
 mod repository;
