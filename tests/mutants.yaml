@@ -2998,6 +2998,34 @@
   replacement: "o.reason <> ?"
   killers: [places::chains::an_offboard_also_ends_the_access_that_a_grant_in_a_batch_requires]
 
+- id: R-chain-empty-item
+  what: "an empty item hides nobody"
+  file: crates/places/src/walk.rs
+  text: "is_blank(&words)"
+  replacement: "is_blank(&words) && false"
+  killers: [refusals::an_empty_item_names_nobody_and_stops_nothing]
+
+- id: R-chain-empty-name
+  what: "an item with an empty name is no misfit"
+  file: crates/places/src/scan.rs
+  text: "form.names_nobody(item, mode)"
+  replacement: "form.names_nobody(item, mode) && false"
+  killers: [refusals::an_empty_item_names_nobody_and_stops_nothing]
+
+- id: R-chain-offboard-skips
+  what: "an offboard removes the entries that can be read"
+  file: crates/places/src/revoke.rs
+  text: "!wish.skips_unreadable || going.is_empty()"
+  replacement: "true"
+  killers: [places::offboarding::offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read]
+
+- id: R-chain-offboard-hidden
+  what: "an offboard does not close an access of which it can read no entry"
+  file: crates/places/src/revoke.rs
+  text: "going.is_empty()"
+  replacement: "false"
+  killers: [places::offboarding::offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read]
+
 - id: R-places-read-back
   what: "a change whose result the reader does not find is refused"
   file: crates/places/src/write.rs

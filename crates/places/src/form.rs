@@ -3,7 +3,7 @@
 use edits::is_alias;
 use serde_json::{Map, Value};
 
-use crate::text::{Capture, Marks, Mode, Part, Text, bound, is_same, scalar};
+use crate::text::{Capture, Marks, Mode, Part, Text, bound, is_blank, is_same, scalar};
 
 /// The key by which a YAML map takes pairs from another map.
 pub(crate) const MERGE: &str = "<<";
@@ -142,6 +142,17 @@ impl Form {
             Some((key.clone(), if form.pairs().is_empty() { value.clone() } else { form.pairs_of(value).into() }))
         };
         self.pairs().iter().filter_map(pair).collect()
+    }
+
+    /// Whether an item has this form, but with empty names.
+    pub fn names_nobody(&self, item: &Value, mode: Mode<'_>) -> bool {
+        if let Self::Text(Text(parts)) = self {
+            let rest = Text(parts.iter().filter(|part| !matches!(part, Part::Capture(capture) if capture.is_id)).cloned().collect());
+            let is_rest = |text: &str| is_blank(text) || !rest.matches(text.replace("\"\"", "").trim(), &Marks::new(), mode).is_empty();
+            return item.is_null() || item.as_str().is_some_and(is_rest);
+        }
+        let mut names = self.pairs().iter().filter(|(_, form)| form.has_id()).peekable();
+        names.peek().is_some() && names.all(|(key, form)| item.get(key).is_some_and(|name| form.names_nobody(name, mode)))
     }
 
     /// Whether the name in an item comes through a YAML alias or merge key.

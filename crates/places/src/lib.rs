@@ -10,6 +10,7 @@ mod form;
 mod grant;
 mod guard;
 mod lines;
+mod mentions;
 mod offer;
 mod parse;
 mod place;
@@ -93,6 +94,8 @@ pub struct Wish {
     ///
     /// A person who is listed keeps the attributes that the wish does not name. `null` asks for an entry without that attribute.
     pub attributes: Option<Attributes>,
+    /// For a revoke: the entries that can be read go, even if something that cannot be read may hide more. The caller must report that.
+    pub skips_unreadable: bool,
 }
 
 /// The result of a batch of wishes.

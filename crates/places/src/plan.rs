@@ -9,7 +9,7 @@ use crate::place::{Place, Shape};
 use crate::scan::{Found, Node, location};
 use crate::survey::Survey;
 use crate::text::Marks;
-use crate::{Outcome, Wish};
+use crate::{Access, Outcome, Wish};
 
 /// Stands for what all accesses of a person share, such as the record.
 pub(crate) const PERSON: &str = "";
@@ -108,7 +108,8 @@ impl Survey<'_> {
             if let Some(found) = self.with_dependents(&wish.access).values().flatten().next() {
                 return Err(format!("{} still has an entry of {:?}", shown(&found.node), found.access.subject));
             }
-            return self.obstacle(&wish.access, true).map_or(Ok(()), |problem| Err(hidden(&problem.sentence, wish)));
+            let obstacle = self.obstacle(&wish.access, true).filter(|_| !wish.skips_unreadable);
+            return obstacle.map_or(Ok(()), |problem| Err(hidden(&problem.sentence, &wish.access)));
         };
         self.has_grant(&wish.access, attributes)
     }
@@ -119,6 +120,6 @@ pub(crate) fn shown(node: &Node) -> String {
     if node.at.is_empty() { node.path.to_string() } else { format!("{}: {}", node.path, edits::place(&node.at)) }
 }
 
-pub(crate) fn hidden(problem: &str, wish: &Wish) -> String {
-    format!("{problem}; this may hide an entry of {:?}, so a maintainer must repair it or change the entry by hand", wish.access.subject)
+pub(crate) fn hidden(problem: &str, access: &Access) -> String {
+    format!("{problem}; this may hide an entry of {:?}, so a maintainer must repair it or change the entry by hand", access.subject)
 }

@@ -22,8 +22,9 @@ pub(crate) struct Earlier<'e> {
 impl Survey<'_> {
     pub fn revoke(&self, wish: &Wish, earlier: &Earlier<'_>) -> Result<Plan, String> {
         let (access, going) = (&wish.access, self.with_dependents(&wish.access));
-        if let Some(problem) = self.obstacle(access, true).or_else(|| self.dependent_obstacle(access)) {
-            return Err(hidden(&problem.sentence, wish));
+        let obstacle = self.obstacle(access, true).or_else(|| self.dependent_obstacle(access));
+        if let Some(problem) = obstacle.filter(|_| !wish.skips_unreadable || going.is_empty()) {
+            return Err(hidden(&problem.sentence, access));
         }
         let mut plan = Plan { reads: BTreeSet::from([folded(&access.target), PERSON.to_owned()]), ..Plan::default() };
         if self.entries(access).is_empty() {

@@ -194,7 +194,7 @@ impl Walk<'_> {
                         }
                     }
                 }
-                None if place.forms().iter().any(|form| form.is_repeated_in(item)) => {}
+                None if place.forms().iter().any(|form| form.is_repeated_in(item) || form.names_nobody(item, mode)) => {}
                 None if is_lines
                     && (may_be_heading && lines::has_headings(line) || !lines::is_damaged_entry(line, place.forms(), &separators)) => {}
                 None => self.misfit(&node, position, item),

@@ -54,7 +54,7 @@ impl Places {
     }
 
     fn scopes(&self, wish: Option<&Wish>) -> Vec<Scope> {
-        let Some(Wish { access, attributes }) = wish else { return self.places().map(|place| (place.index, Marks::new())).collect() };
+        let Some(Wish { access, attributes, .. }) = wish else { return self.places().map(|place| (place.index, Marks::new())).collect() };
         if attributes.is_some() {
             let mut scopes = self.closure(access, |place, marks| self.of_target(access, place.requires.as_ref(), marks));
             let record = |(place, marks): &Scope| Some((self.all[*place].record.as_ref()?.0, marks.clone()));

@@ -184,10 +184,15 @@ fn captured(capture: &Capture, taken: &str, marks: &Marks, mode: Mode<'_>) -> Op
         Mode::Line(separators) => Cow::Borrowed(lines::cell(taken, separators)?),
         Mode::Key | Mode::Name | Mode::Value => Cow::Borrowed(taken),
     };
-    if !capture.allows(&value) || value.is_empty() && (capture.is_id || mode == Mode::Path) {
+    if !capture.allows(&value) || capture.is_id && is_blank(&value) || value.is_empty() && mode == Mode::Path {
         return None;
     }
     if value.is_empty() { Some(marks.clone()) } else { bound(marks, &capture.name, &value.into()) }
+}
+
+/// Whether a text has only spaces, also those without a width.
+pub(crate) fn is_blank(text: &str) -> bool {
+    text.chars().all(|c| c.is_whitespace() || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}'))
 }
 
 /// The marks with one more value. `None`: the capture has another value already.

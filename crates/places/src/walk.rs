@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 use crate::form::{Form, MERGE, has_alias};
 use crate::place::{Place, Purpose, Shape, Way, YAML};
 use crate::scan::{Node, Problem, Scan, location};
-use crate::text::{Marks, Mode, scalar};
+use crate::text::{Marks, Mode, SUBJECT, is_blank, scalar};
 
 /// A longer value is cut in a message.
 const SHOWN_CHARS_MAX: usize = 80;
@@ -49,9 +49,11 @@ impl<'w> Walk<'w> {
         node
     }
 
-    /// Notes that a value here, or the entry at a position, cannot be read.
+    /// Notes that a value here, or the entry at a position, cannot be read. An empty value hides nobody.
     pub fn problem(&mut self, position: Option<usize>, value: &Value, why: &str) {
-        if self.place.purpose != Purpose::Accesses {
+        let mut words = String::new();
+        all_words(value, &mut words);
+        if self.place.purpose != Purpose::Accesses || is_blank(&words) {
             return;
         }
         let Node { path, document, at, marks, .. } = &self.node;
@@ -59,8 +61,6 @@ impl<'w> Walk<'w> {
         let shown = shown.char_indices().nth(SHOWN_CHARS_MAX).map_or_else(|| shown.clone(), |(end, _)| format!("{}…", &shown[..end]));
         let in_document = document.map(|number| format!("document {number}: ")).unwrap_or_default();
         let place = if at.is_empty() { String::new() } else { format!("{}: ", edits::place(at)) };
-        let mut words = String::new();
-        all_words(value, &mut words);
         self.scan.problems.push(Problem {
             place: self.place.index,
             marks: marks.clone(),
@@ -149,7 +149,8 @@ impl<'w> Walk<'w> {
             let readings = form.matches(item, &self.node.marks, Mode::Key);
             let lacks_name =
                 form.pairs().iter().any(|(key, form)| form.has_id() && item.get(key).is_none_or(|name| name.is_array() || name.is_null()));
-            if readings.is_empty() && lacks_name && !form.is_repeated_in(item) && !self.is_searching() {
+            let is_nobody = || form.has(SUBJECT) && form.names_nobody(item, Mode::Key);
+            if readings.is_empty() && lacks_name && !is_nobody() && !form.is_repeated_in(item) && !self.is_searching() {
                 self.problem(Some(position), item, "lacks the name by which \"at\" selects an item");
             }
             self.node.is_fragile = was_fragile || is_fragile;
@@ -230,7 +231,7 @@ fn selectors(items: &[Value], first: impl Fn(&Value) -> Map<String, Value>) -> V
 }
 
 /// Collects the keys and single values, one on each line.
-fn all_words(value: &Value, words: &mut String) {
+pub(crate) fn all_words(value: &Value, words: &mut String) {
     match value {
         Value::Array(items) => items.iter().for_each(|item| all_words(item, words)),
         Value::Object(pairs) => pairs.iter().for_each(|(key, value)| {

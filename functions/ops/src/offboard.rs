@@ -46,6 +46,8 @@ struct Report {
     requests: Vec<Value>,
     entries: Vec<Value>,
     mentions: Vec<Value>,
+    /// The mentions that may give an access.
+    unexplained: Shown,
     unreadable: Shown,
     refused: Vec<String>,
     parts_read: usize,
@@ -76,7 +78,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Re
             revoke_all(relay, &scope.partition.key, &subject, &command, &mut report).await?;
         }
     }
-    let Report { requests, entries, mentions, unreadable, refused, .. } = report;
+    let Report { requests, entries, mentions, unexplained, unreadable, refused, .. } = report;
     let state = json!({ "subject_id": subject, "revokes": requests.len() });
     let outcome: CommandOutcome<Infallible> = if requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() {
         CommandOutcome::Already { state }
@@ -88,6 +90,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Re
         .with("requests", requests.into())
         .with("entries", entries.into())
         .with("mentions", mentions.into())
+        .with("unexplained", unexplained.sentences())
         .with("unreadable", unreadable.sentences())
         .with("refused", refused.into())
         .with("ended_proposals", json!(ended))
@@ -122,6 +125,8 @@ async fn read_branch(
         report
             .mentions
             .extend(mentions.map(|mention| json!({ "partition": key, "path": mention.path, "line": mention.line, "text": mention.text })));
+        let open = branch.found.mentions.iter().filter(|mention| mention.may_give_access);
+        report.unexplained.extend(open.map(|mention| format!("partition {key}: {}:{}", mention.path, mention.line)));
         report.unreadable.extend(branch.found.unreadable.iter().map(|sentence| format!("partition {key}: {sentence}")));
         let adopted = adoption::adopt(relay, scope, &branch, command, stop_at, &mut adoption).await?;
         report.refused.extend(adopted.err().map(|why| format!("partition {key}: {why}")));

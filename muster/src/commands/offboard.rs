@@ -15,8 +15,11 @@ use crate::client::failure::{Failure, Kind};
 use crate::moment::duration;
 use crate::screen::Screen;
 
-const PARTS: Parts =
-    Parts { next: "/next", numbers: &[], lists: &["/requests", "/entries", "/mentions", "/unreadable", "/refused", "/ended_proposals"] };
+const PARTS: Parts = Parts {
+    next: "/next",
+    numbers: &[],
+    lists: &["/requests", "/entries", "/mentions", "/unexplained", "/unreadable", "/refused", "/ended_proposals"],
+};
 
 #[derive(Debug, Args)]
 pub struct Offboard {
@@ -45,7 +48,7 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
             });
             show(&ordered, screen);
         });
-        return verdict(&ordered, &["unreadable", "refused"], format!("Muster cannot remove {subject} everywhere"));
+        return verdict(&ordered, &["unexplained", "unreadable", "refused"], format!("Muster cannot remove {subject} everywhere"));
     }
     let ids: Vec<String> = items(&ordered["requests"]).iter().filter_map(|one| given(&one["operation_id"])).collect();
     let ended = watch::all(client, &ids, timeout, screen).await?;
@@ -54,7 +57,7 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
     refused.extend(items(&left["refused"]).iter().filter(|why| !items(&ordered["refused"]).contains(why)).cloned());
     (left["outcome"], left["refused"], left["ended"]) = (ordered["outcome"].clone(), json!(refused), json!(ended));
     left["ended_proposals"] = ordered["ended_proposals"].clone();
-    let done = verdict(&left, &["entries", "requests", "unreadable", "refused"], format!("{subject} may still have access"));
+    let done = verdict(&left, &["entries", "requests", "unexplained", "unreadable", "refused"], format!("{subject} may still have access"));
     screen.answer(&left, |screen| {
         if !ended.is_empty() {
             let row = |one| [cells(one, &["operation_id", "status", "target_key"]), vec![reason(one).unwrap_or_default()]].concat();
@@ -66,6 +69,9 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
         }
         show(&left, screen);
         match (&done, ended.is_empty()) {
+            (Ok(()), _) if !items(&left["mentions"]).is_empty() => {
+                screen.say(&format!("The places give {subject} no access. The mentions are comments, leavers or the person's own record."));
+            }
             (Ok(()), true) => screen.say(&format!("{subject} has no access and no entry. If you expected some, check the spelling.")),
             (Ok(()), false) => screen.say(&format!("{subject} has no entry in the places of the target branches any more.")),
             (Err(_), _) => {}
@@ -91,6 +97,7 @@ fn show(answer: &Value, screen: &Screen) {
         let [partition, path, line, words] = ["partition", "path", "line", "text"].map(|name| text(&mention[name]));
         screen.say(&format!("other mention in {partition}: {path}:{line}: {words}"));
     }
+    report::sentences("may give access; remove the name there, or add a place for its list", &answer["unexplained"], screen);
     report::proposals(answer, screen);
     report::sentences("not read", &answer["unreadable"], screen);
     report::sentences("not ended", &answer["refused"], screen);

@@ -65,6 +65,12 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
     assert_eq!(journey.file_on_main("teams/core.yaml").as_deref(), Some("# ann has the spare key\nleads: []\nmembers: [ben]"));
     let again = server.run(&["--json", "offboard", "ann", "-m", "left"]).await;
     assert_eq!((again.code, &again.json()["outcome"], &again.json()["entries"]), (Some(0), &json!("already"), &json!([])), "{again:?}");
+
+    push(&journey, "teams/web.yaml", Some("members: [ann-marie, '']\n")).await;
+    let commented = server.run(&["offboard", "ann", "-m", "left"]).await;
+    assert!(commented.code == Some(0) && !commented.out.contains("no entry") && !commented.out.contains("web.yaml"), "{commented:?}");
+    push(&journey, "teams/web.yaml", Some("members: [ben]\npush: [ann]\n")).await;
+    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 1, "add a place for its list: partition default: teams/web.yaml:2");
 }
 
 #[tokio::test]

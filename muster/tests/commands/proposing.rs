@@ -165,7 +165,11 @@ async fn the_suggested_requirement_adds_a_new_person_to_the_organisation() {
         }
         let places = Places::parse(&answer["places"]).unwrap_or_else(|why| panic!("{why:?}: {note}"));
         let files = files.iter().map(|(path, text)| ((*path).to_owned(), Ok((*text).to_owned()))).collect();
-        let wish = Wish { access: Access { subject: "eve".into(), target: target.into() }, attributes: Some(Attributes::new()) };
+        let wish = Wish {
+            access: Access { subject: "eve".into(), target: target.into() },
+            attributes: Some(Attributes::new()),
+            skips_unreadable: false,
+        };
         let written = places.write(&files, &[wish]);
         assert_eq!(Vec::from_iter(written.files.keys()), [net.0, orgs[0].0], "{note}: {written:?}");
     }

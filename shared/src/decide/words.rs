@@ -23,7 +23,7 @@ pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
     let (mut whole, mut edited) = (BTreeMap::new(), BTreeMap::<&str, Vec<Edit>>::new());
     let mut wanted = Vec::new();
     for change in changes {
-        if let Some(Wish { access, attributes }) = change.wish().filter(|_| change.entries.is_some()) {
+        if let Some(Wish { access, attributes, .. }) = change.wish().filter(|_| change.entries.is_some()) {
             let sign = if attributes.is_some() { "+" } else { "−" };
             wanted.push(format!("entries of {}: {sign} {}", access.target, access.subject));
             // The edits of such a revoke only name where the entries were.

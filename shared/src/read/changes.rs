@@ -10,7 +10,7 @@ use serde_json::json;
 use crate::decide::render::Members;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
-use crate::request::{Change, FileEdit, Purpose, PurposeKind, undo};
+use crate::request::{Change, FileEdit, OFFBOARD_REASON, Purpose, PurposeKind, undo};
 use crate::sql::sql;
 use crate::state::Action;
 use crate::store::Store;
@@ -22,7 +22,7 @@ const CONTENT_CHUNK: usize = 50;
 const READ_CONTENTS: &str = sql!(
     "/* changes.read_contents */ \
     SELECT request.operation_id, content.content, request.partition_key, request.subject_id, request.target_key, request.action, \
-        request.requested_by, granted.operation_id AS granted_by, granted_content.content AS granted, \
+        request.requested_by, request.reason, granted.operation_id AS granted_by, granted_content.content AS granted, \
         COALESCE(granted.status = {OperationStatus::Merged}, 0) AS is_granted, target.closed_at IS NOT NULL AS is_target_closed \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
     STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = j.operation_id \
@@ -55,6 +55,7 @@ struct Row {
     target_key: String,
     action: Action,
     requested_by: String,
+    reason: Option<String>,
     granted_by: Option<OperationId>,
     granted: Option<String>,
     is_granted: bool,
@@ -95,10 +96,13 @@ fn with_purpose(row: &Row) -> Result<(Change, bool), StoreError> {
     let is_undo = change.behind.is_some()
         || change.entries.is_some()
         || undone.is_some_and(|undone| (&undone.files, &undone.edits) == (&change.files, &change.edits));
+    let is_offboard = row.reason.as_deref() == Some(OFFBOARD_REASON);
     let kind = match row.action {
         Action::Grant if row.requested_by == Principal::expiry().as_str() => PurposeKind::Restore,
         Action::Grant => PurposeKind::Grant,
-        Action::Revoke if is_undo => PurposeKind::Undo { kept: Vec::new(), needs_file: row.is_granted && !row.is_target_closed },
+        Action::Revoke if is_undo => {
+            PurposeKind::Undo { kept: Vec::new(), needs_file: row.is_granted && !row.is_target_closed, is_offboard }
+        }
         Action::Revoke => PurposeKind::OwnRevoke,
         Action::Change => PurposeKind::Values,
     };

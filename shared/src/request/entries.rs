@@ -45,6 +45,8 @@ pub enum PurposeKind {
         kept: Vec<FileEdit>,
         /// The file of the entry must exist: the grant was merged, and the target is not closed.
         needs_file: bool,
+        /// An offboard has asked for it. So it removes what it can, and the offboard reports what cannot be read.
+        is_offboard: bool,
     },
 }
 
@@ -80,6 +82,6 @@ impl Change {
             PurposeKind::OwnRevoke | PurposeKind::Undo { .. } => None,
             PurposeKind::Values => return None,
         };
-        Some(Wish { access: access.clone(), attributes })
+        Some(Wish { access: access.clone(), attributes, skips_unreadable: matches!(kind, PurposeKind::Undo { is_offboard: true, .. }) })
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use places::{Access, Entry, Places};
+use places::{Access, Entry, Places, Reading};
 use shared::decide::forgotten::Forgotten;
 use shared::ids::{SubjectId, TargetKey};
 use shared::layout::folded;
@@ -33,6 +33,8 @@ pub struct Mention {
     pub line: usize,
     /// The start of the line.
     pub text: String,
+    /// The file has the name in a key or value that the places do not explain, and this line is no comment.
+    pub may_give_access: bool,
 }
 
 #[derive(Debug, Default)]
@@ -83,10 +85,10 @@ impl Findings {
         let mut reading = places.read(&file.path, &text);
         let (subject, target) = (only.subject.map(SubjectId::folded), only.target.map(TargetKey::folded));
         let is_wanted = |wanted: &Option<String>, name: &str| wanted.as_ref().is_none_or(|wanted| *wanted == edits::folded(name));
-        reading.entries.retain(|entry| is_wanted(&subject, &entry.access.subject) && is_wanted(&target, &entry.access.target));
         if let Some(person) = only.subject {
-            self.mentions.extend(mentions(person, &file.path, &text, &reading.entries));
+            self.mentions.extend(mentions(places, person, &file.path, &text, &reading));
         }
+        reading.entries.retain(|entry| is_wanted(&subject, &entry.access.subject) && is_wanted(&target, &entry.access.target));
         for entry in reading.entries {
             self.entries.entry(edits::folded(&entry.access.target)).or_default().push((entry, file.blob_id.clone()));
         }
@@ -97,16 +99,24 @@ impl Findings {
 }
 
 /// The lines that name the person and stay when the person's entries are removed.
-fn mentions(person: &SubjectId, path: &str, text: &str, entries: &[Entry]) -> Vec<Mention> {
-    let name = Forgotten::new(person, "", &[], &[]);
+fn mentions(places: &Places, person: &SubjectId, path: &str, text: &str, reading: &Reading) -> Vec<Mention> {
+    // `ann-marie` is no mention of `ann` if the file has such a person or target.
+    let name =
+        Forgotten::new(person, "", &[], &[]).beside(reading.entries.iter().map(|entry| &entry.access.subject).chain(&reading.targets));
     if name.text(text).is_none() {
         return Vec::new();
     }
-    let removals: Vec<Vec<edits::Edit>> = entries.iter().filter_map(Entry::removal).map(|edit| vec![edit]).collect();
+    let own = reading.entries.iter().filter(|entry| edits::folded(&entry.access.subject) == name.name());
+    let removals: Vec<Vec<edits::Edit>> = own.filter_map(Entry::removal).map(|edit| vec![edit]).collect();
     let after = edits::apply(path, Some(text), &removals).text.unwrap_or_default();
     let staying: BTreeSet<&str> = after.lines().collect();
     let lines = text.lines().zip(1..).filter(|(line, _)| staying.contains(line) && name.text(line).is_some());
-    lines.map(|(text, line)| Mention { path: path.to_owned(), line, text: text.trim().chars().take(MENTION_CHARS_MAX).collect() }).collect()
+    let is_unexplained = name.text(&places.words_beside(path, text, person.as_str())).is_some();
+    let mention = |(text, line): (&str, usize)| {
+        let text: String = text.trim().chars().take(MENTION_CHARS_MAX).collect();
+        Mention { path: path.to_owned(), line, may_give_access: is_unexplained && !text.starts_with('#') && !text.starts_with("//"), text }
+    };
+    lines.map(mention).collect()
 }
 
 impl Part {

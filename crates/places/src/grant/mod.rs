@@ -125,8 +125,7 @@ impl<'s> Survey<'s> {
     }
 
     fn refuse_hidden(&self, access: &Access) -> Result<(), String> {
-        let wish = || Wish { access: access.clone(), attributes: None };
-        self.obstacle(access, false).map_or(Ok(()), |problem| Err(hidden(&problem.sentence, &wish())))
+        self.obstacle(access, false).map_or(Ok(()), |problem| Err(hidden(&problem.sentence, access)))
     }
 
     /// Adds the person to the targets that these entries require, and to those that they require.
@@ -147,7 +146,7 @@ impl<'s> Survey<'s> {
                     format!("the target {:?} requires the target {:?}, so grant that first: {why}", access.target, required.target)
                 })?;
                 open.push(entry);
-                plan.outcome.implied.push(Wish { access: required, attributes: Some(written) });
+                plan.outcome.implied.push(Wish { access: required, attributes: Some(written), skips_unreadable: false });
             }
         }
         Ok(())

@@ -60,6 +60,61 @@ fn what_cannot_be_read_is_named_and_stops_only_a_revoke_that_it_may_hide() {
 }
 
 #[test]
+fn an_empty_item_names_nobody_and_stops_nothing() {
+    let list = |path: &str, entry: Value| json!({ "path": path, "target": "db", "at": ["m"], "entry": entry });
+    let lines = |path: &str, entry: &str| json!({ "path": path, "target": "db", "entry": entry });
+    for (place, text) in [
+        (list("a.yaml", json!("{subject_id}")), "m:\n- ''\n- ' '\n- ~\n-\n- []\n- {}\n- \"\\u200b\\t\"\n- ann\n"),
+        (list("a.yaml", json!("user:{subject_id}")), "m: ['user:', 'user: ', '', 'user:ann']\n"),
+        (list("a.yaml", json!({ "user": "{subject_id}" })), "m: [{user: ''}, {user: null, role: a}, '', null, {user: ann}]\n"),
+        (list("a.json", json!("{subject_id}")), "{\"m\": [\"\", null, \"ann\"]}\n"),
+        (list("a.toml", json!("{subject_id}")), "m = ['', \" \", 'ann']\n"),
+        (list("a.tf", json!("{subject_id}")), "m = [\"\", null, \"ann\"]\n"),
+        (lines("a.csv", "{subject_id},*"), "ann,a\n,\n,admin\n\"\",admin\n"),
+        (lines("a.txt", "user={subject_id}"), "user =\nuser = ann\n"),
+        (json!({ "path": "a.yaml", "target": "db", "at": ["m", "{subject_id}"], "value": 1 }), "m: {'': 1, ' ': 1, ann: 1}\n"),
+        (
+            json!({ "path": "a.yaml", "at": ["m", { "user": "{subject_id}" }, "t"], "entry": "{target_key}" }),
+            "m:\n- {user: null, t: [db]}\n- ''\n- {user: ann, t: ['', db]}\n",
+        ),
+        (json!({ "path": "a.yaml", "at": ["{target_key}"] }), "web: ''\ndb: [ann]\n"),
+    ] {
+        let mut files = Repository::new(json!([place]), &[(place["path"].as_str().unwrap(), text)]);
+        assert_eq!(
+            (files.unreadable(), Vec::from_iter(files.accesses().into_keys())),
+            (vec![], vec![revoke("ann", "db").access]),
+            "{text}"
+        );
+        files.does(grant("ben", "db", json!({})));
+        files.does(revoke("ann", "db"));
+        assert_eq!(Vec::from_iter(files.accesses().into_keys()), [revoke("ben", "db").access], "{text}");
+    }
+}
+
+#[test]
+fn the_places_explain_the_name_only_in_entries_leavers_and_what_is_named_after_the_person() {
+    let places = Places::parse(&json!([
+        { "path": "t.yaml", "at": ["{target_key}", "members"], "leavers": { "at": ["alumni"] },
+          "record": { "at": ["users", "{subject_id}"], "value": { "a": 1 } } },
+        { "path": "u.yaml", "at": ["users", { "login": "{subject_id}" }, "teams"], "entry": "{target_key}" },
+        { "path": "people/{subject_id}.yaml", "at": ["teams"], "entry": "{target_key}" },
+    ]));
+    for (path, text, is_left) in [
+        ("t.yaml", "db: {members: [Ann]} # ann\nalumni: [ann]\nusers: {ann: {mail: ann@example.com}}\n", false),
+        ("t.yaml", "db: {members: [ben], push: [ann]}\n", true),
+        ("t.yaml", "db: {members: [ben]}\nkeys: {ann: 1}\n", true),
+        ("u.yaml", "users:\n- {login: ann, teams: []}\n", false),
+        ("u.yaml", "users:\n- {login: ann}\n", false),
+        ("u.yaml", "users:\n- {login: ben, deputy: ann}\n", true),
+        ("people/ann.yaml", "login: ann\n", false),
+        ("people/ben.yaml", "deputy: ann\n", true),
+    ] {
+        let words = places.as_ref().unwrap().words_beside(path, text, "ann");
+        assert_eq!(words.to_lowercase().contains("ann"), is_left, "{text}: {words}");
+    }
+}
+
+#[test]
 fn a_broken_file_stops_only_wishes_that_may_be_in_it() {
     let places = json!([{ "path": "own/{target_key}.yaml", "at": ["m"] }, { "path": "all/*.yaml", "at": ["{target_key}"] }]);
     let mut files = Repository::new(places, &[("own/db.yaml", "m: [\n"), ("all/a.yaml", "x: [eve\n"), ("all/b.yaml", "web: [ann, eve]\n")]);

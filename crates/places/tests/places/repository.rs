@@ -12,7 +12,7 @@ pub struct Repository {
 }
 
 pub fn revoke(subject: &str, target: &str) -> Wish {
-    Wish { access: Access { subject: subject.into(), target: target.into() }, attributes: None }
+    Wish { access: Access { subject: subject.into(), target: target.into() }, attributes: None, skips_unreadable: false }
 }
 
 pub fn grant(subject: &str, target: &str, attributes: Value) -> Wish {

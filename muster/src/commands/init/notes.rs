@@ -31,7 +31,7 @@ pub fn refused_grant(checkout: &Checkout, places: &Places, entries: &[Entry]) ->
     let by_file: BTreeMap<&String, &Entry> = in_hcl.map(|entry| (&entry.path, entry)).collect();
     by_file.into_iter().find_map(|(path, entry)| {
         let access = Access { subject: NEW_PERSON.to_owned(), target: entry.access.target.clone() };
-        let wish = Wish { access, attributes: Some(entry.attributes.clone()) };
+        let wish = Wish { access, attributes: Some(entry.attributes.clone()), skips_unreadable: false };
         let why = places.write(&Files::from([(path.clone(), checkout.text(path))]), &[wish]).outcomes.pop()?.err()?;
         Some(format!("Muster will refuse to add a person to {:?}: {why}", entry.access.target))
     })

@@ -87,7 +87,8 @@ pub fn explicit_part(change: &Change, listed: &Listed, base: &BaseFiles) -> Chan
         matches!(file.edit.action, Action::Remove { .. } | Action::Unset) && (is_moved || removals.iter().any(removes_entry))
     };
     let undone = match (&purpose.kind, part.instead_of.as_deref_mut()) {
-        (PurposeKind::Undo { kept, .. }, _) => {
+        (PurposeKind::Undo { kept, is_offboard, .. }, _) => {
+            part.edits.retain(|file| !(*is_offboard && listed.unreadable.contains(&file.path)));
             part.edits.retain(|file| !kept.contains(file) && !is_left_to_places(file));
             &mut part.files
         }
@@ -142,7 +143,7 @@ fn idle_of((operation, change): &(OperationId, Change), outcomes: &Outcomes<'_>,
     let looked_at = match outcomes.get(operation) {
         Some((_, outcome)) if !outcome.edits.is_empty() => return None,
         // Another member removed the entry, which depended on its own.
-        Some((Wish { access, attributes: None }, _)) if !start.of(access).is_empty() => return None,
+        Some((Wish { access, attributes: None, .. }, _)) if !start.of(access).is_empty() => return None,
         Some((Wish { attributes: None, .. }, outcome)) => {
             let edited = change.edits.iter().map(|file| format!("{}: {}", file.path, edits::place(&file.edit.at)));
             let named: BTreeSet<String> = edited.chain(change.files.iter().map(|file| file.path.clone())).collect();

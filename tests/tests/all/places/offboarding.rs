@@ -48,3 +48,28 @@ async fn offboard_removes_recorded_and_unrecorded_entries_in_one_commit() {
     super::adopt(&journey).await;
     assert_agree(&journey).await;
 }
+
+#[tokio::test]
+async fn offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read() {
+    let mut places = organization();
+    places.as_array_mut().expect("a list").push(json!({ "path": "more/*.yaml", "at": ["{target_key}"] }));
+    let listed = "members: [kim, '', ben]\n";
+    let journey =
+        with_places(places, &[("org.yaml", listed), (CORE, listed), ("teams/web.yaml", listed), ("more/a.yaml", "core: [kim]\n")]).await;
+    assert_eq!(super::adopt(&journey).await["unreadable"], json!([]));
+    super::push(&journey, &[("teams/web.yaml", "members: [kim\n"), ("more/a.yaml", "core: [kim\n")]).await;
+    let copy = "INSERT INTO merge_partition (partition_key, project, project_id, target_branch, path_template, allowed_prefixes) \
+                SELECT 'a-lost', project, project_id, 'deleted', path_template, allowed_prefixes FROM merge_partition";
+    journey.world.sql(copy, ()).await;
+
+    let done = order(&journey, "offboard", json!({ "subject_id": "kim" })).await;
+    assert!(done["refused"].to_string().contains("partition a-lost: the target branch could not be read"), "{done}");
+    assert_eq!(done["unreadable"].as_array().map(Vec::len), Some(2), "{done}");
+    finish(&journey).await;
+    let said = journey.world.rows::<(String, Option<String>)>("SELECT target_key, message FROM operation WHERE action = 2", ()).await;
+    assert_eq!([file(&journey, "org.yaml"), file(&journey, CORE)], ["members: ['', ben]\n"; 2], "{said:?}");
+    assert_eq!([journey.binding_of("kim", "org").await, journey.binding_of("kim", "web").await], ["CLOSED", "ACTIVE"], "{said:?}");
+    // Another revoke is MERGED only if nothing may hide an entry.
+    super::push(&journey, &[("teams/web.yaml", "members: [ben\n")]).await;
+    assert!(ended(&journey, revoke("ben", "org")).await.starts_with("REJECTED edit_refused"));
+}

@@ -14,14 +14,19 @@ pub struct Listed {
     entries: BTreeMap<Access, Vec<Entry>>,
     /// Folded names of the targets that have a list.
     targets: BTreeSet<String>,
+    /// Files of the places in which nothing can be read.
+    pub(super) unreadable: BTreeSet<String>,
 }
 
 impl Listed {
     pub fn read(places: &Places, files: &Files) -> Self {
         let mut listed = Self::default();
         for (path, text) in files {
-            let Ok(text) = text else { continue };
-            let reading = places.read(path, text);
+            let reading = text.as_ref().ok().map(|text| places.read(path, text));
+            let Some(reading) = reading.filter(|reading| reading.unreadable.is_empty() || !reading.matched.is_empty()) else {
+                listed.unreadable.extend(places.is_source(path, None).then(|| path.clone()));
+                continue;
+            };
             listed.targets.extend(reading.targets.iter().map(|target| edits::folded(target)));
             for entry in reading.entries {
                 listed.entries.entry(folded(&entry.access)).or_default().push(entry);
