@@ -1260,7 +1260,7 @@
 - id: R-entries-kept
   what: "an entry stays while another access needs it"
   file: shared/src/decide/render/entries.rs
-  text: "kept.contains(file)"
+  text: "purpose.shared.contains(file)"
   replacement: "false"
   killers: [places::revoking::an_entry_stays_while_another_access_needs_it]
 
@@ -1284,6 +1284,27 @@
   text: "failures < RESTORES_MAX"
   replacement: "true"
   killers: [places::returning::all_access_ends_if_the_earlier_state_cannot_return]
+
+- id: R-chain-by-hand-stays
+  what: "the end of a temporary grant leaves an entry that was there"
+  file: shared/src/read/changes.rs
+  text: "own.collides(file)"
+  replacement: "own.collides(file) && false"
+  killers: [places::returning::the_end_of_a_temporary_grant_with_its_own_change_leaves_what_was_there]
+
+- id: R-chain-by-hand-late
+  what: "the entry of a late merge is no entry by hand"
+  file: shared/src/decide/render/entries/by_hand.rs
+  text: "is_idle && change.earlier.is_some()"
+  replacement: "is_idle && false"
+  killers: [places::returning::what_muster_wrote_is_no_entry_by_hand]
+
+- id: R-chain-by-hand-shared
+  what: "the entry of another access is no entry by hand"
+  file: shared/src/decide/render/entries/by_hand.rs
+  text: "!purpose.shared.contains(file)"
+  replacement: "!purpose.shared.contains(file) || true"
+  killers: [places::returning::what_muster_wrote_is_no_entry_by_hand]
 
 - id: R-entries-own-entry
   what: "the entry of a late merge is no earlier state"

@@ -10,6 +10,8 @@ use time::{OffsetDateTime, UtcOffset};
 pub struct Moment(OffsetDateTime);
 
 impl Moment {
+    pub const EPOCH: Self = Self(OffsetDateTime::UNIX_EPOCH);
+
     /// Reads RFC 3339 with an offset; years 1970 to 9999, because DATETIME ends there.
     pub fn parse(text: &str) -> Result<Self, String> {
         let moment = OffsetDateTime::parse(text, &Rfc3339)

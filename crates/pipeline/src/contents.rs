@@ -36,7 +36,9 @@ pub async fn base(
     let mut edited: BTreeSet<String> = changes().flat_map(Change::all_edits).map(|file| file.path.clone()).collect();
     queries.extend(edited.iter().map(|path| PathQuery { path: path.clone(), hash: false }));
     queries.extend(folders_written(members).into_iter().map(|path| PathQuery { path, hash: false }));
-    let wishes: Vec<Wish> = changes().filter_map(Change::wish).collect();
+    // A temporary grant must know the entries that its access has before it.
+    let present = |change: &Change| Change { purpose: change.own_temporary().cloned(), ..Change::listed(places::Attributes::new()) }.wish();
+    let wishes: Vec<Wish> = changes().filter_map(|change| change.wish().or_else(|| present(change))).collect();
     let sources = sources::of_wishes(forge, project, commit, places, &wishes).await?;
     let named: BTreeSet<&str> = queries.iter().map(|query| query.path.as_str()).collect();
     let more: BTreeSet<&str> = sources.paths.iter().flat_map(|path| folders_above(path).chain([path.as_str()])).collect();

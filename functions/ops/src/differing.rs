@@ -54,7 +54,7 @@ pub(crate) async fn compared(
         let named = places::Access { subject: access.subject.to_string(), target: access.target.to_string() };
         (
             access.granted_by.clone(),
-            Change { purpose: Some(Purpose { access: named, kind: PurposeKind::Grant }), ..access.granted.lasting() },
+            Change { purpose: Some(Purpose { access: named, kind: PurposeKind::Grant, shared: Vec::new() }), ..access.granted.lasting() },
         )
     };
     let members: Members = accesses.iter().map(member).collect();

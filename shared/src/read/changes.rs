@@ -84,7 +84,7 @@ fn parsed(of: &dyn std::fmt::Display, content: &str) -> Result<Change, StoreErro
     serde_json::from_str(content).map_err(|why| StoreError::corrupt(format!("content of request {of}: {why}")))
 }
 
-/// Also says whether the change undoes edits of a caller, which another grant may have made, too.
+/// Also says whether it matters that another grant may have made the same edits: for their undo, and for a temporary grant.
 fn with_purpose(row: &Row) -> Result<(Change, bool), StoreError> {
     let mut change = parsed(&row.operation_id, &row.content)?;
     let granted = row.granted_by.as_ref().zip(row.granted.as_ref()).map(|(id, content)| parsed(id, content)).transpose()?;
@@ -96,52 +96,57 @@ fn with_purpose(row: &Row) -> Result<(Change, bool), StoreError> {
     let is_undo = change.behind.is_some()
         || change.entries.is_some()
         || undone.is_some_and(|undone| (&undone.files, &undone.edits) == (&change.files, &change.edits));
-    let is_offboard = row.reason.as_deref() == Some(OFFBOARD_REASON);
+    let (is_offboard, is_expiry) = (row.reason.as_deref() == Some(OFFBOARD_REASON), row.requested_by == Principal::expiry().as_str());
+    // The end of a temporary grant leaves what was there before.
+    let found = granted.as_ref().filter(|_| is_expiry).and_then(Change::by_hand).map(|found| &found.granted);
+    change.files.retain(|file| found.is_none_or(|found| found.files.iter().all(|own| own.path != file.path)));
+    let is_found = |file: &&FileEdit| found.is_some_and(|found| found.edits.iter().any(|own| own.collides(file)));
+    let shared = change.edits.iter().filter(is_found).cloned().collect();
+    let needs_file = row.is_granted && !row.is_target_closed && found.is_none_or(Change::is_empty);
     let kind = match row.action {
-        Action::Grant if row.requested_by == Principal::expiry().as_str() => PurposeKind::Restore,
+        Action::Grant if is_expiry => PurposeKind::Restore,
         Action::Grant => PurposeKind::Grant,
-        Action::Revoke if is_undo => {
-            PurposeKind::Undo { kept: Vec::new(), needs_file: row.is_granted && !row.is_target_closed, is_offboard }
-        }
+        Action::Revoke if is_undo => PurposeKind::Undo { needs_file, is_offboard },
         Action::Revoke => PurposeKind::OwnRevoke,
         Action::Change => PurposeKind::Values,
     };
-    let may_share = is_undo && granted.is_some_and(|granted| !granted.edits.is_empty());
-    change.purpose = Some(Purpose { access: Access { subject: row.subject_id.clone(), target: row.target_key.clone() }, kind });
+    change.purpose = Some(Purpose { access: Access { subject: row.subject_id.clone(), target: row.target_key.clone() }, kind, shared });
+    let may_share =
+        change.own_temporary().is_some() && !change.edits.is_empty() || is_undo && granted.is_some_and(|granted| !granted.edits.is_empty());
     Ok((change, may_share))
 }
 
-/// Notes the edits of each revoke that would remove an entry which another access of the same person needs. An access needs
+/// Notes the edits of each request that would remove, or add, an entry which another access of the same person needs. An access needs
 /// nothing if its revoke is among `together`.
 async fn keep_shared_entries(
     store: &Store,
-    revokes: &[Row],
+    requests: &[Row],
     together: &[&OperationId],
     changes: &mut BTreeMap<OperationId, Change>,
 ) -> Result<(), StoreError> {
-    if revokes.is_empty() {
+    if requests.is_empty() {
         return Ok(());
     }
-    let subjects: BTreeSet<&String> = revokes.iter().map(|row| &row.subject_id).collect();
+    let subjects: BTreeSet<&String> = requests.iter().map(|row| &row.subject_id).collect();
     let grants = store
         .rows::<(String, String, Option<OperationId>, PartitionKey, String)>(READ_GRANTS_IN_FORCE, (json!(subjects).to_string(),))
         .await?;
-    for row in revokes {
+    for row in requests {
         let mut needed: Vec<FileEdit> = Vec::new();
         for (subject, target, revoked_by, partition, content) in &grants {
             let is_revoked_too = || revoked_by.as_ref().is_some_and(|revoke| together.contains(&revoke));
             if *subject == row.subject_id && *target != row.target_key && *partition == row.partition_key && !is_revoked_too() {
                 let other = parsed(&format_args!("of an access to {target}"), content)?;
-                needed.extend(if other.entries.is_some() { other.undo } else { other.edits.into_iter().filter(adds).collect() });
+                let found = other.by_hand().filter(|_| row.action == Action::Grant).map_or(&[][..], |found| &found.granted.edits);
+                let added = other.edits.iter().filter(|file| adds(file) && !found.contains(file)).cloned().collect();
+                needed.extend(if other.entries.is_some() { other.undo } else { added });
             }
         }
         let is_needed = |file: &&FileEdit| {
             needed.iter().any(|other| other.path == file.path && other.edit.at == file.edit.at && collide(&other.edit, &file.edit))
         };
-        if let Some(Change { edits, purpose: Some(Purpose { kind: PurposeKind::Undo { kept, .. }, .. }), .. }) =
-            changes.get_mut(&row.operation_id)
-        {
-            kept.extend(edits.iter().filter(|file| !adds(file)).filter(is_needed).cloned());
+        if let Some(Change { edits, purpose: Some(purpose), .. }) = changes.get_mut(&row.operation_id) {
+            purpose.shared.extend(edits.iter().filter(|file| adds(file) == (row.action == Action::Grant)).filter(is_needed).cloned());
         }
     }
     Ok(())

@@ -85,6 +85,13 @@ pub struct Touched {
     pub places: Option<Vec<Edit>>,
 }
 
+impl FileEdit {
+    /// Whether both may touch the same entry.
+    pub fn collides(&self, other: &Self) -> bool {
+        self.path == other.path && edits::collide(&self.edit, &other.edit)
+    }
+}
+
 impl TryFrom<Map<String, Value>> for FileEdit {
     type Error = String;
 

@@ -11,6 +11,7 @@ use crate::moment::Moment;
 pub struct Earlier {
     /// A grant that gives this state. If that grant was temporary, it has its own earlier state.
     pub granted: Change,
+    /// [`Moment::EPOCH`]: the person had no access, and `granted` is the part of the grant that was on the branch already.
     pub expires_at: Option<Moment>,
 }
 
@@ -19,7 +20,11 @@ impl Earlier {
     pub fn of(granted: &Change, expires_at: Option<Moment>) -> Self {
         // The earlier grant is applied again over the later one, so its files get new bases then.
         let files = granted.files.iter().map(|file| FileChange { base: None, ..file.clone() }).collect();
-        let earlier = expires_at.filter(|_| granted.is_temporary).and_then(|end| granted.earlier_at(end)).cloned().map(Box::new);
+        let earlier = expires_at
+            .filter(|_| granted.is_temporary)
+            .and_then(|end| granted.earlier_at(end).or(granted.by_hand()))
+            .cloned()
+            .map(Box::new);
         let (edits, entries) = (granted.edits.clone(), granted.entries.clone());
         Self { granted: Change { files, edits, entries, is_temporary: earlier.is_some(), earlier, ..Change::default() }, expires_at }
     }
@@ -30,6 +35,12 @@ impl Change {
     pub fn earlier_at(&self, now: Moment) -> Option<&Earlier> {
         let mut states = std::iter::successors(self.earlier.as_deref(), |state| state.granted.earlier.as_deref());
         states.find(|state| state.expires_at.is_none_or(|end| end > now))
+    }
+
+    /// The files and edits that were on the branch before this temporary grant, although the person had no access.
+    pub fn by_hand(&self) -> Option<&Earlier> {
+        let mut states = std::iter::successors(self.earlier.as_deref(), |state| state.granted.earlier.as_deref());
+        states.find(|state| self.is_temporary && state.expires_at == Some(Moment::EPOCH))
     }
 
     /// The earlier state to which the access of this grant returns now. Attributes that only this grant gave are removed explicitly.

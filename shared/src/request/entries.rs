@@ -28,6 +28,8 @@ pub struct Implied {
 pub struct Purpose {
     pub access: Access,
     pub kind: PurposeKind,
+    /// The edits of an entry that something else needs: another access of the person, or the state before a temporary grant.
+    pub shared: Vec<FileEdit>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,8 +43,6 @@ pub enum PurposeKind {
     OwnRevoke,
     /// A revoke with a change that Muster derived from the grant.
     Undo {
-        /// The edits that would remove an entry which another access of the person needs.
-        kept: Vec<FileEdit>,
         /// The file of the entry must exist: the grant was merged, and the target is not closed.
         needs_file: bool,
         /// An offboard has asked for it. So it removes what it can, and the offboard reports what cannot be read.
@@ -74,9 +74,14 @@ impl Change {
         self.purpose.as_ref().is_some_and(|purpose| purpose.kind == PurposeKind::Values)
     }
 
+    /// Its purpose, if this is a temporary grant that names its files and edits.
+    pub fn own_temporary(&self) -> Option<&Purpose> {
+        self.purpose.as_ref().filter(|purpose| purpose.kind == PurposeKind::Grant && self.is_temporary && self.entries.is_none())
+    }
+
     /// What the places of the layout must show after this change. Every revoke has a wish, whatever its change contains.
     pub fn wish(&self) -> Option<Wish> {
-        let Purpose { access, kind } = self.purpose.as_ref()?;
+        let Purpose { access, kind, .. } = self.purpose.as_ref()?;
         let attributes = match kind {
             PurposeKind::Grant | PurposeKind::Restore => Some(self.listed_attributes()?.clone()),
             PurposeKind::OwnRevoke | PurposeKind::Undo { .. } => None,

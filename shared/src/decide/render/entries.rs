@@ -1,5 +1,6 @@
 //! Renders a batch with the places of its layout: first the files and edits that the members name, then the entries that they want.
 
+mod by_hand;
 mod checks;
 mod learnt;
 mod listed;
@@ -24,7 +25,7 @@ pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, 
     let needs_check = |change: &Change| match change.purpose.as_ref().map(|purpose| &purpose.kind) {
         Some(PurposeKind::Restore) => true,
         Some(PurposeKind::Values) => super::touched(change).any(|(path, _)| places.is_source(path, None)),
-        _ => false,
+        _ => change.own_temporary().is_some(),
     };
     if wishes.is_empty() && !members.iter().any(|(_, change)| needs_check(change)) {
         return render(members, base, allowed_prefixes);
@@ -70,7 +71,7 @@ pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, 
         rendered.idle =
             left.iter().filter(|(operation, _)| idle.contains(operation)).filter_map(|one| idle_of(one, &outcomes, &start)).collect();
         let end = Listed::read(places, &files);
-        rendered.learnt = learnt::learnt(places, members, rendered.learnt, &outcomes, &start, &end);
+        rendered.learnt = learnt::learnt(places, members, rendered.learnt, &outcomes, (&start, &end), base, &idle);
         return Rendered { expelled, ..rendered };
     }
 }
@@ -87,9 +88,9 @@ pub fn explicit_part(change: &Change, listed: &Listed, base: &BaseFiles) -> Chan
         matches!(file.edit.action, Action::Remove { .. } | Action::Unset) && (is_moved || removals.iter().any(removes_entry))
     };
     let undone = match (&purpose.kind, part.instead_of.as_deref_mut()) {
-        (PurposeKind::Undo { kept, is_offboard, .. }, _) => {
+        (PurposeKind::Undo { is_offboard, .. }, _) => {
             part.edits.retain(|file| !(*is_offboard && listed.unreadable.contains(&file.path)));
-            part.edits.retain(|file| !kept.contains(file) && !is_left_to_places(file));
+            part.edits.retain(|file| !purpose.shared.contains(file) && !is_left_to_places(file));
             &mut part.files
         }
         (PurposeKind::Grant | PurposeKind::Restore, Some(earlier)) if change.entries.is_some() => {

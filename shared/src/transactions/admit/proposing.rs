@@ -209,7 +209,7 @@ fn content_of(one: &Admitted<'_>, rule: &Rule, state: &StoredState) -> Content {
         expires_at: access.expires_at.as_deref().and_then(Moment::from_sql),
     });
     let kind = if request.action == Action::Change { PurposeKind::Values } else { PurposeKind::Grant };
-    let change = Change { purpose: Some(Purpose { access: request.access(), kind }), ..one.change.clone() };
+    let change = Change { purpose: Some(Purpose { access: request.access(), kind, shared: Vec::new() }), ..one.change.clone() };
     let mut asked = words::asked([&change]);
     let has_requirements = state.partitions.get(&one.partition).is_some_and(|partition| partition.layout.places().has_requirements());
     if has_requirements && change.entries.is_some() && !rule.requires.is_empty() {

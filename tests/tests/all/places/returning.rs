@@ -111,3 +111,99 @@ async fn a_temporary_grant_that_finds_its_own_entry_still_ends() {
     expire(&journey, "ann").await;
     assert_eq!(file(&journey, CORE), NOBODY);
 }
+
+const SHARED: &str = "access/shared.yaml";
+
+fn adding(path: &str, list: &str) -> Value {
+    json!({ "path": path, "at": [list], "add": "ann" })
+}
+
+fn own_temporary(target: &str, year: u32, edits: Value) -> Request {
+    grant_with("ann", target, json!({ "change": { "edits": edits }, "expires_at": format!("{year}-01-01T00:00:00Z"), "temporary": true }))
+}
+
+#[tokio::test]
+async fn the_end_of_a_temporary_grant_with_its_own_change_leaves_what_was_there() {
+    let journey = with_places(teams(), &[(CORE, NOBODY)]).await;
+    let (a, b) = (adding(SHARED, "a"), adding(SHARED, "b"));
+    let role = json!({ "path": SHARED, "at": ["roles", "ann"], "set": "dev" });
+    let mut key = role.clone();
+    key["was"] = Value::Null;
+    for (number, (path, before, edits, state)) in [
+        (SHARED, "a: [ann]\nb: []\n", json!([a]), "CLOSED"),
+        (SHARED, "a: [ann, ben]\nb: []\n", json!([a, b]), "CLOSED"),
+        (SHARED, "b: []\nroles: {ann: dev}\n", json!([role, b]), "CLOSED"),
+        (SHARED, "b: [ben]\nroles: {ann: dev}\n", json!([key, b]), "CLOSED"),
+        ("teams/t4.yaml", READER, json!([adding("teams/t4.yaml", "reader")]), "ACTIVE"),
+        ("teams/t5.yaml", READER, json!([adding("teams/t5.yaml", "admin")]), "ACTIVE"),
+        ("teams/t6.yaml", NOBODY, json!([adding("teams/t6.yaml", "admin")]), "CLOSED"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let target = format!("t{number}");
+        push(&journey, &[(path, before)]).await;
+        let end = ended(&journey, own_temporary(&target, 2098, edits)).await;
+        assert!(end.starts_with("MERGED"), "{target}: {end}");
+        expire(&journey, "ann").await;
+        let said = journey.world.rows::<(String, u8, Option<String>)>("SELECT target_key, status, message FROM operation", ()).await;
+        assert_eq!(
+            (file(&journey, path).as_str(), journey.binding_of("ann", &target).await.as_str()),
+            (before, state),
+            "{target}: {said:?}"
+        );
+    }
+    assert_eq!(ended(&journey, muster_tests::revoke("ann", "t5")).await, "MERGED");
+    assert_eq!(file(&journey, "teams/t5.yaml"), NOBODY);
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
+async fn an_entry_by_hand_outlasts_an_extension_but_not_a_revoke() {
+    let journey = Journey::new().await;
+    let edits = || json!([adding(SHARED, "a"), adding(SHARED, "b")]);
+    push(&journey, &[(SHARED, "a: [ann]\nb: []\n")]).await;
+    for year in [2098, 2097] {
+        ended(&journey, own_temporary("db", year, edits())).await;
+    }
+    for _ in 0..2 {
+        expire(&journey, "ann").await;
+    }
+    assert_eq!((file(&journey, SHARED).as_str(), journey.binding_of("ann", "db").await.as_str()), ("a: [ann]\nb: []\n", "CLOSED"));
+    ended(&journey, own_temporary("db", 2098, edits())).await;
+    ended(&journey, muster_tests::revoke("ann", "db")).await;
+    assert_eq!(file(&journey, SHARED), "a: []\nb: []\n");
+}
+
+#[tokio::test]
+async fn what_muster_wrote_is_no_entry_by_hand() {
+    let journey = Journey::new().await;
+    let nobody = "all: []\na: []\nb: []\n";
+    push(&journey, &[(SHARED, nobody)]).await;
+    // The first batch is given up, and then its change reaches the branch.
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    journey.world.admitted(own_temporary("a", 2098, json!([adding(SHARED, "all"), adding(SHARED, "a")]))).await;
+    let batch = journey.claimed().await;
+    super::order(&journey, "requeue", json!({ "batch_id": batch })).await;
+    push(&journey, &[(SHARED, "all: [ann]\na: [ann]\nb: []\n")]).await;
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    finish(&journey).await;
+    ended(&journey, own_temporary("b", 2098, json!([adding(SHARED, "all"), adding(SHARED, "b")]))).await;
+    journey.world.sql("UPDATE binding SET expires_at = created_at WHERE target_key = 'a'", ()).await;
+    journey.sweep().await;
+    finish(&journey).await;
+    assert_eq!(file(&journey, SHARED), "all: [ann]\na: []\nb: [ann]\n");
+    expire(&journey, "ann").await;
+    assert_eq!(file(&journey, SHARED), nobody);
+}
+
+#[tokio::test]
+async fn an_own_file_by_hand_outlasts_a_temporary_grant() {
+    let journey = Journey::new().await;
+    let own = "access/db/ann.json";
+    push(&journey, &[(own, "{}\n"), (SHARED, "a: []\n")]).await;
+    ended(&journey, own_temporary("db", 2098, json!([adding(SHARED, "a")]))).await;
+    expire(&journey, "ann").await;
+    assert_eq!([file(&journey, own), file(&journey, SHARED)], ["{}\n", "a: []\n"]);
+    assert_eq!((ended(&journey, muster_tests::revoke("ann", "db")).await, journey.file_on_main(own)), ("MERGED".into(), None));
+}

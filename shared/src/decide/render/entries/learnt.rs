@@ -1,11 +1,11 @@
 //! Completes the members' changes with what the round found on the branch. Later requests for the same access need it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use places::{Outcome, Places, Wish};
 
-use super::{Listed, Outcomes};
-use crate::decide::render::Members;
+use super::{Listed, Outcomes, by_hand};
+use crate::decide::render::{BaseFiles, Members};
 use crate::ids::{OperationId, TargetKey};
 use crate::request::{Change, Earlier, Implied, PurposeKind};
 
@@ -15,14 +15,18 @@ pub(super) fn learnt(
     members: &Members,
     of_edits: Members,
     outcomes: &Outcomes<'_>,
-    start: &Listed,
-    end: &Listed,
+    (start, end): (&Listed, &Listed),
+    base: &BaseFiles,
+    idle: &BTreeSet<OperationId>,
 ) -> Members {
     let mut of_edits: BTreeMap<OperationId, Change> = of_edits.into_iter().collect();
     let complete = |(operation, stored): &(OperationId, Change)| {
         let mut change = stored.clone();
         if let Some(Change { undo, .. }) = of_edits.remove(operation) {
             change.undo = undo;
+        }
+        if let Some(purpose) = stored.own_temporary() {
+            by_hand::note(&mut change, purpose, idle.contains(operation), start, base);
         }
         let is_restore = stored.purpose.as_ref().is_some_and(|purpose| purpose.kind == PurposeKind::Restore);
         if let Some((wish, outcome)) = outcomes.get(operation) {
