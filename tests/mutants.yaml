@@ -3036,7 +3036,7 @@
 - id: R-chain-offboard-skips
   what: "an offboard removes the entries that can be read"
   file: crates/places/src/revoke.rs
-  text: "!wish.skips_unreadable || going.is_empty()"
+  text: "!wish.skips_unreadable"
   replacement: "true"
   killers: [places::offboarding::offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read]
 
@@ -3067,6 +3067,13 @@
   text: "!self.is_own_entry(edit, steps, marks)"
   replacement: "false"
   killers: [refusals::an_edit_of_a_caller_may_change_only_the_own_entry]
+
+- id: R-chain-aliases
+  what: "aliases are replaced only up to a number of values"
+  file: crates/edits/src/expand.rs
+  text: "values + open.len() > VALUES_MAX"
+  replacement: "values + open.len() > 2 * VALUES_MAX"
+  killers: [rules::parse::tests::a_file_that_is_no_list_of_rules_is_refused_with_the_cause]
 
 - id: R-edits-read-back
   what: "a file that would say something else is not committed"

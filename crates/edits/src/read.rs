@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::locate::follow;
 use crate::tree::{Id, Kind, Pair, Tree};
 use crate::values::value_of;
-use crate::{Cause, Edit, Format, Refusal, describe, parts, syntax};
+use crate::{Cause, Edit, Format, Refusal, describe, expand, parts, syntax};
 
 /// Name of the only member of an object that represents an alias. It contains a control character, so no file uses it by chance.
 const ALIAS: &str = "\u{1f}alias";
@@ -15,7 +15,7 @@ const ALIAS: &str = "\u{1f}alias";
 /// # Errors
 /// If the file cannot be read. The message is written for a requester who wants to edit the file.
 pub fn documents(path: &str, text: &str, format: Option<Format>) -> Result<Vec<Value>, Refusal> {
-    read_with(path, text, format, value_of)
+    read_with(path, text, format, expand::within_limits, value_of)
 }
 
 /// Like [`documents`], but only with what is written at each place. A YAML alias is a marker: see [`is_alias`]. A value without quotes is
@@ -24,7 +24,7 @@ pub fn documents(path: &str, text: &str, format: Option<Format>) -> Result<Vec<V
 /// # Errors
 /// If the file cannot be read.
 pub fn documents_as_written(path: &str, text: &str, format: Option<Format>) -> Result<Vec<Value>, Refusal> {
-    read_with(path, text, format, as_written)
+    read_with(path, text, format, |_| Ok(()), as_written)
 }
 
 /// The value at the place of an edit, whatever its action is. `None`: the file does not have the place.
@@ -65,9 +65,16 @@ fn as_written(tree: &Tree, id: Id) -> Value {
     }
 }
 
-fn read_with(path: &str, text: &str, format: Option<Format>, value: fn(&Tree, Id) -> Value) -> Result<Vec<Value>, Refusal> {
+fn read_with(
+    path: &str,
+    text: &str,
+    format: Option<Format>,
+    check: fn(&Tree) -> Result<(), Cause>,
+    value: fn(&Tree, Id) -> Value,
+) -> Result<Vec<Value>, Refusal> {
     let read = || {
         let tree = syntax::read(format.or_else(|| Format::of(path)).ok_or(Cause::UnknownFormat)?, text)?;
+        check(&tree)?;
         Ok(tree.documents.iter().map(|root| value(&tree, *root)).collect())
     };
     read().map_err(|cause| Refusal { file: path.to_owned(), place: String::new(), cause })

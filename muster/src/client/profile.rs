@@ -1,7 +1,6 @@
 //! Finds the address of Muster and the credentials for a command.
 
 use std::collections::BTreeMap;
-use std::fs;
 
 use reqwest::Url;
 use serde::Deserialize;
@@ -13,6 +12,7 @@ use super::session::SessionFile;
 use super::signature::Signer;
 use crate::environment::variable;
 use crate::home;
+use crate::input;
 use crate::near::nearest;
 
 /// Default address of `muster serve`.
@@ -196,14 +196,13 @@ fn choose(connection: &Connection) -> Result<(Entry, Source), Failure> {
 
 fn read() -> Result<File, Failure> {
     let Some(path) = home::profiles().filter(|path| path.exists()) else { return Ok(File::default()) };
-    let text = fs::read_to_string(&path).map_err(|why| wrong(format!("{} cannot be read: {why}", path.display())))?;
-    toml::from_str(&text).map_err(|why| {
-        let hint = if why.message().contains("`token`") {
+    input::settings(&path).map_err(|why| {
+        let hint = if why.contains("`token`") {
             "\nDo not write a token into this file: set MUSTER_TOKEN, or give a token_command that prints it."
         } else {
             ""
         };
-        wrong(format!("{} is not valid: {}{hint}", path.display(), why.message()))
+        wrong(why + hint)
     })
 }
 

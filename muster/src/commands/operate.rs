@@ -199,11 +199,7 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
 fn places(path: &Path) -> Result<Value, Failure> {
     let wrong = |why: String| Failure::new(Kind::Usage, format!("--places {}: {why}", path.display()));
     let text = input::unicode(path).map_err(wrong)?;
-    // YAML's own type for values refuses a key that appears twice.
-    let yaml = || serde_yaml_ng::from_str::<serde_yaml_ng::Value>(&text).map_err(|why| format!("this is neither YAML nor JSON: {why}"));
-    let converted =
-        |yaml| serde_json::to_value(yaml).map_err(|_| "a key is not a text; put a capture such as \"{target_key}\" in quotes".to_owned());
-    let file: Value = serde_json::from_str(&text).or_else(|_| yaml().and_then(converted)).map_err(wrong)?;
+    let file = edits::settings(&text, edits::Format::Yaml).map_err(|why| wrong(format!("this is neither YAML nor JSON: {why}")))?;
     let list = file.get("places").unwrap_or(&file);
     if items(list).is_empty() {
         return Err(wrong("the file has no list of places; `muster init` writes one, and --set places=null removes all".to_owned()));

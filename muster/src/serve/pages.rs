@@ -14,7 +14,7 @@ const NOT_FOUND: ProblemType = ProblemType { status: 404, name: "not-found", tit
 
 /// The description is written in YAML for people; programs need JSON.
 static OPENAPI: LazyLock<String> = LazyLock::new(|| {
-    let read = serde_yaml_ng::from_str::<serde_json::Value>(include_str!("../../../docs/openapi.yaml"));
+    let read = edits::settings(include_str!("../../../docs/openapi.yaml"), edits::Format::Yaml);
     read.map(|value| value.to_string()).unwrap_or_default()
 });
 
@@ -57,5 +57,6 @@ mod tests {
     fn the_api_description_is_valid_json() {
         let read: serde_json::Value = serde_json::from_str(&OPENAPI).expect("docs/openapi.yaml is YAML");
         assert_eq!(read["openapi"], "3.1.0");
+        assert!(read == serde_yaml_ng::from_str::<serde_json::Value>(include_str!("../../../docs/openapi.yaml")).expect("YAML"));
     }
 }

@@ -6,13 +6,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use adapters::config::{AdmitConfig, ConfigError, NotifyConfig, RunnerConfig, WebhookConfig};
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, anyhow, bail};
 use serde::Deserialize;
 
 use super::sign_in::jobs::{self, JobIssuer};
 use super::sign_in::tokens::{self, Token, new_secret};
 use crate::address::is_here;
 use crate::environment::variable;
+use crate::input;
 use crate::near::nearest;
 
 /// Requests that one process handles at once; they share its connections.
@@ -78,13 +79,7 @@ impl Sources {
     /// # Errors
     /// If there is no such file, or it is not TOML.
     pub fn new(options: BTreeMap<&'static str, String>, path: Option<&Path>) -> Result<Self> {
-        let file = match path {
-            Some(path) => {
-                let text = std::fs::read_to_string(path).with_context(|| format!("the configuration {} cannot be read", path.display()))?;
-                toml::from_str(&text).with_context(|| format!("the configuration {} is not valid", path.display()))?
-            }
-            None => File::default(),
-        };
+        let file = path.map(input::settings).transpose().map_err(|why| anyhow!("the configuration {why}"))?.unwrap_or_default();
         let path = path.map(|path| path.display().to_string()).unwrap_or_default();
         Ok(Self { options, file, path, only_options: false, asked: RefCell::default() })
     }

@@ -39,7 +39,12 @@ async fn audit_and_drift_fail_until_the_accesses_and_the_branch_agree() {
     for command in ["drift", "audit"] {
         expect(server.run(&[command]).await, 1, "ann\tdb\t");
     }
-    for (text, cause) in [("", "no list of places"), ("[", "neither YAML nor JSON"), ("- at: [{target_key}: 1, {[a]: b}]", "in quotes")] {
+    for (text, cause) in [
+        ("", "no list of places"),
+        ("[", "neither YAML nor JSON"),
+        (&"[".repeat(100_000), "neither YAML nor JSON"),
+        ("- at: [{target_key}: 1, {[a]: b}]", "in quotes"),
+    ] {
         expect(set_places(&server, text).await, 2, cause);
     }
 }

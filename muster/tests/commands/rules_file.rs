@@ -70,3 +70,27 @@ async fn check_names_all_problems_and_explains_each_rule() {
         assert_eq!(command(folder, &format!("rules check {incomplete}")).await.code, Some(2), "{incomplete}");
     }
 }
+
+#[tokio::test]
+async fn each_reader_refuses_a_small_file_that_stands_for_too_much() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).expect("it can be written");
+    let level = |number: usize| format!("x-{number}: &a{number} [{}]\n", format!("*a{}, ", number - 1).repeat(9));
+    let repeating = format!("x-0: &a0 [ann]\n{}", (1..12).map(level).collect::<String>());
+    let deep = format!("rules: {}", "[".repeat(100_000));
+    for (text, cause) in [(repeating.as_str(), "with its aliases replaced"), ("a: &a [*a]\n", "as YAML"), (&deep, "as YAML")] {
+        write("muster-rules.yaml", text);
+        let done = command(folder.path(), "rules check").await;
+        assert!(done.code == Some(1) && done.err.contains(cause), "{done:?}");
+    }
+    write("teams.yaml", &repeating);
+    write("itself.yaml", "a: &a [*a]\n");
+    write("inner.yaml", &json!({ "text": repeating }).to_string());
+    let done = command(folder.path(), "init").await;
+    assert!(done.code == Some(0) && done.out.contains("left out: ") && done.out.contains("with its aliases replaced"), "{done:?}");
+    for text in [format!("a = {}", "[".repeat(100_000)), "#".repeat(5 << 20)] {
+        write("muster.toml", &text);
+        let done = command(folder.path(), "serve --config muster.toml").await;
+        assert!(done.code != Some(0) && done.err.contains("muster.toml is not valid"), "{done:?}");
+    }
+}

@@ -3,7 +3,6 @@
 mod members;
 #[cfg(test)]
 mod tests;
-mod yaml;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +28,7 @@ impl Rules {
         if yaml.len() > FILE_BYTES_MAX {
             return Err(vec![format!("the file has {} bytes, and {FILE_BYTES_MAX} are allowed", yaml.len())]);
         }
-        let Value::Object(mut top) = yaml::read(yaml).map_err(|why| vec![why])? else {
+        let Value::Object(mut top) = read(yaml)? else {
             return Err(vec!["the file has no key rules; start it with the line \"rules:\", followed by a list".to_owned()]);
         };
         // Such keys only hold anchors.
@@ -54,6 +53,23 @@ impl Rules {
         }
         if problems.is_empty() { Ok(rules) } else { Err(problems) }
     }
+}
+
+/// Whole numbers and booleans become texts.
+fn read(yaml: &str) -> Read<Value> {
+    fn with_texts(value: Value) -> Value {
+        match value {
+            Value::Array(items) => items.into_iter().map(with_texts).collect(),
+            Value::Object(members) => members.into_iter().map(|(key, value)| (key, with_texts(value))).collect(),
+            Value::Bool(_) | Value::Number(_) if !value.is_f64() => value.to_string().into(),
+            other => other,
+        }
+    }
+    edits::settings(yaml, edits::Format::Yaml).map(with_texts).map_err(|why| {
+        let why = why.to_string();
+        let is_pattern = !why.contains("aliases replaced") && (why.contains("alias") || why.contains("anchor"));
+        vec![if is_pattern { why + "; put a pattern that starts with * in quotes" } else { why }]
+    })
 }
 
 /// The rule is complete only if there is no problem.

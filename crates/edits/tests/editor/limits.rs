@@ -163,3 +163,20 @@ fn a_missing_file_is_created_only_if_an_edit_says_create() {
         assert_eq!(apply(path, None, &[vec![leaves(Format::of(path).expect("a format"), "ann")]]).text, None);
     }
 }
+
+#[test]
+fn aliases_are_replaced_only_within_the_limits() {
+    let long = format!("a: &a {}\nb: [{}]\n", "x".repeat(1 << 20), "*a, ".repeat(9));
+    let many = format!("a: &a [{}]\nb: [{}]\n", "1, ".repeat(600), "*a, ".repeat(600));
+    let level = |number: usize| format!("a{number}: &a{number} [*a{}]\n", number - 1);
+    let deep = format!("a0: &a0 1\n{}", (1..200).map(level).collect::<String>());
+    for text in [long, many, deep] {
+        let causes = [edits::settings(&text, Format::Yaml).err(), edits::documents("a.yaml", &text, None).err().map(|why| why.cause)];
+        assert!(
+            causes.iter().all(|cause| cause.as_ref().is_some_and(|cause| cause.to_string().contains("aliases replaced"))),
+            "{causes:?}"
+        );
+    }
+    let merging = "a: &a {x: 1, y: !!str 2}\nb: &b {<<: *a, x: 3}\nc: {<<: [*b, *a], z: 1.50}\n";
+    assert_eq!(edits::settings(merging, Format::Yaml).expect("YAML")["c"], json!({ "x": 3, "y": "2", "z": 1.5 }));
+}

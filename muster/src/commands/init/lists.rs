@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use edits::{Format, documents};
+use edits::{Format, Refusal, documents, documents_as_written};
 use serde_json::{Map, Value, json};
 
 use super::checkout::split;
@@ -48,9 +48,9 @@ pub fn is_candidate(path: &str) -> bool {
     !words::is_manifest(path) && (Format::of(path).is_some() || split(path).2.is_empty())
 }
 
-pub fn of(path: &str, text: &str) -> Vec<List> {
+pub fn of(path: &str, text: &str) -> Result<Vec<List>, Refusal> {
     if text.starts_with("#!") {
-        return Vec::new();
+        return Ok(Vec::new());
     }
     let (folders, stem, _) = split(path);
     let folder = folders.last().copied().unwrap_or_default();
@@ -60,7 +60,7 @@ pub fn of(path: &str, text: &str) -> Vec<List> {
         named.unwrap_or_else(|| if documents(path, text, Some(Format::Yaml)).is_ok_and(is_map) { Format::Yaml } else { Format::Lines });
     let root = List { path: path.to_owned(), format: named.is_none().then_some(format), ..List::default() };
     let mut found = Vec::new();
-    for document in documents(path, text, Some(format)).unwrap_or_default() {
+    for document in documents(path, text, Some(format))? {
         let is_named = words::is_people(stem) || words::is_people(folder) || words::is_groups(folder);
         let own = document.as_object().filter(|_| words::is_people(folder));
         let own = own.map(|map| targets(&List { kind: Kind::OwnFile, ..root.clone() }, map)).unwrap_or_default();
@@ -75,7 +75,7 @@ pub fn of(path: &str, text: &str) -> Vec<List> {
             _ => walk(&root, stem, &document, &mut found),
         }
     }
-    found
+    Ok(found)
 }
 
 impl List {
@@ -105,7 +105,7 @@ fn walk(here: &List, word: &str, value: &Value, found: &mut Vec<List>) {
         Value::Object(map) => walk_map(here, word, map, found),
         Value::Array(items) => walk_list(here, word, items, found),
         Value::String(text) if text.trim().contains('\n') => {
-            for inner in documents("", text, Some(Format::Yaml)).unwrap_or_default().iter().filter(|inner| !inner.is_string()) {
+            for inner in documents_as_written("", text, Some(Format::Yaml)).unwrap_or_default().iter().filter(|inner| !inner.is_string()) {
                 walk(&here.then(json!("|yaml")), word, inner, found);
             }
         }

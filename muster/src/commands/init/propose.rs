@@ -26,7 +26,12 @@ pub fn places(checkout: &Checkout) -> Proposed {
         let (folders, stem, extension) = split(path);
         let is_table = matches!(extension, ".csv" | ".tsv");
         let text = if is_table || lists::is_candidate(path) { checkout.text(path).unwrap_or_default() } else { String::new() };
-        let lists = if is_table || text.is_empty() { Vec::new() } else { lists::of(path, &text) };
+        let lists = if is_table || text.is_empty() { Ok(Vec::new()) } else { lists::of(path, &text) };
+        // Many files are no valid YAML, such as templates. Only a valid one that is too large is worth a note.
+        if let Some(why) = lists.as_ref().err().filter(|_| edits::documents_as_written(path, &text, None).is_ok()) {
+            proposed.leave_out(why.cause.to_string(), path);
+        }
+        let lists = lists.unwrap_or_default();
         if is_table && text.split([',', ';', '\t', '"', '\r', '\n']).any(|cell| words::is_address(cell.trim())) {
             proposed.leave_out("a table with e-mail addresses; if its rows are accesses, write its place by hand".to_owned(), path);
         } else if let ([start @ .., _], true) = (&folders[..], lists.is_empty() && words::is_address(&stem.replace("%40", "@"))) {

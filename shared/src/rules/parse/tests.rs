@@ -120,13 +120,17 @@ fn a_file_that_is_no_list_of_rules_is_refused_with_the_cause() {
     for (file, cause) in [
         ("", "no key rules"),
         ("rules: []", "the list is empty"),
-        ("rules:\n- name: a\n  approvers: bob\n  approvers: cy", "duplicate entry with key \"approvers\""),
+        ("rules:\n- name: a\n  approvers: bob\n  approvers: cy", "\"approvers\" appears twice"),
         ("rules:\n- targets: [*]", "in quotes"),
         ("rules:\n- targets: *-db", "in quotes"),
         ("rules:\n- targets: !prod", "YAML tag"),
         ("rules: []\n---\nrules: []", "more than one document"),
         (&format!("{CLEAN}#{}", " ".repeat(FILE_BYTES_MAX)), "262144 are allowed"),
         (&aliases, "aliases replaced"),
+        (&format!("rules: {}", "[".repeat(100_000)), "cannot be read as YAML"),
+        (&format!("rules: {}{}", "[".repeat(250), "]".repeat(250)), "the list is empty"),
+        (&format!("x-a: &a [{}]\nx-b: [{}]", "1, ".repeat(600), "*a, ".repeat(600)), "300000 values"),
+        ("rules: &all [*all]", "cannot be read as YAML"),
     ] {
         let found = Rules::parse(file).expect_err(cause);
         assert!(found.len() == 1 && found[0].contains(cause), "{cause}: {found:?}");

@@ -1,0 +1,74 @@
+//! Reads values with their YAML aliases replaced. A few aliases that repeat one another can stand for billions of values, so this has limits.
+
+use serde_json::{Map, Value};
+
+use crate::tree::{Id, Kind, Tree};
+use crate::values::value_of;
+use crate::{Cause, Format, MAX_ENTRIES, MAX_FILE_BYTES, rounded, syntax};
+
+/// A key and its value count as two values.
+const VALUES_MAX: usize = 2 * MAX_ENTRIES;
+const BYTES_MAX: usize = 2 * MAX_FILE_BYTES;
+const LEVELS_MAX: usize = 255;
+
+/// The one value of a file of settings, with aliases and merge keys replaced. JSON counts as YAML.
+///
+/// # Errors
+/// If the file cannot be read, exceeds a limit, or has something that JSON cannot express.
+pub fn settings(text: &str, format: Format) -> Result<Value, Cause> {
+    let as_json = (format == Format::Yaml).then(|| syntax::read(Format::Json, text).ok()).flatten();
+    let tree = as_json.map_or_else(|| syntax::read(format, text), Ok)?;
+    within_limits(&tree)?;
+    let value = if let [root] = tree.documents[..] { merged(&tree, root) } else { Err("it has more than one document".to_owned()) };
+    value.map_err(|reason| Cause::Unreadable { format, reason })
+}
+
+/// Counts the values that the aliases stand for, and stops at the first limit.
+pub(crate) fn within_limits(tree: &Tree) -> Result<(), Cause> {
+    let mut open: Vec<(Id, usize)> = tree.documents.iter().filter(|_| !tree.aliased.is_empty()).map(|root| (*root, 0)).collect();
+    let (mut values, mut bytes) = (0, 0);
+    while let Some((id, level)) = open.pop() {
+        let repeated = if let Kind::Alias(anchor) = &tree.nodes[id].kind { tree.anchors.get(anchor) } else { None };
+        let inner = tree.items(id).iter().chain(repeated).chain(tree.pairs(id).iter().flat_map(|pair| [&pair.key, &pair.value]));
+        open.extend(inner.map(|inner| (*inner, level + 1)));
+        (values, bytes) = (values + 1, bytes + tree.text(id).map_or(0, str::len));
+        if values + open.len() > VALUES_MAX || bytes > BYTES_MAX || level > LEVELS_MAX {
+            let reason =
+                format!("with its aliases replaced, it has more than {VALUES_MAX} values, {BYTES_MAX} bytes or {LEVELS_MAX} levels");
+            return Err(Cause::Unreadable { format: Format::Yaml, reason });
+        }
+    }
+    Ok(())
+}
+
+fn merged(tree: &Tree, id: Id) -> Result<Value, String> {
+    let node = &tree.nodes[id];
+    match (&node.kind, node.tag.as_deref().map(|tag| tag.strip_prefix("tag:yaml.org,2002:").ok_or(tag))) {
+        (_, Some(Err(tag))) => Err(format!("{tag} is a YAML tag, and this file has no tags; put a text that starts with ! in quotes")),
+        (Kind::Plain(text), Some(Ok("str"))) => Ok(text.as_str().into()),
+        (Kind::Alias(anchor), _) => tree.anchors.get(anchor).map_or(Ok(Value::Null), |id| merged(tree, *id)),
+        (Kind::List(items), _) => items.iter().map(|item| merged(tree, *item)).collect(),
+        (Kind::Map(pairs), _) => {
+            let (mut members, mut defaults) = (Map::new(), Vec::new());
+            for pair in pairs {
+                let key = merged(tree, pair.key)?;
+                let key =
+                    tree.text(pair.key).or(key.as_str()).ok_or("a key is not a text; put a text that starts with { or [ in quotes")?;
+                match merged(tree, pair.value)? {
+                    Value::Array(several) if key == "<<" => defaults.extend(several),
+                    one if key == "<<" => defaults.push(one),
+                    _ if members.contains_key(key) => return Err(format!("the key {key:?} appears twice in one map")),
+                    value => drop(members.insert(key.to_owned(), value)),
+                }
+            }
+            for map in defaults {
+                let Value::Object(map) = map else { return Err("the value of a key << is not a map".to_owned()) };
+                for (key, value) in map {
+                    members.entry(key).or_insert(value);
+                }
+            }
+            Ok(members.into())
+        }
+        _ => Ok(rounded(&value_of(tree, id))),
+    }
+}
