@@ -168,6 +168,14 @@ paths:
         - name: status
           in: query
           schema: { $ref: "#/components/schemas/RequestStatus" }
+        - name: adopted
+          in: query
+          description: Leaves out the grants that stand for adopted accesses.
+          schema: { const: "false" }
+        - name: break_glass
+          in: query
+          description: Only break-glass requests, of the newest 5,000. An owner needs no `target`. A page can be empty although another follows.
+          schema: { const: "true" }
         - name: cursor
           in: query
           description: "`next_cursor` of the previous page."
@@ -727,7 +735,7 @@ paths:
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403":
-          description: The caller is not an operator.
+          description: The caller is not an operator. Others may run only `get`, and readers also `log`.
           content:
             application/problem+json:
               schema:
@@ -1365,6 +1373,7 @@ components:
         expires_at: { $ref: "#/components/schemas/TimeOrNull" }
         duration_s: { type: [integer, "null"] }
         temporary: { type: boolean }
+        shortens: { type: boolean, description: An approval now would end the access earlier than it ends without one. }
         changes:
           description: What the request changes, one line for each file.
           type: array
@@ -1425,6 +1434,7 @@ components:
         is_closed: { type: boolean, description: The target accepts no new grants. }
         is_owner: { type: boolean }
         may_revoke: { type: boolean, description: The caller may revoke an access of `subject`. It does not say whether there is one. }
+        may_revoke_others: { type: boolean, description: A rule lets the caller revoke the accesses of some other persons. }
         rules:
           description: The rules by which the caller may ask for a grant, in their order. A rule with too few other approvers is left out.
           type: array
@@ -1440,6 +1450,7 @@ components:
               break_glass: { type: boolean }
               for_self: { type: boolean }
               for_others: { type: boolean }
+              needs_reason: { type: boolean }
     Me:
       type: object
       required: [name, person, is_operator, is_reader, is_owner, has_sign_in, warnings, waiting_for_me]
@@ -1585,11 +1596,20 @@ components:
           description: Role and other data of the grant; null if it has none, Muster no longer keeps them, or the caller may not see them.
           type: [object, "null"]
           additionalProperties: true
-        requested_by: { type: string }
+        requested_by:
+          description: After a return to an earlier state, this, the approvers and the reason belong to the grant of that state.
+          type: string
         approval_ref: { $ref: "#/components/schemas/TextOrNull" }
         since:
-          description: Time of the merge.
+          description: Time of the last merge.
           $ref: "#/components/schemas/Time"
+        first_since:
+          description: When the access began. A change of its role or end keeps this time.
+          $ref: "#/components/schemas/Time"
+        adopted: { const: true, description: The access was on the target branch before `first_since`. }
+        earlier_approvers: { type: array, items: { type: string }, description: Of the earlier grants that the present one has changed. }
+        earlier_reasons: { type: array, items: { type: string }, maxItems: 5, description: "Of these grants, the oldest first." }
+        earlier_break_glass: { const: true, description: One of these grants was a break-glass request. }
         expires_at: { $ref: "#/components/schemas/TimeOrNull" }
         operation_id:
           description: The request that granted it.

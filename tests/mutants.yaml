@@ -921,6 +921,97 @@
   replacement: "!member.is_null() || true"
   killers: [json_nulls::a_null_is_removed_on_each_way_to_the_server]
 
+- id: S-who-new-access
+  what: "a new access does not show the grants of an ended one"
+  statement: access_list.read_grants
+  text: "MAX(began.operation_id)"
+  replacement: "MIN(began.operation_id)"
+  killers: [who::grants::the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_anew]
+
+- id: S-who-reader-partitions
+  what: "a reader gets only the records of their partitions"
+  statement: audit_log.read_by_time
+  text: "FIND_IN_SET(record.partition_key, ?)"
+  replacement: "? IS NOT NULL"
+  killers: [who::log::the_log_names_and_finds_the_person_behind_each_actor]
+
+- id: S-who-end-not-early
+  what: "an end is announced only in its last days"
+  statement: announce_ends.find_unannounced
+  text: "INTERVAL 3 DAY"
+  replacement: "INTERVAL 300 DAY"
+  killers: [who::ends::each_end_is_announced_once_three_days_ahead]
+
+- id: S-who-end-of-short
+  what: "a short access is not announced"
+  statement: announce_ends.find_unannounced
+  text: "INTERVAL 1 DAY"
+  replacement: "INTERVAL 0 DAY"
+  killers: [who::ends::each_end_is_announced_once_three_days_ahead]
+
+- id: S-who-end-once
+  what: "the key of the event does not change with the grant"
+  statement: announce_ends.find_unannounced
+  text: "created_at, expires_at), 256"
+  replacement: "granted_by_operation_id), 256"
+  killers: [who::ends::each_end_is_announced_once_three_days_ahead]
+
+- id: S-who-targets-version
+  what: "an old read does not replace the targets"
+  statement: note_targets.note_targets_of_read_rules
+  text: "AND version = ?"
+  replacement: "AND ? IS NOT NULL"
+  killers: [who::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
+
+- id: S-who-unused-target
+  what: "a target of a rejected request is not offered"
+  statement: offers.scan_open_targets
+  text: "oldest.created_at <= target.created_at"
+  replacement: "FALSE"
+  killers: [who::targets::a_target_that_only_a_rejected_request_or_a_change_has_made_is_not_offered]
+
+- id: R-who-returned-grant
+  what: "a return skips the grants that have ended"
+  file: shared/src/read/access_list/grants.rs
+  text: "earlier.expires_at != grant.expires_at"
+  replacement: "false"
+  killers: [who::grants::an_access_keeps_its_start_and_approvers_through_extension_return_withdrawal_and_purge]
+
+- id: R-who-no-file
+  what: "a target that no file has reaches no owner"
+  file: shared/src/transactions/admit/decide.rs
+  text: "is_in_no_file(&admitted, state)"
+  replacement: "false"
+  killers: [who::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
+
+- id: R-who-new-targets
+  what: "a target that the places may create is not refused"
+  file: crates/pipeline/src/known_targets.rs
+  text: "listing.places.accepts_new_targets()"
+  replacement: "false"
+  killers: [who::targets::a_proposal_is_refused_only_if_its_grant_could_not_be_written]
+
+- id: R-who-unreadable-targets
+  what: "an unreadable file may have any target"
+  file: crates/pipeline/src/survey.rs
+  text: "self.shared.unreadable.is_empty()"
+  replacement: "true"
+  killers: [who::targets::a_proposal_is_refused_only_if_its_grant_could_not_be_written]
+
+- id: R-who-needs-reason
+  what: "a rule can require a reason"
+  file: shared/src/rules/judge.rs
+  text: "request.reason.is_none()"
+  replacement: "false"
+  killers: [who::grants::a_rule_that_needs_a_reason_passes_no_request_to_a_later_rule]
+
+- id: R-who-break-glass-sight
+  what: "an owner lists only the emergencies of their targets"
+  file: functions/admit/src/requests.rs
+  text: "sight.sees(&About::request(one))"
+  replacement: "true"
+  killers: [who::grants::the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_anew]
+
 - id: S-log-cursor
   what: "a page continues within the records of one moment"
   statement: audit_log.read_by_time

@@ -76,7 +76,7 @@ GRANT INSERT ON muster.merge_batch_request TO 'muster_claim_round'@'%', 'muster_
 GRANT UPDATE (status, code, message, ended_at, version) ON muster.proposal TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 
 -- ops replaces a person's name by a pseudonym.
-GRANT UPDATE (actor, reason, before_state, after_state) ON muster.audit_record TO 'muster_ops'@'%';
+GRANT UPDATE (actor, person, reason, before_state, after_state) ON muster.audit_record TO 'muster_ops'@'%';
 GRANT UPDATE (subject_id, actor) ON muster.binding_history TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.spelling TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.change_pair TO 'muster_ops'@'%';

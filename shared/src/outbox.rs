@@ -143,6 +143,11 @@ impl Effect {
         Self { dedup_key, kind: kind::PUBLISH, partition: partition.clone(), batch: None, operation: None, payload, due_in_s: 0 }
     }
 
+    /// Domain event `access.*`, about the access of this grant.
+    pub fn publish_access(dedup_key: String, partition: PartitionKey, grant: OperationId, payload: Value) -> Self {
+        Self { dedup_key, kind: kind::PUBLISH, partition, batch: None, operation: Some(grant), payload, due_in_s: 0 }
+    }
+
     /// Adds the reason to an event.
     pub fn because(mut self, reason: Option<&str>) -> Self {
         if let Some(reason) = reason {

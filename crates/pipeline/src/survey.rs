@@ -82,6 +82,11 @@ impl<'s> Survey<'s> {
         Ok(survey)
     }
 
+    /// The folded names of all targets that a file may have. `None`: an unreadable file may have any target.
+    pub fn possible_targets(&self) -> Option<impl Iterator<Item = &String>> {
+        self.shared.unreadable.is_empty().then(|| self.by_target.keys().chain(&self.shared.possible_targets))
+    }
+
     /// The next targets after the one with this folded name. `None`: from the first target.
     ///
     /// # Errors

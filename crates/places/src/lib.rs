@@ -62,6 +62,8 @@ pub struct Reading {
     pub entries: Vec<Entry>,
     /// Targets that have a list in this file, also an empty one.
     pub targets: BTreeSet<String>,
+    /// Targets for which this file has a list, or for which a grant may create one.
+    pub possible_targets: BTreeSet<String>,
     /// The file, or single entries, that cannot be read: one sentence each, which starts with the path.
     pub unreadable: Vec<String>,
     /// Numbers, from 0, of the places that found a list or an entry in this file.
@@ -148,10 +150,17 @@ impl Places {
         self.places().any(|place| place.requires.is_some())
     }
 
+    /// Whether a grant can succeed for a target that no file has.
+    pub fn accepts_new_targets(&self) -> bool {
+        self.places().any(Place::accepts_new_targets)
+    }
+
     /// Reads one file. Gives nothing for a path that no place matches.
     pub fn read(&self, path: &str, text: &str) -> Reading {
         let scan = scan::scan(self, path, Ok(text));
         let mut reading = Reading::default();
+        let reached = scan.nodes.iter().filter(|node| node.ends.len() >= self.all[node.place].needed_steps());
+        reading.possible_targets.extend(reached.filter_map(|node| self.all[node.place].target.fill(&node.marks).ok()));
         for node in scan.nodes.iter().filter(|node| !node.is_hidden && node.is_list) {
             reading.matched.insert(node.place);
             reading.targets.extend(self.all[node.place].target.fill(&node.marks).ok());

@@ -186,6 +186,13 @@ impl Place {
         self.wild_steps().max(target.map_or(0, |(last, _)| last + 1))
     }
 
+    /// Whether a grant may create the file, or write a part of the target's name.
+    pub fn accepts_new_targets(&self) -> bool {
+        let must_exist = |name: &str| self.path.has(name) || self.at[..self.needed_steps()].iter().any(|way| way.has(name));
+        let creates_file = self.path.has(SUBJECT) || self.template.as_ref().is_some_and(|template| template.create);
+        creates_file || !self.target.captures().all(|capture| must_exist(&capture.name))
+    }
+
     /// Whether the captures of this place can have these values.
     pub fn allows(&self, marks: &Marks) -> bool {
         let allows = |capture: &Capture| marks.get(&capture.name).and_then(scalar).is_none_or(|value| capture.allows(&value));

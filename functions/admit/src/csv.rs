@@ -7,7 +7,7 @@ use serde_json::Value;
 /// A heading with the JSON member of its column. Times have a form that spreadsheets recognise, without a zone.
 pub type Column = (&'static str, &'static str);
 
-const COLUMNS: [Column; 17] = [
+const COLUMNS: [Column; 22] = [
     ("subject_id", "/subject_id"),
     ("target_key", "/target_key"),
     ("status", "/status"),
@@ -25,6 +25,11 @@ const COLUMNS: [Column; 17] = [
     ("approvers", "/approvers"),
     ("break_glass", "/break_glass"),
     ("proposal_id", "/proposal_id"),
+    ("first_since (UTC)", "/first_since"),
+    ("adopted", "/adopted"),
+    ("earlier_approvers", "/earlier_approvers"),
+    ("earlier_reasons", "/earlier_reasons"),
+    ("earlier_break_glass", "/earlier_break_glass"),
 ];
 /// Makes spreadsheets read the file as UTF-8.
 const BYTE_ORDER_MARK: char = '\u{feff}';
@@ -132,7 +137,7 @@ mod tests {
             "since": "2027-01-31T09:00:00.000000Z", "expires_at": null, "approvers": ["bob", "cy"],
             "merge_request": { "iid": "1", "url": "https://forge/1" } });
         let line = "\"ann\",\"db\",\"\",\"level: 3, role: Prüfer \"\"x\"\"\",\"\",\"\",\"2027-01-31 09:00:00\",\"\",\"\",\"\",\"https://forge/1\",\
-                    \"\",\"\",\"\",\"bob, cy\",\"\",\"\"\r\n";
+                    \"\",\"\",\"\",\"bob, cy\",\"\",\"\",\"\",\"\",\"\",\"\",\"\"\r\n";
         assert_eq!(row(&access), line);
         assert!(start().starts_with("\u{feff}\"subject_id\",\"target_key\",") && start().ends_with("\"\r\n"));
     }

@@ -61,23 +61,25 @@ impl Asking<'_> {
     }
 
     /// `None`: the caller can do nothing with this target.
-    fn offer(&self, Candidate { target_key: target, partition_key: partition, is_closed }: &Candidate) -> Option<Value> {
+    fn offer(&self, Candidate { target_key: target, partition_key: partition, is_closed, .. }: &Candidate) -> Option<Value> {
         if !self.open_partitions.contains(partition) {
             return None;
         }
         let (caller, set) = (self.sight.identity, self.sight.rule_set(partition.as_str()));
         let open_to = |action| set.into_iter().flat_map(move |set| set.rules.open_to(caller, action, target));
-        let rules: Vec<Value> = open_to(Action::Grant).filter(|_| !is_closed).filter_map(|rule| self.offered(rule)).collect();
+        let takes_grants = !is_closed && !set.is_some_and(|set| set.lacks(target));
+        let rules: Vec<Value> = open_to(Action::Grant).filter(|_| takes_grants).filter_map(|rule| self.offered(rule)).collect();
         let allows_anything = set.is_none() && caller.kind != Kind::Job;
         let revokes =
             |rule: &Rule| !rule.break_glass && self.for_whom().is_some_and(|subject| rule.has_subject(caller.person.as_ref(), subject));
         let may_revoke = allows_anything || open_to(Action::Revoke).any(revokes);
+        let may_revoke_others = allows_anything || open_to(Action::Revoke).any(|rule| !rule.break_glass && self.is_for_others(rule));
         let is_owner = self.sight.owns(partition.as_str(), target);
         let may_ask = allows_anything || !rules.is_empty() || may_revoke && self.is_for_one_target;
         (may_ask || is_owner || self.sight.reads_all_of(partition.as_str())).then(|| {
             json!({
                 "target_key": target, "partition": partition, "has_rules": set.is_some(), "is_closed": is_closed, "is_owner": is_owner,
-                "may_revoke": may_revoke, "rules": rules,
+                "may_revoke": may_revoke, "may_revoke_others": may_revoke_others, "rules": rules,
             })
         })
     }
@@ -86,11 +88,15 @@ impl Asking<'_> {
         self.subject.as_ref().or(self.sight.identity.person.as_ref())
     }
 
+    fn is_for_others(&self, rule: &Rule) -> bool {
+        rule.subjects.iter().any(|pattern| pattern.as_str() != SELF && !self.sight.identity.is(pattern.as_str()))
+    }
+
     /// `None`: the rule is not for this subject, or has too few approvers who could decide.
     fn offered(&self, rule: &Rule) -> Option<Value> {
         let (caller, person) = (self.sight.identity, self.sight.identity.person.as_ref());
         let for_self = person.is_some_and(|person| rule.has_subject(Some(person), person));
-        let for_others = rule.subjects.iter().any(|pattern| pattern.as_str() != SELF && !caller.is(pattern.as_str()));
+        let for_others = self.is_for_others(rule);
         let has_subject = self.subject.as_ref().map_or(for_self || for_others, |subject| rule.has_subject(person, subject));
         let approvers =
             self.for_whom().map_or_else(|| rule.approvers.iter().collect(), |subject| rule.approvers_of(caller.name(), subject));
@@ -98,6 +104,7 @@ impl Asking<'_> {
             json!({
                 "name": rule.name, "roles": rule.roles, "longest_s": rule.longest.map(|longest| longest.0), "approvals": rule.needed(),
                 "approvers": approvers, "break_glass": rule.break_glass, "for_self": for_self, "for_others": for_others,
+                "needs_reason": rule.needs_reason,
             })
         })
     }

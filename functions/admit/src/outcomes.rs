@@ -115,6 +115,9 @@ fn admission_of(outcome: AdmitOutcome, action: Action) -> Result<(StatusCode, Ad
             .with("partition", partition.as_str())),
         AdmitOutcome::UnknownTarget => Err(problems::UNKNOWN_TARGET
             .because("no operator has set up this target, and Muster accepts only targets that are set up; nothing was done; check target_key")),
+        AdmitOutcome::TargetInNoFile => Err(problems::UNKNOWN_TARGET.because(
+            "no file of the repository has this target; nothing was done; check its spelling, or wait a minute if the target is new",
+        )),
         AdmitOutcome::PartitionNotConfigured => Err(problems::partition_not_configured()),
         AdmitOutcome::ExpiresInThePast => Err(problems::invalid(vec!["expires_at has passed already".into()])),
         AdmitOutcome::PathRefused { problems } => Err(problems::invalid(problems)),

@@ -26,7 +26,7 @@ const REST_LIMIT: Duration = Duration::from_millis(1_500);
 
 const ALL_ENDS: &str = "at expires_at all access of this subject to this target ends, also an access that existed before; to get the earlier \
                         state back instead, send \"temporary\": true";
-const EARLIER_RETURNS: &str = "at expires_at the earlier state of this access returns";
+const EARLIER_RETURNS: &str = "at expires_at the earlier state of this access returns; if the subject had no access before, it ends";
 
 fn notice(request: &request::Request) -> Option<&'static str> {
     (request.expires_at.is_some() || request.duration_s.is_some()).then_some(if request.is_temporary { EARLIER_RETURNS } else { ALL_ENDS })

@@ -2,7 +2,7 @@
 
 use adapters::problem::Problem;
 use shared::answers::{FailedJob, Paused, StatusView};
-use shared::read::access_list::AccessView;
+use shared::read::access_list::{AccessView, EarlierGrants};
 use shared::read::batches::BatchView;
 use shared::read::requests::{self, RequestView};
 use shared::state::{AccessStatus, Action};
@@ -68,7 +68,8 @@ pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView) -> RequestVie
 /// As [`request`], for the access that such a grant has changed.
 pub(crate) fn access(sight: &Sight<'_>, mut access: AccessView) -> AccessView {
     if access.changes_access && !sight.sees_access(&About::access(&access)) {
-        access.attributes = None;
+        (access.attributes, access.earlier) = (None, EarlierGrants::default());
+        access.first_since.clone_from(&access.since);
     }
     access
 }

@@ -37,9 +37,12 @@ impl Shown {
 }
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Result<Response<Body>, Problem> {
-    let mut query = Query::of(request, &["subject", "target", "status", "cursor", "limit"]);
+    let mut query = Query::of(request, &["subject", "target", "status", "adopted", "break_glass", "cursor", "limit"]);
     let names: Vec<_> = OperationStatus::ALL.iter().map(|status| status.name()).collect();
+    let only = |word: &'static str| move |text: &str| if text == word { Ok(()) } else { Err(format!("the only value is {word}")) };
     let mut filter = RequestFilter {
+        without_adopted: query.optional("adopted", only("false")).is_some(),
+        only_break_glass: query.optional("break_glass", only("true")).is_some(),
         scope: None,
         subject: query.optional("subject", |text| SubjectId::parse(text).map_err(|why| why.to_string())),
         target: query.optional("target", |text| TargetKey::parse(text).map_err(|why| why.to_string())),
@@ -49,8 +52,11 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let page = Page { after, limit: query.limit() };
     query.end()?;
     let sight = Sight::of(state, caller).await?;
-    filter.scope = sight.scope_of_requests(filter.target.as_ref());
-    let Listed { items, next_cursor } = read::requests(&state.store, &filter, &page).await.map_err(|error| problems::store(&error))?;
+    // A scope cannot name all targets of an owner, so the few break-glass requests are chosen one by one.
+    filter.scope = sight.scope_of_requests(filter.target.as_ref()).filter(|_| !filter.only_break_glass);
+    let Listed { mut items, next_cursor } = read::requests(&state.store, &filter, &page).await.map_err(|error| problems::store(&error))?;
+    let is_of_subject = |one: &RequestView| filter.subject.as_ref().is_none_or(|subject| subject.folded() == one.subject_id.folded());
+    items.retain(|one| !filter.only_break_glass || sight.sees(&About::request(one)) && is_of_subject(one));
     let items: Vec<Shown> = items.into_iter().map(|request| Shown::to(&sight, request)).collect();
     answer::json(StatusCode::OK, &json!({ "requests": items, "next_cursor": next_cursor }))
 }

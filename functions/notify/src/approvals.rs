@@ -47,6 +47,9 @@ pub fn news(event: &Value, escape: Escape) -> String {
         (None, Some(end)) => what += &format!(" until {}", minute(end)),
         (None, None) => {}
     }
+    if event["shortens"] == true {
+        what += ", which shortens the access";
+    }
     let requester = Some(unlinked(requester(event), escape, NAME_BYTES_MAX)).filter(|name| !name.is_empty());
     format!("{start}: {what}{}.", requester.map(|name| format!(", requested by {name}")).unwrap_or_default())
 }
@@ -99,6 +102,6 @@ fn unlinked(text: &str, escape: Escape, bytes_max: usize) -> String {
 }
 
 /// Such as `2027-01-31 09:00 UTC`.
-fn minute(time: &str) -> String {
+pub fn minute(time: &str) -> String {
     format!("{} UTC", time.chars().take(16).collect::<String>().replace('T', " "))
 }

@@ -136,6 +136,9 @@ fn sentence(event: &Value, escape: Escape, value_bytes_max: usize) -> String {
     };
     let (subject, target, status) = (text("subject_id"), text("target_key"), text("status"));
     let news = match (field(event, "type"), field(event, "action")) {
+        ("access.ending", _) => {
+            return format!("The grant of {target} for {subject} ends on {}.", approvals::minute(field(event, "expires_at")));
+        }
         ("request.merged", "revoke") => format!("{subject} no longer has access to {target}"),
         ("request.merged", "grant") => format!("{subject} has access to {target}"),
         ("request.admitted", "revoke") => format!("{subject} is to lose access to {target}"),
@@ -193,6 +196,9 @@ mod tests {
             let change = json!({ "type": kind, "action": "change", "subject_id": "shop", "target_key": "prod", "status": status });
             assert_eq!(said(&change), format!("The change of shop in prod is {status}."));
         }
+        let mut ending = request("access.ending", "", "ACTIVE");
+        ending["expires_at"] = json!("2027-01-31T09:00:00.000000Z");
+        assert_eq!(said(&ending), "The grant of db for ann ends on 2027-01-31 09:00 UTC.");
         let blocked = json!({ "type": "batch.blocked", "batch_id": "7", "partition": "default", "status": "BLOCKED",
             "requested_by": "schedule", "reason": "a foreign commit" });
         assert_eq!(said(&blocked), "Batch 7 of default is BLOCKED: a foreign commit.");

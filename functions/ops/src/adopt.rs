@@ -138,7 +138,7 @@ async fn create_target(relay: &Relay, scope: &Scope, target: &TargetKey, order: 
     if targets::target(&relay.store, &spellings::target(&relay.store, target).await?).await?.is_some() {
         return Ok(false);
     }
-    let command = Command::new("set_target", order.actor.clone(), order.reason.clone(), order.dry_run);
+    let command = order.causing("set_target", &order.reason);
     let transaction =
         SetTarget { target: target.clone(), partition: Some(scope.partition.key.clone()), capacity: None, closed: None, command };
     Ok(matches!(relay.store.run(&transaction).await?, CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. }))

@@ -83,7 +83,8 @@ pub async fn adopt(
                 break;
             }
             let (partition, actor) = (scope.partition.key.clone(), command.actor.clone());
-            let transaction = Adopt { partition, accesses: accesses.clone(), actor, reason: command.reason.clone() };
+            let transaction =
+                Adopt { partition, accesses: accesses.clone(), actor, person: command.person.clone(), reason: command.reason.clone() };
             match relay.store.run(&transaction).await? {
                 AdoptOutcome::Adopted => done.adopted += accesses.len(),
                 AdoptOutcome::Preempted => done.preempted += accesses.len(),

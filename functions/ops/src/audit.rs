@@ -147,7 +147,7 @@ async fn stop_rounds(store: &Store, breaches: &Breaches, command: &Command) -> R
         }
         // A pause without an end stays, because its reason must not be lost.
         if !partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.until.is_none()) {
-            let command = Command::new("pause", command.actor.clone(), reason.clone(), command.dry_run);
+            let command = command.causing("pause", &reason);
             let transaction =
                 Pause { partition: partition.key.clone(), rounds: Rounds::Paused { until: None, spares_revokes: false }, command };
             if let CommandOutcome::Refused(_) | CommandOutcome::Preempted = store.run(&transaction).await? {

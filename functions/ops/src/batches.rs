@@ -36,7 +36,7 @@ pub const REQUEUE: Ending = Ending { action: "requeue", cause: FailCause::Infras
 
 impl Ending {
     fn message(self, command: &Command) -> String {
-        format!("{} by {}: {}", self.code, command.actor, command.reason)
+        format!("{} by {}: {}", self.code, command.name(), command.reason)
     }
 }
 

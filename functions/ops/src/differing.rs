@@ -137,7 +137,7 @@ pub(crate) fn described(access: &Access, difference: &Difference) -> Value {
 pub(crate) async fn record_gone(relay: &Relay, access: &Access, order: &Command) -> Result<bool, StoreError> {
     let reason = "its change is missing on the target branch";
     let Some(token) = access.granted_by.bytes() else { return Ok(false) };
-    let command = Command { token, ..Command::new("vanished", order.actor.clone(), reason, order.dry_run) };
+    let command = Command { token, ..order.causing("vanished", reason) };
     if command.is_recorded(&relay.store).await? {
         return Ok(false);
     }

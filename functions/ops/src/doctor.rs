@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use shared::StoreError;
 use shared::read::doctor::{self, Check};
 use shared::read::partitions::{Partition, partitions};
+use shared::read::rules::rule_sets;
 use shared::read::spellings::being_forgotten;
 use shared::read::{siblings, turns};
 
@@ -27,6 +28,7 @@ const FORGOTTEN_MAX: u32 = 10;
 pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
     fields.skip_signature();
     let has_sign_in = fields.flag("sign_in").unwrap_or(false);
+    let notifies = fields.flag("notifies").unwrap_or(true);
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
         return Ok(OpsAnswer::malformed(problems));
@@ -52,6 +54,9 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Res
     }
     // These come after the log lines: stalled work and rules have their own alarms, and their texts may contain a name.
     if !checks.iter().any(|check| check.name.starts_with("schema.") && check.is_wrong()) {
+        if !notifies && rule_sets(&relay.store).await?.iter().flat_map(|set| &set.rules.rules).any(|rule| !rule.approvers.is_empty()) {
+            checks.push(Check::warning("notify", "Muster tells no owner of a proposal or of a break-glass grant", "set NOTIFY_URL"));
+        }
         checks.extend(stalls::examine(&relay.store).await?);
         checks.extend(rules::examine(&relay.store, has_sign_in).await?);
     }

@@ -1,7 +1,7 @@
 //! Reads the fields of an event one by one, and reports all mistakes at once.
 
 use serde_json::{Map, Value};
-use shared::ids::{BatchId, InvalidId, Principal};
+use shared::ids::{BatchId, InvalidId, Principal, SubjectId};
 use shared::transactions::command::{Command, REASON_MAX};
 
 /// The remaining fields of an event, and the mistakes in those read so far.
@@ -106,6 +106,7 @@ impl Fields {
     /// Actor, reason and `dry_run`, which every action that writes needs.
     pub fn command(&mut self, action: &'static str) -> Option<Command> {
         let actor = self.needed_id("actor", Principal::parse);
+        let person = self.id("actor_person", SubjectId::parse);
         let dry_run = self.flag("dry_run").unwrap_or(false);
         let reason = match self.text("reason") {
             Some(reason) => self.checked_reason(reason),
@@ -114,7 +115,7 @@ impl Fields {
                 None
             }
         };
-        Some(Command::new(action, actor?, reason?, dry_run))
+        Some(Command { person, ..Command::new(action, actor?, reason?, dry_run) })
     }
 
     fn checked_reason(&mut self, reason: String) -> Option<String> {
@@ -129,7 +130,7 @@ impl Fields {
     /// An action that only reads accepts an actor and a reason, but does not store them.
     pub fn skip_signature(&mut self) {
         let _ = self.id("actor", Principal::parse);
-        let _ = self.text("reason");
+        let _ = (self.text("actor_person"), self.text("reason"));
     }
 
     /// All mistakes, unknown fields included; empty if the whole event was understood.

@@ -3,7 +3,7 @@
 use pipeline::relay::Relay;
 use serde_json::json;
 use shared::StoreError;
-use shared::ids::{OperationId, PartitionKey, Principal};
+use shared::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use shared::moment::Moment;
 use shared::read::audit_log::{Cursor, Filter, PAGE_MAX, page};
 
@@ -16,7 +16,12 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreE
     let filter = Filter {
         since: parsed(&mut fields, "since", Moment::parse),
         until: parsed(&mut fields, "until", Moment::parse),
-        actor: fields.id("by_actor", Principal::parse),
+        actor: fields.id("by_actor", |name| {
+            SubjectId::parse(name.as_str()).map(|person| person.to_string()).or_else(|_| Principal::parse(name).map(|one| one.to_string()))
+        }),
+        subject: fields.id("subject_id", SubjectId::parse),
+        target: fields.id("target_key", TargetKey::parse),
+        partitions: fields.texts("partitions"),
         action: parsed(&mut fields, "of_action", action),
         partition: fields.id("partition", PartitionKey::parse),
         operation: fields.id("operation_id", OperationId::parse),

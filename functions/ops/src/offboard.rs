@@ -211,7 +211,8 @@ async fn revoke_all(
 
 fn revoke(access: &Unended, command: &Command, by_places: bool) -> Result<Member, StoreError> {
     let operation = OperationId::new();
-    let request = Request::offboarding(access.subject.clone(), access.target.clone(), by_places);
+    let request =
+        Request { ordered_by: command.person.clone(), ..Request::offboarding(access.subject.clone(), access.target.clone(), by_places) };
     Ok(Member {
         principal: command.actor.clone(),
         key: RequestKey::parse(format!("offboard:{operation}"))?,

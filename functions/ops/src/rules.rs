@@ -44,6 +44,9 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
             outcome = attempt(relay, &key, on, &command).await?;
         }
     }
+    if on && !command.dry_run {
+        pipeline::known_targets::refresh(relay).await?;
+    }
     let is_off = !on && !command.dry_run && matches!(outcome, CommandOutcome::Done { .. } | CommandOutcome::Already { .. });
     let answer = OpsAnswer::from_outcome(outcome, |obstacles| {
         OpsAnswer::refused(format!("the rules stay as they are: {}", obstacles.join("; ")), Value::Null).with("obstacles", json!(obstacles))

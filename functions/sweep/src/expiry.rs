@@ -12,6 +12,7 @@ use shared::read::{batch, failed};
 use shared::request::Request;
 use shared::state::OperationStatus;
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
+use shared::transactions::announce_ends::AnnounceEnds;
 use shared::transactions::close_failed::{CloseFailed, CloseFailedOutcome};
 use shared::transactions::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 
@@ -72,6 +73,18 @@ async fn revoke_expired(relay: &Relay, access: ExpiredAccess, report: &mut Sweep
         }
     }
     Ok(false)
+}
+
+/// Returns the number of accesses whose near end it has announced.
+pub(super) async fn announce_ends(relay: &Relay, stop_at: Instant) -> Result<usize, StoreError> {
+    let mut all = 0;
+    while Instant::now() < stop_at {
+        match relay.store.run(&AnnounceEnds).await? {
+            0 => break,
+            count => all += count,
+        }
+    }
+    Ok(all)
 }
 
 /// Closes FAILED requests that their requester has withdrawn, unless Git finds them on the target branch.

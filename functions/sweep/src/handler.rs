@@ -19,6 +19,7 @@ use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
 use shared::read::batch::active_batches;
+use shared::state::Trigger;
 use shared::transactions::purge::Purge;
 
 /// Parts of a sweep's time after which a pass begins nothing new, however long the earlier passes took.
@@ -38,6 +39,7 @@ pub struct SweepReport {
     pub batches: Batches,
     pub expired_requests: u32,
     pub expiry_revokes: u32,
+    pub announced_ends: usize,
     pub retried_revokes: u32,
     pub retried_grants: u32,
     pub changed_rules: u32,
@@ -100,10 +102,15 @@ async fn passes(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Re
     settle_active(relay, report, until(SETTLED)).await?;
     report.effects.add(relay.drive_all(until(PERFORMED)).await?);
     report.ended_proposals = rules::end_proposals(relay, report, until(CLOSED)).await?;
+    let announced = expiry::announce_ends(relay, until(CLOSED)).await;
+    report.announced_ends = noted(announced, report)?;
     let closed = expiry::close_withdrawn_failures(relay, report, until(CLOSED)).await;
     report.closed_requests = noted(closed, report)?;
     let withdrawn = orphans::withdraw_orphans(relay, report, until(CLOSED)).await;
     report.orphans_withdrawn = noted(withdrawn, report)?;
+    if relay.budget_forbids(Trigger::FollowUp).await?.is_none() && Instant::now() < until(CLOSED) {
+        noted(pipeline::known_targets::refresh(&relay.within(until(CLOSED))).await, report)?;
+    }
     for _ in 0..PURGES_MAX {
         let purged = if Instant::now() < until(PURGED) { relay.store.run(&Purge).await?.total() } else { 0 };
         report.purged_rows += purged;

@@ -4,11 +4,14 @@ use admit::csv;
 use clap::Args;
 use serde_json::Value;
 
-use super::look::{pages, requester, text};
+use super::look::{given, names, pages, requester, text};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::moment::from_now;
 use crate::screen::{Screen, put};
+
+const HEADINGS: [&str; 11] =
+    ["SUBJECT", "TARGET", "STATUS", "ATTRIBUTES", "ASKED BY", "REFERENCE", "SINCE", "EXPIRES", "FIRST SINCE", "APPROVED BY", "REASON"];
 
 #[derive(Debug, Args)]
 pub struct Accesses {
@@ -53,7 +56,7 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
     let found = pages(client, "/accesses", "accesses", &filters, usize::MAX).await?;
     screen.answer(&Value::Array(found.clone()), |screen| {
         let rows: Vec<Vec<String>> = found.iter().map(row).collect();
-        screen.table(&["SUBJECT", "TARGET", "STATUS", "ATTRIBUTES", "ASKED BY", "APPROVAL", "SINCE", "EXPIRES"], &rows);
+        screen.table(&HEADINGS, &rows);
         if found.is_empty() && screen.is_terminal() {
             screen.say("No accesses found. Unless you are an operator, you see only your own accesses and those that you requested.");
         }
@@ -76,5 +79,16 @@ fn row(access: &Value) -> Vec<String> {
     row.push(csv::words(&access["attributes"]));
     row.extend([requester(access).unwrap_or_default(), text(&access["approval_ref"])]);
     row.extend(["since", "expires_at"].map(|name| minute(&access[name])));
+    row.push(format!("{}{}", if access["adopted"] == true { "before " } else { "" }, minute(&access["first_since"])));
+    let mark = |name: &str| (access[name] == true).then(|| "BREAK-GLASS".to_owned());
+    let earlier = mark("earlier_break_glass").into_iter().chain(names(&access["earlier_approvers"])).reduce(|all, one| all + ", " + &one);
+    row.push(with_earlier(mark("break_glass").or_else(|| names(&access["approvers"])), earlier));
+    row.push(with_earlier(given(&access["reason"]), names(&access["earlier_reasons"])));
     row
+}
+
+/// Such as `cy@example.com (earlier: bob@example.com)`.
+fn with_earlier(present: Option<String>, earlier: Option<String>) -> String {
+    let earlier = earlier.filter(|earlier| Some(earlier) != present.as_ref()).map(|earlier| format!("(earlier: {earlier})"));
+    present.into_iter().chain(earlier).collect::<Vec<_>>().join(" ")
 }

@@ -6,10 +6,10 @@ use std::time::Duration;
 use clap::Args;
 use reqwest::Method;
 use serde_json::{Map, Value, json};
-use shared::moment::Span;
+use shared::moment::{Moment, Span};
 use uuid::Uuid;
 
-use super::look::{given, text};
+use super::look::{given, pages, text};
 use super::proposals;
 use super::watch::{self, Watch};
 use crate::client::failure::{Failure, Kind};
@@ -134,6 +134,7 @@ async fn ask(
         body.insert("change".to_owned(), change(path)?);
     }
     let body = asking.sending.body(action, &subject, &target, body);
+    let shortened = if screen.is_json() { None } else { shortening(client, &body).await };
     let admitted = match asking.sending.post(client, &body).await {
         Ok(admitted) => admitted,
         Err(failure) => return Err(hinted(client, failure, &target).await),
@@ -151,9 +152,19 @@ async fn ask(
     let end = given(&body["expires_at"]).map(|end| if end == "never" { " without an end".to_owned() } else { format!(" until {end}") });
     let end = end.or_else(|| body["duration_s"].as_u64().map(|seconds| format!(" for {}", Span(seconds))));
     let notice = given(&admitted["notice"]).map(|notice| format!("\n{notice}"));
-    let asked = format!("{action} {subject} {target}{}", [attributes, end, notice].into_iter().flatten().collect::<String>());
+    let asked = format!("{action} {subject} {target}{}", [attributes, end, shortened, notice].into_iter().flatten().collect::<String>());
     asking.sending.show(&admitted, &asked, &meant, screen);
     asking.sending.follow(client, &admitted, None, screen).await
+}
+
+/// A line of warning, if the request has an earlier end than the access, and the caller may read the access.
+async fn shortening(client: &Client, body: &Value) -> Option<String> {
+    let end = |one: &Value| Moment::parse(one["expires_at"].as_str()?).ok();
+    let asked = end(body)?;
+    let filters = [("subject", given(&body["subject_id"])), ("target", given(&body["target_key"]))];
+    let access = pages(client, "/accesses", "accesses", &filters, 1).await.ok()?.pop()?;
+    let present = given(&access["expires_at"]).map_or_else(|| "has no end".to_owned(), |present| format!("lasts until {present}"));
+    end(&access).is_none_or(|present| asked.unix_s() < present.unix_s()).then(|| format!("\nThis shortens the access, which {present}"))
 }
 
 /// The id of the admitted request, or else of the proposal.

@@ -7,7 +7,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use shared::read::audit_log::PAGE_MAX;
 
-use super::look::text;
+use super::look::{cells, given, text};
 use super::operate::event;
 use super::paged::items;
 use crate::client::Client;
@@ -16,7 +16,7 @@ use crate::moment::{past_end, past_start};
 use crate::screen::{Screen, put};
 
 const SHOWN: usize = 50;
-const COLUMNS: [csv::Column; 10] = [
+const COLUMNS: [csv::Column; 13] = [
     ("at (UTC)", "/at"),
     ("actor", "/actor"),
     ("action", "/action"),
@@ -27,6 +27,9 @@ const COLUMNS: [csv::Column; 10] = [
     ("before", "/before"),
     ("after", "/after"),
     ("audit_id", "/audit_id"),
+    ("person", "/person"),
+    ("subject_id", "/subject_id"),
+    ("target_key", "/target_key"),
 ];
 
 #[derive(Debug, Args)]
@@ -37,9 +40,15 @@ pub struct Log {
     /// Only records before this time: 7d ago, 2027-01-31 (its end, in UTC) or a time with its zone
     #[arg(long, value_name = "WHEN", value_parser = past_end)]
     until: Option<String>,
-    /// Only what this caller or operator did
-    #[arg(long, value_name = "NAME")]
+    /// Only what this person or caller did
+    #[arg(long, visible_alias = "person", value_name = "NAME")]
     actor: Option<String>,
+    /// Only records about the accesses of this person
+    #[arg(long)]
+    subject: Option<String>,
+    /// Only records about this target
+    #[arg(long)]
+    target: Option<String>,
     /// Only this action, such as admit, withdraw, pause or set_partition
     #[arg(long, value_name = "NAME")]
     action: Option<String>,
@@ -68,6 +77,8 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
         ("since", json!(wanted.since)),
         ("until", json!(wanted.until)),
         ("by_actor", json!(wanted.actor)),
+        ("subject_id", json!(wanted.subject)),
+        ("target_key", json!(wanted.target)),
         ("of_action", json!(wanted.action)),
         ("partition", json!(wanted.partition)),
         ("operation_id", json!(wanted.request)),
@@ -104,7 +115,7 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
 fn show(found: &Value, screen: &Screen) {
     screen.answer(found, |screen| {
         let rows: Vec<Vec<String>> = items(found).iter().map(row).collect();
-        screen.table(&["TIME (UTC)", "ACTOR", "ACTION", "PARTITION", "REQUEST", "BATCH", "REASON"], &rows);
+        screen.table(&["TIME (UTC)", "ACTOR", "ACTION", "PARTITION", "REQUEST", "BATCH", "REASON", "SUBJECT", "TARGET"], &rows);
         if rows.is_empty() && screen.is_terminal() {
             screen.say("No records found.");
         }
@@ -113,6 +124,7 @@ fn show(found: &Value, screen: &Screen) {
 
 fn row(record: &Value) -> Vec<String> {
     let second = text(&record["at"]).chars().take(19).collect::<String>().replace('T', " ");
-    let others = ["actor", "action", "partition", "operation_id", "batch_id", "reason"].map(|name| text(&record[name]));
-    std::iter::once(second).chain(others).collect()
+    let actor = given(&record["person"]).unwrap_or_else(|| text(&record["actor"]));
+    [vec![second, actor], cells(record, &["action", "partition", "operation_id", "batch_id", "reason", "subject_id", "target_key"])]
+        .concat()
 }

@@ -35,6 +35,8 @@ pub struct Background {
     pub metrics: Metrics,
     /// People sign in through the company's issuer.
     pub has_sign_in: bool,
+    /// Events go to a webhook or a queue.
+    pub notifies: bool,
 }
 
 /// Periods of the regular work.

@@ -173,10 +173,11 @@ impl Server {
         let forge = adapters::runner::forge(&settings.runner).map_err(anyhow::Error::msg)?;
         let queue = settings.events_queue.then(|| adapters::runner::cloud(&settings.runner));
         let notifier = settings.notify.map(Notifier::new).transpose().map_err(anyhow::Error::msg)?;
+        let notifies = queue.is_some() || notifier.is_some();
         let outbound = Within { queue, notifier, queued: Mutex::default(), rounds: follow_up, hints: hint.clone() };
         let relay = Relay { store: admit.store.clone(), forge, outbound: Arc::new(outbound) };
         metrics.set_takes_webhooks(settings.takes_webhooks);
-        let background = Arc::new(Background { relay, metrics, has_sign_in: admit.has_company_sign_in });
+        let background = Arc::new(Background { relay, metrics, notifies, has_sign_in: admit.has_company_sign_in });
         let read = settings.hints_queue.as_ref().map(Queue::connect);
         let hints_queue = settings.hints_queue.map_or_else(|| Queue::within(hint), Queue::connect);
         let webhook = WebhookState { queue: hints_queue, ..WebhookState::new(settings.webhook).map_err(anyhow::Error::msg)? };

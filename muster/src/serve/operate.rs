@@ -1,11 +1,16 @@
 //! `POST /ops`: the actions of the function `ops`, and `round`, which runs the function `claim-round`. Other callers than
-//! operators have only `get`.
+//! operators have only `get`, and readers `log`.
 
 use std::time::Instant;
 
 use adapters::problem::{Problem, ProblemType};
 use serde_json::{Map, Value, json};
+use shared::StoreError;
+use shared::ids::Principal;
+use shared::read::partitions::partitions;
+use shared::read::rules::rule_sets;
 use shared::rules::Identity;
+use shared::store::Store;
 
 use super::background::{Background, INVOCATION};
 
@@ -19,19 +24,22 @@ const RETRY_S: u32 = 5;
 /// # Errors
 /// The problem to answer. A refusal because of the state is no problem, but an answer with the outcome `refused`.
 pub async fn order(background: &Background, caller: &Identity, warnings: &[String], body: &[u8]) -> Result<Value, Problem> {
-    if !caller.is_operator {
-        if let Ok(Value::Object(event)) = serde_json::from_slice(body)
-            && event.get("action") == Some(&json!("get"))
-        {
+    let mut parsed = serde_json::from_slice::<Map<String, Value>>(body).ok();
+    let is_allowed = match parsed.as_mut().filter(|event| !caller.is_operator && event.get("action") == Some(&json!("log"))) {
+        Some(event) => limit_to_reader(&background.relay.store, caller, event).await.map_err(|error| unavailable(error.into()))?,
+        None => caller.is_operator,
+    };
+    if !is_allowed {
+        if let Some(event) = parsed.filter(|event| event.get("action") == Some(&json!("get"))) {
             return checked(ops::get_for(&background.relay, caller, event).await.map_err(|error| unavailable(error.into()))?);
         }
         let refusal = NOT_AN_OPERATOR.because(format!(
             "nothing was done, because {} is not an operator; ask an operator, or let the settings OPERATOR_CLAIM and OPERATOR_VALUE match your token",
-            caller.principal
+            caller.name()
         ));
         return Err(admit::identity::explained(refusal, warnings));
     }
-    let Ok(Value::Object(mut event)) = serde_json::from_slice(body) else {
+    let Some(mut event) = parsed else {
         return Err(invalid(vec![r#"the body is not a JSON object such as {"action":"status"}"#.to_owned()]));
     };
     if event.get("actor").is_some_and(|actor| *actor != json!(caller.principal)) {
@@ -43,7 +51,11 @@ pub async fn order(background: &Background, caller: &Identity, warnings: &[Strin
         return round(background, caller, event).await;
     }
     event.insert("actor".to_owned(), json!(caller.principal));
+    event.insert("actor_person".to_owned(), json!(caller.person));
     let mut event = Value::Object(event);
+    if event["action"] == "doctor" {
+        event["notifies"] = background.notifies.into();
+    }
     if background.has_sign_in {
         ops::note_sign_in(&mut event);
     }
@@ -57,8 +69,19 @@ fn checked(answer: Value) -> Result<Value, Problem> {
     }
 }
 
+/// Limits a read of the log to the partitions whose rules name the caller as a reader. Returns whether there is one. Only a reader of all
+/// partitions also gets the records without a partition.
+async fn limit_to_reader(store: &Store, caller: &Identity, event: &mut Map<String, Value>) -> Result<bool, StoreError> {
+    let own: Vec<_> = rule_sets(store).await?.into_iter().filter(|set| set.rules.is_reader(caller)).map(|set| set.partition).collect();
+    if partitions(store).await?.iter().any(|partition| !own.contains(&partition.key)) {
+        event.insert("partitions".to_owned(), json!(own));
+    }
+    Ok(!own.is_empty())
+}
+
 async fn round(background: &Background, caller: &Identity, mut event: Map<String, Value>) -> Result<Value, Problem> {
-    event.insert("requested_by".to_owned(), json!(caller.principal));
+    let name = Principal::parse(caller.name()).unwrap_or_else(|_| caller.principal.clone());
+    event.insert("requested_by".to_owned(), json!(name));
     let answer = claim_round::handle(&background.relay, Value::Object(event), Instant::now() + INVOCATION).await.map_err(unavailable)?;
     if !answer.problems.is_empty() {
         return Err(invalid(answer.problems));

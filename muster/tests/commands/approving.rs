@@ -11,7 +11,8 @@ use crate::events::{Receiver, assert_described};
 use crate::issuer::Issuer;
 use crate::running::{Done, Server, muster, run};
 
-const RULES: &str = "rules:
+const RULES: &str = "readers: ['person:rita@x.org']
+rules:
   - {name: two, actions: grant, targets: db, callers: everyone, roles: reader, longest: 8h, approvers: [ann@x.org, Bob@x.org, cy@x.org], approvals: 2}
   - {name: one, actions: grant, targets: 'wiki*', callers: everyone, approvers: bob@x.org}
   - {name: deploy, actions: change, targets: default, callers: everyone, subjects: '*', paths: access/, approvers: bob@x.org}
@@ -163,4 +164,36 @@ async fn each_end_of_a_proposal_reaches_its_requester_and_other_programs() {
         assert_eq!((&event[member], &event["requester"]), (&value, &json!("ann@x.org")), "{event:#}");
     }
     assert_described(&company.receiver.taken());
+}
+
+#[tokio::test]
+async fn a_reader_sees_who_approved_and_both_parties_read_that_a_request_shortens() {
+    let company = Company::start("slack").await;
+    let id = company.propose("grant ann@x.org wiki --until 2d --reason handbook").await;
+    company.run("bob", &format!("approve {id} --yes"), 0).await;
+    company.run("ann", &format!("watch {id}"), 0).await;
+    company.told("The grant of wiki for ann@x.org ends on 20").await;
+    has(&company.run("rita", "accesses --target wiki", 0).await.out, &["\tbob@x.org\thandbook\n"]);
+    has(&company.run("rita", "log --person BOB@x.org --target wiki", 0).await.out, &["\tbob@x.org\tapprove\t", "\tann@x.org\twiki\n"]);
+    has(&company.run("bob", "log", 3).await.err, &["bob@x.org is not an operator"]);
+    company.run("rita", "pause --reason audit", 3).await;
+    company.journey.world.sql("INSERT INTO audit_record (dedup_key, action, actor) VALUES ('whole', 'offboard', 'olga')", ()).await;
+    has(&company.run("rita", "log --action offboard", 0).await.out, &["olga"]);
+    let other = "INSERT INTO merge_partition (partition_key, project, target_branch, path_template, allowed_prefixes, closed_at) \
+        SELECT 'other', project, 'other', path_template, allowed_prefixes, created_at FROM merge_partition";
+    company.journey.world.sql(other, ()).await;
+    assert_eq!(company.run("rita", "log --action offboard", 0).await.out, "", "she does not read all partitions any more");
+
+    let asked = company.run("ann", "grant ann@x.org wiki --until 1h", 0).await.out;
+    has(&asked, &["This shortens the access, which lasts until 20"]);
+    has(&company.run("bob", &format!("show {}", asked.split(' ').nth(1).expect("an id")), 0).await.out, &["this shortens the access"]);
+    company.told(", which shortens the access, requested by ann@x.org.").await;
+}
+
+#[tokio::test]
+async fn the_doctor_warns_if_no_owner_would_be_told() {
+    let journey = Journey::new().await;
+    journey.world.set_rules(RULES).await;
+    let server = Server::start(&journey, &[]).await;
+    has(&server.run(&["doctor"]).await.out, &["tells no owner", "NOTIFY_URL"]);
 }

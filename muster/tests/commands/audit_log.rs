@@ -76,7 +76,7 @@ async fn the_log_is_a_table_a_document_or_a_spreadsheet() {
     let newest = server.run(&["log"]).await;
     assert!(newest.out.lines().count() == 50 && newest.err.contains("--all"), "{newest:?}");
     let first: Vec<&str> = newest.out.lines().next().expect("a line").split('\t').skip(2).collect();
-    assert_eq!(first, ["pause", "default", "", "", "=freeze, \"now\""]);
+    assert_eq!(first, ["pause", "default", "", "", "=freeze, \"now\"", "", ""]);
     let paused = server.run(&["log", "--json", "--since", "1h", "--action", "pause", "--partition", "default"]).await;
     assert_eq!((paused.json().as_array().map(Vec::len), &paused.json()[0]["action"], paused.err.as_str()), (Some(1), &json!("pause"), ""));
     let day = server.run(&["log", "--all", "--actor", "portal", "--since", "2020-03-01", "--until", "2020-03-01"]).await;

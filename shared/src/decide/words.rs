@@ -6,6 +6,7 @@ use edits::Edit;
 use places::Wish;
 
 use crate::decide::render::RenderedFile;
+use crate::moment::Moment;
 use crate::request::Change;
 
 /// Most edits of one file that are listed. The rest is counted.
@@ -24,7 +25,8 @@ pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
     let mut wanted = Vec::new();
     for change in changes {
         if let Some(Wish { access, attributes, .. }) = change.wish().filter(|_| change.entries.is_some()) {
-            let sign = if attributes.is_some() { "+" } else { "−" };
+            let is_change = change.earlier_at(Moment::EPOCH).is_some();
+            let sign = attributes.map_or("−", |_| if is_change { "new role or end for" } else { "+" });
             wanted.push(format!("entries of {}: {sign} {}", access.target, access.subject));
             // The edits of such a revoke only name where the entries were.
             continue;

@@ -3,6 +3,7 @@
 //! The place of an access in this order never changes, so no page misses an access or shows it twice.
 
 mod few;
+mod grants;
 mod statements;
 
 use std::ops::Bound::{Excluded, Unbounded};
@@ -22,6 +23,7 @@ use crate::read::view::{Listed, MergeRequestView, Page, binding_status, from_jso
 use crate::request::Change;
 use crate::state::AccessStatus;
 use crate::store::Store;
+pub use grants::EarlierGrants;
 use statements::{AT_OF_ALL, AT_OF_KEYS, AT_OF_SUBJECT, AT_OF_TARGET, OF_ALL, OF_KEYS, OF_SUBJECT, OF_TARGET, READ_IS_TO_COME};
 
 /// An access that is, or was, in force. Times are RFC 3339, in UTC, with microseconds.
@@ -35,6 +37,7 @@ pub struct AccessView {
     /// Its role and other attributes. `None`: the grant's change contains no attributes, or is not stored any more.
     #[serde(skip_deserializing)]
     pub attributes: Option<Map<String, Value>>,
+    /// After a return to an earlier state, this, `origin` and `approval_ref` belong to the grant of that state.
     pub requested_by: String,
     #[serde(flatten)]
     pub origin: Origin,
@@ -44,6 +47,14 @@ pub struct AccessView {
     pub approval_ref: Option<String>,
     /// When it was merged.
     pub since: String,
+    /// When the access began. A change of its role or end keeps this time.
+    #[serde(skip_deserializing)]
+    pub first_since: String,
+    /// The access was on the target branch before `first_since`.
+    #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
+    pub adopted: bool,
+    #[serde(flatten)]
+    pub earlier: EarlierGrants,
     pub expires_at: Option<String>,
     /// The request that granted it.
     pub operation_id: OperationId,
@@ -135,7 +146,8 @@ pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<Place>) 
             None => read((OF_ALL, AT_OF_ALL), None, vec![after.subject.clone().into(), after.target.into(), after.subject.into()]).await?,
         },
     };
-    let items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
+    let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
+    grants::complete(store, &mut items).await?;
     Ok(Listed::cut(items, page.limit, Place::cursor))
 }
 

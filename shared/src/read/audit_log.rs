@@ -4,13 +4,13 @@ use mysql_async::Value as Parameter;
 use serde_json::{Value, json};
 
 use crate::error::StoreError;
-use crate::ids::{BatchId, OperationId, PartitionKey, Principal};
+use crate::ids::{BatchId, OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::moment::Moment;
 use crate::store::Store;
 
 /// Most records in a page.
 pub const PAGE_MAX: u32 = 1_000;
-/// Most records that one call examines. Actor, action and partition have no index, so a search for them takes several calls.
+/// Most records that one call examines. Most filters have no index, so a search for them takes several calls.
 pub const WINDOW: u32 = 20_000;
 /// A page ends after this size, well below the limit for the answer of a function.
 const PAGE_BYTES: usize = 2 * 1024 * 1024;
@@ -23,9 +23,14 @@ pub struct Filter {
     pub since: Option<Moment>,
     /// Records of this moment are excluded.
     pub until: Option<Moment>,
-    pub actor: Option<Principal>,
+    /// The actor, or the person behind it.
+    pub actor: Option<String>,
+    pub subject: Option<SubjectId>,
+    pub target: Option<TargetKey>,
     pub action: Option<String>,
     pub partition: Option<PartitionKey>,
+    /// The partitions that a reader may see.
+    pub partitions: Option<Vec<String>>,
     pub operation: Option<OperationId>,
     pub batch: Option<BatchId>,
 }
@@ -62,24 +67,62 @@ pub struct Page {
     pub next: Option<Cursor>,
 }
 
-macro_rules! select_records {
-    ($name:literal, $source:literal) => {
+/// The person behind the actor. If neither the record nor its request names one, the actor's account at that time does.
+/// For records from before the account was bound, the actor's newest request does.
+macro_rules! person_of_record {
+    () => {
         concat!(
-            "/* audit_log.",
-            $name,
-            " */ SELECT DATE_FORMAT(at, '%Y-%m-%d %H:%i:%s.%f'), dedup_key, JSON_OBJECT('action', action, 'actor', actor, 'reason', reason, \
-             'partition', partition_key, 'operation_id', operation_id, 'batch_id', CAST(batch_id AS CHAR)), before_state, after_state \
-             FROM audit_record ",
-            $source,
-            " at >= ? AND at <= ? AND (at < ? OR dedup_key < ?) AND (? IS NULL OR actor = ?) AND (? IS NULL OR action = ?) \
-             AND (? IS NULL OR partition_key = ?) AND (? IS NULL OR batch_id = ?) ORDER BY at DESC, dedup_key DESC LIMIT ?"
+            "COALESCE(record.person, IF(request.requested_by = record.actor, request.requester, NULL), \
+                CASE WHEN record.action = 'propose' THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.requester')) \
+                    WHEN record.action IN ('approve', 'deny') THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.person')) END, \
+                (SELECT account.person FROM account FORCE INDEX (uk_account_principal) WHERE account.principal = record.actor \
+                    AND account.bound_at <= record.at ORDER BY account.bound_at DESC LIMIT 1), \
+                (SELECT newest.requester FROM operation newest FORCE INDEX (idx_requester) WHERE newest.requested_by = record.actor \
+                    ORDER BY newest.requested_by DESC, newest.operation_id DESC LIMIT 1))"
         )
     };
 }
 
-const READ_BY_TIME: &str = select_records!("read_by_time", "FORCE INDEX (idx_at) WHERE");
-const READ_OF_OPERATION: &str = select_records!("read_of_operation", "FORCE INDEX (idx_operation) WHERE operation_id = ? AND");
-const READ_OF_BATCH: &str = select_records!("read_of_batch", "FORCE INDEX (idx_batch) WHERE batch_id = ? AND");
+/// The subject or the target: of the record's request, or else of its new state.
+macro_rules! name_in_record {
+    ($name:literal) => {
+        concat!("COALESCE(request.", $name, ", JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.", $name, "')))")
+    };
+}
+
+macro_rules! select_records {
+    ($name:literal, $index:literal, $key:literal) => {
+        concat!(
+            "/* audit_log.",
+            $name,
+            " */ SELECT DATE_FORMAT(at, '%Y-%m-%d %H:%i:%s.%f'), dedup_key, JSON_OBJECT('action', record.action, 'actor', actor, \
+             'reason', record.reason, 'partition', record.partition_key, 'operation_id', record.operation_id, \
+             'batch_id', CAST(record.batch_id AS CHAR), 'person', ",
+            person_of_record!(),
+            ", 'subject_id', ",
+            name_in_record!("subject_id"),
+            ", 'target_key', ",
+            name_in_record!("target_key"),
+            "), before_state, after_state FROM audit_record record FORCE INDEX (",
+            $index,
+            ") LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = record.operation_id WHERE ",
+            $key,
+            "at >= ? AND at <= ? AND (at < ? OR dedup_key < ?) AND (? IS NULL OR record.action = ?) \
+             AND (? IS NULL OR record.partition_key = ?) AND (? IS NULL OR record.batch_id = ?) \
+             AND (? IS NULL OR FIND_IN_SET(record.partition_key, ?)) AND (? IS NULL OR LOWER(?) = LOWER(",
+            name_in_record!("subject_id"),
+            ")) AND (? IS NULL OR LOWER(?) = LOWER(",
+            name_in_record!("target_key"),
+            ")) AND (? IS NULL OR CAST(? AS BINARY) = actor OR LOWER(?) = LOWER(",
+            person_of_record!(),
+            ")) ORDER BY at DESC, dedup_key DESC LIMIT ?"
+        )
+    };
+}
+
+const READ_BY_TIME: &str = select_records!("read_by_time", "idx_at", "");
+const READ_OF_OPERATION: &str = select_records!("read_of_operation", "idx_operation", "record.operation_id = ? AND ");
+const READ_OF_BATCH: &str = select_records!("read_of_batch", "idx_batch", "record.batch_id = ? AND ");
 
 /// The time of the last record of a window. There is no row if the records end before.
 const READ_END_OF_WINDOW: &str = "/* audit_log.read_end_of_window */ \
@@ -102,9 +145,11 @@ pub async fn page(store: &Store, filter: &Filter, after: Option<Cursor>, limit: 
         }
     };
     params.extend([end_of_window.map_or(since, Moment::to_sql), newest.clone(), newest, key].map(Parameter::from));
-    let optional: [Parameter; 4] =
-        [filter.actor.as_ref().into(), filter.action.as_ref().into(), filter.partition.as_ref().into(), filter.batch.into()];
-    params.extend(optional.into_iter().flat_map(|value| [value.clone(), value]));
+    let Filter { action, partition, batch, partitions, subject, target, actor, .. } = filter;
+    let partitions = partitions.as_ref().map(|keys| keys.join(","));
+    let optional: [Parameter; 7] =
+        [action.into(), partition.into(), batch.into(), partitions.into(), subject.into(), target.into(), actor.into()];
+    params.extend(optional.into_iter().flat_map(|value| [value.clone(), value]).chain([actor.into()]));
     // The additional row shows that there is a next page.
     params.push((limit + 1).into());
     cut(store.rows(sql, params).await?, limit, end_of_window)

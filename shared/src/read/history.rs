@@ -46,11 +46,12 @@ pub struct Day {
 /// `took` groups the requests by duration, in classes that differ by a fifth. So the median does not need a row for each request.
 const COUNT_NEWEST_REQUESTS: &str = sql!(
     "/* history.count_newest_requests */ \
-    SELECT ? IS NULL OR partition_key = ? AS is_wanted, DATE_FORMAT(created_at, '%Y-%m-%d') AS asked, \
+    SELECT (? IS NULL OR partition_key = ?) AND NOT code <=> 'adopted' AS is_wanted, \
+        DATE_FORMAT(created_at, '%Y-%m-%d') AS asked, \
         DATE_FORMAT(settled_at, '%Y-%m-%d') AS ended, status, \
         FLOOR(4 * LOG2(1 + GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, settled_at)))) AS took, COUNT(*) AS requests, \
         CAST(COALESCE(AVG(TIMESTAMPDIFF(MICROSECOND, created_at, settled_at)), 0) / 1000000 AS DOUBLE) AS took_s \
-    FROM (SELECT created_at, settled_at, IF(superseded_by IS NULL, status, {OperationStatus::Withdrawn}) AS status, partition_key \
+    FROM (SELECT created_at, settled_at, IF(superseded_by IS NULL, status, {OperationStatus::Withdrawn}) AS status, partition_key, code \
         FROM operation FORCE INDEX (PRIMARY) \
         WHERE operation_id < ? ORDER BY operation_id DESC LIMIT ?) o \
     GROUP BY is_wanted, asked, ended, status, took"
@@ -61,7 +62,7 @@ const READ_TODAY: &str = "/* history.read_today */ SELECT DATE_FORMAT(CURRENT_TI
 /// Requests with the same days, status and class of duration.
 #[derive(FromRow)]
 struct Alike {
-    /// In the partition that is asked for.
+    /// In the partition that is asked for, and no adopted access.
     is_wanted: bool,
     asked: String,
     ended: Option<String>,

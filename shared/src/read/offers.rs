@@ -10,9 +10,16 @@ use crate::read::{spellings, targets};
 use crate::sql::sql;
 use crate::store::Store;
 
-const SCAN_OPEN_TARGETS: &str = "/* offers.scan_open_targets */ \
-    SELECT target_key, partition_key, FALSE AS is_closed FROM target FORCE INDEX (PRIMARY) \
-    WHERE target_key > ? AND closed_at IS NULL AND INSTR(LOWER(target_key), LOWER(?)) > 0 ORDER BY target_key LIMIT ?";
+/// `is_unused`: a request has created the target, no operator has changed it, and no grant for it waits or was merged.
+const SCAN_OPEN_TARGETS: &str = sql!(
+    "/* offers.scan_open_targets */ SELECT target_key, partition_key, FALSE AS is_closed, \
+        version = 1 AND NOT EXISTS (SELECT 1 FROM binding FORCE INDEX (idx_target_status) WHERE binding.target_key = target.target_key \
+            AND (binding.status = {AccessStatus::Applying} OR binding.granted_by_operation_id IS NOT NULL)) \
+        AND COALESCE((SELECT oldest.created_at <= target.created_at FROM operation oldest FORCE INDEX (idx_target) \
+            WHERE oldest.target_key = target.target_key ORDER BY oldest.target_key, oldest.operation_id LIMIT 1), FALSE) AS is_unused \
+    FROM target FORCE INDEX (PRIMARY) \
+    WHERE target_key > ? AND closed_at IS NULL AND INSTR(LOWER(target_key), LOWER(?)) > 0 ORDER BY target_key LIMIT ?"
+);
 
 /// The names for which no target is stored, in any spelling.
 const FIND_UNSTORED: &str = sql!(
@@ -28,12 +35,14 @@ pub struct Candidate {
     pub target_key: TargetKey,
     pub partition_key: PartitionKey,
     pub is_closed: bool,
+    /// It may be a typing error, or the target of changes only.
+    is_unused: bool,
 }
 
 impl Candidate {
     /// A target that its first request will create.
     pub fn unstored(target_key: TargetKey) -> Self {
-        Self { target_key, partition_key: PartitionKey::default_partition(), is_closed: false }
+        Self { target_key, partition_key: PartitionKey::default_partition(), is_closed: false, is_unused: false }
     }
 }
 
@@ -46,7 +55,12 @@ pub fn parse_cursor(text: &str) -> Result<TargetKey, String> {
 /// The stored target with this name, in any spelling.
 pub async fn stored(store: &Store, name: &TargetKey) -> Result<Option<Candidate>, StoreError> {
     let target = targets::target(store, &spellings::target(store, name).await?).await?;
-    Ok(target.map(|target| Candidate { target_key: target.key, partition_key: target.partition, is_closed: target.closed_at.is_some() }))
+    Ok(target.map(|target| Candidate {
+        target_key: target.key,
+        partition_key: target.partition,
+        is_closed: target.closed_at.is_some(),
+        is_unused: false,
+    }))
 }
 
 /// The offers for the next [`SCAN_MAX`] open targets whose names contain `search`, by name. `named`: the targets that rules name.
@@ -62,6 +76,7 @@ pub async fn scan<Offer>(
     let scanned_to = candidates.get(SCAN_MAX - 1).map(|last| last.target_key.clone());
     named.sort_by_cached_key(TargetKey::folded);
     named.dedup_by_key(|name| name.folded());
+    candidates.retain(|one| !one.is_unused || named.binary_search_by_key(&one.target_key.folded(), TargetKey::folded).is_ok());
     named.retain(|name| name.as_str() > after && scanned_to.as_ref().is_none_or(|last| name <= last));
     named.retain(|name| name.as_str().to_lowercase().contains(&search.to_lowercase()));
     let names: Vec<_> = named.iter().map(|name| json!({ "n": name, "f": name.folded() })).collect();

@@ -34,6 +34,7 @@ const READ_PROPOSALS: &str = sql!(
         proposal.given, proposal.code, proposal.message, proposal.operation_id, proposal.content, request.clearance, \
         proposal.deadline <= CURRENT_TIMESTAMP(6) AS is_late, DATE_FORMAT(proposal.deadline, '%Y-%m-%dT%H:%i:%s.%fZ') AS deadline, \
         DATE_FORMAT(proposal.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, \
+        DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') AS now, \
         DATE_FORMAT(proposal.ended_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS ended_at",
     proposal_ids!(),
     " STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = j.proposal_id \
@@ -84,6 +85,8 @@ pub struct ProposalRow {
     pub ended_at: Option<String>,
     #[serde(skip)]
     pub is_late: bool,
+    #[serde(skip)]
+    pub now: String,
     #[serde(skip)]
     content: String,
     #[serde(skip)]

@@ -154,6 +154,10 @@ pub struct RequestFilter {
     pub subject: Option<SubjectId>,
     pub target: Option<TargetKey>,
     pub status: Option<OperationStatus>,
+    /// Leaves out the grants that stand for adopted accesses.
+    pub without_adopted: bool,
+    /// Only the newest 5,000 break-glass requests. `subject` is then ignored.
+    pub only_break_glass: bool,
 }
 
 /// `$rows` chooses rows of `operation o`, in their order, by one index. The joins read one row each by a unique key.
@@ -202,7 +206,7 @@ const FIND_OWN_CHANGE_OF_PAIR: &str = sql!(
 macro_rules! a_page_of_requests {
     () => {
         concat!(
-            " AND (? IS NULL OR target_key = ?) AND (? IS NULL OR status = ?)",
+            " AND (? IS NULL OR target_key = ?) AND (? IS NULL OR status = ?) AND NOT (? AND code <=> 'adopted')",
             " AND (? IS NULL OR JSON_CONTAINS(?, JSON_QUOTE(subject_id)) OR requested_by = ? OR FIND_IN_SET(partition_key, ?))",
             " AND operation_id < ? ORDER BY operation_id DESC LIMIT ?"
         )
@@ -218,6 +222,14 @@ const LIST_OF_TARGET: &str =
     select_requests!("requests.list_of_target", concat!("FORCE INDEX (idx_target) WHERE target_key = ?", a_page_of_requests!()));
 const LIST_OF_STATUS: &str =
     select_requests!("requests.list_of_status", concat!("FORCE INDEX (idx_status_operation) WHERE status = ?", a_page_of_requests!()));
+const LIST_OF_BREAK_GLASS: &str = select_requests!(
+    "requests.list_of_break_glass",
+    concat!(
+        "FORCE INDEX (PRIMARY) JOIN (SELECT operation_id FROM audit_record FORCE INDEX (PRIMARY) WHERE dedup_key LIKE 'break|_glass:%' \
+            ESCAPE '|' ORDER BY dedup_key DESC LIMIT 5000) marked USING (operation_id) WHERE TRUE",
+        a_page_of_requests!()
+    )
+);
 const LIST_OF_ALL: &str = select_requests!("requests.list_of_all", concat!("FORCE INDEX (PRIMARY) WHERE TRUE", a_page_of_requests!()));
 
 /// Greater than every id: the first page contains the newest ids below it.
@@ -239,7 +251,7 @@ pub async fn shares_pair(store: &Store, operation: &OperationId, caller: &Princi
 pub async fn requests(store: &Store, filter: &RequestFilter, page: &Page<OperationId>) -> Result<Listed<RequestView>, StoreError> {
     let before = page.after.as_ref().map_or(ABOVE_ALL, OperationId::as_str);
     let limit = page.limit + 1;
-    let RequestFilter { scope, subject, target, status } = filter;
+    let RequestFilter { scope, subject, target, status, without_adopted, only_break_glass } = filter;
     let target = match target {
         Some(target) => Some(spellings::target(store, target).await?),
         None => None,
@@ -247,6 +259,7 @@ pub async fn requests(store: &Store, filter: &RequestFilter, page: &Page<Operati
     let own = scope::spelled_subjects(store, scope.as_ref()).await?;
     let of_subject = |subject: &SubjectId| (LIST_OF_SUBJECT, Some(Sql::from(subject)));
     let lists = match (subject, scope, &target, status) {
+        _ if *only_break_glass => vec![(LIST_OF_BREAK_GLASS, None)],
         (Some(subject), ..) => spellings::subjects(store, subject).await?.iter().map(of_subject).collect(),
         (None, Some(scope), ..) if scope.partitions.is_empty() => {
             own.iter().map(of_subject).chain([(LIST_OF_REQUESTER, Some(Sql::from(&scope.requested_by)))]).collect()
@@ -255,7 +268,7 @@ pub async fn requests(store: &Store, filter: &RequestFilter, page: &Page<Operati
         (None, _, None, Some(status)) => vec![(LIST_OF_STATUS, Some(status.into()))],
         (None, _, None, None) => vec![(LIST_OF_ALL, None)],
     };
-    let mut rest: Vec<Sql> = vec![(&target).into(), (&target).into(), status.into(), status.into()];
+    let mut rest: Vec<Sql> = vec![(&target).into(), (&target).into(), status.into(), status.into(), without_adopted.into()];
     rest.extend(scope::parameters(scope.as_ref(), &own).into_iter().chain([before.into(), limit.into()]));
     let mut rows: Vec<Columns> = Vec::new();
     for (list, key) in lists {

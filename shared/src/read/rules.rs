@@ -4,7 +4,7 @@ use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;
-use crate::ids::{OperationId, PartitionKey};
+use crate::ids::{OperationId, PartitionKey, TargetKey};
 use crate::rules::{Clearance, Rules, UNCONFIRMED_MAX_S};
 use crate::sql::sql;
 use crate::store::Store;
@@ -14,6 +14,7 @@ macro_rules! rule_set_columns {
     () => {
         concat!(
             "rule_set.partition_key, rule_set.commit_sha, rule_set.blob_id, rule_set.content, rule_set.problem, rule_set.version, \
+         rule_set.targets, rule_set.targets_source, \
          DATE_FORMAT(rule_set.confirmed_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS confirmed_at, \
          TIMESTAMPDIFF(SECOND, rule_set.confirmed_at, CURRENT_TIMESTAMP(6)) AS unconfirmed_s"
         )
@@ -44,6 +45,16 @@ pub struct RuleSet {
     /// Why the present file on the target branch is not used.
     pub problem: Option<String>,
     pub version: u64,
+    /// As `NoteTargets` stores them.
+    targets: Option<String>,
+    pub targets_source: Option<String>,
+}
+
+impl RuleSet {
+    /// Whether a grant by the places would be rejected, because no file had this target at the last sweep.
+    pub fn lacks(&self, target: &TargetKey) -> bool {
+        self.targets.as_ref().is_some_and(|list| !list.contains(&format!("\n{}\n", target.folded())))
+    }
 }
 
 #[derive(FromRow)]
@@ -56,14 +67,39 @@ pub(crate) struct RuleSetRow {
     version: u64,
     confirmed_at: String,
     unconfirmed_s: i64,
+    targets: Option<String>,
+    targets_source: Option<String>,
 }
 
 impl RuleSetRow {
     pub(crate) fn parsed(self) -> Result<RuleSet, StoreError> {
-        let Self { partition_key: partition, commit_sha, blob_id, content, problem, version, confirmed_at, unconfirmed_s } = self;
+        let Self {
+            partition_key: partition,
+            commit_sha,
+            blob_id,
+            content,
+            problem,
+            version,
+            confirmed_at,
+            unconfirmed_s,
+            targets,
+            targets_source,
+        } = self;
         let rules = serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("the stored rules of {partition}: {why}")))?;
         let is_stale = unconfirmed_s > i64::from(UNCONFIRMED_MAX_S);
-        Ok(RuleSet { partition, commit_sha, blob_id, rules, confirmed_at, unconfirmed_s, is_stale, problem, version })
+        Ok(RuleSet {
+            partition,
+            commit_sha,
+            blob_id,
+            rules,
+            confirmed_at,
+            unconfirmed_s,
+            is_stale,
+            problem,
+            version,
+            targets,
+            targets_source,
+        })
     }
 }
 

@@ -79,6 +79,9 @@ pub struct Request {
     /// An emergency: only a rule with `break_glass` can allow the request.
     #[serde(default)]
     pub is_break_glass: bool,
+    /// The operator whose order made Muster send this request.
+    #[serde(skip)]
+    pub ordered_by: Option<SubjectId>,
     /// The request as its caller sent it. Set if this request has other spellings of names, or has values that the existing access keeps.
     #[serde(default)]
     pub asked: Option<Box<Request>>,
@@ -181,6 +184,7 @@ impl Request {
             duration_s: parsed.duration_s,
             reason: parsed.reason,
             is_break_glass: parsed.break_glass,
+            ordered_by: None,
             asked: None,
         };
         if request.change.is_none() && action == Action::Grant {
@@ -229,6 +233,7 @@ impl Request {
             duration_s: None,
             reason: None,
             is_break_glass: false,
+            ordered_by: None,
             asked: None,
         }
     }

@@ -56,6 +56,10 @@ impl Rules {
         let mut near = Vec::new();
         for rule in &self.rules {
             match self.mismatch(rule, identity, asked) {
+                // This is no condition: without a reason, a request must not reach a later rule.
+                None if rule.needs_reason && request.reason.is_none() => {
+                    return Err(format!("the rule {} needs a reason; say why you ask, with --reason or the member reason", rule.name));
+                }
                 None => return rule.if_decidable(identity, request),
                 Some(Mismatch::Action | Mismatch::Target) => {}
                 Some(mismatch) => near.push((rule, mismatch)),

@@ -57,6 +57,8 @@ pub struct Rule {
     pub requires: Vec<Pattern>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub longest: Option<Span>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_reason: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub approvers: Vec<SubjectId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

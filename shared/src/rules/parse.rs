@@ -89,6 +89,7 @@ fn rule(written: Value) -> (Option<Rule>, Vec<String>) {
         paths: members.optional("paths", |value| list(value, path)).unwrap_or_default(),
         requires: members.optional("requires", patterns).unwrap_or_default(),
         longest: members.optional("longest", span),
+        needs_reason: members.optional("needs_reason", flag).unwrap_or_default(),
         approvers: members.optional("approvers", |value| list(value, approver)).unwrap_or_default(),
         approvals: members.optional("approvals", approvals),
         decide_within: members.optional("decide_within", span),

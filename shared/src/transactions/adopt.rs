@@ -44,6 +44,8 @@ pub struct Adopt {
     /// At most [`ACCESSES_MAX`], each access once.
     pub accesses: Vec<Present>,
     pub actor: Principal,
+    /// The person behind `actor`.
+    pub person: Option<SubjectId>,
     pub reason: String,
 }
 
@@ -72,8 +74,9 @@ const INSERT_PATHS: &str = "/* adopt.insert_paths */ INSERT INTO request_path (o
 
 const INSERT_OPERATIONS: &str = sql!(
     "/* adopt.insert_operations */ \
-    INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, expires_at, code, settled_at) \
-    VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, ?, 'adopted', CURRENT_TIMESTAMP(6))"
+    INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, requester, expires_at, code, \
+        settled_at) \
+    VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, ?, ?, 'adopted', CURRENT_TIMESTAMP(6))"
 );
 
 const INSERT_BINDINGS: &str = sql!(
@@ -175,7 +178,8 @@ impl Adopt {
             paths.extend(one.change.path_rows(|_| false).into_iter().map(row));
         }
         let expires_at = |one: &Present| one.expires_at.map(Moment::to_sql);
-        let operation = |one: &&Present| (&one.operation, partition, &one.subject, &one.target, actor, expires_at(one)).into();
+        let operation =
+            |one: &&Present| (&one.operation, partition, &one.subject, &one.target, actor, &self.person, expires_at(one)).into();
         let absent = |one: &&&Present| one.from.is_none();
         let binding = |one: &&Present| (&one.subject, &one.target, &one.operation, &one.operation, expires_at(one)).into();
         let mut rows = insert(INSERT_CONTENTS, contents);

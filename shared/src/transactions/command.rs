@@ -5,7 +5,7 @@
 use serde_json::Value;
 
 use crate::error::StoreError;
-use crate::ids::{BatchId, OperationId, PartitionKey, Principal};
+use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId};
 use crate::store::Store;
 use crate::tx::{Decision, Inserted, Tx, commit, refuse};
 
@@ -18,6 +18,8 @@ pub struct Command {
     /// Such as `set_partition`.
     pub action: &'static str,
     pub actor: Principal,
+    /// The person behind `actor`, if a sign-in names one.
+    pub person: Option<SubjectId>,
     /// At most [`REASON_MAX`] characters.
     pub reason: String,
     /// A rehearsal: everything is decided and written, and then rolled back.
@@ -75,15 +77,26 @@ impl<R> CommandOutcome<R> {
 }
 
 const RECORD_COMMAND: &str = "/* command.record_new_command */ \
-    INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id, batch_id, before_state, after_state) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)";
+    INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id, batch_id, before_state, after_state, person) \
+    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
 const READ_RECORDED_COMMAND: &str =
     "/* command.read_recorded_command */ SELECT before_state, after_state FROM audit_record WHERE dedup_key = ?";
 
 impl Command {
     pub fn new(action: &'static str, actor: Principal, reason: impl Into<String>, dry_run: bool) -> Self {
-        Self { action, actor, reason: reason.into(), dry_run, token: rand::random() }
+        Self { action, actor, person: None, reason: reason.into(), dry_run, token: rand::random() }
+    }
+
+    /// Another command of the same operator, which this one causes.
+    #[must_use]
+    pub fn causing(&self, action: &'static str, reason: &str) -> Self {
+        Self { person: self.person.clone(), ..Self::new(action, self.actor.clone(), reason, self.dry_run) }
+    }
+
+    /// The operator's name for people: the person, or else the actor. The column `pause_by` takes only ASCII.
+    pub fn name(&self) -> &str {
+        self.person.as_ref().map(SubjectId::as_str).filter(|person| person.is_ascii()).unwrap_or(self.actor.as_str())
     }
 
     /// Key of the command's audit record: `<action>:<32 hex digits>`.
@@ -136,6 +149,7 @@ impl Command {
             concerns.batch,
             text(&change.before),
             text(&change.after),
+            &self.person,
         );
         match tx.insert_new(RECORD_COMMAND, row).await? {
             Inserted::New(_) | Inserted::Duplicate(_) => Ok(()), // A duplicate: already recorded.

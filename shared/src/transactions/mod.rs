@@ -2,6 +2,7 @@
 
 pub mod admit;
 pub mod adopt;
+pub mod announce_ends;
 pub mod batch_row;
 pub mod begin_fail;
 pub mod block;
@@ -18,6 +19,7 @@ pub mod members;
 pub mod note_forge;
 pub mod note_merge_attempt;
 pub mod note_progress;
+pub mod note_targets;
 pub mod pause;
 pub mod proposals;
 pub mod purge;

@@ -83,7 +83,7 @@ impl Guarded for Pause {
             return refuse(CommandOutcome::Already { state: now.to_json() });
         }
         let (reason, by, until, spares_revokes) = match self.rounds {
-            Rounds::Paused { until, spares_revokes } => (Some(&self.command.reason), Some(&self.command.actor), until, spares_revokes),
+            Rounds::Paused { until, spares_revokes } => (Some(&self.command.reason), Some(self.command.name()), until, spares_revokes),
             Rounds::Resumed => (None, None, None, false),
         };
         if let Some(until) = until
@@ -117,7 +117,7 @@ impl Pause {
                 pause.holds
                     && pause.spares_revokes == spares_revokes
                     && pause.reason == self.command.reason
-                    && pause.by == self.command.actor.as_str()
+                    && pause.by == self.command.name()
                     && pause.until == until.map(Moment::to_rfc3339)
             }
         }

@@ -68,6 +68,8 @@ macro_rules! commands {
             /// Replaces the rules, and so the owners.
             StoreRules: "store_rules",
             NoteRules: "note_rules",
+            NoteTargets: "note_targets",
+            AnnounceEnds: "announce_ends",
             Adopt: "adopt",
             Claim: "claim",
             RecordRender: "record_render",

@@ -49,6 +49,7 @@ impl Command {
             | Self::AdmitChange
             | Self::AdmitOvertaking
             | Self::SucceedChange
+            | Self::AnnounceEnds
             | Self::Purge
             | Self::PurgeDated
             | Self::PurgeContents
@@ -106,13 +107,14 @@ impl Command {
                 }
             }
             Self::AdmitProposing => world.set_rules(&rules("olga")).await,
-            Self::Approve | Self::Deny | Self::EndProposal | Self::StoreRules | Self::NoteRules => {
+            Self::Approve | Self::Deny | Self::EndProposal | Self::StoreRules | Self::NoteRules | Self::NoteTargets => {
                 world.set_rules(&rules("olga")).await;
                 let (dave, operation) = (cast.subject("dave"), operation_of(&named("proposal", &cast.fresh)));
                 let proposed = world.ask_as(Member { operation, ..asking(&person(&dave), grant(&dave, "db")) }).await;
                 assert!(matches!(proposed, AdmitOutcome::Proposed(_)), "{proposed:?}");
                 cast.hash = world.hash_of(&cast.proposal()).await;
             }
+            Self::AnnounceEnds => world.sql("UPDATE binding SET expires_at = created_at + INTERVAL 2 DAY WHERE status = 2", ()).await,
             Self::AdmitAgain => {
                 let earlier = admitted(world, grant(&cast.subject("dave"), "db"), "dave", &cast.fresh).await;
                 assert_eq!(world.run(&withdraw(&earlier)).await, WithdrawOutcome::Withdrawn);

@@ -11,6 +11,7 @@ use shared::settings::PartitionWish;
 use shared::state::{FailCause, ForgeState, OwnerVerdict};
 use shared::transactions::admit::Member;
 use shared::transactions::adopt::{Adopt, Present};
+use shared::transactions::announce_ends::AnnounceEnds;
 use shared::transactions::begin_fail::BeginFail;
 use shared::transactions::close_failed::CloseFailed;
 use shared::transactions::command::{Change, Command as Order, Concerns};
@@ -22,6 +23,7 @@ use shared::transactions::forget::{EndForgetting, Forget};
 use shared::transactions::note_forge::{ForgeCondition, NoteForge};
 use shared::transactions::note_merge_attempt::{Attempt, NoteMergeAttempt};
 use shared::transactions::note_progress::NoteProgress;
+use shared::transactions::note_targets::NoteTargets;
 use shared::transactions::pause::{Pause, Rounds};
 use shared::transactions::proposals::{Decide, Ending};
 use shared::transactions::purge::{Purge, PurgeContents, PurgeDated};
@@ -148,6 +150,11 @@ impl Command {
                 let change = Change { before: Value::Null, after: json!({ "done": true }) };
                 spawned(store, RecordCommand { command: ordered("purge"), concerns, change })
             }
+            Self::NoteTargets => {
+                let (source, targets) = (Some("c 1".to_owned()), Some("\ndb\n".to_owned()));
+                spawned(store, NoteTargets { partition: partition_key("default"), read_version: 1, source, targets })
+            }
+            Self::AnnounceEnds => spawned(store, AnnounceEnds),
             Self::Purge => spawned(store, Purge),
             Self::PurgeDated => spawned(store, PurgeDated { dry_run: false }),
             Self::PurgeContents => spawned(store, PurgeContents { after: None, dry_run: false }),
@@ -171,7 +178,13 @@ fn adoption(own: &str, subject: &str, on: &str) -> Adopt {
     let file = FileChange { path: format!("access/{on}/{subject}.json"), content: Some("{}\n".into()), base: None };
     let change = request::Change::of_files(vec![file]);
     let present = Present { subject, target, operation: operation_of(own), change, expires_at: None, from: None };
-    Adopt { partition: partition_key("default"), accesses: vec![present], actor: principal(OPERATOR), reason: "it was there".into() }
+    Adopt {
+        partition: partition_key("default"),
+        accesses: vec![present],
+        actor: principal(OPERATOR),
+        person: None,
+        reason: "it was there".into(),
+    }
 }
 
 /// The order to forget alice, always under the same pseudonym.

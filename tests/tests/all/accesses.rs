@@ -70,7 +70,8 @@ async fn an_access_is_listed_with_role_approval_and_merge_request() {
         scene.world.rows("SELECT operation_id, DATE_FORMAT(settled_at, '%Y-%m-%dT%H:%i:%s.%fZ') FROM operation", ()).await.remove(0);
     let access = json!({
         "subject_id": "ann", "target_key": "db", "partition": "default", "status": "ACTIVE", "attributes": { "role": "reader" },
-        "requested_by": ALICE, "approval_ref": "CHG-1", "since": since, "expires_at": "2999-01-31T09:00:00.000000Z",
+        "requested_by": ALICE, "approval_ref": "CHG-1", "since": since, "first_since": since,
+        "expires_at": "2999-01-31T09:00:00.000000Z",
         "operation_id": operation, "merge_request": { "iid": "12", "url": url },
     });
     for query in ["", "subject=ann", "target_key=db", "subject_id=ann&target=db&partition=default&status=ACTIVE&expires_before=2999-02-01"]

@@ -11,7 +11,13 @@ fn adoption(from: Option<AccessState>) -> Adopt {
     let Request { subject, target, .. } = grant("alice", "db");
     let file = FileChange { path: "access/db/alice.json".into(), content: Some("{}\n".into()), base: None };
     let access = Present { subject, target, operation: OperationId::new(), change: Change::of_files(vec![file]), expires_at: None, from };
-    Adopt { partition: partition_key("default"), accesses: vec![access], actor: principal(OPERATOR), reason: "it was there".into() }
+    Adopt {
+        partition: partition_key("default"),
+        accesses: vec![access],
+        actor: principal(OPERATOR),
+        person: None,
+        reason: "it was there".into(),
+    }
 }
 
 /// Adopts while another session makes this change just before the named statement.

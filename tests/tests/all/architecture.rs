@@ -17,7 +17,8 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 22] = [
+const STATELESS: [&str; 24] = [
+    "announce_ends",
     "begin_fail",
     "end_forgetting",
     "end_proposal",
@@ -28,6 +29,7 @@ const STATELESS: [&str; 22] = [
     "note_merge_attempt",
     "note_progress",
     "note_rules",
+    "note_targets",
     "pause",
     "purge",
     "purge_contents",

@@ -252,10 +252,11 @@ async fn no_function_can_change_the_schema_or_the_history() {
 /// Records never change, except the names of persons, which `forget` replaces.
 #[tokio::test]
 async fn only_ops_can_change_names_in_audit_records() {
-    const NAMES: [&str; 6] = [
+    const NAMES: [&str; 7] = [
         "audit_record.actor",
         "audit_record.after_state",
         "audit_record.before_state",
+        "audit_record.person",
         "audit_record.reason",
         "binding_history.actor",
         "binding_history.subject_id",
@@ -264,7 +265,7 @@ async fn only_ops_can_change_names_in_audit_records() {
     let columns = "SELECT CONCAT(table_name), CONCAT(column_name) FROM information_schema.columns \
         WHERE table_schema = DATABASE() AND table_name IN ('audit_record', 'binding_history') ORDER BY table_name, column_name";
     let columns: Vec<(String, String)> = all.journey.world.rows(columns, ()).await;
-    assert_eq!(columns.len(), 19, "{columns:?}");
+    assert_eq!(columns.len(), 20, "{columns:?}");
     for user in USERS {
         let store = all.store(user).await;
         let mut allowed = Vec::new();

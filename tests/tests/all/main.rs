@@ -97,4 +97,5 @@ mod trips;
 mod values;
 mod verdicts;
 mod versions;
+mod who;
 mod withdraw;

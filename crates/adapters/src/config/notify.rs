@@ -6,7 +6,7 @@ use super::reading::Reading;
 use super::{ConfigError, Lookup, Secret, variable};
 
 /// Events that are sent by default: how requests and proposals end, and what needs an operator or an owner.
-pub const USUAL_EVENTS: [&str; 11] = [
+pub const USUAL_EVENTS: [&str; 12] = [
     "request.merged",
     "request.rejected",
     "request.failed",
@@ -18,6 +18,7 @@ pub const USUAL_EVENTS: [&str; 11] = [
     "proposal.withdrawn",
     "proposal.expired",
     "proposal.refused",
+    "access.ending",
 ];
 /// All other events that Muster publishes.
 pub const OTHER_EVENTS: [&str; 6] =

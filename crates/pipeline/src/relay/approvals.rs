@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use shared::ids::{OperationId, ProposalId};
+use shared::moment::Moment;
 use shared::read::events::{self, ProposalNow};
 use shared::read::rules::{RuleSet, clearances, rule_sets};
 use shared::rules::Clearance;
@@ -61,6 +62,9 @@ impl Approvals {
                     self.rules.iter().find(|set| set.partition == event.partition).and_then(|set| set.rules.named(&proposal.rule_name));
                 let requester = proposal.requester.as_ref().unwrap_or(&proposal.principal);
                 let owners = rule.zip(content.as_ref()).map(|(rule, content)| rule.approvers_of(requester, &content.request.subject));
+                let shortens =
+                    content.as_ref().zip(Moment::parse(&event.created_at).ok()).is_some_and(|(content, at)| content.shortens(at));
+                members.extend(shortens.then_some(("shortens", true.into())));
                 members.extend([("owners", json!(owners)), ("needed", json!(proposal.needed)), ("deadline", json!(proposal.deadline))]);
             }
             Some("proposal.approved") => {

@@ -56,7 +56,8 @@ pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Resul
     }
     for accesses in added.chunks(ACCESSES_MAX) {
         let reason = format!("a grant of batch {} requires it", batch.id);
-        let transaction = Adopt { partition: batch.partition.clone(), accesses: accesses.to_vec(), actor: Principal::muster(), reason };
+        let transaction =
+            Adopt { partition: batch.partition.clone(), accesses: accesses.to_vec(), actor: Principal::muster(), person: None, reason };
         // The batch must end in any case. `drift` shows an access that is not recorded.
         if let Err(error) = store.run(&transaction).await {
             tracing::warn!(event = "implied_not_recorded", batch = %batch.id, %error);

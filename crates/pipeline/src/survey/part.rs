@@ -62,7 +62,9 @@ pub(super) struct Findings {
     entries: BTreeMap<String, Vec<(Entry, String)>>,
     /// By their folded names.
     targets: BTreeMap<String, String>,
-    unreadable: Vec<String>,
+    /// Folded.
+    pub possible_targets: BTreeSet<String>,
+    pub unreadable: Vec<String>,
     matched: BTreeSet<usize>,
     mentions: Vec<Mention>,
 }
@@ -93,6 +95,7 @@ impl Findings {
             self.entries.entry(edits::folded(&entry.access.target)).or_default().push((entry, file.blob_id.clone()));
         }
         self.targets.extend(reading.targets.into_iter().filter(|name| is_wanted(&target, name)).map(|name| (edits::folded(&name), name)));
+        self.possible_targets.extend(reading.possible_targets.iter().map(|name| edits::folded(name)));
         self.unreadable.append(&mut reading.unreadable);
         self.matched.append(&mut reading.matched);
     }
@@ -128,7 +131,7 @@ impl Part {
         range: (Option<String>, Option<String>),
         files_left: usize,
     ) -> Self {
-        let Findings { entries, targets, unreadable, matched, mentions } = own;
+        let Findings { entries, targets, unreadable, matched, mentions, .. } = own;
         let mut part = Self { unreadable, matched, mentions, after: range.0, last: range.1, files_left, ..Self::default() };
         if part.after.is_none() {
             part.unreadable.extend(shared.unreadable.iter().cloned());

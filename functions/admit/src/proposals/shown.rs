@@ -20,6 +20,8 @@ pub(super) struct Shown {
     explanation: Option<&'static str>,
     #[serde(flatten)]
     asked: Asked,
+    /// An approval now would end the access earlier.
+    shortens: bool,
     approvers: Vec<SubjectId>,
     decisions: Vec<Counted>,
     #[serde(flatten)]
@@ -85,8 +87,10 @@ impl Shown {
             may_approve: may_decide && sight.rule_set(&row.partition).is_some_and(|set| !set.is_stale),
             may_withdraw: is_open && sight.may_withdraw_proposal(&row),
         };
-        let asked = if sight.sees_access(&About::proposal(&row)) { Asked::completed(content) } else { Asked::as_sent(content) };
-        Self { explanation: codes::sentence(row.code.as_deref()), row, asked, approvers, decisions, rights }
+        let sees_access = sight.sees_access(&About::proposal(&row));
+        let shortens = is_open && sees_access && Moment::parse(&row.now).is_ok_and(|now| content.shortens(now));
+        let asked = if sees_access { Asked::completed(content) } else { Asked::as_sent(content) };
+        Self { explanation: codes::sentence(row.code.as_deref()), row, asked, shortens, approvers, decisions, rights }
     }
 }
 

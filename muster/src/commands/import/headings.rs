@@ -10,6 +10,7 @@ pub enum Column {
     Until,
     Approval,
     Priority,
+    Reason,
     /// Several attributes, as `muster accesses --csv` writes them.
     Attributes,
     Attribute(String),
@@ -20,7 +21,7 @@ pub enum Column {
 pub type Chosen = (String, Column);
 
 /// The headings of each column, in three ranks. A heading of an earlier rank wins: `Email` is the person, and `Name` is ignored.
-fn known() -> [(Column, [&'static str; 3]); 8] {
+fn known() -> [(Column, [&'static str; 3]); 9] {
     [
         (
             Column::Person,
@@ -43,6 +44,7 @@ fn known() -> [(Column, [&'static str; 3]); 8] {
         ),
         (Column::Approval, ["approval approvalref", "approvalreference ticket ticketid ticketnumber", "reference ref"]),
         (Column::Priority, ["priority", "", ""]),
+        (Column::Reason, ["reason", "", ""]),
         (Column::Attributes, ["attributes", "", ""]),
     ]
 }
@@ -51,7 +53,7 @@ fn known() -> [(Column, [&'static str; 3]); 8] {
 pub fn chosen(text: &str) -> Result<Chosen, String> {
     let meant = |meaning| if plain(meaning) == "ignore" { Some(Column::Ignored) } else { ranked(meaning).map(|(column, _)| column) };
     pair(text).and_then(|(heading, meaning)| Some((heading.to_owned(), meant(meaning)?))).ok_or_else(|| {
-        "give HEADING=MEANING; the meanings are person, target, action, role, until, approval, priority, attribute:NAME and ignore".into()
+        "give HEADING=MEANING; the meanings are person, target, action, role, until, approval, priority, reason, attribute:NAME and ignore".into()
     })
 }
 

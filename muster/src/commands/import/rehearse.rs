@@ -58,7 +58,7 @@ fn keyed(one: Value) -> ((String, String), Value) {
 
 /// A grant without attributes or without an end keeps those of the access.
 fn is_as_wanted(row: &Row, access: &Value) -> bool {
-    let end = |text: Option<&str>| text.and_then(|text| Moment::parse(text).ok());
+    let end = |text: Option<&str>| text.and_then(|text| Moment::parse(text).ok()).map(Moment::unix_s);
     access["status"] == "ACTIVE"
         && (row.attributes.is_empty() || access["attributes"].as_object() == Some(&row.attributes))
         && (row.expires_at.is_none() || end(row.expires_at.as_deref()) == end(access["expires_at"].as_str()))

@@ -138,6 +138,10 @@ fn take(row: &mut Row, column: &Column, heading: &str, cell: &str, order: Option
         _ if NO_VALUE.contains(&cell.to_lowercase().as_str()) => return Ok(()),
         Column::Until => row.expires_at = Some(dates::end(cell, order, heading.to_uppercase().contains("UTC"))?),
         Column::Approval => row.body["approval_ref"] = json!(cell),
+        Column::Reason => {
+            row.body["reason"] = json!(cell.split_whitespace().collect::<Vec<_>>().join(" "));
+            return Ok(());
+        }
         Column::Priority => {
             let whole =
                 cell.split_once(['.', ',']).filter(|(_, rest)| rest.bytes().all(|digit| digit == b'0')).map_or(cell, |(whole, _)| whole);
@@ -168,6 +172,8 @@ fn damage(column: &Column, cell: &str) -> Option<String> {
         "has lost a letter in another program; type it again".to_owned()
     } else if *column == Column::Person && cell.split([',', ';', ' ']).filter(|part| part.contains('@')).count() > 1 {
         "names several persons; write one row for each".to_owned()
+    } else if *column == Column::Person && cell.contains('@') && cell.contains('<') && cell.ends_with('>') {
+        "has an address in angle brackets; write only the address".to_owned()
     } else if *column == Column::Person && cell.contains('@') && cell.contains(['‘', '’', '–', '—']) {
         "has a typographic apostrophe or dash; type ' or - instead".to_owned()
     } else {
@@ -246,6 +252,7 @@ mod tests {
             ("#N/A,db,grant", "formula"),
             ("a@example.com; b@example.com,db,grant", "several persons"),
             ("o’neil@example.com,db,grant", "typographic"),
+            ("Ann Lee <ann@example.com>,db,grant", "only the address"),
             ("..,db,grant", "subject"),
         ] {
             let row = rows(&format!("person,target,action,role,until\n{line}")).remove(0);

@@ -39,6 +39,7 @@ fn facts(one: &Value) -> Vec<(&'static str, Option<String>)> {
         ("attributes", attributes(one)),
         ("ends", end(one)),
         ("has now", now),
+        ("warning", (one["shortens"] == true).then(|| "this shortens the access".to_owned())),
         ("asked by", requester(one)),
         ("reason", fact("reason")),
         ("rule", fact("rule")),

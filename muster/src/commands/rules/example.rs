@@ -109,6 +109,7 @@ impl Example {
             duration_s: self.length.map(|length| length.as_secs()),
             change: (!files.is_empty()).then(|| Change { files, ..Change::default() }),
             is_break_glass: self.break_glass,
+            reason: Some("an example".to_owned()),
             ..Request::found(subject.clone(), target.clone())
         })
     }

@@ -23,10 +23,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V20__required_checks.sql"),
     include_str!("../../../../migrations/V21__partitions_that_share_a_branch.sql"),
     include_str!("../../../../migrations/V22__what_the_pipeline_said.sql"),
+    include_str!("../../../../migrations/V28__persons_in_the_audit.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 22;
+pub const VERSION: i64 = 28;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

@@ -14,8 +14,8 @@ use crate::state::{Action, OperationStatus};
 const INSERT_ADOPTED_OPERATIONS: &str = sql!(
     "/* admit.insert_adopted_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, code, created_at, updated_at, \
-        settled_at) \
-    VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, 'adopted', ?, ?, ?)"
+        settled_at, requester) \
+    VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, 'adopted', ?, ?, ?, ?)"
 );
 
 const INSERT_ADOPTED_BINDINGS: &str = sql!(
@@ -46,7 +46,7 @@ fn adopted<'a, 'm>(admitted: &'a [Admitted<'m>]) -> impl Iterator<Item = (&'a Ad
 pub(super) fn operations(admitted: &[Admitted<'_>], now: &str) -> Vec<Statement> {
     let row = |(one, grant): (&Admitted<'_>, &OperationId)| {
         let request = &one.member.request;
-        (grant, &one.partition, &request.subject, &request.target, &one.member.principal, now, now, now).into()
+        (grant, &one.partition, &request.subject, &request.target, &one.member.principal, now, now, now, &one.cleared.requester).into()
     };
     insert(INSERT_ADOPTED_OPERATIONS, adopted(admitted).map(row))
 }

@@ -15,8 +15,10 @@ pub(super) enum Clearing {
 
 /// It comes before all other checks, so that a refused caller learns nothing about the access.
 pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result<Clearing, AdmitOutcome> {
-    let Some(identity) = &member.caller else { return Ok(Clearing::Enters(Cleared::default())) };
     let request = &member.request;
+    let Some(identity) = &member.caller else {
+        return Ok(Clearing::Enters(Cleared { requester: request.ordered_by.clone(), clearance: None }));
+    };
     let requester = identity.person.clone();
     let routed = state.route(request, &request.target).ok();
     let key = routed.as_ref().or(state.targets.get(&request.target).map(|target| &target.partition));

@@ -139,6 +139,9 @@ fn cleared<'m>(
     let clearing = clear(member, state, now)?;
     state.proposals.check_slot(member)?;
     match judge(member, state, strict_targets) {
+        Ok(admitted) if matches!(clearing, Clearing::NeedsApproval(_)) && is_in_no_file(&admitted, state) => {
+            Err(AdmitOutcome::TargetInNoFile)
+        }
         Ok(admitted) => Ok((admitted, clearing)),
         // There is no access to revoke, but an approval must not give it later.
         Err(held @ AdmitOutcome::BindingHeld { .. }) if member.request.action == Action::Revoke && member.caller.is_some() => {
@@ -146,6 +149,11 @@ fn cleared<'m>(
         }
         Err(refusal) => Err(refusal),
     }
+}
+
+/// A request without approval passes: its round reads the newest files.
+fn is_in_no_file(one: &Admitted<'_>, state: &StoredState) -> bool {
+    one.change.entries.is_some() && state.rules.get(&one.partition).is_some_and(|set| set.lacks(&one.member.request.target))
 }
 
 pub(super) fn holds_seat(access: Option<&Access>) -> bool {

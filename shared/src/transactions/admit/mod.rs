@@ -170,6 +170,8 @@ pub enum AdmitOutcome {
     },
     TargetClosed,
     UnknownTarget,
+    /// The request needs approval, but no file of the partition has its target.
+    TargetInNoFile,
     PartitionNotConfigured,
     PartitionClosed {
         partition: PartitionKey,
@@ -255,6 +257,7 @@ impl AdmitOutcome {
             Self::TooManyWaiting { .. } => "too_many_waiting",
             Self::TargetClosed => "target_closed",
             Self::UnknownTarget => "unknown_target",
+            Self::TargetInNoFile => "target_in_no_file",
             Self::PartitionNotConfigured => "partition_not_configured",
             Self::PartitionClosed { .. } => "partition_closed",
             Self::ExpiresInThePast => "expires_in_the_past",

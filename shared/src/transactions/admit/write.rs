@@ -43,6 +43,10 @@ const INSERT_BINDING_HISTORY: &str = "/* admit.insert_binding_history */ \
 const INSERT_AUDITS: &str = "/* admit.insert_audits */ \
     INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id, after_state) VALUES (?, 'admit', ?, ?, ?, ?, ?)";
 
+/// The keys of these records are the index of break-glass requests.
+const INSERT_EMERGENCIES: &str = "/* admit.insert_emergencies */ \
+    INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id) VALUES (?, 'break_glass', ?, ?, ?, ?)";
+
 const INSERT_NEW_KEYS: &str = "/* admit.insert_new_keys */ \
     INSERT INTO idempotency_record (principal, request_key, payload_hash, operation_id, expires_at) \
     VALUES (?, ?, ?, ?, CURRENT_TIMESTAMP(6) + INTERVAL 7 DAY)";
@@ -169,6 +173,11 @@ fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     };
     let mut rows = insert(INSERT_BINDING_HISTORY, admitted.iter().filter_map(history));
     rows.extend(insert(INSERT_AUDITS, admitted.iter().map(audit)));
+    let emergencies = admitted.iter().filter(|one| one.cleared.clearance.as_ref().is_some_and(|cleared| cleared.is_break_glass));
+    let emergency = |Admitted { member, partition, .. }: &Admitted<'_>| {
+        (format!("break_glass:{}", member.operation), &member.principal, &member.request.reason, partition, &member.operation).into()
+    };
+    rows.extend(insert(INSERT_EMERGENCIES, emergencies.map(emergency)));
     rows
 }
 

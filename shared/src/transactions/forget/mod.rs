@@ -87,7 +87,8 @@ impl fmt::Display for Held {
 
 /// The `MAY_…` statements change no row. They fail if the database user has no right to change these tables.
 const MAY_CHANGE_RECORDS: &str = "/* forget.may_change_records */ \
-    UPDATE audit_record SET actor = actor, reason = reason, before_state = before_state, after_state = after_state WHERE dedup_key = ''";
+    UPDATE audit_record SET actor = actor, person = person, reason = reason, before_state = before_state, after_state = after_state \
+    WHERE dedup_key = ''";
 
 const MAY_CHANGE_HISTORY: &str =
     "/* forget.may_change_history */ UPDATE binding_history SET subject_id = subject_id, actor = actor WHERE id = 0";

@@ -145,9 +145,9 @@ const REWRITE_EFFECT: &str = "/* forget.rewrite_effect */ \
     UPDATE outbox SET payload = ?, last_error = ?, version = version + 1 WHERE dedup_key = ? AND version = ?";
 
 const WINDOW_OF_RECORDS: &str = window_of!("audit_record", "dedup_key");
-const ROWS_OF_RECORDS: &str = rows_of!("audit_record", "actor, reason, before_state, after_state", "dedup_key", "dedup_key");
+const ROWS_OF_RECORDS: &str = rows_of!("audit_record", "actor, person, reason, before_state, after_state", "dedup_key", "dedup_key");
 const REWRITE_RECORD: &str = "/* forget.rewrite_record */ \
-    UPDATE audit_record SET actor = ?, reason = LEFT(?, 1024), before_state = ?, after_state = ? WHERE dedup_key = ?";
+    UPDATE audit_record SET actor = ?, person = ?, reason = LEFT(?, 1024), before_state = ?, after_state = ? WHERE dedup_key = ?";
 
 pub(super) const TABLES: [Table; 8] = [
     Table {
@@ -201,7 +201,7 @@ pub(super) const TABLES: [Table; 8] = [
     Table { name: "outbox", columns: &[Json, Text], first: "", window: WINDOW_OF_EFFECTS, find: ROWS_OF_EFFECTS, rewrite: REWRITE_EFFECT },
     Table {
         name: "audit_record",
-        columns: &[Id, Text, Json, Json],
+        columns: &[Id, Id, Text, Json, Json],
         first: "",
         window: WINDOW_OF_RECORDS,
         find: ROWS_OF_RECORDS,

@@ -33,6 +33,14 @@ pub struct Content {
     pub is_operator: bool,
 }
 
+impl Content {
+    /// Whether the access ends earlier than it does now, if the request is approved at this time.
+    pub fn shortens(&self, now: Moment) -> bool {
+        let end = self.request.end(now).filter(|_| !self.request.is_temporary);
+        self.current.as_ref().zip(end).is_some_and(|(current, end)| current.expires_at.is_none_or(|present| end < present))
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Current {
     pub attributes: Map<String, Value>,

@@ -28,11 +28,11 @@ async fn the_offers_are_the_open_targets_that_a_caller_may_ask_for() {
     }
     let rule = json!({
         "name": "wiki", "roles": [], "longest_s": 28_800, "approvals": 1, "approvers": ["otto@example.com"], "break_glass": false,
-        "for_self": true, "for_others": false,
+        "for_self": true, "for_others": false, "needs_reason": false,
     });
     let offer = json!({
         "target_key": "wiki", "partition": "default", "has_rules": true, "is_closed": false, "is_owner": false, "may_revoke": true,
-        "rules": [rule],
+        "may_revoke_others": false, "rules": [rule],
     });
     assert_eq!(scene.get(&sue, "/offers?search=wik").await.body["offers"], json!([offer]));
     let closed = &scene.get(&sue, "/offers?target=db-old").await.body["offers"][0];
@@ -40,7 +40,7 @@ async fn the_offers_are_the_open_targets_that_a_caller_may_ask_for() {
 
     // Without Olivia, the rule has only one of its two approvers.
     let own = &scene.get(&person("olivia"), "/offers?target=db").await.body["offers"][0];
-    assert_eq!((&own["is_owner"], &own["rules"]), (&json!(true), &json!([])));
+    assert_eq!((&own["is_owner"], &own["may_revoke_others"], &own["rules"]), (&json!(true), &json!(true), &json!([])));
     assert_eq!(scene.post(&person("olivia"), &grant("olivia", "db")).await.status, 403);
 
     let strict = Scene { api: scene.api.strict(), world: scene.world };

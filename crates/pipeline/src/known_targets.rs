@@ -1,0 +1,47 @@
+//! Stores which targets the files of a partition have, so that an admission can refuse a mistyped one before an owner is asked.
+
+use shared::StoreError;
+use shared::read::partitions::{Partition, partitions};
+use shared::read::rules::{RuleSet, rule_sets};
+use shared::transactions::note_targets::NoteTargets;
+
+use crate::forge::{Forge, ForgeError, ProjectRef};
+use crate::relay::Relay;
+use crate::survey::{Only, Survey};
+
+/// Each admission reads the list, so a longer one is not stored.
+const LIST_BYTES_MAX: usize = 256 * 1024;
+
+/// Reads the targets of each partition with approvals again, if its branch or its settings have changed.
+///
+/// # Errors
+/// The database did not answer, or contradicts itself.
+pub async fn refresh(relay: &Relay) -> Result<(), StoreError> {
+    let sets = rule_sets(&relay.store).await?;
+    for partition in partitions(&relay.store).await?.iter().filter(|partition| partition.closed_at.is_none()) {
+        let Some(set) = sets.iter().find(|set| set.partition == partition.key) else { continue };
+        // An old list could refuse a real target. Without a list, the round rejects a wrong one.
+        let (source, targets) = read(&*relay.forge, partition, set).await.unwrap_or_default();
+        if source != set.targets_source {
+            relay.store.run(&NoteTargets { partition: set.partition.clone(), read_version: set.version, source, targets }).await?;
+        }
+    }
+    Ok(())
+}
+
+/// The source and the list, as [`NoteTargets`] takes them.
+async fn read(forge: &dyn Forge, partition: &Partition, set: &RuleSet) -> Result<(Option<String>, Option<String>), ForgeError> {
+    let needs_approvals = set.rules.rules.iter().any(|rule| rule.needed() > 0);
+    let listing = partition.settings.listing.as_ref().filter(|listing| needs_approvals && !listing.places.accepts_new_targets());
+    let Some(listing) = listing else { return Ok((None, None)) };
+    let project = ProjectRef::of(&partition.settings);
+    let commit = forge.target_head(&project).await?;
+    let source = Some(format!("{commit} {}", partition.version));
+    if source == set.targets_source {
+        return Ok((source, None));
+    }
+    let only = Only { prefixes: &partition.settings.allowed_prefixes, ..Only::default() };
+    let survey = Survey::begin(forge, &project, commit, &listing.places, only).await?;
+    let list = survey.possible_targets().map(|names| names.fold("\n".to_owned(), |list, name| list + name + "\n"));
+    Ok((source, list.filter(|list| list.len() <= LIST_BYTES_MAX)))
+}

@@ -1,0 +1,111 @@
+//! Completes an access from its merged grants: the first one, and those that changed it. The purge keeps these rows.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::AccessView;
+use crate::error::StoreError;
+use crate::ids::{OperationId, Principal};
+use crate::read::origin::Origin;
+use crate::read::view::{from_json, truth};
+use crate::sql::sql;
+use crate::store::Store;
+
+/// Most earlier reasons of one access. A program may extend an access each day.
+const REASONS_MAX: usize = 5;
+
+/// For each listed grant: the merged grants of its access, from the last one that began the access up to the listed one.
+const READ_GRANTS: &str = sql!(
+    "/* access_list.read_grants */ SELECT listed.operation_id, JSON_OBJECT( \
+        'requested_by', merged.requested_by, 'approval_ref', merged.approval_ref, 'requester', merged.requester, 'reason', merged.reason, \
+        'clearance', merged.clearance, 'proposal_id', proposal.proposal_id, 'expires_at', CAST(merged.expires_at AS CHAR), \
+        'since', DATE_FORMAT(merged.settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'code', merged.code, \
+        'is_withdrawn', merged.withdraw_requested_at IS NOT NULL) \
+    FROM (SELECT present.operation_id, present.subject_id, present.target_key, (SELECT MAX(began.operation_id) \
+            FROM operation began FORCE INDEX (idx_subject_target) WHERE began.subject_id = present.subject_id \
+            AND began.target_key = present.target_key AND began.operation_id <= present.operation_id AND began.changes = 0 \
+            AND began.action = {Action::Grant}) AS first_id \
+        FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
+        STRAIGHT_JOIN operation present FORCE INDEX (PRIMARY) ON present.operation_id = j.operation_id) AS listed \
+    STRAIGHT_JOIN operation merged FORCE INDEX (idx_subject_target) ON merged.subject_id = listed.subject_id \
+        AND merged.target_key = listed.target_key AND merged.operation_id BETWEEN listed.first_id AND listed.operation_id \
+    LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = merged.operation_id \
+    WHERE merged.action = {Action::Grant} AND merged.status = {OperationStatus::Merged} ORDER BY merged.operation_id"
+);
+
+/// What the grants before the present one say, the oldest first. An answer omits each member that does not apply.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct EarlierGrants {
+    #[serde(rename = "earlier_approvers", skip_serializing_if = "Vec::is_empty")]
+    pub approvers: Vec<String>,
+    #[serde(rename = "earlier_reasons", skip_serializing_if = "Vec::is_empty")]
+    pub reasons: Vec<String>,
+    #[serde(rename = "earlier_break_glass", skip_serializing_if = "std::ops::Not::not")]
+    pub break_glass: bool,
+}
+
+#[derive(Deserialize)]
+struct Grant {
+    requested_by: String,
+    approval_ref: Option<String>,
+    #[serde(flatten)]
+    origin: Origin,
+    expires_at: Option<String>,
+    since: String,
+    code: Option<String>,
+    #[serde(deserialize_with = "truth")]
+    is_withdrawn: bool,
+}
+
+pub(super) async fn complete(store: &Store, accesses: &mut [AccessView]) -> Result<(), StoreError> {
+    let listed: Value = accesses.iter().map(|access| json!(access.operation_id)).collect();
+    let mut all: BTreeMap<OperationId, Vec<Grant>> = BTreeMap::new();
+    for (present, grant) in store.rows::<(OperationId, String)>(READ_GRANTS, (listed.to_string(),)).await? {
+        all.entry(present).or_default().push(from_json("access_list.read_grants", &grant)?);
+    }
+    for access in accesses {
+        let grants = all.remove(&access.operation_id).unwrap_or_default();
+        access.first_since = grants.first().map_or(&access.since, |first| &first.since).clone();
+        // Muster itself adopts what `requires` has just added.
+        let is_adopted = |first: &Grant| first.code.as_deref() == Some("adopted") && first.requested_by != Principal::muster().as_str();
+        access.adopted = grants.first().is_some_and(is_adopted);
+        let mut grants = in_force(grants);
+        let Some(present) = grants.pop() else { continue };
+        (access.requested_by, access.approval_ref, access.origin) = (present.requested_by, present.approval_ref, present.origin);
+        for Grant { origin, .. } in grants {
+            add_new(&mut access.earlier.approvers, origin.approvers);
+            add_new(&mut access.earlier.reasons, origin.reason);
+            access.earlier.break_glass |= origin.break_glass;
+        }
+        access.earlier.reasons.truncate(REASONS_MAX);
+    }
+    Ok(())
+}
+
+/// The grants without those that Muster has undone. It restores an earlier grant with the end of that grant, which identifies it.
+fn in_force(merged: Vec<Grant>) -> Vec<Grant> {
+    let mut kept: Vec<Grant> = Vec::new();
+    for grant in merged {
+        if grant.requested_by == Principal::expiry().as_str() {
+            kept.pop();
+            while kept.pop_if(|earlier| earlier.is_withdrawn || earlier.expires_at != grant.expires_at).is_some() {}
+            // An entry that was made by hand returns without a grant.
+            if !kept.is_empty() {
+                continue;
+            }
+        }
+        kept.push(grant);
+    }
+    kept
+}
+
+fn add_new(list: &mut Vec<String>, texts: impl IntoIterator<Item = String>) {
+    for text in texts {
+        if !list.contains(&text) {
+            list.push(text);
+        }
+    }
+}
