@@ -223,7 +223,7 @@ api-fuzz: ## Send valid and invalid calls to `muster serve`, and compare its ans
 page-test: ## Test the page in headless Chromium with mouse, keyboard and a telephone's screen; a minute
 	@$(MUSTER) tools nextest browser
 	@.muster/venv/bin/python local/python/chromium.py
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=page::a_person_reads_searches_and_pauses)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^page::a_person_/)'
 
 # The guide's commands create a database and a user, so the servers are always new. MUSTER_SCREENSHOTS=FOLDER keeps a picture of each view.
 test-sign-in: ## Install Muster as the guide says, with Gitea as sign-in and forge; then ask and approve in Chromium; a minute or two

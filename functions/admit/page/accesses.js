@@ -3,8 +3,8 @@
 import { nextPage } from "muster/address.js";
 import { postRequest, read, readSeldom } from "muster/api.js";
 import { ago, element, link, row, rows, screenOf, time } from "muster/elements.js";
-import { button, confirmThen } from "muster/forms.js";
-import { me } from "muster/header.js";
+import { button, confirmThen, field, textInput } from "muster/forms.js";
+import { isMe, me } from "muster/header.js";
 import { askAddress, askButton, mayAsk } from "muster/offers.js";
 import { ACCESS_STATES, attributesInWords, label } from "muster/words.js";
 
@@ -27,16 +27,20 @@ export function accessState(access) {
   return access.status !== "ACTIVE" && label(ACCESS_STATES, access.status);
 }
 
-/** @param {Access} access */
-function giveUpButton(access) {
-  const { subject_id, target_key } = access;
-  const effect = element("p", {},
-    "Muster removes your access with its next merge. This needs no approval. To get the access again, you must ask again.");
-  return button("Give up…", { "aria-label": `Give up ${target_key}` }, () =>
-    confirmThen(`Give up ${target_key}?`, [effect], "Give up", async () => {
-      await postRequest({ action: "revoke", subject_id, target_key });
-      return `Muster removes your access to ${target_key}.`;
-    }));
+/** Gives up the caller's own access, or removes that of another person. @param {Access} access */
+export function revokeButton({ subject_id, target_key }) {
+  const [verb, what, whose] = isMe(subject_id)
+    ? ["Give up", target_key, "your access"]
+    : ["Remove", `${subject_id} from ${target_key}`, `the access of ${subject_id}`];
+  return button(`${verb}…`, { "aria-label": `${verb} ${what}` }, () => {
+    const effect = element("p", {},
+      `Muster removes ${whose} with its next merge. This needs no approval. Only a new request brings it back.`);
+    const reason = textInput("reason", "", { maxlength: "1000" });
+    confirmThen(`${verb} ${what}?`, [effect, field("Reason", reason, "(for the audit)")], verb, async () => {
+      await postRequest({ action: "revoke", subject_id, target_key, reason: reason.value.trim() || undefined });
+      return `Muster removes ${whose} to ${target_key}.`;
+    });
+  });
 }
 
 /** @param {Access} access */
@@ -47,7 +51,7 @@ async function accessRow(access) {
   return row(link(`#/request/${access.operation_id}`, target), [attributesInWords(access.attributes), accessEnd(access)],
     accessState(access),
     offer && mayAsk(offer) && link(askAddress(target), verb, { class: "button", "aria-label": `${verb} ${target}` }),
-    offer?.may_revoke && giveUpButton(access));
+    offer?.may_revoke && revokeButton(access));
 }
 
 /**

@@ -78,6 +78,7 @@ export interface Proposal extends Intent, Reasons {
   expires_at: string | null;
   duration_s: number | null;
   temporary: boolean;
+  shortens: boolean;
   changes: string[];
   change: Change | null;
   current: { attributes: Attributes | null; expires_at: string | null } | null;
@@ -101,6 +102,15 @@ export interface Access {
   status: "ACTIVE" | "REVOKING" | "FAILED";
   attributes: Attributes | null;
   since: string;
+  first_since: string;
+  adopted?: true;
+  reason?: string;
+  rule?: string;
+  approvers?: string[];
+  break_glass?: true;
+  earlier_approvers?: string[];
+  earlier_reasons?: string[];
+  earlier_break_glass?: true;
   expires_at: string | null;
   operation_id: string;
   merge_request: MergeRequest | null;
@@ -115,6 +125,7 @@ export interface Rule {
   break_glass: boolean;
   for_self: boolean;
   for_others: boolean;
+  needs_reason: boolean;
 }
 
 export interface Offer {
@@ -124,6 +135,7 @@ export interface Offer {
   is_closed: boolean;
   is_owner: boolean;
   may_revoke: boolean;
+  may_revoke_others: boolean;
   rules: Rule[];
 }
 

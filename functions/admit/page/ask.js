@@ -3,7 +3,7 @@
 import { accessEnd, accessState } from "muster/accesses.js";
 import { go } from "muster/address.js";
 import { postRequest, read } from "muster/api.js";
-import { element, empty, link, panel, row, rows, screenOf } from "muster/elements.js";
+import { element, empty, link, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { commentInput, field, textInput, writingForm } from "muster/forms.js";
 import { isMe, me } from "muster/header.js";
 import { askAddress, findOffers, mayAsk, rulesOf, targetSearch } from "muster/offers.js";
@@ -46,11 +46,11 @@ export function offerRow(offer) {
 
 /** @param {URLSearchParams} query */
 export async function offersView(query) {
-  const { offers, named, more } = await findOffers(query);
+  const { offers, named, more } = await findOffers(query, mayAsk);
   const none = query.get("search")
     ? "You may ask for no known target with this text in its name."
     : "There is no known target that you may ask for. Search for a name, or ask an operator.";
-  return screenOf("Ask for access", null, targetSearch("#/ask", query), rows(offers.filter(mayAsk).map(offerRow), none), more,
+  return screenOf("Ask for access", null, targetSearch("#/ask", query), rows(offers.map(offerRow), none), more,
     named && mayAsk(named)
       && element("p", {}, link(askAddress(named.target_key), `Ask for a new target with the exact name ${named.target_key}`)));
 }
@@ -64,12 +64,18 @@ export async function offersView(query) {
 function offerOptions(select, options, otherwise) {
   if (options.map(([value]) => value).join("\n") === [...select.options].map((option) => option.value).join("\n")) return;
   const chosen = select.options.length > 0 && options.some(([value]) => value === select.value) ? select.value : otherwise;
+  if (chosen !== select.value) delete select.dataset.chosen;
   select.replaceChildren(...options.map(([value, text]) =>
     element("option", value === chosen ? { value, selected: "" } : { value }, text)));
 }
 
-/** @param {HTMLSelectElement} select @param {Rule[]} rules those that allow the chosen role */
-function offerPeriods(select, rules) {
+/**
+ * Until the user chooses a length, the list has one that does not shorten the access.
+ * @param {HTMLSelectElement} select
+ * @param {Rule[]} rules those that allow the chosen role
+ * @param {Access | undefined} replaced the access whose end the request replaces
+ */
+function offerPeriods(select, rules, replaced) {
   const limits = rules.map((rule) => rule.longest_s ?? Infinity);
   const longest = Math.max(0, ...limits);
   const periods = [...new Set([...USUAL_PERIODS_S, ...limits])].filter((one) => one <= longest && one < Infinity);
@@ -78,27 +84,34 @@ function offerPeriods(select, rules) {
   const options = periods.map((one) => [String(one), period(one) + (one === longest ? " (the longest)" : "")]);
   if (longest > 86_400) options.push(["day", "Until a day that I choose"]);
   if (longest === Infinity) options.push(["never", "No end"]);
-  offerOptions(select, options, String(Math.min(FIRST_PERIOD_S, ...limits)));
+  if (replaced) options.push(["keep", "Keep the present end"]);
+  const usual = Math.min(FIRST_PERIOD_S, ...limits);
+  const first = String(periods.find((one) => one >= usual && !(replaced && lastsLongerThan(replaced, one))) ?? "keep");
+  offerOptions(select, options, first);
+  if (!("chosen" in select.dataset)) select.value = first;
 }
 
 /**
  * Predicts who must approve. The first rule that fits decides, as on the server.
  * @param {Rule[]} forPerson the rules that are open to the person
  * @param {Rule[]} forRole those of them that allow the role
- * @param {number} seconds
+ * @param {Rule | undefined} rule the first of those that allows the length
  * @param {string} subject
  */
-function prediction(forPerson, forRole, seconds, subject) {
+function prediction(forPerson, forRole, rule, subject) {
   if (forPerson.length === 0) return "No rule allows this for this person.";
   if (forRole.length === 0) return "No rule allows this role.";
-  const rule = forRole.find((one) => seconds <= (one.longest_s ?? Infinity));
   return rule ? approvalInWords(rule, subject) : "No rule allows this length of time.";
+}
+
+/** @param {Access | undefined} access */
+function secondsLeft(access) {
+  return access?.expires_at ? (Date.parse(access.expires_at) - Date.now()) / 1000 : Infinity;
 }
 
 /** @param {Access} access @param {number} seconds */
 function lastsLongerThan(access, seconds) {
-  const end = access.expires_at ? Date.parse(access.expires_at) : Infinity;
-  return Date.now() + seconds * 1000 < end;
+  return seconds + 1 < secondsLeft(access);
 }
 
 /**
@@ -126,6 +139,10 @@ function askForm(offer, current) {
   const returnsField = element("label", { class: "check" }, returns,
     `Afterwards, return to my present access${ownRole && ` as ${ownRole}`}`);
   const outlook = element("p", { class: "outlook", "aria-live": "polite" });
+  const warning = element("p", { class: "notice", "aria-live": "polite" });
+  const reasonField = field("Reason", reason);
+  const reasonHint = element("small", {});
+  reasonField.firstElementChild?.append(reasonHint);
   const endOfDay = () => new Date(`${day.value}T23:59:59`);
   /** The caller's access, if the request is for the caller. */
   const ownAccess = () => (isMe(subject.value.trim()) ? current : undefined);
@@ -134,6 +151,7 @@ function askForm(offer, current) {
   /** The chosen length; 0 while the last day is missing. */
   function seconds() {
     if (length.value === "never") return Infinity;
+    if (length.value === "keep") return secondsLeft(current);
     if (length.value !== "day") return Number(length.value);
     return day.value ? (endOfDay().getTime() - Date.now()) / 1000 : 0;
   }
@@ -141,6 +159,7 @@ function askForm(offer, current) {
   /** The member of the request that says when the access ends. */
   function end() {
     if (length.value === "never") return { expires_at: "never" };
+    if (length.value === "keep") return {};
     return length.value === "day" ? { expires_at: endOfDay().toISOString() } : { duration_s: Number(length.value) };
   }
 
@@ -152,14 +171,30 @@ function askForm(offer, current) {
     roleField.hidden = roles.every((one) => one === "");
   }
 
-  function showNeededFields() {
+  /** Whether the present access can return after the new one. An extension only moves the end. */
+  function mayReturn() {
+    const own = ownAccess();
+    return own !== undefined && !(own.expires_at && role.value.trim() === ownRole);
+  }
+
+  /** @param {Rule | undefined} rule */
+  function showNeededFields(rule) {
     const needsDay = length.value === "day";
     day.required = needsDay;
     dayField.hidden = !needsDay;
-    const own = ownAccess();
-    const onlyMovesEnd = Boolean(own?.expires_at) && role.value.trim() === ownRole;
-    returnsField.hidden = !own || length.value === "never" || onlyMovesEnd;
-    reason.required = emergency.checked;
+    returnsField.hidden = !mayReturn() || ["never", "keep"].includes(length.value);
+    reason.required = emergency.checked || Boolean(rule?.needs_reason);
+    reasonHint.textContent = reason.required ? " (required: why the access is needed)" : " (why the access is needed)";
+  }
+
+  /** @param {Rule | undefined} rule */
+  function showEnd(rule) {
+    const [own, left] = [ownAccess(), seconds()];
+    const start = rule?.approvals && Number(length.value) ? "If it is approved now, it ends on " : "It ends on ";
+    if (left > 0 && left < Infinity) outlook.append(" ", start, time(new Date(Date.now() + left * 1000).toISOString()) ?? "", ".");
+    warning.hidden = !(own && left > 0 && lastsLongerThan(own, left) && !returnsAfterwards());
+    const present = own?.expires_at ? ["now ends on ", time(own.expires_at) ?? ""] : ["now has no end"];
+    warning.replaceChildren(...(warning.hidden ? [] : ["This shortens your access. It ", ...present, "."]));
   }
 
   /** Each step reads the choices that the step before has left: person, role, length. */
@@ -168,18 +203,17 @@ function askForm(offer, current) {
     const forPerson = rules.filter((rule) => rule.break_glass === emergency.checked && (isMe(person) ? rule.for_self : rule.for_others));
     offerRoles(forPerson);
     const forRole = forPerson.filter((rule) => allowsRole(rule, role.value.trim()));
-    offerPeriods(length, forRole.length > 0 ? forRole : rules);
-    showNeededFields();
-    outlook.textContent = prediction(forPerson, forRole, seconds(), person);
-    const own = ownAccess();
-    const endsEarlier = own && seconds() > 0 && lastsLongerThan(own, seconds()) && !returnsAfterwards();
-    if (endsEarlier) outlook.append(" Your access then ends earlier than it does now.");
+    offerPeriods(length, forRole.length > 0 ? forRole : rules, mayReturn() && returns.checked ? undefined : ownAccess());
+    const rule = forRole.find((one) => seconds() <= (one.longest_s ?? Infinity));
+    showNeededFields(rule);
+    outlook.textContent = prediction(forPerson, forRole, rule, person);
+    showEnd(rule);
   }
 
   const form = writingForm([
     (!me.person || rules.some((rule) => rule.for_others)) && field("Person", subject),
     rules.some((rule) => rule.break_glass) && element("label", { class: "check" }, emergency, "This is an emergency (break-glass)"),
-    roleField, field("How long", length), dayField, returnsField, field("Reason", reason, "(why the access is needed)"), outlook,
+    roleField, field("How long", length), dayField, returnsField, reasonField, outlook, warning,
   ], [element("button", { class: "primary" }, "Send request")], async () => {
     const chosen = role.value.trim();
     const own = ownAccess();
@@ -192,6 +226,7 @@ function askForm(offer, current) {
     const done = ["Muster has your request.", answer.notice && sentence(answer.notice)].filter(Boolean).join(" ");
     go(answer.operation_id ? `#/request/${answer.operation_id}` : `#/proposals/${answer.proposal_id}`, done);
   });
+  length.addEventListener("input", () => (length.dataset.chosen = ""));
   form.addEventListener("input", adapt);
   adapt();
   return form;
@@ -205,7 +240,10 @@ export async function askView(target) {
   const title = `Ask for ${offer?.target_key ?? target}`;
   if (!offer || !mayAsk(offer)) {
     const others = link("#/ask", "Show the targets that you may ask for");
-    return screenOf(title, null, empty("No rule allows you to ask for this target, or it is closed. ", others));
+    const why = offer?.is_owner && !offer.is_closed
+      ? "You are an approver of this target, and cannot approve your own request. No rule with enough other approvers allows you to ask. "
+      : "No rule allows you to ask for this target, or it is closed, or no file has it. ";
+    return screenOf(title, null, empty(why, others));
   }
   const current = own?.accesses[0];
   const allowed = rulesOf(offer).map((rule) =>

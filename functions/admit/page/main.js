@@ -10,7 +10,7 @@ import { fill, setMe, showHeader, SIGNED_OUT } from "muster/header.js";
 import { myRequestsView } from "muster/my_requests.js";
 import { overview } from "muster/overview.js";
 import { partitionView } from "muster/partitions.js";
-import { decisionsView, proposalView } from "muster/proposals.js";
+import { decisionsView, openProposalsView, proposalView } from "muster/proposals.js";
 import { batchView, findView, requestView } from "muster/requests.js";
 import { comeBackFromSignIn, signInView } from "muster/sign_in.js";
 import { holdersView, targetsView } from "muster/targets.js";
@@ -34,7 +34,7 @@ async function view() {
   const { kind, id: encoded, query } = place();
   const id = decodeURIComponent(encoded);
   if (kind === "decisions") return decisionsView(query);
-  if (kind === "proposals") return id ? proposalView(id) : decisionsView(query);
+  if (kind === "proposals") return id ? proposalView(id) : openProposalsView(query);
   if (kind === "ask") return id ? askView(id) : offersView(query);
   if (kind === "accesses") return myAccessesView(query);
   if (kind === "requests") return myRequestsView(query);

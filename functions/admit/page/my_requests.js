@@ -26,7 +26,7 @@ function proposalRow(proposal) {
 function requestRow(request) {
   const approvers = request.approvers?.join(", ");
   return row(link(`#/request/${request.operation_id}`, ownTitle(request)), [
-    ago(request.created_at), request.requested_by === "muster:expiry" && "its time was over", request.break_glass && "emergency",
+    ago(request.created_at), request.requested_by === "muster:expiry" && "its time was over",
     approvers && `approved by ${approvers}`, mergeRequestLink(request.merge_request), request.status !== "MERGED" && reasonOf(request),
   ], requestState(request), withdrawRequest(request));
 }
@@ -37,18 +37,20 @@ function isProposal(one) {
 }
 
 /**
- * One page of both lists, newest first. An approved proposal is shown as its request.
+ * One page of both lists, newest first, but open proposals before all others. An approved proposal is shown as its request.
  * @param {number} limit
  * @param {URLSearchParams} query has one cursor for each list
  */
 export async function ownRequests(limit, query) {
-  const [asked, admitted] = await Promise.all([
+  const [open, asked, admitted] = await Promise.all([
+    query.size === 0 ? read("proposals", { view: "mine", status: "OPEN", limit: "100" }) : null,
     read("proposals", { view: "mine", limit: String(limit), cursor: query.get("proposal") }),
-    read("requests", { subject: seesAll() ? me.person : null, limit: String(limit), cursor: query.get("request") }),
+    read("requests", { subject: seesAll() ? me.person : null, adopted: "false", limit: String(limit), cursor: query.get("request") }),
   ]);
   const all = [...asked.proposals, ...admitted.requests].sort((one, other) => other.created_at.localeCompare(one.created_at));
   const shown = all.slice(0, limit);
-  const entries = shown.filter((one) => one.status !== "APPROVED").map((one) => (isProposal(one) ? proposalRow(one) : requestRow(one)));
+  const others = shown.filter((one) => one.status !== "APPROVED" && one.status !== "OPEN");
+  const entries = [...(open?.proposals ?? []), ...others].map((one) => (isProposal(one) ? proposalRow(one) : requestRow(one)));
   const cursors = {
     proposal: shown.filter(isProposal).at(-1)?.proposal_id ?? query.get("proposal"),
     request: shown.filter((one) => !isProposal(one)).at(-1)?.operation_id ?? query.get("request"),

@@ -7,9 +7,14 @@ import { field, searchForm, textInput } from "muster/forms.js";
 
 /** @import { Offer, Rule } from "muster/answers.js" */
 
+/** A view shows only some of the offers. It reads further pages until it has this many, or has made this many calls. */
+const OFFERS_MIN = 25;
+const READS_MAX = 5;
+
 /** What a partition without rules allows. @type {Rule} */
 const ANYTHING = {
   name: "", roles: ["*"], longest_s: null, approvals: 0, approvers: [], break_glass: false, for_self: true, for_others: true,
+  needs_reason: false,
 };
 
 /** @param {Offer} offer @returns {Rule[]} */
@@ -34,15 +39,20 @@ export function askButton() {
 /**
  * The offers for a search. A rule can also allow a target that is not stored yet, so the text is also tried as a name.
  * @param {URLSearchParams} query
+ * @param {(offer: Offer) => boolean} isWanted
  * @returns {Promise<{offers: Offer[], named: Offer | null, more: HTMLElement | null}>}
  *   `named`: the offer for that name, unless the list has it
  */
-export async function findOffers(query) {
+export async function findOffers(query, isWanted) {
   const [search, cursor] = [query.get("search"), query.get("cursor")];
-  const { offers, next_cursor } = await read("offers", { search, cursor });
+  let { offers, next_cursor } = await read("offers", { search, cursor });
+  for (let reads = 1; next_cursor && offers.filter(isWanted).length < OFFERS_MIN && reads < READS_MAX; reads++) {
+    const next = await read("offers", { search, cursor: next_cursor });
+    [offers, next_cursor] = [[...offers, ...next.offers], next.next_cursor];
+  }
   const isListed = offers.some((offer) => offer.target_key.toLowerCase() === search?.toLowerCase());
   const named = search && !cursor && !isListed ? (await read("offers", { target: search })).offers[0] : null;
-  return { offers, named, more: nextPage("More targets", next_cursor && { cursor: next_cursor }) };
+  return { offers: offers.filter(isWanted), named, more: nextPage("More targets", next_cursor && { cursor: next_cursor }) };
 }
 
 /**

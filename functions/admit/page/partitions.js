@@ -44,7 +44,7 @@ function activeBatch(batch) {
 function partitionCard(partition, recent) {
   const [text, colour] = stateOf(partition);
   const waits = partition.waiting === 0
-    ? "No requests wait."
+    ? "No requests wait for a round."
     : `${partition.waiting} waiting, the oldest for ${duration(partition.oldest_waiting_age_s)}.`;
   const paused = partition.paused;
   return element("article", { class: "card" },
@@ -88,7 +88,8 @@ function troubles(status) {
  */
 export async function installation(few) {
   const [status, { batches }, { requests }, history] = await Promise.all([
-    read("status"), read("batches", { limit: "100" }), read("requests", { limit: String(few) }), readSeldom("history", {}),
+    read("status"), read("batches", { limit: "100" }), read("requests", { adopted: "false", limit: String(few) }),
+    readSeldom("history", {}),
   ]);
   const cards = status.partitions.map((partition) =>
     partitionCard(partition, batches.filter((batch) => batch.partition === partition.partition).slice(0, 12)));

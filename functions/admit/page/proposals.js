@@ -3,7 +3,7 @@
 import { go, nextPage } from "muster/address.js";
 import { post, read, Refusal } from "muster/api.js";
 import { ago, element, escaped, factList, HIDDEN, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
-import { commentInput, field, writingForm } from "muster/forms.js";
+import { commentInput, confirmThen, field, writingForm } from "muster/forms.js";
 import { isMe, seesAll } from "muster/header.js";
 import { changeList, requestState, timeline } from "muster/requests.js";
 import { withdrawProposal } from "muster/withdraw.js";
@@ -23,7 +23,7 @@ function askedEnd(proposal) {
 export function askedTerms(proposal) {
   if (proposal.action !== "grant") return "";
   const role = attributesInWords(proposal.attributes);
-  return `${role && `as ${role} `}${askedEnd(proposal)}`;
+  return `${role && `as ${role} `}${askedEnd(proposal)}${proposal.shortens ? ", which shortens the access" : ""}`;
 }
 
 /** @param {Proposal} proposal @returns {string} */
@@ -32,12 +32,12 @@ function proposalTitle(proposal) {
   return proposal.action === "grant" ? `Access to ${target_key} for ${subject_id}` : `Change of ${subject_id} in ${target_key}`;
 }
 
-/** @param {Proposal} proposal one that waits for the caller */
-function inboxRow(proposal) {
+/** @param {Proposal} proposal an open one */
+export function inboxRow(proposal) {
   const address = `#/proposals/${proposal.proposal_id}`;
   const title = proposalTitle(proposal);
   return row(link(address, title), [askedTerms(proposal), ["asked ", ago(proposal.created_at)], proposal.reason && quoted(proposal.reason)],
-    link(address, "Review", { class: "button", "aria-label": `Review: ${title}` }));
+    proposal.may_decide && link(address, "Review", { class: "button", "aria-label": `Review: ${title}` }));
 }
 
 /** A person's text in a list. A long text is cut, and then has no links, because its last one could be cut too. @param {string} text */
@@ -57,6 +57,13 @@ export async function decisionsView(query) {
   return screenOf("Waiting for my decision", null, inbox(proposals), nextPage("Older requests", next_cursor && { cursor: next_cursor }));
 }
 
+/** All open proposals that the caller may see. @param {URLSearchParams} query */
+export async function openProposalsView(query) {
+  const { proposals, next_cursor } = await read("proposals", { status: "OPEN", cursor: query.get("cursor") });
+  return screenOf("Waiting for approval", null, rows(proposals.map(inboxRow), "No request waits for approval."),
+    nextPage("Older requests", next_cursor && { cursor: next_cursor }));
+}
+
 /**
  * What the person has now, beside what the approval would give.
  * @param {Proposal} proposal
@@ -69,13 +76,15 @@ function comparison(proposal) {
   const side = (title, colour, content) =>
     element("div", { class: `side ${colour}`, role: "group", "aria-label": title }, element("h3", {}, title), content);
   const end = proposal.duration_s ? `${period(proposal.duration_s)} after the last approval` : time(proposal.expires_at);
+  const endIfNow = isOpen && proposal.duration_s ? time(new Date(Date.now() + proposal.duration_s * 1000).toISOString()) : null;
   const now = current
     && factList([["Role", attributesInWords(current.attributes) || "none"], ["Ends", time(current.expires_at) ?? "never"]]);
   const unknown = seesAccess ? "Muster knows no access of this person to this target." : "You may not see this person's access.";
   return element("div", { class: "sides" },
     isOpen && side("Now", "before", now ?? element("p", {}, unknown)),
     side(isOpen ? "After the approval" : "Requested", "after", factList([
-      ["Role", attributesInWords(proposal.attributes) || "none"], ["Ends", end ?? element("strong", {}, "never")],
+      ["Role", attributesInWords(proposal.attributes) || "none"],
+      ["Ends", [end ?? element("strong", {}, "never"), endIfNow && element("div", { class: "quiet" }, "If approved now: ", endIfNow)]],
       ["Then", end && (proposal.temporary ? "the earlier access returns" : "all access to the target ends")],
     ])));
 }
@@ -101,8 +110,13 @@ function decisionForm(proposal) {
   const onlyDenial = !proposal.may_approve
     && element("p", { class: "notice" }, "Muster cannot confirm the rules of this partition now, so you can only deny. Tell an operator.");
   return writingForm([onlyDenial, field("Comment", comment, "(optional; the requester sees it)")], buttons, async (verdict) => {
-    await post(`proposals/${proposal.proposal_id}/decisions`, { verdict, hash: proposal.hash, comment: comment.value.trim() });
-    go(location.hash, `Muster has recorded your ${verdict === "approve" ? "approval" : "denial"}.`);
+    const decide = async () => {
+      await post(`proposals/${proposal.proposal_id}/decisions`, { verdict, hash: proposal.hash, comment: comment.value.trim() });
+      return `Muster has recorded your ${verdict === "approve" ? "approval" : "denial"}.`;
+    };
+    if (verdict === "approve" || comment.value.trim()) return go(location.hash, await decide());
+    const effect = element("p", {}, "A denial ends the request. The requester does not learn why.");
+    confirmThen("Deny without a comment?", [effect], "Deny", decide);
   });
 }
 
@@ -144,6 +158,7 @@ export async function proposalView(id) {
       ["Requested by", proposal.requester ?? proposal.requested_by], ["Reason", linked(proposal.reason) ?? "none given"],
       ["Rule", `${proposal.rule}, in the partition ${proposal.partition}`],
     ]),
+    proposal.shortens && element("p", { class: "notice" }, "An approval shortens the access: it then ends earlier than it does now."),
     proposal.action === "grant" && comparison(proposal),
     proposal.changes.length > 0 && element("div", {}, element("h3", {}, "Change in the repository"), changeList(proposal.changes)),
     proposal.change && ownChange(proposal.change));

@@ -5,8 +5,8 @@ import { read } from "muster/api.js";
 import { between, duration, element, empty, factList, link, linked, outside, screenOf, table, time } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
 import { withdrawRequest } from "muster/withdraw.js";
-import { attributesInWords, BATCH_STATES, counted, forgeWords, label, mergeRequestLink, OUTCOMES, reasonOf, REQUEST_STATES, sentence,
-  stepInWords } from "muster/words.js";
+import { attributesInWords, BATCH_STATES, breakGlass, counted, forgeWords, label, mergeRequestLink, OUTCOMES, reasonOf, REQUEST_STATES,
+  sentence, stepInWords } from "muster/words.js";
 
 /** @import { Batch, Member, Request } from "muster/answers.js" */
 /** @import { Part } from "muster/elements.js" */
@@ -33,7 +33,8 @@ function successorLink(request) {
 
 /** @param {Request} request */
 export function requestState(request) {
-  return label(REQUEST_STATES, request.superseded_by ? "superseded" : request.status);
+  const state = label(REQUEST_STATES, request.superseded_by ? "superseded" : request.status);
+  return request.break_glass ? element("span", {}, state, " ", breakGlass()) : state;
 }
 
 /** @typedef {[at: string | null | undefined | false, text: string, colour: string, more?: Part | Part[]]} Moment */
@@ -119,16 +120,17 @@ export async function requestView(id) {
 
 /** @param {URLSearchParams} query */
 export async function findView(query) {
-  const filter = { subject: query.get("subject"), target: query.get("target"), status: query.get("status"), cursor: query.get("cursor") };
+  const filter = Object.fromEntries(["subject", "target", "status", "break_glass", "cursor"].map((name) => [name, query.get(name)]));
   const { requests, next_cursor } = await read("requests", filter);
   const rows = requests.map((one) => [
     change(one), requestState(one), time(one.created_at), duration(between(one.created_at, one.settled_at)),
     mergeRequestLink(one.merge_request) ?? successorLink(one), reasonOf(one),
   ]);
   const state = filter.status && (REQUEST_STATES[filter.status]?.[0] ?? filter.status);
-  const told = [filter.subject && `person ${filter.subject}`, filter.target && `target ${filter.target}`, state].filter(Boolean);
-  const form = searchForm("#/find", "Find requests", field("Person", textInput("subject", filter.subject)),
-    field("Target", textInput("target", filter.target)));
+  const told = [filter.subject && `person ${filter.subject}`, filter.target && `target ${filter.target}`, state,
+    filter.break_glass && "break-glass"].filter(Boolean);
+  const form = searchForm("#/find", "Find requests", field("Person", textInput("subject", query.get("subject"))),
+    field("Target", textInput("target", query.get("target"))));
   return screenOf(`Requests${told.length > 0 ? `: ${told.join(", ")}` : ""}`, null, form,
     rows.length > 0
       ? table(["Change", "State", "Requested", "Took", "Link", "Reason"], rows, "Requests")

@@ -84,6 +84,10 @@ export function label(states, state) {
   return element("span", { class: `state ${colour}` }, text);
 }
 
+export function breakGlass() {
+  return element("span", { class: "state bad" }, "break-glass");
+}
+
 /**
  * Text of the server with a full stop, and with a capital letter unless it begins with a name or a path.
  * @param {string} text

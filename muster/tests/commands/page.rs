@@ -4,11 +4,12 @@ use std::process::Stdio;
 
 use local::gitlab::PipelinePlan;
 use muster_tests::journey::Journey;
-use muster_tests::{admit_group, grant, request};
+use muster_tests::{World, admit_group, grant, request};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::Command;
 
+use crate::issuer::Issuer;
 use crate::running::{Server, muster};
 
 const WAITING: usize = 10_000;
@@ -18,7 +19,8 @@ const AT_ONCE: usize = 500;
 #[tokio::test]
 #[ignore = "needs Chromium: make page-test"]
 async fn a_person_reads_searches_and_pauses() {
-    let journey = Journey::new().await;
+    // Only in a new database does the first batch have the number 1.
+    let journey = Journey::with_world(World::spare("page").await.with_partition("default").await).await;
     journey.forge.set_pipeline(PipelinePlan::Hang);
     let first = json!({
         "subject_id": "ann@example.com", "target_key": "billing-db", "action": "grant",
@@ -35,6 +37,43 @@ async fn a_person_reads_searches_and_pauses() {
     let checkout = local::places::checkout();
     let mut clicks = Command::new(checkout.join(".muster/venv/bin/python"));
     clicks.arg(checkout.join("local/python/page_test.py")).arg(&server.url).stdin(Stdio::null()).kill_on_drop(true);
+    let ended = clicks.status().await.expect("`make page-test` installs Python's playwright");
+    assert!(ended.success(), "the page does not do what a person expects: the reason is above");
+    assert_eq!(server.end().await, Some(0));
+}
+
+const RULES: &str = "rules:
+  - {name: fire, actions: grant, targets: prod-db, callers: 'person:cy@example.com', roles: admin, longest: 1h, break_glass: true}
+  - {name: prod, actions: grant, targets: prod-db, callers: everyone, roles: [reader, admin], longest: 90d, needs_reason: true,
+     approvers: [bob@example.com, dee@example.com]}
+  - {name: payroll, actions: grant, targets: payroll, callers: everyone, approvers: bob@example.com}
+  - {name: owners, actions: revoke, targets: '*', callers: owners, subjects: '*'}
+";
+
+#[tokio::test]
+#[ignore = "needs Chromium: make page-test"]
+async fn a_person_extends_and_an_owner_reads_and_removes() {
+    let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
+    let own_file = |target: &str| format!(r#"{{"subject_id": "ann@example.com", "target_key": "{target}", "attributes": {{}}}}"#);
+    let (wiki, of_eve) = (own_file("wiki"), own_file("prod-db").replace("ann@", "eve@"));
+    let files = [
+        (shared::rules::FILE, Some(RULES)),
+        ("access/wiki/ann%40example.com.json", Some(wiki.as_str())),
+        ("access/prod-db/eve%40example.com.json", Some(of_eve.as_str())),
+    ];
+    journey.forge.push_as("dora", "main", &files, "Add rules").await.expect("a push");
+    journey.world.set_rules(RULES).await;
+    let sign_in = [("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")];
+    let server = Server::start(&journey, &[&sign_in[..], &[("OPERATOR_CLAIM", "sub"), ("OPERATOR_VALUE", "olga")]].concat()).await;
+    let token = |name: &str| (name.to_owned(), json!(issuer.sign(&json!({ "sub": name, "email": format!("{name}@example.com") }))));
+    let tokens = Value::Object(["ann", "bob", "cy", "dee", "olga"].map(token).into_iter().collect());
+    let checkout = local::places::checkout();
+    let mut clicks = Command::new(checkout.join(".muster/venv/bin/python"));
+    clicks
+        .arg(checkout.join("local/python/owner_test.py"))
+        .args([&server.url, &tokens.to_string()])
+        .stdin(Stdio::null())
+        .kill_on_drop(true);
     let ended = clicks.status().await.expect("`make page-test` installs Python's playwright");
     assert!(ended.success(), "the page does not do what a person expects: the reason is above");
     assert_eq!(server.end().await, Some(0));

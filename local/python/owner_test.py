@@ -1,0 +1,133 @@
+"""Tests in headless Chromium how an employee extends an access, and what an owner and an operator read.
+
+usage: owner_test.py URL TOKENS    TOKENS is a JSON object with a token for each person. muster/tests/commands/page.rs prepares the rules.
+"""
+
+import json
+import re
+import sys
+import uuid
+from typing import Any
+
+from playwright.sync_api import Browser, Page, expect
+
+import chromium
+from chromium import look
+from install_guide import wait_for
+
+DAY_S = 86_400
+
+
+class Story:
+    def __init__(self, browser: Browser, url: str, tokens: dict[str, str]) -> None:
+        self.browser, self.url, self.tokens = browser, url, tokens
+        self.page, errors = chromium.new_page(browser, url)
+        self.errors = [errors]
+
+    def call(self, name: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
+        headers = {"authorization": f"Bearer {self.tokens[name]}", "idempotency-key": str(uuid.uuid4())}
+        answer = self.page.request.fetch(self.url + path, method="POST" if body else "GET", headers=headers, data=body)
+        assert answer.ok, f"{path}: {answer.text()}"
+        return dict(answer.json())
+
+    def grant(self, name: str, approver: str | None, role: str, **more: object) -> None:
+        body = {"action": "grant", "subject_id": f"{name}@example.com", "target_key": "prod-db", "attributes": {"role": role}, **more}
+        answer = self.call(name, "/requests", body)
+        if approver:
+            path = f"/proposals/{answer['proposal_id']}"
+            answer = self.call(approver, f"{path}/decisions", {"verdict": "approve", "hash": self.call(approver, path)["hash"]})
+        wait_for("the grant is merged", lambda: self.call(name, f"/requests/{answer['operation_id']}")["status"] == "MERGED")
+
+    def open(self, name: str, view: str) -> Page:
+        """Shows a view in a new tab of this person."""
+        self.page.context.close()
+        self.page, errors = chromium.new_page(self.browser, self.url)
+        self.errors.append(errors)
+        self.page.add_init_script(f"sessionStorage.setItem('muster-token', {json.dumps(self.tokens[name])})")
+        self.page.goto(f"{self.url}/#/{view}")
+        return self.page
+
+    def accesses_are_granted_and_adopted(self) -> None:
+        self.grant("ann", "bob", "reader", duration_s=10 * DAY_S, reason="I check the invoices of November.")
+        self.grant("ann", "dee", "reader", duration_s=80 * DAY_S, reason="The audit takes longer.")
+        self.grant("cy", None, "admin", duration_s=3600, break_glass=True, reason="Payments fail.")
+        self.call("olga", "/ops", {"action": "adopt", "partition": "default", "reason": "they were there"})
+
+    def an_extension_does_not_shorten_unless_the_person_chooses_so(self) -> None:
+        page = self.open("ann", "accesses")
+        page.get_by_role("link", name="Extend prod-db").click()
+        length, form = page.get_by_label("How long"), page.locator("form")
+        expect(length).to_have_value(str(90 * DAY_S))
+        expect(form).to_contain_text(re.compile(r"If it is approved now, it ends on \d"))
+        expect(form).not_to_contain_text("shortens")
+        expect(page.get_by_label("Reason")).to_have_attribute("required", "")
+        look(page, "extension")
+        page.get_by_label("Role").select_option("admin")
+        expect(length).to_have_value(str(30 * DAY_S))
+        page.get_by_label("Role").select_option("reader")
+        expect(length).to_have_value(str(90 * DAY_S))
+        length.select_option(label="30 days")
+        expect(form).to_contain_text("This shortens your access.")
+        look(page, "extension that shortens")
+        page.get_by_label("Reason").fill("One month is enough.")
+        page.get_by_role("button", name="Send request").click()
+        expect(page.locator("main")).to_contain_text("An approval shortens the access")
+
+    def open_proposals_come_first_and_adoptions_are_no_requests(self) -> None:
+        asked = self.call("ann", "/requests", {"action": "grant", "subject_id": "ann@example.com", "target_key": "payroll"})
+        page = self.open("bob", f"proposals/{asked['proposal_id']}")
+        page.get_by_role("button", name="Deny").click()
+        look(page, "denial without a comment")
+        page.get_by_role("dialog").get_by_role("button", name="Deny").click()
+        expect(page.get_by_role("heading", level=1)).to_contain_text("denied")
+        page = self.open("ann", "requests")
+        expect(page.locator("main li")).to_contain_text(["waits for approval", "denied", "merged", "merged"])
+        expect(page.locator("main")).not_to_contain_text("wiki")
+        look(page, "my requests with an open one")
+        page = self.open("olga", "")
+        expect(page.get_by_role("region", name="Waiting for approval")).to_contain_text("which shortens the access")
+        look(page, "overview with open proposals")
+
+    def the_owner_reviews_and_removes(self) -> None:
+        page = self.open("bob", "ask/payroll")
+        expect(page.locator("main")).to_contain_text("cannot approve your own request")
+        page = self.open("bob", "")
+        expect(page.get_by_role("region", name="Break-glass to review")).to_contain_text("Payments fail.")
+        look(page, "overview with break-glass")
+        page.get_by_role("link", name="Review").click()
+        expect(page.locator("main")).to_contain_text("An approval shortens the access")
+        look(page, "decision that shortens")
+        page = self.open("bob", "targets/prod-db")
+        expect(page.locator("tbody tr")).to_have_text(
+            [
+                re.compile("ann@.*dee@example.com.*earlier: bob@example.com.*takes longer.*earlier: I check the invoices"),
+                re.compile("cy@.*break-glass.*Payments fail"),
+                re.compile("eve@.*before .*adopted"),
+            ]
+        )
+        look(page, "who has a target with its approvers")
+        page.get_by_role("button", name="Remove cy@example.com from prod-db").click()
+        page.get_by_role("dialog").get_by_label("Reason").fill("The outage is over.")
+        look(page, "removal")
+        page.get_by_role("dialog").get_by_role("button", name="Remove").click()
+        wait_for("the access has ended", lambda: not self.call("cy", "/accesses")["accesses"])
+
+
+def main(arguments: list[str]) -> None:
+    if len(arguments) != 2:
+        sys.exit(__doc__)
+    with chromium.started() as browser:
+        story = Story(browser, arguments[0], json.loads(arguments[1]))
+        for step in (
+            story.accesses_are_granted_and_adopted,
+            story.an_extension_does_not_shorten_unless_the_person_chooses_so,
+            story.open_proposals_come_first_and_adoptions_are_no_requests,
+            story.the_owner_reviews_and_removes,
+        ):
+            step()
+            assert not any(story.errors), f"the browser reports errors: {story.errors}"
+            print(f"passed: {step.__name__.replace('_', ' ')}", flush=True)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
