@@ -735,6 +735,24 @@ Resources:
       AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
       AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
       AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+  ListHoldsRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties:
+      ApiId: !Ref HttpApi
+      RouteKey: GET /holds
+      Target: !Sub integrations/${AdmitIntegration}
+      AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
+      AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
+      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+  DeleteHoldRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties:
+      ApiId: !Ref HttpApi
+      RouteKey: DELETE /holds/{operation_id}
+      Target: !Sub integrations/${AdmitIntegration}
+      AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
+      AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
+      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
   GetHistoryRoute:
     Type: AWS::ApiGatewayV2::Route
     Properties:
@@ -1541,6 +1559,8 @@ Resources:
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/*/requests/*
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/proposals
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/*/proposals/*
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/holds
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/DELETE/holds/*
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/offers
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/me
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/accesses

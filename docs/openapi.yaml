@@ -115,6 +115,7 @@ paths:
                   - $ref: "#/components/schemas/BindingHeld"
                   - $ref: "#/components/schemas/SeatsExhausted"
                   - $ref: "#/components/schemas/StaleSequence"
+                  - $ref: "#/components/schemas/PlaceHeld"
                   - $ref: "#/components/schemas/TargetClosed"
                   - $ref: "#/components/schemas/PartitionClosed"
                   - $ref: "#/components/schemas/ProposalOpen"
@@ -240,6 +241,9 @@ paths:
                       reason: { $ref: "#/components/schemas/NewRequest/properties/reason" }
                       break_glass: { $ref: "#/components/schemas/NewRequest/properties/break_glass" }
                       sequence: { $ref: "#/components/schemas/NewRequest/properties/sequence" }
+                      sequence_of_place: { $ref: "#/components/schemas/NewRequest/properties/sequence_of_place" }
+                      hold: { $ref: "#/components/schemas/NewRequest/properties/hold" }
+                      overwrite: { $ref: "#/components/schemas/NewRequest/properties/overwrite" }
                       change: { $ref: "#/components/schemas/NewRequest/properties/change" }
                       priority: { $ref: "#/components/schemas/NewRequest/properties/priority" }
             examples:
@@ -483,6 +487,46 @@ paths:
                   - $ref: "#/components/schemas/RulesUnconfirmed"
                   - $ref: "#/components/schemas/TryAgain"
                   - $ref: "#/components/schemas/Unavailable"
+  /holds:
+    get:
+      operationId: listHolds
+      summary: The places that are held against jobs
+      description: With rules, a caller sees the holds in the files that it may change. Readers and operators see all.
+      responses:
+        "200":
+          description: The holds in force.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Holds" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /holds/{operation_id}:
+    delete:
+      operationId: deleteHold
+      summary: Release the places that a request holds
+      description: Operators can release a hold, and so can each caller who may hold its places.
+      parameters:
+        - name: operation_id
+          in: path
+          required: true
+          schema: { $ref: "#/components/schemas/OperationId" }
+        - name: reason
+          in: query
+          description: For the audit.
+          schema: { type: string, maxLength: 1000 }
+      responses:
+        "200":
+          description: The holds that have ended.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Holds" }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /offers:
     get:
       operationId: listOffers
@@ -1183,10 +1227,19 @@ components:
         temporary:
           type: [boolean, "null"]
           description: Needs an end. With `true`, the earlier state of the access returns at that time. Otherwise all access ends then.
+        sequence_of_place:
+          type: [boolean, "null"]
+          description: Only for the action `change`. Its `sequence` is also compared with those of other subjects and targets that set the same place and send this member.
+        hold:
+          type: [boolean, "null"]
+          description: Only for the action `change`. Until the hold is released, Muster refuses other changes of its places, unless they also have `hold`.
+        overwrite:
+          type: [boolean, "null"]
+          description: Only for the action `change`. It lands also if somebody else has changed its place since its admission, or since the same `sequence` landed.
         sequence:
           description: >-
             Only for the action `change`: a build number. Muster refuses the request if an earlier change of the same subject and
-            target had a higher one.
+            target had a higher one, unless that change has failed or was rejected or withdrawn.
           type: [integer, "null"]
           minimum: 0
           maximum: 9007199254740991
@@ -1424,6 +1477,24 @@ components:
         may_decide: { type: boolean, description: Muster would accept a decision of this caller now. }
         may_approve: { type: boolean, description: "As `may_decide`, but false while the rules are unconfirmed." }
         may_withdraw: { type: boolean, description: Muster would accept a withdrawal by this caller now. }
+    Holds:
+      type: object
+      required: [holds]
+      properties:
+        holds:
+          description: One entry for each hold and file, the oldest first.
+          type: array
+          items:
+            type: object
+            required: [operation_id, partition, path, keys, holder, reason, created_at]
+            properties:
+              operation_id: { $ref: "#/components/schemas/OperationId" }
+              partition: { $ref: "#/components/schemas/PartitionKey" }
+              path: { type: string }
+              keys: { type: array, items: { type: string }, description: Empty if the whole file is held. }
+              holder: { type: string }
+              reason: { $ref: "#/components/schemas/TextOrNull" }
+              created_at: { $ref: "#/components/schemas/Time" }
     Offer:
       type: object
       required: [target_key, partition, has_rules, is_closed, is_owner, may_revoke, rules]
@@ -1810,7 +1881,15 @@ components:
         - required: [sequence, operation_id]
           properties:
             type: { const: /problems/stale-sequence }
-            sequence: { type: integer, description: The highest sequence of this subject and target. }
+            sequence: { type: integer, description: The higher sequence. }
+            merged: { type: boolean, description: "Whether its request has landed. If not, it can still give its number back." }
+            operation_id: { $ref: "#/components/schemas/OperationId" }
+    PlaceHeld:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - required: [operation_id]
+          properties:
+            type: { const: /problems/place-held }
             operation_id: { $ref: "#/components/schemas/OperationId" }
     TooManyWaiting:
       allOf:

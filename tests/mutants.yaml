@@ -1276,7 +1276,112 @@
   file: shared/src/transactions/admit/pairs.rs
   text: "own < *highest"
   replacement: "false"
-  killers: [values::admitting::a_late_sequence_is_refused_also_after_the_merge_but_a_repetition_is_not]
+  killers: [values::holding::a_number_belongs_to_its_place_unless_the_job_has_its_own_subject]
+
+- id: S-order-last-mark
+  what: "no later mark of the file was added since the read"
+  statement: admit.expect_last_marks
+  text: "mark.position >= asked.position"
+  replacement: "mark.position = asked.position"
+  killers: [values::holding::a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job]
+
+- id: S-order-first-head
+  what: "the first noted head stays"
+  statement: note_head.note_first_head
+  text: " WHERE mark.head_sha IS NULL"
+  replacement: ""
+  killers: [values::holding::the_first_noted_head_stays]
+
+- id: S-order-release-once
+  what: "a release ends only the hold of its request"
+  statement: release_hold.release_held_marks
+  text: "operation_id = ? AND holds = 1"
+  replacement: "? IS NOT NULL AND holds = 1"
+  killers: [values::holding::a_hold_stays_until_it_is_released_once]
+
+- id: R-order-number
+  what: "a lower number of the same place is refused"
+  file: shared/src/decide/marks.rs
+  text: "self.is_of_place && other.is_of_place"
+  replacement: "false"
+  killers: [values::holding::a_number_belongs_to_its_place_unless_the_job_has_its_own_subject]
+
+- id: R-order-number-back
+  what: "a request that does not land gives its number back"
+  file: shared/src/decide/marks.rs
+  text: "other.counts()"
+  replacement: "true"
+  killers: [values::holding::a_request_that_does_not_land_gives_its_number_and_its_hold_back]
+
+- id: R-order-hold
+  what: "a hold stops other changes"
+  file: shared/src/decide/marks.rs
+  text: "other.holds && !self.holds"
+  replacement: "false && other.holds"
+  killers: [values::holding::a_hold_stays_until_it_is_released_once]
+
+- id: R-order-repeat
+  what: "a job that has landed does not land over a later change"
+  file: shared/src/decide/marks.rs
+  text: "!self.overwrites && other.own_sequence() == self.sequence"
+  replacement: "false && other.holds"
+  killers: [values::incidents::a_job_that_has_landed_does_not_land_over_a_rollback]
+
+- id: R-order-rollback-stays
+  what: "a repeated job replaces no waiting rollback"
+  file: shared/src/transactions/admit/marks.rs
+  text: "!runs.is_empty()"
+  replacement: "false"
+  killers: [values::holding::a_file_keeps_few_marks_and_a_job_that_runs_again_replaces_no_rollback]
+
+- id: R-order-hotfix
+  what: "a commit of somebody else rejects a change"
+  file: crates/pipeline/src/history.rs
+  text: "!self.has_changed(since, path, change).await?"
+  replacement: "true"
+  killers: [values::incidents::only_a_commit_after_the_admission_and_in_the_same_place_rejects_a_change]
+
+- id: R-order-own-commits
+  what: "a commit of Muster rejects no change"
+  file: crates/pipeline/src/history.rs
+  text: "self.ours.contains(&id)"
+  replacement: "false"
+  killers: [values::incidents::the_commits_of_muster_reject_nothing_but_a_force_push_does]
+
+- id: R-order-late-in-round
+  what: "a round rejects a change after a higher number has landed"
+  file: crates/pipeline/src/relay/order.rs
+  text: "newer.is_merged()"
+  replacement: "false"
+  killers: [values::incidents::a_lower_number_does_not_land_after_the_retry_of_a_higher_one]
+
+- id: R-order-held-batch
+  what: "a hold withdraws a batch that changes its place"
+  file: crates/pipeline/src/relay/order.rs
+  text: "!is_held"
+  replacement: "true"
+  killers: [values::incidents::a_hold_stops_jobs_that_wait_or_are_in_a_batch]
+
+- id: R-order-held-arm
+  what: "a batch with a held place is not armed"
+  file: crates/pipeline/src/relay/merge.rs
+  text: "self.stops_for_hold(batch.id).await?"
+  replacement: "false"
+  killers: [values::incidents::a_batch_with_a_held_place_is_not_armed]
+
+- id: R-order-rule
+  what: "only a rule with hold allows a hold"
+  file: shared/src/rules/judge.rs
+  text: "request.order.hold && !self.hold"
+  replacement: "false"
+  killers: [values::holding::rules_say_who_may_hold_and_release]
+
+- id: R-order-release
+  what: "only a caller who may hold releases"
+  file: functions/admit/src/holds.rs
+  text: "rule.hold"
+  replacement: "true"
+  killers: [values::holding::rules_say_who_may_hold_and_release]
 
 - id: R-values-too-old
   what: "a change does not wait again when newer changes may be purged"
@@ -3586,7 +3691,7 @@
 - id: R-target-moved-attempt
   what: "a moved target uses up no attempt"
   file: shared/src/transactions/members.rs
-  text: "matches!(end.code.as_deref(), Some(COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED))"
+  text: "matches!(\n            end.code.as_deref(),\n            Some(HELD | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)\n        ))"
   replacement: "end.code.as_deref() == Some(COMMIT_TOO_SLOW)"
   killers: [slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
 

@@ -31,6 +31,7 @@ GRANT INSERT, UPDATE ON muster.operation TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE ON muster.binding TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE ON muster.target TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE ON muster.change_pair TO 'muster_admit'@'%';
+GRANT INSERT, UPDATE, DELETE ON muster.place_mark TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.merge_batch_request TO 'muster_admit'@'%';
 -- admit stores proposals and decisions. It cannot change the content, the hash or the deadline of a proposal, nor rules or owners.
 GRANT INSERT ON muster.proposal TO 'muster_admit'@'%';
@@ -54,6 +55,7 @@ GRANT UPDATE, DELETE ON muster.merge_batch_request TO 'muster_claim_round'@'%', 
 GRANT UPDATE ON muster.operation TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE ON muster.binding TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE ON muster.target TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT UPDATE ON muster.place_mark TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 -- Muster stores what an edit found in its file together with the edit.
 GRANT UPDATE ON muster.operation_content TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, UPDATE ON muster.forge_circuit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';

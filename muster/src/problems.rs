@@ -23,6 +23,7 @@ pages!(
     "other-content",
     "partition-closed",
     "partition-not-configured",
+    "place-held",
     "proposal-ended",
     "proposal-open",
     "request-ended",

@@ -48,9 +48,13 @@ pub const SENTENCES: &[(&str, &str)] = &[
     // The request does not fit the target branch.
     ("base_mismatch", "a file is not in the state that the request expects"),
     ("base_missing", "the request would replace an existing file, and does not say which content it expects there"),
+    ("changed_by_others", "somebody else changed a place of the request on the target branch after its admission"),
     ("edit_refused", "an edit of the request cannot be applied to its file"),
     ("entry_file_missing", "the file that should contain the access does not exist"),
     ("entry_stays", "the change would leave the access in its file"),
+    ("held", "a place is held, so no job may change it until it is released"),
+    ("landed_before", "the same build has landed before, and a later change of its place stays"),
+    ("late_sequence", "a change of the same place with a higher sequence has landed"),
     ("path_differs_in_case", "a path differs from another one only in upper and lower case"),
     ("path_not_allowed", "the partition does not allow a path that the request writes"),
     ("path_obstructed", "a folder, a link or another object is in the way of a path that the request writes"),

@@ -6,6 +6,7 @@
 pub mod contents;
 pub mod deadline;
 pub mod forge;
+mod history;
 pub mod known_targets;
 pub mod outbound;
 pub mod proposals;

@@ -12,6 +12,7 @@ mod description;
 mod merge;
 mod message;
 mod open;
+mod order;
 mod own_merge;
 mod publish;
 mod record;

@@ -12,6 +12,7 @@ pub mod csv;
 mod decisions;
 mod gateway_claims;
 mod history;
+mod holds;
 pub mod identity;
 mod me;
 mod offers;
@@ -156,6 +157,8 @@ async fn answer_to(state: &AdmitState, request: &Request) -> Result<Response<Bod
         Route::GetProposal(id) => proposals::show(state, &caller()?, &id).await,
         Route::DeleteProposal(id) => proposals::withdraw(state, &caller()?, &id).await,
         Route::PostDecision(id) => decisions::decide(state, &caller()?, &id, request).await,
+        Route::ListHolds => holds::list(state, &caller()?).await,
+        Route::DeleteHold(id) => holds::release(state, &caller()?, &id, request).await,
         Route::ListOffers => offers::list(state, &caller()?, request).await,
         Route::GetMe => me::show(state, &caller()?).await,
         Route::ListBatches => batches::list(state, &caller()?, request).await,

@@ -94,12 +94,16 @@ fn admission_of(outcome: AdmitOutcome, action: Action) -> Result<(StatusCode, Ad
             ))
             .with("capacity", capacity)
             .with("used", used)),
-        AdmitOutcome::StaleSequence { sequence, operation } => Err(problems::STALE_SEQUENCE
+        AdmitOutcome::StaleSequence { sequence, operation, is_merged } => Err(problems::STALE_SEQUENCE
             .because(format!(
-                "a change of this subject and target with the higher sequence {sequence} arrived first; nothing was done, so the newer \
+                "a change of the same place or subject with the higher sequence {sequence} arrived first; nothing was done, so the newer \
                  value stays"
             ))
             .with("sequence", sequence)
+            .with("merged", is_merged)
+            .with("operation_id", operation.as_str())),
+        AdmitOutcome::PlaceHeld { operation, hold } => Err(problems::PLACE_HELD
+            .because(format!("{hold}; nothing was done; send the change again after the hold is released"))
             .with("operation_id", operation.as_str())),
         AdmitOutcome::TooManyWaiting { waiting_max } => Err(problems::TOO_MANY_WAITING
             .because(format!(

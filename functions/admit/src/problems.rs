@@ -20,6 +20,7 @@ const METHOD_NOT_ALLOWED: ProblemType = kind(405, "method-not-allowed", "The pat
 pub(crate) const BINDING_HELD: ProblemType = kind(409, "binding-held", "The state of the access does not allow this");
 pub(crate) const SEATS_EXHAUSTED: ProblemType = kind(409, "seats-exhausted", "The target has no seat left");
 pub(crate) const STALE_SEQUENCE: ProblemType = kind(409, "stale-sequence", "A newer build has sent its change already");
+pub(crate) const PLACE_HELD: ProblemType = kind(409, "place-held", "A place of the change is held");
 pub(crate) const TARGET_CLOSED: ProblemType = kind(409, "target-closed", "The target accepts no new grants");
 pub(crate) const PARTITION_CLOSED: ProblemType = kind(409, "partition-closed", "The partition accepts no new requests");
 pub(crate) const PROPOSAL_OPEN: ProblemType = kind(409, "proposal-open", "Another request for this access waits for approval");

@@ -98,6 +98,10 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
 }
 
 async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport {
+    // Each admission of a change causes this invocation. The head is noted before the round waits for more requests.
+    if let (Trigger::FollowUp, Some(partition)) = (order.trigger, &order.manual.partition) {
+        note_head(relay, partition, stop_at).await;
+    }
     let asked = if order.manual.dry_run { AskedRounds::default() } else { AskedRounds::read(&relay.store).await };
     let partitions = match &order.manual.partition {
         // Another invocation has begun the round that was asked for.
@@ -124,6 +128,10 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
             let round = run(&relay.within(until), &partition, order, until).await;
             let round = round.unwrap_or_else(|error| Round::unavailable(&partition, &error));
             tell(&round);
+            // The round has noted the head for its own members. This is for changes whose own invocation was lost.
+            if !order.manual.dry_run {
+                note_head(&relay.within(until), &partition, until).await;
+            }
             round
         };
         working.boxed()
@@ -135,6 +143,12 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
         tracing::warn!(event = "relay_unavailable", %error);
     }
     RoundsReport { rounds, problems: Vec::new() }
+}
+
+async fn note_head(relay: &Relay, partition: &PartitionKey, stop_at: Instant) {
+    if let Err(error) = relay.note_head(partition, stop_at).await {
+        tracing::warn!(event = "head_not_noted", %partition, %error);
+    }
 }
 
 fn tell(round: &Round) {
@@ -181,6 +195,7 @@ async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, stop_at: In
     let mut met = prospect(&relay.store, partition, order.manual.max_requests).await?;
     if let Prospect::SlotOccupied { batch, others_wait: true } = met
         && !order.manual.dry_run
+        && order.trigger != Trigger::FollowUp
         && has_ended(relay, batch, stop_at).await?
     {
         met = prospect(&relay.store, partition, order.manual.max_requests).await?;

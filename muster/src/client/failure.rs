@@ -16,8 +16,10 @@ pub enum Kind {
     Unavailable = 5,
     /// `--timeout` has passed.
     TimeOver = 6,
-    /// An earlier request for the same subject and target had a higher `--sequence`.
+    /// The place has a higher `--sequence`, or has changed since the same job landed.
     Late = 7,
+    /// A place of the change is held.
+    Held = 8,
 }
 
 #[derive(Debug, Clone, PartialEq)]

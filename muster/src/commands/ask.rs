@@ -79,7 +79,7 @@ pub struct Sending {
     key: Option<String>,
     /// Wait until the request has ended, as `watch` does
     #[arg(long)]
-    wait: bool,
+    pub wait: bool,
 }
 
 pub async fn grant(client: &Client, grant: Grant, screen: &Screen) -> Result<(), Failure> {

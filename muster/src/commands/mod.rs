@@ -53,7 +53,8 @@ Exit codes:
   4  not found
   5  Muster cannot be reached, or cannot answer now
   6  --timeout has passed
-  7  the job is late: an earlier request had a higher --sequence";
+  7  the job is late: a higher --sequence, or a later change, has its place
+  8  the place is held";
 
 /// Request accesses and changes, operate Muster, and run its server
 #[derive(Debug, Parser)]
@@ -120,6 +121,10 @@ pub enum ClientCommand {
     Watch(watch::Watch),
     /// Withdraw a request or a proposal
     Withdraw(withdraw::Withdraw),
+    /// List the places that `set --hold` holds against jobs
+    Holds,
+    /// End a hold, so that jobs can change its places again
+    Release(change::Release),
     /// List the proposals that wait for your decision
     Inbox(proposals::Inbox),
     /// Read a proposal, and approve it
@@ -207,6 +212,8 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Show(show) => look::show(&client, &show, screen).await,
         ClientCommand::Watch(watch) => watch::watch(&client, &watch, screen).await,
         ClientCommand::Withdraw(withdraw) => withdraw::withdraw(&client, &withdraw, screen).await,
+        ClientCommand::Holds => change::holds(&client, screen).await,
+        ClientCommand::Release(release) => change::release(&client, release, screen).await,
         ClientCommand::Inbox(inbox) => proposals::inbox(&client, &inbox, screen).await,
         ClientCommand::Approve(decide) => proposals::decide(&client, "approve", decide, screen).await,
         ClientCommand::Deny(decide) => proposals::decide(&client, "deny", decide, screen).await,

@@ -7,6 +7,7 @@ use std::time::Duration;
 use clap::Args;
 use serde_json::{Value, json};
 use shared::answers::Reasons;
+use shared::decide::marks::{HELD, LANDED_BEFORE, LATE_SEQUENCE};
 use shared::decide::waits::FORGE_AWAY;
 use tokio::time::{Instant, sleep};
 
@@ -157,9 +158,14 @@ fn end(request: &Value, status: &str, screen: &Screen) -> Result<(), Failure> {
         ),
         _ => String::new(),
     };
+    let kind = match request["code"].as_str().filter(|_| status == "REJECTED") {
+        Some(HELD) => Kind::Held,
+        Some(LANDED_BEFORE | LATE_SEQUENCE) => Kind::Late,
+        _ => Kind::No,
+    };
     let job =
         Reasons::of(request).failed_job.map(|job| [vec![format!("\nFailed job: {}", job.title())], job.lines].concat().join("\n  | "));
-    Err(Failure::new(Kind::No, format!("the request is {status}{why}{url}{}{next}", job.unwrap_or_default())).with(request.clone()))
+    Err(Failure::new(kind, format!("the request is {status}{why}{url}{}{next}", job.unwrap_or_default())).with(request.clone()))
 }
 
 /// The step of the request's batch, which every caller may see.

@@ -116,6 +116,16 @@ async fn every_route_responds_as_the_api_description_says() {
     let batch = format!("/batches/{}", batches["batches"][0]["batch_id"].as_str().expect("an id"));
     contract.call(&server, get.clone(), "/batches/{id}", &batch, None, 200).await;
     contract.call(&server, get.clone(), "/batches/{id}", "/batches/999999999", None, 404).await;
+    let mut change = json!({ "subject_id": "shop", "target_key": "default", "action": "change", "hold": true,
+        "change": { "edits": [{ "path": "access/shop.yaml", "at": ["tag"], "set": "v1", "create": true }] } });
+    let hold = contract.call(&server, post.clone(), "/requests", "/requests", Some(change.clone()), 201).await;
+    change["hold"] = json!(false);
+    contract.call(&server, post.clone(), "/requests", "/requests", Some(change), 409).await;
+    contract.call(&server, get.clone(), "/holds", "/holds", None, 200).await;
+    let hold = format!("/holds/{}", hold["operation_id"].as_str().expect("an id"));
+    for status in [200, 404] {
+        contract.call(&server, Method::DELETE, "/holds/{operation_id}", &hold, None, status).await;
+    }
     contract.call(&server, get.clone(), "/status", "/status", None, 200).await;
     contract.call(&server, get.clone(), "/health", "/health", None, 200).await;
     contract.call(&server, get.clone(), "/metrics", "/metrics", None, 200).await;

@@ -15,6 +15,7 @@ mod forges;
 mod guides;
 mod identities;
 mod importing;
+mod incidents;
 mod issuer;
 mod landing;
 mod login;

@@ -6,6 +6,7 @@ pub mod claim_set;
 pub mod forgotten;
 pub mod job_output;
 pub mod landed;
+pub mod marks;
 pub mod message;
 pub mod render;
 pub mod reserved;

@@ -18,6 +18,7 @@ pub mod freeze;
 pub mod history;
 pub mod hot_rows;
 pub mod landed;
+pub mod marks;
 pub mod obsolete_proposals;
 pub mod offers;
 pub mod ops_show;

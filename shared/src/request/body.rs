@@ -10,7 +10,7 @@ use super::change::{Base, Change, FileChange, FileEdit};
 use super::json::{self, Members};
 use super::limits::NESTING_MAX;
 use super::text::other_than_json;
-use super::{PRIORITY_MAX, REASON_MAX};
+use super::{OrderOptions, PRIORITY_MAX, REASON_MAX};
 use crate::decide::route::NO_TARGET;
 use crate::moment::Span;
 use crate::paths;
@@ -38,6 +38,7 @@ pub(super) struct Body<'j> {
     pub priority: u64,
     pub temporary: bool,
     pub sequence: Option<u64>,
+    pub order: OrderOptions,
     pub duration_s: Option<u64>,
     pub reason: Option<String>,
     pub break_glass: bool,
@@ -50,7 +51,7 @@ pub(super) struct BodyChange<'j> {
 }
 
 const MEMBERS_TOLD: usize = 50;
-const MEMBERS: [&str; 14] = [
+const MEMBERS: [&str; 17] = [
     "idempotency_key",
     "subject_id",
     "target_key",
@@ -62,6 +63,9 @@ const MEMBERS: [&str; 14] = [
     "priority",
     "temporary",
     "sequence",
+    "sequence_of_place",
+    "hold",
+    "overwrite",
     "duration_s",
     "reason",
     "break_glass",
@@ -94,6 +98,8 @@ impl<'j> Body<'j> {
             body.priority = keep(fields.problems, whole).unwrap_or_default();
         }
         body.sequence = fields.whole("sequence", 0..=SEQUENCE_MAX);
+        let [sequence_of_place, hold, overwrite] = ["sequence_of_place", "hold", "overwrite"].map(|name| fields.flag(name));
+        body.order = OrderOptions { sequence_of_place, hold, overwrite };
         body.duration_s = fields.whole("duration_s", 1..=Span::MAX.0);
         body.temporary = fields.flag("temporary");
         body.break_glass = fields.flag("break_glass");

@@ -70,6 +70,8 @@ pub struct Request {
     /// Only for a change: the caller's build number. A lower number than an earlier one of the same subject and target is refused.
     #[serde(default)]
     pub sequence: Option<u64>,
+    #[serde(default)]
+    pub order: OrderOptions,
     /// The access ends this many seconds after its admission, which sets `expires_at`.
     #[serde(default)]
     pub duration_s: Option<u64>,
@@ -85,6 +87,17 @@ pub struct Request {
     /// The request as its caller sent it. Set if this request has other spellings of names, or has values that the existing access keeps.
     #[serde(default)]
     pub asked: Option<Box<Request>>,
+}
+
+/// Only for a change: how it is ordered among the other changes of its places.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OrderOptions {
+    /// Its `sequence` is also compared with those of other subjects and targets that have this option.
+    pub sequence_of_place: bool,
+    /// Until it is released, only other holds can change its places.
+    pub hold: bool,
+    /// It also lands over a commit of somebody else, and over a change that followed an earlier run of the same job.
+    pub overwrite: bool,
 }
 
 /// The idempotency key in a body, and the request or its problems.
@@ -149,6 +162,8 @@ impl Request {
             let given = [(end, has_end), ("temporary", parsed.temporary), ("attributes", !parsed.attributes.is_empty())];
             let unused = given.into_iter().filter(|(_, is_given)| *is_given);
             problems.extend(unused.map(|(name, _)| format!("{name} is for a grant; a change has no access, so leave it out")));
+        } else if parsed.order != OrderOptions::default() && parsed.action.is_some() {
+            problems.push("hold, overwrite and sequence_of_place are only for the action \"change\"".into());
         } else if parsed.sequence.is_some() && parsed.action.is_some() {
             problems.push("sequence is only for the action \"change\"".into());
         } else if expires_at.is_some() || parsed.duration_s.is_some() {
@@ -181,6 +196,7 @@ impl Request {
             is_endless,
             is_temporary,
             sequence: parsed.sequence,
+            order: parsed.order,
             duration_s: parsed.duration_s,
             reason: parsed.reason,
             is_break_glass: parsed.break_glass,
@@ -230,6 +246,7 @@ impl Request {
             is_endless: false,
             is_temporary: false,
             sequence: None,
+            order: OrderOptions::default(),
             duration_s: None,
             reason: None,
             is_break_glass: false,
@@ -288,6 +305,9 @@ impl Request {
         // Stored hashes do not have these members.
         let newer = [
             ("sequence", self.sequence.map(Value::from)),
+            // `sequence_of_place` is left out, so that a job with a fixed key can run again with a newer command.
+            ("hold", self.order.hold.then_some(true.into())),
+            ("overwrite", self.order.overwrite.then_some(true.into())),
             ("temporary", self.is_temporary.then_some(true.into())),
             ("duration_s", self.duration_s.map(Value::from)),
             ("reason", self.reason.clone().map(Value::from)),

@@ -114,6 +114,7 @@ impl Rule {
         match (self.break_glass, request.is_break_glass) {
             (true, false) => Some("is only for break-glass requests".into()),
             (false, true) => Some("is not for break-glass requests".into()),
+            _ if request.order.hold && !self.hold => Some("has no hold: true, so it allows no hold".into()),
             _ => None,
         }
     }

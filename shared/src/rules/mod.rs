@@ -67,6 +67,9 @@ pub struct Rule {
     pub decide_within: Option<Span>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub break_glass: bool,
+    /// A change may hold its places, and the callers may release such holds.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub hold: bool,
 }
 
 fn only_self() -> Vec<Pattern> {

@@ -94,6 +94,7 @@ fn rule(written: Value) -> (Option<Rule>, Vec<String>) {
         approvals: members.optional("approvals", approvals),
         decide_within: members.optional("decide_within", span),
         break_glass: members.optional("break_glass", flag).unwrap_or_default(),
+        hold: members.optional("hold", flag).unwrap_or_default(),
     };
     // A member that could not be read has its own problem, and is not reported as missing.
     let conflicts = conflicts(&rule).into_iter().filter(|(about, _)| !members.is_wrong(about));
@@ -111,6 +112,7 @@ fn conflicts(rule: &Rule) -> Vec<(&'static str, String)> {
         "paths",
         "the action change needs paths: the files that it may write",
     );
+    check(rule.hold && !rule.actions.contains(&Action::Change), "actions", "hold needs the action change");
     if rule.break_glass {
         let is_listed =
             |callers: &Callers| matches!(callers, Callers::Group(_)) || matches!(callers, Callers::Person(name) if name.is_literal());

@@ -5,6 +5,7 @@
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
 use crate::decide::bisect::{Members, is_cleared};
+use crate::decide::marks::HELD;
 use crate::decide::settlement::{FAILED_ALONE, MERGE_UNCERTAIN_S, SIBLING_MERGED, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN};
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
@@ -69,7 +70,7 @@ impl Guarded for Fail {
 }
 
 /// Codes of a batch that no longer fits its target branch.
-const OUTDATED: [&str; 6] = ["conflict", "needs_rebase", SIBLING_MERGED, TARGET_REWRITTEN, TARGET_CHANGED, TARGET_MOVED];
+const OUTDATED: [&str; 7] = [HELD, "conflict", "needs_rebase", SIBLING_MERGED, TARGET_REWRITTEN, TARGET_CHANGED, TARGET_MOVED];
 
 /// Codes of a batch whose message comes from the forge. It may contain a path, and so the name of a person, of any member.
 pub const FORGE_CODES: [&str; 2] = ["commit_refused", "forge_refused"];

@@ -12,6 +12,7 @@ use mysql_async::Row;
 use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
+use crate::decide::marks::HELD;
 use crate::decide::render::Idle;
 use crate::decide::settlement::{PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED};
 use crate::error::StoreError;
@@ -236,9 +237,12 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
     let revokes = |end: &MemberEnd| i64::from(end.member.action == Action::Revoke);
     let is_requeued = |end: &&MemberEnd| end.outcome == MemberOutcome::Requeued;
     let requeued = ends.iter().filter(is_requeued).filter(|end| end.peer_limit.is_none());
-    // Halving ends by itself. A push of another writer, a red target branch and another member's error are no faults. So none uses up an attempt.
+    // Halving ends by itself. A hold, a push of another writer, a red target branch and another member's error are no faults. So none uses up an attempt.
     let counts = |end: &MemberEnd| {
-        i64::from(!matches!(end.code.as_deref(), Some(COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)))
+        i64::from(!matches!(
+            end.code.as_deref(),
+            Some(HELD | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)
+        ))
     };
     let requeued: Vec<Value> = requeued.map(|end| json!({ "i": end.member.waiting_row, "r": revokes(end), "c": counts(end) })).collect();
     let dropped: Vec<Value> = ends.iter().filter(|end| end.drops_row()).map(|end| json!(end.member.waiting_row)).collect();

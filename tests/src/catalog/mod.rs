@@ -103,6 +103,8 @@ macro_rules! commands {
             NoteProgress: "note_progress",
             BeginMerge: "note_merge_attempt",
             MergeRefused: "note_merge_attempt",
+            NoteHead: "note_head",
+            ReleaseHold: "release_hold",
             NoteForge: "note_forge",
             Pause: "pause",
             /// Closes the partition.

@@ -1,7 +1,7 @@
 //! Creates the state in which a command does the most work.
 
 use shared::ids::OperationId;
-use shared::request::Request;
+use shared::request::{OrderOptions, Request};
 use shared::state::{FailCause, OperationStatus};
 use shared::transactions::admit::{AdmitOutcome, Member};
 use shared::transactions::batch_row::SettleOutcome;
@@ -79,7 +79,15 @@ impl Command {
             admitted("bob", grant).await;
         }
         let batch = world.claimed(&named("round", &fresh)).await;
-        let waiting = admitted("carol", if matches!(self, Self::AdmitSuperseding | Self::SplitPartition) { change } else { grant }).await;
+        let of_carol: fn(&str, &str) -> Request = match self {
+            Self::AdmitSuperseding | Self::SplitPartition | Self::NoteHead => change,
+            Self::ReleaseHold => |subject, _| {
+                let order = OrderOptions { hold: true, ..OrderOptions::default() };
+                Request { target: target("db"), order, ..set(subject, &[("tag", "v1")]) }
+            },
+            _ => grant,
+        };
+        let waiting = admitted("carol", of_carol).await;
         match self.batch() {
             Batch::Running => {}
             Batch::Blocked => assert_eq!(world.run(&block(batch)).await, SettleOutcome::Settled),

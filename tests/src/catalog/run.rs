@@ -21,6 +21,7 @@ use shared::transactions::fail_as_ordered::FailAsOrdered;
 use shared::transactions::forget::rows::{ForgetRows, Place};
 use shared::transactions::forget::{EndForgetting, Forget};
 use shared::transactions::note_forge::{ForgeCondition, NoteForge};
+use shared::transactions::note_head::NoteHead;
 use shared::transactions::note_merge_attempt::{Attempt, NoteMergeAttempt};
 use shared::transactions::note_progress::NoteProgress;
 use shared::transactions::note_targets::NoteTargets;
@@ -32,6 +33,7 @@ use shared::transactions::reconcile_late_merge::ReconcileLateMerge;
 use shared::transactions::record_command::RecordCommand;
 use shared::transactions::record_render::{Expelled, RecordRender};
 use shared::transactions::recover::{Recover, RecoverTo};
+use shared::transactions::release_hold::ReleaseHold;
 use shared::transactions::set_partition::{SetPartition, SplitPartition};
 use shared::transactions::set_target::SetTarget;
 use shared::transactions::store_rules::{NoteRules, StoreRules};
@@ -124,6 +126,8 @@ impl Command {
             Self::NoteProgress => spawned(store, NoteProgress { batch, step: "pipeline_underway" }),
             Self::BeginMerge => spawned(store, NoteMergeAttempt { batch, token: LeaseToken(token(&own).0), attempt: Attempt::Begins }),
             Self::MergeRefused => spawned(store, NoteMergeAttempt { batch, token: cast.lease(), attempt: Attempt::Refused }),
+            Self::NoteHead => spawned(store, NoteHead { operations: [cast.waiting.clone()].into(), head_sha: "d".repeat(40) }),
+            Self::ReleaseHold => spawned(store, ReleaseHold { operation: cast.waiting.clone(), actor: principal(OPERATOR), reason: None }),
             Self::NoteForge => {
                 let detail = Some("asked to wait".to_owned());
                 let condition = ForgeCondition { state: ForgeState::Limited, hold_s: 60, detail, budget: None };

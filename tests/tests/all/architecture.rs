@@ -17,7 +17,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 24] = [
+const STATELESS: [&str; 25] = [
     "announce_ends",
     "begin_fail",
     "end_forgetting",
@@ -26,6 +26,7 @@ const STATELESS: [&str; 24] = [
     "forget_rows",
     "lease_deliveries",
     "note_forge",
+    "note_head",
     "note_merge_attempt",
     "note_progress",
     "note_rules",
@@ -38,6 +39,7 @@ const STATELESS: [&str; 24] = [
     "record_command",
     "record_deliveries",
     "record_merge_request",
+    "release_hold",
     "set_partition",
     "set_target",
     "split_partition",

@@ -15,7 +15,7 @@ use shared::transactions::block::Block;
 use crate::http::{ALICE, Api};
 
 /// In the source, a code follows one of these texts, as a literal or as the name of a constant.
-const BEFORE_A_CODE: [&str; 13] = [
+const BEFORE_A_CODE: [&str; 14] = [
     "code: ",
     "code: Some(",
     "code = ",
@@ -29,6 +29,7 @@ const BEFORE_A_CODE: [&str; 13] = [
     "FailCause::Infrastructure, ",
     "OperationStatus::Rejected, Some(",
     "} => (Some(",
+    "return Ok(Some((",
 ];
 /// In these files, every literal with an underscore that looks like a code is one.
 const ONLY_CODES: [&str; 2] = ["shared/src/decide/render", "shared/src/decide/settlement/facts.rs"];

@@ -16,7 +16,7 @@ use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseTo
 use shared::transactions::purge::PurgeDated;
 
 /// The order of locks; all histories share one place.
-const HOUSE_ORDER: [&[&str]; 19] = [
+const HOUSE_ORDER: [&[&str]; 20] = [
     &["merge_partition"],
     &["rule_set"],
     &["owner"],
@@ -24,6 +24,7 @@ const HOUSE_ORDER: [&[&str]; 19] = [
     &["decision"],
     &["merge_batch"],
     &["change_pair"],
+    &["place_mark"],
     &["merge_batch_request"],
     &["operation_content"],
     &["request_path"],

@@ -186,6 +186,7 @@ async fn settle_records_required_accesses_and_ops_offboards_with_their_rights() 
 #[tokio::test]
 async fn failures_operator_actions_and_sweeps_have_their_rights() {
     let all = Divided::new().await;
+
     all.journey.forge.set_pipeline(PipelinePlan::fail(Duration::from_millis(50)));
     let culprit = all.admitted(grant("mallory", "db")).await;
     let batch = all.claimed().await;
@@ -313,6 +314,15 @@ async fn the_database_user_of_admit_can_serve_every_route() {
     assert_eq!(each, [201, 201], "{batch:?}");
     assert_eq!(api.post(ALICE, "alice", &grant_body("alice")).await.status, 200, "a replay");
     assert_eq!(api.delete(ALICE, &format!("/requests/{waiting}")).await.status, 200);
+    let hold = json!({ "subject_id": "shop", "target_key": "db", "action": "change", "hold": true,
+        "change": { "edits": [{ "path": "access/shop.yaml", "at": ["tag"], "set": "v1" }] } });
+    // The second change deletes the mark of the first one. The round below notes the head for the second one.
+    for key in ["hold-1", "hold-2"] {
+        let id = api.post(ALICE, key, &hold).await.text("operation_id");
+        for route in ["holds", "requests"] {
+            assert_eq!(api.delete(ALICE, &format!("/{route}/{id}")).await.status, 200, "{route}");
+        }
+    }
 
     all.journey.forge.set_pipeline(PipelinePlan::fail(Duration::from_millis(50)));
     let culprit = api.grant(ALICE, "mallory").await;

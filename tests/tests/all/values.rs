@@ -2,15 +2,31 @@
 
 mod admitting;
 mod histories;
+mod holding;
+mod incidents;
 mod landing;
 mod order;
 
 use muster_tests::*;
 use shared::ids::{BatchId, ClaimToken, OperationId};
-use shared::request::Request;
+use shared::request::{OrderOptions, Request};
 use shared::state::FailCause;
 use shared::transactions::claim::{Claim, ClaimOutcome};
 use shared::transactions::recover::{Recover, RecoverTo};
+
+const SHOP: &str = "access/apps/shop.yaml";
+
+/// What `muster set --sequence` sends for the file of the shop.
+fn job(number: u64, values: &[(&str, &str)]) -> Request {
+    let keys: Vec<&str> = values.iter().map(|(key, _)| *key).collect();
+    let order = OrderOptions { sequence_of_place: true, ..OrderOptions::default() };
+    Request { subject: subject(&format!("shop:{}", keys.join(","))), sequence: Some(number), order, ..set("shop", values) }
+}
+
+fn hold(values: &[(&str, &str)]) -> Request {
+    let unnumbered = Request { sequence: None, ..job(0, values) };
+    Request { order: OrderOptions { hold: true, ..unnumbered.order }, ..unnumbered }
+}
 
 fn tag(value: &str) -> Request {
     set("shop", &[("tag", value)])

@@ -58,6 +58,7 @@ on_every_forge! {
     the_end_of_the_log_of_the_failed_job_is_read,
     a_foreign_head_is_not_merged,
     a_conflict_is_reported,
+    a_hotfix_rejects_a_waiting_change_with_its_commit_and_author,
     a_force_push_removes_a_commit_from_the_target,
     the_targets_own_pipelines_give_its_health,
     a_wrong_token_or_name_is_an_error_and_never_an_absence,
@@ -214,6 +215,23 @@ async fn a_foreign_head_is_not_merged(kind: ForgeKind) {
     tested.facts_when(&proposal, "a green foreign head", |facts| facts.pipeline == PipelineState::Passed).await;
     assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::ForeignHead { head_sha });
     assert_eq!(tested.head().await, proposal.plan.start_sha);
+}
+
+async fn a_hotfix_rejects_a_waiting_change_with_its_commit_and_author(kind: ForgeKind) {
+    let (tested, path) = (TestForge::new(kind).await, "access/apps/shop.yaml");
+    tested.push("main", &[(path, Some("tag: v40\n"))]).await;
+    let handlers = Handlers::new(&tested).await;
+    handlers.order("pause", json!({ "partition": "default" })).await;
+    let change = handlers.world.admitted(muster_tests::set("shop", &[("tag", "v41")])).await;
+    assert_eq!(handlers.round().await["outcome"], "paused");
+    let hotfix = tested.push("main", &[(path, Some("tag: v42-hotfix\n"))]).await;
+    tested.push("main", &[("notes.txt", Some("later"))]).await;
+    handlers.order("resume", json!({ "partition": "default" })).await;
+    handlers.round().await;
+    let author = tested.git(&["log", "-1", "--format=%an", &hotfix]).await;
+    let said: Option<String> = handlers.world.scalar("SELECT message FROM operation WHERE operation_id = ?", (&change,)).await;
+    assert!(said.as_ref().is_some_and(|said| said.starts_with(&format!("commit {hotfix} by {} changed", author.trim()))), "{said:?}");
+    assert_eq!(handlers.status_of(&change).await, "REJECTED");
 }
 
 async fn a_conflict_is_reported(kind: ForgeKind) {

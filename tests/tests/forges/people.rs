@@ -9,6 +9,20 @@ use shared::transactions::rearm::{Rearm, RepeatedEffect};
 use crate::site::{LIMIT, Site, route, until};
 
 #[tokio::test]
+async fn a_hotfix_during_the_pull_request_stays() {
+    let path = "access/apps/shop.yaml";
+    let site = Site::with_files(&[(path, "tag: v40\n")]).await;
+    let change = site.world.admitted(muster_tests::set("shop", &[("tag", "v41")])).await;
+    site.opened().await;
+    site.repository.push(TARGET_BRANCH, "Repair the shop", &[(path, Some("tag: v42-hotfix\n"))]).await.expect("a push");
+    let hotfix = site.repository.head(TARGET_BRANCH).await.expect("a head");
+    site.finish().await;
+    let said: String = site.world.scalar("SELECT CONCAT(code, ' ', message) FROM operation WHERE operation_id = ?", (&change,)).await;
+    assert!(said.starts_with(&format!("changed_by_others commit {hotfix} by ")), "{said}");
+    assert_eq!(site.repository.head(TARGET_BRANCH).await.expect("a head"), hotfix);
+}
+
+#[tokio::test]
 async fn a_persons_auto_merge_is_cancelled() {
     let site = Site::new().await;
     site.grant("ann").await;

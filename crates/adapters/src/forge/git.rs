@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sha1::Digest as _;
 
+pub(super) use super::Commit;
 use super::trailer::carries;
 use super::{
     Carried, CommitAnswer, CommitPlan, Containment, ExistingFile, FileAction, FileContent, ForgeError, ForgeResult, Kind, PathQuery,
@@ -12,12 +13,8 @@ use super::{
 /// Commits of the target branch that are searched for our trailer.
 const SEARCHED_MAX: usize = 5_000;
 
-#[derive(Debug, Clone)]
-pub(super) struct Commit {
-    pub id: String,
-    pub message: String,
-    pub parents: Vec<String>,
-}
+/// Commits that are read to find out who changed a place.
+const LISTED_MAX: usize = 1_000;
 
 /// One repository and its target branch, as a forge's API shows them.
 pub(super) trait Git: Sync {
@@ -56,6 +53,23 @@ pub(super) async fn target_contains_or_names(git: &impl Git, carried: &Carried) 
         (Containment::No, Some(named)) if git.reachable(named).await?.is_some() => judged(git, carried, named).await,
         (found, _) => Ok(found),
     }
+}
+
+pub(super) async fn newest_commits(git: &impl Git, start: &str) -> ForgeResult<Vec<Commit>> {
+    let (mut all, mut page) = git.commits_since(start, None).await?;
+    while let Some(query) = page.filter(|_| all.len() < LISTED_MAX) {
+        let (more, next) = git.commits_since(start, Some(&query)).await?;
+        page = next.filter(|_| !more.is_empty());
+        all.extend(more);
+    }
+    Ok(all)
+}
+
+/// The author of a commit, as Gitea and GitHub name it.
+#[derive(Debug, Default, serde::Deserialize)]
+pub(super) struct Author {
+    #[serde(default)]
+    pub name: String,
 }
 
 fn is_ours(commit: &Commit, carried: &Carried) -> bool {

@@ -172,6 +172,10 @@ impl Forge for Gitea {
         git::target_contains_or_names(&self.repository(project).await?, carried).await
     }
 
+    async fn commits_since(&self, project: &ProjectRef, start: &str) -> ForgeResult<Vec<git::Commit>> {
+        git::newest_commits(&self.repository(project).await?, start).await
+    }
+
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool> {
         self.repository(project).await?.is_on_target(commit).await
     }

@@ -158,6 +158,10 @@ impl Forge for GitLab {
         git::target_contains(&contains::Repository { client: &self.client, project }, carried).await
     }
 
+    async fn commits_since(&self, project: &ProjectRef, start: &str) -> Result<Vec<git::Commit>, ForgeError> {
+        git::newest_commits(&contains::Repository { client: &self.client, project }, start).await
+    }
+
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> Result<bool, ForgeError> {
         Ok(contains::reachable(&self.client, project, commit).await?.is_some())
     }

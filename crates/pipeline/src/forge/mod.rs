@@ -59,6 +59,16 @@ impl ProjectRef {
     }
 }
 
+/// A commit of the repository.
+#[derive(Debug, Clone)]
+pub struct Commit {
+    pub id: String,
+    pub message: String,
+    pub parents: Vec<String>,
+    /// The name of its author, as Git has it.
+    pub author: String,
+}
+
 /// Result of a preflight.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Preflight {
@@ -164,6 +174,9 @@ pub trait Forge: Send + Sync {
 
     /// Whether the history of the target branch contains `commit`. A force-push can remove it. One or two calls.
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool>;
+
+    /// The newest commits of the target branch that `start` does not contain; up to about a thousand.
+    async fn commits_since(&self, project: &ProjectRef, start: &str) -> ForgeResult<Vec<Commit>>;
 
     /// Result of the target branch's own last finished pipeline at or before `commit`, and of the newest one.
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> ForgeResult<TargetHealth>;

@@ -101,6 +101,10 @@ impl Forge for Timely {
         self.in_time(self.forge.target_contains(project, carried)).await
     }
 
+    async fn commits_since(&self, project: &ProjectRef, start: &str) -> ForgeResult<Vec<Commit>> {
+        self.in_time(self.forge.commits_since(project, start)).await
+    }
+
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool> {
         self.in_time(self.forge.is_on_target(project, commit)).await
     }

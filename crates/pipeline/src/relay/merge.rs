@@ -17,6 +17,10 @@ impl Relay {
         let (true, Some(iid), Some(head_sha)) = (batch.may_proceed(), batch.mr_iid, batch.head_sha.as_deref()) else {
             return Ok(Performed::Done);
         };
+        if self.stops_for_hold(batch.id).await? {
+            self.outbound.remind(batch.project_id, &batch.branch()).await;
+            return Ok(Performed::Done);
+        }
         // Without auto-merge, this check comes directly before the merge.
         if self.forge.has_auto_merge() && self.refuses_rewritten_target(&batch).await? {
             return Ok(Performed::Done);

@@ -128,12 +128,17 @@ impl Relay {
             Some(start_sha) => (start_sha.clone(), base(&*self.forge, project, start_sha, &places, &members).await?),
             None => {
                 let head = self.forge.target_head(project).await?;
-                let (mut left, mut refused) = (Cow::Borrowed(&members), Vec::new());
+                let (mut refused, rebased) = Box::pin(self.check_order(batch, project, &head, &mut members)).await?;
+                let (mut left, is_out_of_order) = (Cow::Borrowed(&members), !refused.is_empty());
+                if is_out_of_order {
+                    left.to_mut().retain(|(operation, _)| refused.iter().all(|gone| gone.operation != *operation));
+                }
                 let (base, first) = loop {
                     let (base, mut first) = first_rendering(&*self.forge, project, &head, &places, &left, &batch.allowed_prefixes).await?;
                     let more = requirements::refused(&self.store, &first.learnt).await?;
                     if more.is_empty() {
                         first.expelled.append(&mut refused);
+                        first.learnt.extend(rebased);
                         break (base, first);
                     }
                     left.to_mut().retain(|(operation, _)| more.iter().all(|gone| gone.operation != *operation));
@@ -149,6 +154,11 @@ impl Relay {
                 match outcome {
                     RecordRenderOutcome::Recorded { .. } => {}
                     RecordRenderOutcome::Preempted => return Ok(Start::Preempted),
+                    // A rollback may wait behind these members. If this start is lost, the schedule starts the next round.
+                    RecordRenderOutcome::Emptied if is_out_of_order => {
+                        let _ = self.outbound.start_round(&batch.partition).await;
+                        return Ok(Start::Ended);
+                    }
                     RecordRenderOutcome::Emptied | RecordRenderOutcome::UnknownBatch => return Ok(Start::Ended),
                 }
                 members.retain(|(operation, _)| transaction.expelled.iter().all(|gone| gone.operation != *operation));

@@ -2,6 +2,8 @@
 
 mod assignment;
 mod get;
+mod holds;
+mod late;
 mod location;
 pub(super) mod operands;
 mod set;
@@ -23,6 +25,7 @@ use crate::client::{Client, Connection};
 use crate::moment::duration;
 use crate::screen::{Screen, put};
 pub use get::{Get, get};
+pub use holds::{Release, holds, release};
 pub use set::{Set, set};
 pub use submit::{Submit, submit};
 
@@ -33,7 +36,7 @@ const HASH_DIGITS: usize = 12;
 
 #[derive(Debug, Args)]
 struct Options {
-    /// Name of what changes, such as shop-api; each subject has its own --sequence [default: made from the arguments]
+    /// Name of what changes, such as shop-api; it has its own --sequence [default: made from the arguments; the numbers then belong to the keys]
     #[arg(long)]
     subject: Option<String>,
     /// Where it changes, such as production; the target selects the branch, and the paths select its partition
@@ -42,6 +45,12 @@ struct Options {
     /// A number that grows with each build; a request with a lower number than an earlier one exits 7
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(..=SEQUENCE_MAX))]
     sequence: Option<u64>,
+    /// Hold the places until `muster release`: other changes of them exit 8
+    #[arg(long)]
+    hold: bool,
+    /// Land also if somebody else changes the place meanwhile, or if this --sequence has landed before a later change
+    #[arg(long)]
+    overwrite: bool,
     /// Print the change as a diff, and send nothing
     #[arg(long)]
     dry_run: bool,
@@ -58,15 +67,17 @@ impl Options {
         let subject = self.subject.clone().unwrap_or_else(|| shortened(named));
         let mut members = Map::from_iter([("change".to_owned(), change)]);
         members.extend(self.sequence.map(|sequence| ("sequence".to_owned(), json!(sequence))));
+        let flags = [("sequence_of_place", self.subject.is_none()), ("hold", self.hold), ("overwrite", self.overwrite)];
+        members.extend(flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| (name.to_owned(), json!(true))));
         self.sending.body("change", &subject, &self.target, members)
     }
 
     /// Sends the request. `asked` describes the change for a person.
     async fn send(&self, connection: &Connection, body: &Value, asked: &str, screen: &Screen) -> Result<(), Failure> {
         let client = Client::connect(connection).await?;
-        let admitted = self.sending.post(&client, body).await.map_err(|failure| self.explained(failure, body))?;
+        let (admitted, timeout) = self.post_in_turn(&client, body, screen).await.map_err(|failure| self.explained(failure, body))?;
         self.sending.show(&admitted, asked, "", screen);
-        self.sending.follow(&client, &admitted, self.timeout, screen).await
+        self.sending.follow(&client, &admitted, timeout, screen).await
     }
 
     fn explained(&self, failure: Failure, body: &Value) -> Failure {
@@ -76,11 +87,13 @@ impl Options {
                 let (subject, own, highest) = (text(&body["subject_id"]), &body["sequence"], &problem["sequence"]);
                 let newer = problem["operation_id"].as_str().map(|id| format!("\nShow the newer request: muster show {id}"));
                 let message = format!(
-                    "this job is late, so nothing was changed: it has the sequence {own}, and {subject} on {target} already has {highest}{}",
+                    "this job is late, so nothing was changed: it has the sequence {own}, and {subject} already has {highest}{}\n\
+                     If your build numbers have started again, add a constant to them, or give the job a new --subject",
                     newer.unwrap_or_default()
                 );
                 Failure::new(Kind::Late, message).with(problem)
             }
+            "place-held" => Failure::new(Kind::Held, failure.message()).with(problem).then("List the holds: muster holds"),
             "unknown-target" | "partition-not-configured" => failure.then(&format!(
                 "Choose another target with --target, or let an operator create it: muster target set {target} --partition NAME --reason TEXT"
             )),

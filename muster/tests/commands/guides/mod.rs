@@ -54,17 +54,25 @@ async fn the_guide_to_deploy_jobs_works_and_a_late_job_changes_nothing() {
         vec![("CI_COMMIT_SHORT_SHA", "12345e67"), ("CI_PIPELINE_IID", number), ("GITHUB_SHA", "abc"), ("GITHUB_RUN_NUMBER", number)]
     };
     reader.variables = build("8");
-    let ran = reader.follow_up_to("The rules of order").await;
+    let ran = reader.follow_up_to("In an incident").await;
     let file = |reader: &Reader| reader.journey.file_on_main("apps/production/shop.yaml").expect("the file").replace('"', "");
-    reader.variables = build("7");
-    for (variable, code) in [("$CI_PIPELINE_IID", 7), ("$GITHUB_RUN_NUMBER", 0)] {
-        let (job, _) = ran.iter().find(|(command, _)| command.contains(variable)).expect("the job");
+    let jobs = ["$CI_PIPELINE_IID", "$GITHUB_RUN_NUMBER"].map(|name| &ran.iter().find(|(job, _)| job.contains(name)).expect("the job").0);
+    // The workflow was renamed.
+    reader.variables = build("1");
+    for job in jobs {
         let late = reader.shell(job).await;
-        assert!(late.code == Some(code) && late.err.contains("this job is late") && late.err.contains("already has 8"), "{late:?}");
+        assert!(late.code == Some(7) && late.err.contains("this job is late") && late.err.contains("already has 8"), "{late:?}");
     }
     assert!(file(&reader).contains("tag: abc "));
+    reader.follow_up_to("After the incident").await;
+    reader.variables = build("9");
+    assert_eq!(reader.shell(jobs[1]).await.code, Some(8));
     reader.follow_to_the_end().await;
+    reader.variables = build("8");
+    assert_eq!(reader.shell(jobs[1]).await.code, Some(7));
     assert!(file(&reader).contains("tag: v41 "));
+    reader.variables = build("9");
+    assert_eq!(reader.shell(jobs[1]).await.code, Some(0));
 }
 
 #[tokio::test]

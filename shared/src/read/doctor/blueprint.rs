@@ -23,6 +23,7 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V20__required_checks.sql"),
     include_str!("../../../../migrations/V21__partitions_that_share_a_branch.sql"),
     include_str!("../../../../migrations/V22__what_the_pipeline_said.sql"),
+    include_str!("../../../../migrations/V24__numbers_and_holds_of_places.sql"),
     include_str!("../../../../migrations/V28__persons_in_the_audit.sql"),
 ];
 

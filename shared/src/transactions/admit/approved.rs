@@ -57,6 +57,7 @@ fn because(refusal: AdmitOutcome) -> String {
         AdmitOutcome::SeatsExhausted { capacity, used } => format!("the target has {capacity} seats, and {used} are used"),
         AdmitOutcome::PathRefused { problems } => problems.join("; "),
         AdmitOutcome::StaleSequence { sequence, .. } => format!("a change with the higher sequence {sequence} arrived first"),
+        AdmitOutcome::PlaceHeld { hold, .. } => hold,
         AdmitOutcome::TooManyWaiting { waiting_max } => format!("the requester has {waiting_max} waiting requests, which is the limit"),
         AdmitOutcome::PartitionClosed { .. } => "an operator has closed the partition".into(),
         AdmitOutcome::BindingHeld { .. } => "the state of the access does not allow this request".into(),

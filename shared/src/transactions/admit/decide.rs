@@ -95,12 +95,17 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
                     state.proposals.end_open(member);
                     let origin = ancestors(&admitted.partition, state.siblings_of(&member.request.target)).last().cloned();
                     let origin = origin.filter(|_| member.request.action == Action::Change);
-                    admitted.position = origin.map(|origin| state.pairs.append(&admitted, &origin, now));
+                    admitted.position = origin.map(|origin| {
+                        let position = state.pairs.append(&admitted, &origin, state.marks.replaceable(&admitted).as_ref(), now);
+                        state.marks.append(&admitted, &position.superseded);
+                        position
+                    });
                     let created_at = admitted.position.as_ref().map_or(now, |position| position.admitted_at);
                     keys.insert(key, (member, created_at));
                     admitted.turn = take(&admitted, state);
                     admitted.asks_round = terms.asks_rounds && finds_idle(&admitted.partition, state);
-                    let asks_round = admitted.asks_round.then(|| admitted.partition.clone());
+                    let needs_head = terms.asks_rounds && state.marks.is_first(&admitted);
+                    let asks_round = (admitted.asks_round || needs_head).then(|| admitted.partition.clone());
                     decided.admitted.push(admitted);
                     let target = &member.request.target;
                     let target_is_new = state.targets.get(target).is_some_and(|target| target.is_new) && made.insert(target);
@@ -142,7 +147,7 @@ fn cleared<'m>(
         Ok(admitted) if matches!(clearing, Clearing::NeedsApproval(_)) && is_in_no_file(&admitted, state) => {
             Err(AdmitOutcome::TargetInNoFile)
         }
-        Ok(admitted) => Ok((admitted, clearing)),
+        Ok(admitted) => state.marks.check(&admitted).map(|()| (admitted, clearing)),
         // There is no access to revoke, but an approval must not give it later.
         Err(held @ AdmitOutcome::BindingHeld { .. }) if member.request.action == Action::Revoke && member.caller.is_some() => {
             Err(state.proposals.end_open(member).map_or(held, |proposal| AdmitOutcome::RevokedProposal { proposal }))

@@ -5,7 +5,7 @@
 //! of these rows has changed, nothing is written, and the transaction reads and decides again.
 //!
 //! Guards: the idempotency keys and new names are new, the accesses are as read, the targets have seats, targets and partitions are as
-//! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: proposals, pairs, new rows, the
+//! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: proposals, pairs, marks, new rows, the
 //! members' accesses, targets (exclusive to take a seat, otherwise shared). An admission never locks the gate.
 
 mod admissions;
@@ -16,6 +16,7 @@ mod checks;
 mod clearing;
 mod decide;
 mod kept;
+mod marks;
 mod overtake;
 mod pairs;
 mod proposing;
@@ -93,7 +94,7 @@ pub struct Admission {
     /// This admission created the target: no operator has set it up, and no request has named it before.
     #[serde(default)]
     pub target_is_new: bool,
-    /// The partition for which this admission asked for a round. The caller of the transaction starts the round.
+    /// The partition for which this admission asked for a round, or in which a round must note the head for a change. The caller of the transaction starts the round.
     #[serde(skip)]
     pub asks_round: Option<PartitionKey>,
 }
@@ -159,10 +160,18 @@ pub enum AdmitOutcome {
         capacity: u64,
         used: u64,
     },
-    /// An earlier change of the same subject and target had this higher sequence.
+    /// An earlier change of the same place, or of the same subject and target, had this higher sequence.
     StaleSequence {
         sequence: u64,
         operation: OperationId,
+        /// `false`: that change can still fail, and give its number back.
+        is_merged: bool,
+    },
+    /// This request holds a place of the change.
+    PlaceHeld {
+        operation: OperationId,
+        /// The place, its holder and the reason, in words.
+        hold: String,
     },
     /// The caller has reached the limit of waiting grants in the partition.
     TooManyWaiting {
@@ -254,6 +263,7 @@ impl AdmitOutcome {
             Self::BindingHeld { .. } => "binding_held",
             Self::SeatsExhausted { .. } => "seats_exhausted",
             Self::StaleSequence { .. } => "stale_sequence",
+            Self::PlaceHeld { .. } => "place_held",
             Self::TooManyWaiting { .. } => "too_many_waiting",
             Self::TargetClosed => "target_closed",
             Self::UnknownTarget => "unknown_target",

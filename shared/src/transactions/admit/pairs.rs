@@ -2,7 +2,7 @@
 //!
 //! Guard: the row of the pair is new, or has the version read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use mysql_async::prelude::FromRow;
 use mysql_async::{Params, Row};
@@ -27,10 +27,11 @@ const MINUTE_US: i64 = 60_000_000;
 
 const READ_PAIRS: &str = sql!(
     "/* admit.read_pairs */ \
-    SELECT pair.pair_key, pair.version, pair.sequence, pair.sequence_operation_id, pair.open_changes, \
+    SELECT pair.pair_key, pair.version, pair.sequence, pair.sequence_operation_id, numbered.status AS sequence_status, pair.open_changes, \
         DATE_FORMAT(pair.last_admitted_at, '%Y-%m-%d %H:%i:%s.%f') AS last_admitted_at \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (pair_key {KEY} PATH '$')) AS asked \
-    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = asked.pair_key"
+    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = asked.pair_key \
+    LEFT JOIN operation numbered FORCE INDEX (PRIMARY) ON numbered.operation_id = pair.sequence_operation_id"
 );
 
 /// The present state of the changes that these pairs list.
@@ -73,8 +74,9 @@ struct Pair {
     /// `None`: the pair has no row yet.
     version: Option<u64>,
     last_admitted_at: Option<Moment>,
-    /// The highest sequence, and its request.
+    /// The last sequence, with its request and the status of that request.
     sequence: Option<(u64, OperationId)>,
+    sequence_status: Option<OperationStatus>,
     /// Oldest first.
     open: Vec<OpenChange>,
     /// This transaction admits a change of the pair.
@@ -117,6 +119,7 @@ struct PairRow {
     version: u64,
     sequence: Option<u64>,
     sequence_operation_id: Option<OperationId>,
+    sequence_status: Option<OperationStatus>,
     open_changes: String,
     last_admitted_at: String,
 }
@@ -164,27 +167,48 @@ impl Pairs {
                 open.push(OpenChange { listed, status: now.status, version: now.version, row: Some(now.row_id), waits_since, rank_at });
             }
             let (last_admitted_at, sequence) = (Some(moment(&row.last_admitted_at)?), row.sequence.zip(row.sequence_operation_id));
-            pairs.all.insert(row.pair_key, Pair { version: Some(row.version), last_admitted_at, sequence, open, is_changed: false });
+            pairs.all.insert(
+                row.pair_key,
+                Pair {
+                    version: Some(row.version),
+                    last_admitted_at,
+                    sequence,
+                    sequence_status: row.sequence_status,
+                    open,
+                    is_changed: false,
+                },
+            );
         }
         Ok(pairs)
     }
 
-    /// Refuses a change with a lower sequence than an earlier change of its pair.
+    /// Refuses a change with a lower sequence than the last one of its pair, whatever places the two have. If that request has given its
+    /// number back, the marks of the places decide.
     pub fn check_sequence(&self, request: &Request) -> Result<(), AdmitOutcome> {
-        match (request.sequence, self.all.get(&key_of(request)).and_then(|pair| pair.sequence.as_ref())) {
-            (Some(own), Some((highest, of))) if own < *highest => {
-                Err(AdmitOutcome::StaleSequence { sequence: *highest, operation: of.clone() })
+        use OperationStatus::{InBatch, Merged, Waiting};
+        match (request.sequence, self.all.get(&key_of(request)).map(|pair| (&pair.sequence, pair.sequence_status))) {
+            (Some(own), Some((Some((highest, of)), Some(status @ (Waiting | InBatch | Merged))))) if own < *highest => {
+                Err(AdmitOutcome::StaleSequence { sequence: *highest, operation: of.clone(), is_merged: status == Merged })
             }
             _ => Ok(()),
         }
     }
 
     /// Adds an admitted change to its pair. `origin` is its partition before all splits, so it also replaces a change from before a split.
-    pub fn append(&mut self, Admitted { member, change, .. }: &Admitted<'_>, origin: &PartitionKey, now: Moment) -> Position {
+    /// With `only`, it replaces no other requests than these.
+    pub fn append(
+        &mut self,
+        Admitted { member, change, .. }: &Admitted<'_>,
+        origin: &PartitionKey,
+        only: Option<&BTreeSet<OperationId>>,
+        now: Moment,
+    ) -> Position {
         let pair = self.all.entry(key_of(&member.request)).or_default();
         let admitted_at = pair.last_admitted_at.max(self.last_admitted_at).map_or(now, |last| now.max(last.plus_us(1)));
         let places = Footprint::of(origin.as_str(), change);
-        let open: Vec<_> = pair.open.iter().map(|one| (&one.listed.places, one.status != OperationStatus::InBatch)).collect();
+        let may_go =
+            |one: &OpenChange| one.status != OperationStatus::InBatch && only.is_none_or(|only| only.contains(&one.listed.operation));
+        let open: Vec<_> = pair.open.iter().map(|one| (&one.listed.places, may_go(one))).collect();
         let mut answers = superseded(&places, &open).into_iter();
         let superseded: Vec<OpenChange> = pair.open.extract_if(.., |_| answers.next().unwrap_or_default()).collect();
         let waiting = || superseded.iter().filter(|one| one.status == OperationStatus::Waiting);
@@ -195,7 +219,9 @@ impl Pairs {
         while pair.open.iter().map(|one| one.listed.places.places()).sum::<usize>() > LISTED_PLACES_MAX {
             pair.open.remove(0);
         }
-        pair.sequence = member.request.sequence.map(|sequence| (sequence, member.operation.clone())).or(pair.sequence.take());
+        if let Some(sequence) = member.request.sequence {
+            (pair.sequence, pair.sequence_status) = (Some((sequence, member.operation.clone())), Some(OperationStatus::Waiting));
+        }
         (pair.last_admitted_at, pair.is_changed, self.last_admitted_at) = (Some(admitted_at), true, Some(admitted_at));
         Position { admitted_at, waits_since, rank_at, superseded }
     }

@@ -211,6 +211,8 @@ fn content_of(one: &Admitted<'_>, rule: &Rule, state: &StoredState) -> Content {
     let kind = if request.action == Action::Change { PurposeKind::Values } else { PurposeKind::Grant };
     let change = Change { purpose: Some(Purpose { access: request.access(), kind, shared: Vec::new() }), ..one.change.clone() };
     let mut asked = words::asked([&change]);
+    asked.extend(request.order.hold.then(|| "and a hold of these places, which stops other changes until it is released".to_owned()));
+    asked.extend(request.order.overwrite.then(|| "also over a later commit of somebody else".to_owned()));
     let has_requirements = state.partitions.get(&one.partition).is_some_and(|partition| partition.layout.places().has_requirements());
     if has_requirements && change.entries.is_some() && !rule.requires.is_empty() {
         let targets = rule.requires.iter().map(Pattern::as_str).collect::<Vec<_>>().join(", ");

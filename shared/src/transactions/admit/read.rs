@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use self::names::Names;
 use self::statements::{READ_BACKLOGS, READ_CREATORS, READ_KNOWN_KEYS, READ_NAMED, READ_TARGETS};
+use super::marks::{self, Marks};
 use super::pairs::{self, Pairs};
 use super::spelled::Spellings;
 use super::stored_state::{Backlog, KnownKey, StoredState};
@@ -73,6 +74,8 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
 
     let mut reads = pairs::reads(members);
     let of_pairs = reads.len();
+    reads.extend(marks::read(members));
+    let of_marks = reads.len() - of_pairs;
     reads.push((READ_STORED, (spellings::names(members.iter().map(|one| (&one.request.subject, &one.request.target))),).into()));
     reads.extend([of_list(READ_TARGETS, targets.clone()), of_list(READ_BACKLOGS, callers(members, names))]);
     // After the targets: if a folder moves between the two statements, its changes find another partition, and the read is repeated.
@@ -86,6 +89,7 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
     let mut answers = rules::look_around(tx, members, &targets, reads, &mut state).await?.into_iter();
 
     state.pairs = Pairs::read(answers.by_ref().take(of_pairs).collect())?;
+    state.marks = Marks::of(answers.by_ref().take(of_marks).flatten().collect())?;
     let mut next = || answers.next().unwrap_or_default();
     state.spellings = Spellings::of(typed(READ_STORED, next())?);
     targets::add(typed(READ_TARGETS, next())?, &mut state)?;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::Admission;
+use super::marks::Marks;
 use super::pairs::Pairs;
 use super::proposing::Proposals;
 use super::replace::FailedGrant;
@@ -38,6 +39,7 @@ pub(super) struct StoredState {
     pub neighbours: Neighbours,
     pub spellings: Spellings,
     pub pairs: Pairs,
+    pub marks: Marks,
     /// `false`: `rules` and `proposals` were not read, because the store has not met a partition with rules.
     pub has_read_rules: bool,
     /// The rules of these partitions, if they have any.

@@ -76,6 +76,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState) -> Result<Vec
     let superseded = Superseded::by(admitted);
     let mut rows = state.proposals.rows();
     rows.extend(state.pairs.writes());
+    rows.extend(state.marks.writes());
     rows.extend(superseded.waiting_rows());
     rows.extend(replace::waiting_rows(admitted));
     rows.extend(overtake::waiting_rows(admitted));

@@ -120,6 +120,10 @@ const ROWS_OF_WAITING_ROWS: &str = rows_of!("merge_batch_request", "requested_by
 const REWRITE_WAITING_ROW: &str = "/* forget.rewrite_waiting_row */ \
     UPDATE merge_batch_request SET requested_by = ?, version = version + 1 WHERE id = ? AND version = ?";
 
+const WINDOW_OF_MARKS: &str = window_of!("place_mark", "operation_id");
+const ROWS_OF_MARKS: &str = rows_of!("place_mark", "path, places", "operation_id, path", "operation_id");
+const REWRITE_MARK: &str = "/* forget.rewrite_mark */ UPDATE place_mark SET path = ?, places = ? WHERE operation_id = ? AND path = ?";
+
 const WINDOW_OF_MEMBERS: &str = numbers_of!("merge_batch_member", "batch_id", "20");
 const ROWS_OF_MEMBERS: &str = rows_of!("merge_batch_member", "evidence", "batch_id, operation_id", "batch_id");
 const REWRITE_MEMBER: &str = "/* forget.rewrite_member */ \
@@ -149,7 +153,7 @@ const ROWS_OF_RECORDS: &str = rows_of!("audit_record", "actor, person, reason, b
 const REWRITE_RECORD: &str = "/* forget.rewrite_record */ \
     UPDATE audit_record SET actor = ?, person = ?, reason = LEFT(?, 1024), before_state = ?, after_state = ? WHERE dedup_key = ?";
 
-pub(super) const TABLES: [Table; 8] = [
+pub(super) const TABLES: [Table; 9] = [
     Table {
         name: "operation",
         columns: &[Id, Id, Text, Text, Id, Text, Json],
@@ -166,6 +170,7 @@ pub(super) const TABLES: [Table; 8] = [
         find: ROWS_OF_WAITING_ROWS,
         rewrite: REWRITE_WAITING_ROW,
     },
+    Table { name: "place_mark", columns: &[Text, Json], first: "", window: WINDOW_OF_MARKS, find: ROWS_OF_MARKS, rewrite: REWRITE_MARK },
     Table {
         name: "merge_batch_member",
         columns: &[Text],

@@ -50,6 +50,14 @@ const MOVE_PATHS: &str = sql!(
     STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id AND p.path = j.path SET p.partition_key = ?"
 );
 
+const READ_MARKS: &str = "/* folders.read_marks */ \
+    SELECT operation_id, path FROM place_mark FORCE INDEX (uk_mark_position) WHERE path LIKE ? AND partition_key = ?";
+
+const MOVE_MARKS: &str = sql!(
+    "/* folders.move_marks */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$[0]', path {FILE_PATH} PATH '$[1]')) AS j \
+    STRAIGHT_JOIN place_mark m FORCE INDEX (PRIMARY) ON m.operation_id = j.operation_id AND m.path = j.path SET m.partition_key = ?"
+);
+
 /// `prefixes` are those of `to`. Returns the number of moved changes, or why the folders cannot move.
 pub(super) async fn take(
     tx: &mut Tx<'_>,
@@ -62,8 +70,11 @@ pub(super) async fn take(
         changes.entry((operation, status == OperationStatus::InBatch, row)).or_default().push(path);
     }
     let (mut rows, mut operations, mut paths) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let mut marks = BTreeSet::new();
     for prefix in prefixes {
         let start = format!("{}%", prefix.replace('%', "\\%").replace('_', "\\_"));
+        let marked = tx.rows::<(OperationId, String)>(READ_MARKS, (&start, from)).await?;
+        marks.extend(marked.into_iter().filter(|(_, path)| is_allowed(path, prefixes)));
         let found = tx.rows::<(OperationId, String, bool, bool)>(READ_PATHS, (from, start)).await?;
         for (operation, path, has_access, is_rejected) in found.into_iter().filter(|(_, path, ..)| is_allowed(path, prefixes)) {
             if has_access {
@@ -88,7 +99,8 @@ pub(super) async fn take(
     let (moved, operations) = (rows.len(), operations.into_iter().map(|operation| json!(operation)).collect());
     let rows: Vec<Value> = rows.into_iter().map(Value::from).collect();
     let paths = paths.into_iter().map(|(operation, path)| json!({ "o": operation, "p": path })).collect();
-    for (sql, items) in [(MOVE_ROWS, rows), (MOVE_OPERATIONS, operations), (MOVE_PATHS, paths)] {
+    let marks = marks.into_iter().map(|mark| json!(mark)).collect();
+    for (sql, items) in [(MOVE_MARKS, marks), (MOVE_ROWS, rows), (MOVE_OPERATIONS, operations), (MOVE_PATHS, paths)] {
         for chunk in items.chunks(CHUNK) {
             tx.write(sql, (json!(chunk).to_string(), to)).await?; // A request that was withdrawn meanwhile has no waiting row.
         }

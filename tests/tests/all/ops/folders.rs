@@ -100,6 +100,16 @@ async fn folders_of_one_branch_cannot_overlap() {
 }
 
 #[tokio::test]
+async fn a_hold_moves_with_its_folder() {
+    let journey = journey().await;
+    let mut hold = tag(&[PROD], "v1");
+    hold.order.hold = true;
+    journey.world.admitted(hold).await;
+    done(&journey, "split_partition", prod()).await;
+    assert!(matches!(journey.world.run(&admit(tag(&[PROD], "v2"))).await, AdmitOutcome::PlaceHeld { .. }));
+}
+
+#[tokio::test]
 async fn a_change_finds_its_partition_by_its_paths() {
     let journey = journey().await;
     let world = &journey.world;

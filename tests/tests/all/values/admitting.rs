@@ -57,7 +57,7 @@ async fn the_changes_of_one_transaction_replace_each_other_in_their_order() {
     let stored = world.admitted(numbered("v0", 1)).await;
     let group = admit_group([numbered("v1", 5), numbered("late", 4), numbered("v2", 5), set("shop", &[("replicas", "2")])]);
     let ids: Vec<_> = group.members.iter().map(|member| member.operation.clone()).collect();
-    assert_eq!(world.run(&group).await[1], AdmitOutcome::StaleSequence { sequence: 5, operation: ids[0].clone() });
+    assert_eq!(world.run(&group).await[1], AdmitOutcome::StaleSequence { sequence: 5, operation: ids[0].clone(), is_merged: false });
     assert_eq!((state(&world, &stored).await, state(&world, &ids[0]).await), (superseded_by(&ids[0]), superseded_by(&ids[2])));
     assert_eq!(merged(&world).await, ids[2..]);
     world.assert_invariants().await;
@@ -68,10 +68,12 @@ async fn a_late_sequence_is_refused_also_after_the_merge_but_a_repetition_is_not
     let world = World::new().await;
     let first = admit(numbered("v7", 7));
     let _ = world.run(&first).await;
-    let newest = world.admitted(numbered("v9", 9)).await;
-    world.admitted(tag("without a number")).await;
+    world.admitted(numbered("v9", 9)).await;
+    let newest = world.admitted(tag("without a number")).await;
     merged(&world).await;
-    assert_eq!(world.run(&admit(numbered("v8", 8))).await, AdmitOutcome::StaleSequence { sequence: 9, operation: newest });
+    // The change without a number has replaced build 9, and has taken its number.
+    let late = AdmitOutcome::StaleSequence { sequence: 9, operation: newest, is_merged: true };
+    assert_eq!([world.run(&admit(numbered("v8", 8))).await, world.run(&admit(numbered("v9", 9))).await], [late.clone(), late]);
     let again = Admit { operation: shared::ids::OperationId::new(), ..first };
     assert!(matches!(world.run(&again).await, AdmitOutcome::Replayed(_)));
     world.admitted(Request { target: target("staging"), ..numbered("v8", 8) }).await;
@@ -88,9 +90,12 @@ async fn a_late_sequence_is_refused_if_the_newer_one_arrives_after_the_read() {
         let store = world.store_probed(pause.clone());
         let late = tokio::spawn(async move { store.run(&admit(numbered("v1", 1))).await });
         pause.reached().await;
-        let newer = world.admitted(numbered("v2", 2)).await;
+        let newer = world.admitted(Request { subject: subject("shop"), sequence: Some(2), ..set("cart", &[("tag", "v2")]) }).await;
         pause.release();
-        assert_eq!(late.await.expect("no panic").expect("an outcome"), AdmitOutcome::StaleSequence { sequence: 2, operation: newer });
+        assert_eq!(
+            late.await.expect("no panic").expect("an outcome"),
+            AdmitOutcome::StaleSequence { sequence: 2, operation: newer, is_merged: false }
+        );
     }
 }
 
@@ -163,6 +168,7 @@ fn members_that_a_change_cannot_use_are_named() {
         (json!({ "sequence": "1.2" }), "send a whole number"),
         (json!({ "sequence": 1_u64 << 53 }), "send a whole number"),
         (json!({ "sequence": 1, "action": "grant" }), "sequence is only for"),
+        (json!({ "hold": true, "action": "grant" }), "are only for the action"),
         (json!({ "sequence": " 12 ", "action": " Change", "attributes": {} }), ""),
     ] {
         let mut body = json!({ "subject_id": "shop", "target_key": "production", "action": "change", "change": edits });

@@ -1,5 +1,7 @@
 //! Random histories of changes, failures and recoveries.
 
+mod on_a_branch;
+
 use std::collections::BTreeMap;
 
 use muster_tests::*;

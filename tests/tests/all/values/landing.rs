@@ -7,10 +7,8 @@ use shared::request::Request;
 use shared::state::FailCause;
 use shared::transactions::admit::AdmitOutcome;
 
-use super::{failed, outdated, state, tag};
+use super::{SHOP, failed, outdated, state, tag};
 use crate::places::{CORE, end_of, file, finish, order, push, set_places, teams, with_places};
-
-const SHOP: &str = "access/apps/shop.yaml";
 
 fn change(change: Value) -> Request {
     request(&json!({ "subject_id": "ann", "target_key": "core", "action": "change", "change": change }))

@@ -104,6 +104,7 @@ pub(super) struct Commit {
 
 #[derive(Debug, Deserialize)]
 struct CommitText {
+    author: Option<git::Author>,
     message: String,
 }
 
@@ -122,6 +123,7 @@ impl From<Commit> for git::Commit {
         Self {
             id: found.sha,
             message: found.commit.message,
+            author: found.commit.author.unwrap_or_default().name,
             parents: found.parents.into_iter().flatten().map(|parent| parent.sha).collect(),
         }
     }

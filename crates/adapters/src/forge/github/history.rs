@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 use super::repository::{Object, Repository};
-use crate::forge::git::{Commit, Git};
+use crate::forge::git::{Author, Commit, Git};
 use crate::forge::{ExistingFile, ForgeResult, PathQuery};
 
 const PAGE_SIZE: usize = 100;
@@ -13,7 +13,8 @@ const PAGE_SIZE: usize = 100;
 #[derive(Deserialize)]
 pub(super) struct GitCommit {
     sha: String,
-    message: String,
+    #[serde(flatten)]
+    text: Message,
     parents: Vec<Object>,
     pub tree: Object,
 }
@@ -35,11 +36,12 @@ struct Compared {
 
 #[derive(Deserialize)]
 struct Message {
+    author: Option<Author>,
     message: String,
 }
 
-fn commit(id: String, message: String, parents: Vec<Object>) -> Commit {
-    Commit { id, message, parents: parents.into_iter().map(|parent| parent.sha).collect() }
+fn commit(id: String, Message { author, message }: Message, parents: Vec<Object>) -> Commit {
+    Commit { id, message, author: author.unwrap_or_default().name, parents: parents.into_iter().map(|parent| parent.sha).collect() }
 }
 
 impl Git for Repository<'_> {
@@ -60,7 +62,7 @@ impl Git for Repository<'_> {
         if page.is_none() && found.total_commits > PAGE_SIZE {
             return Ok((Vec::new(), Some(format!("{head}:{}", found.total_commits.div_ceil(PAGE_SIZE)))));
         }
-        let commits = found.commits.into_iter().rev().map(|one| commit(one.sha, one.commit.message, one.parents)).collect();
+        let commits = found.commits.into_iter().rev().map(|one| commit(one.sha, one.commit, one.parents)).collect();
         Ok((commits, (number > 1).then(|| format!("{head}:{}", number - 1))))
     }
 
@@ -90,6 +92,6 @@ impl Repository<'_> {
     }
 
     pub async fn commit(&self, id: &str) -> ForgeResult<Commit> {
-        self.git_commit(id).await.map(|found| commit(found.sha, found.message, found.parents))
+        self.git_commit(id).await.map(|found| commit(found.sha, found.text, found.parents))
     }
 }

@@ -13,11 +13,18 @@ pub(super) struct Commit {
     message: Option<String>,
     #[serde(default)]
     parent_ids: Option<Vec<String>>,
+    #[serde(default)]
+    author_name: Option<String>,
 }
 
 impl From<Commit> for git::Commit {
     fn from(found: Commit) -> Self {
-        Self { id: found.id, message: found.message.unwrap_or_default(), parents: found.parent_ids.unwrap_or_default() }
+        Self {
+            id: found.id,
+            message: found.message.unwrap_or_default(),
+            parents: found.parent_ids.unwrap_or_default(),
+            author: found.author_name.unwrap_or_default(),
+        }
     }
 }
 

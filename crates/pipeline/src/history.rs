@@ -1,0 +1,142 @@
+//! Finds out whether the places of a change have got other values on the target branch, and by whose commit.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use edits::{Action, Edit};
+use serde_json::{Value, json};
+use shared::request::{Change, blob_id};
+
+use crate::contents::texts;
+use crate::forge::{Commit, ExistingFile, Forge, ForgeError, ForgeResult, PathQuery, ProjectRef};
+
+pub enum Changer {
+    Commit {
+        id: String,
+        author: String,
+    },
+    /// The branch was rewritten, or has more new commits than Muster reads.
+    Unknown,
+}
+
+/// The target branch up to `head`. Each commit, and each content of a file, is read once.
+pub struct History<'h> {
+    forge: &'h dyn Forge,
+    project: &'h ProjectRef,
+    pub head: &'h str,
+    paths: Vec<PathQuery>,
+    /// The commits that Muster made.
+    ours: BTreeSet<String>,
+    /// The commits that follow those in `starts`.
+    commits: BTreeMap<String, Commit>,
+    starts: BTreeSet<String>,
+    files: BTreeMap<String, BTreeMap<String, ExistingFile>>,
+    texts: BTreeMap<String, Option<String>>,
+}
+
+impl<'h> History<'h> {
+    pub fn new(forge: &'h dyn Forge, project: &'h ProjectRef, head: &'h str, paths: BTreeSet<String>, ours: BTreeSet<String>) -> Self {
+        let paths = paths.into_iter().map(|path| PathQuery { path, hash: false }).collect();
+        Self {
+            forge,
+            project,
+            head,
+            paths,
+            ours,
+            commits: BTreeMap::new(),
+            starts: BTreeSet::new(),
+            files: BTreeMap::new(),
+            texts: BTreeMap::new(),
+        }
+    }
+
+    pub async fn blob(&mut self, commit: &str, path: &str) -> ForgeResult<Option<String>> {
+        if !self.files.contains_key(commit) {
+            self.files.insert(commit.to_owned(), self.forge.existing_paths(self.project, commit, &self.paths).await?);
+        }
+        Ok(self.files.get(commit).and_then(|files| files.get(path)).map(|file| file.blob_id.clone()))
+    }
+
+    /// What the change would replace in this file at a commit. `None`: the file already has its values.
+    async fn replaced(&mut self, commit: &str, path: &str, change: &Change) -> ForgeResult<Option<Value>> {
+        let blob = self.blob(commit, path).await?;
+        if let Some(file) = change.files.iter().find(|file| file.path == path) {
+            return Ok((file.content.as_deref().map(blob_id) != blob).then(|| json!(blob)));
+        }
+        if let Some(blob) = blob.as_ref().filter(|blob| !self.texts.contains_key(*blob)) {
+            let text = texts(self.forge, self.project, commit, &[(path.to_owned(), blob.clone())]).await?.pop().and_then(Result::ok);
+            self.texts.insert(blob.clone(), text);
+        }
+        let text = blob.and_then(|blob| self.texts.get(&blob)?.as_deref());
+        let edits = change.edits.iter().filter(|file| file.path == path).map(|file| Edit { was: None, ..file.edit.clone() }).collect();
+        // The edits that would undo the change contain the old values. A missing key and a missing file have no value.
+        let mut undo = match edits::apply(path, text, &[edits]).outcomes.pop() {
+            Some(Ok(result)) if !result.changed => return Ok(None),
+            Some(Ok(result)) => result.inverse,
+            _ => Vec::new(),
+        };
+        undo.retain(|edit| !matches!(edit.action, Action::Unset | Action::Remove { .. }));
+        Ok(Some(json!(undo)))
+    }
+
+    /// Whether the change would replace other values at the head than at `since`. A commit that the forge has lost counts as different.
+    pub async fn has_changed(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<bool> {
+        let before = match self.blob(since, path).await {
+            Err(ForgeError::NotFound { .. }) => return Ok(self.replaced(self.head, path, change).await?.is_some()),
+            blob => blob?,
+        };
+        if before == self.blob(self.head, path).await? {
+            return Ok(false);
+        }
+        let now = self.replaced(self.head, path, change).await?;
+        Ok(now.is_some() && now != self.replaced(since, path, change).await?)
+    }
+
+    /// The commit and its first parents, up to the first commit that was not listed.
+    fn line_of(&self, tip: &str) -> Vec<String> {
+        std::iter::successors(Some(tip.to_owned()), |id| self.commits.get(id)?.parents.first().cloned()).collect()
+    }
+
+    /// Who besides Muster has changed the places of the change in this file after `since`. No file is read if all commits are Muster's.
+    pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+        if since != self.head && !self.commits.contains_key(since) && self.starts.insert(since.to_owned()) {
+            let listed = match self.forge.commits_since(self.project, since).await {
+                Err(ForgeError::NotFound { .. }) => Vec::new(),
+                listed => listed?,
+            };
+            self.commits.extend(listed.into_iter().map(|commit| (commit.id.clone(), commit)));
+        }
+        let line = self.line_of(self.head);
+        let is_all_ours = line.iter().position(|id| id == since).is_some_and(|end| line[..end].iter().all(|id| self.ours.contains(id)));
+        if is_all_ours || !self.has_changed(since, path, change).await? {
+            return Ok(None);
+        }
+        let before = match self.replaced(since, path, change).await {
+            Err(ForgeError::NotFound { .. }) => return Ok(Some(Changer::Unknown)),
+            before => before?,
+        };
+        let mut tip = self.head.to_owned();
+        loop {
+            let now = self.replaced(&tip, path, change).await?;
+            if now == before {
+                return Ok(None);
+            }
+            // Bisects the line for a commit that has the values of the tip, while its first parent does not.
+            let line = self.line_of(&tip);
+            let (mut has, mut lacks) = (0, line.iter().position(|id| id == since).unwrap_or(line.len() - 1));
+            if self.replaced(&line[lacks], path, change).await? == now {
+                return Ok(Some(Changer::Unknown));
+            }
+            while lacks - has > 1 {
+                let middle = usize::midpoint(has, lacks);
+                if self.replaced(&line[middle], path, change).await? == now { has = middle } else { lacks = middle }
+            }
+            let Some(Commit { id, author, parents, .. }) = self.commits.get(&line[has]).cloned() else { return Ok(Some(Changer::Unknown)) };
+            tip = match parents.get(1) {
+                _ if self.ours.contains(&id) => line[lacks].clone(),
+                // A merge only brought the values in.
+                Some(merged) if self.commits.contains_key(merged) && self.replaced(merged, path, change).await? == now => merged.clone(),
+                _ => return Ok(Some(Changer::Commit { id, author })),
+            };
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! `GET /holds` and `DELETE /holds/{operation_id}`.
+
+use adapters::problem::Problem;
+use lambda_http::http::{Response, StatusCode};
+use lambda_http::{Body, Request};
+use serde_json::{Value, json};
+use shared::decide::marks::Mark;
+use shared::ids::{SubjectId, TargetKey};
+use shared::read::marks;
+use shared::request::check_reason;
+use shared::rules::{Kind, Rule};
+use shared::state::Action;
+use shared::transactions::release_hold::ReleaseHold;
+
+use crate::caller::Caller;
+use crate::query::Query;
+use crate::sight::Sight;
+use crate::{AdmitState, answer, problems};
+
+/// Whether the caller may change the file of a hold, by a rule that is `wanted`.
+fn may_change(sight: &Sight<'_>, hold: &Mark, wanted: impl Fn(&Rule) -> bool) -> bool {
+    let Some(set) = sight.rule_set(hold.partition_key.as_str()) else { return sight.identity.kind != Kind::Job };
+    let has_path = |rule: &Rule| wanted(rule) && rule.paths.iter().any(|pattern| pattern.matches_path(&hold.path));
+    TargetKey::parse(hold.target_key.as_str()).is_ok_and(|target| set.rules.open_to(sight.identity, Action::Change, &target).any(has_path))
+}
+
+/// A caller may read the holds that can stop its changes.
+fn is_seen(sight: &Sight<'_>, hold: &Mark) -> bool {
+    sight.reads_all_of(hold.partition_key.as_str()) || may_change(sight, hold, |_| true)
+}
+
+fn listed(holds: &[Mark]) -> Result<Response<Body>, Problem> {
+    let shown = |hold: &Mark| {
+        json!({
+            "operation_id": hold.operation_id, "partition": hold.partition_key, "path": hold.path, "keys": hold.keys(),
+            "holder": hold.asked_by, "reason": hold.reason, "created_at": hold.created_at,
+        })
+    };
+    answer::json(StatusCode::OK, &json!({ "holds": holds.iter().map(shown).collect::<Vec<Value>>() }))
+}
+
+pub(crate) async fn list(state: &AdmitState, caller: &Caller) -> Result<Response<Body>, Problem> {
+    let sight = Sight::of(state, caller).await?;
+    let mut holds = marks::holds(&state.store).await.map_err(|error| problems::store(&error))?;
+    holds.retain(|hold| is_seen(&sight, hold));
+    listed(&holds)
+}
+
+/// Whoever may hold all places of a hold may release it, and so may operators.
+pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Result<Response<Body>, Problem> {
+    let mut query = Query::of(request, &["reason"]);
+    let reason = query.optional("reason", |text| check_reason("it", text).map(|()| text.to_owned()));
+    query.end()?;
+    let sight = Sight::of(state, caller).await?;
+    let mut holds = marks::holds(&state.store).await.map_err(|error| problems::store(&error))?;
+    holds.retain(|hold| hold.operation_id.as_str() == id);
+    let first = holds.first().filter(|_| holds.iter().all(|hold| is_seen(&sight, hold))).ok_or_else(|| problems::not_found("such hold"))?;
+    let may_hold = |hold: &Mark| {
+        let has_subject = |rule: &Rule| {
+            SubjectId::parse(hold.subject_id.as_str()).is_ok_and(|one| rule.has_subject(sight.identity.person.as_ref(), &one))
+        };
+        may_change(&sight, hold, |rule| rule.hold && has_subject(rule))
+    };
+    if !sight.identity.is_operator && !holds.iter().all(may_hold) {
+        return Err(problems::refused("only operators, and callers whom a rule allows to hold these places, can release them"));
+    }
+    let transaction = ReleaseHold { operation: first.operation_id.clone(), actor: caller.principal.clone(), reason };
+    state.store.run(&transaction).await.map_err(|error| problems::store(&error))?;
+    listed(&holds)
+}

@@ -1,0 +1,85 @@
+//! What deploy jobs report during an incident: their exit codes and messages.
+
+use std::time::Duration;
+
+use local::gitlab::PipelinePlan;
+use muster_tests::deadline::until;
+use muster_tests::journey::Journey;
+
+use crate::running::{Done, Server, muster, run};
+
+const SHOP: &str = "access/shop.yaml";
+
+struct Shop {
+    journey: Journey,
+    server: Server,
+    folder: tempfile::TempDir,
+}
+
+impl Shop {
+    async fn new(settings: &[(&str, &str)]) -> Self {
+        let journey = Journey::new().await;
+        journey.world.sql("UPDATE merge_partition SET gather_ms = 0", ()).await;
+        journey.forge.push_as("ann", "main", &[(SHOP, Some("tag: v40\n"))], "Add the shop").await.expect("a commit");
+        Self { server: Server::start(&journey, settings).await, journey, folder: tempfile::tempdir().expect("a folder") }
+    }
+
+    /// FILE stands for the file of the shop.
+    async fn expect(&self, line: &str, code: i32, said: &str) -> Done {
+        let words = line.split(' ').map(|word| if word == "FILE" { SHOP } else { word });
+        let mut command = muster(&["--url", &self.server.url].into_iter().chain(words).collect::<Vec<_>>());
+        command.current_dir(&self.folder);
+        let done = run(command).await;
+        assert!(done.code == Some(code) && (done.out.contains(said) || done.err.contains(said)), "{line}: {done:?}");
+        done
+    }
+
+    async fn admitted(&self, line: &str) -> String {
+        self.expect(&format!("--json {line}"), 0, "").await.json()["operation_id"].as_str().expect("an id").to_owned()
+    }
+}
+
+#[tokio::test]
+async fn a_hotfix_and_a_hold_stop_the_jobs_that_wait_in_a_pause() {
+    // No schedule notes the head here.
+    let shop = Shop::new(&[("ROUND_EVERY_S", "3600")]).await;
+    shop.expect("pause --reason incident", 0, "").await;
+    let before_hotfix = shop.admitted("set FILE tag=v41 --sequence 41").await;
+    until("the noted head", async || (shop.journey.world.count("place_mark WHERE head_sha IS NOT NULL").await == 1).then_some(())).await;
+    let hotfix = shop.journey.forge.push_as("dora", "main", &[(SHOP, Some("tag: hotfix\n"))], "Repair").await.expect("a commit");
+    shop.expect("resume --reason over", 0, "").await;
+    shop.expect("round", 0, "").await;
+    shop.expect(&format!("watch {before_hotfix}"), 1, &format!("commit {hotfix} by dora")).await;
+
+    shop.expect("pause --reason incident", 0, "").await;
+    let before_hold = shop.admitted("set FILE tag=v42 --sequence 42").await;
+    let hold = shop.admitted("set FILE tag=v39 --hold --reason outage").await;
+    shop.expect("set FILE tag=v43 --sequence 43 --subject own", 8, "(outage)").await;
+    shop.expect("resume --reason over", 0, "").await;
+    shop.expect("round", 0, "").await;
+    shop.expect(&format!("watch {before_hold}"), 8, "is held by").await;
+    shop.expect(&format!("watch {hold}"), 0, "MERGED").await;
+    shop.expect("holds", 0, &format!("{SHOP}\ttag\t")).await;
+    shop.expect("release FILE replicas", 4, "there is no hold").await;
+    shop.expect("release FILE tag", 0, "Released").await;
+    shop.admitted("set FILE tag=v42 --sequence 42").await;
+}
+
+#[tokio::test]
+async fn a_late_job_waits_for_the_newer_one_and_lands_if_that_fails() {
+    let shop = Shop::new(&[]).await;
+    shop.expect("pause --reason both-wait", 0, "").await;
+    let newer = shop.admitted("set FILE tag=v42 schema=s2 --sequence 42").await;
+    shop.expect("set FILE tag=v41 --sequence 41", 7, "already has 42").await;
+    shop.expect("set FILE tag=v41 --sequence 41 --wait --timeout 1s", 6, "has not landed yet").await;
+    shop.journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    let giving_up = async {
+        shop.expect(&format!("withdraw {newer}"), 0, "").await;
+        shop.expect("resume --reason go", 0, "").await;
+    };
+    tokio::join!(shop.expect("set FILE tag=v41 --sequence 41 --wait", 0, "MERGED"), giving_up);
+    shop.expect("set FILE tag=v40 --sequence 40 --wait --document 0 --target prodution", 7, "already has 41").await;
+    shop.journey.forge.push_as("dora", "main", &[(SHOP, Some("tag: v40\n"))], "Roll back").await.expect("a commit");
+    shop.expect("set FILE tag=v41 --sequence 41 --wait", 7, "--overwrite").await;
+    shop.expect("set FILE tag=v41 --sequence 41 --wait --overwrite", 0, "MERGED").await;
+}
