@@ -123,10 +123,7 @@ impl Page {
         }
         let client = Arc::clone(&*self.client.read().await);
         let mut done = asked.of(&client).await;
-        if done
-            .as_ref()
-            .is_err_and(|failure| failure.kind() == Kind::SignIn && !["not-an-operator", "not-allowed"].contains(&failure.name()))
-        {
+        if done.as_ref().is_err_and(Failure::is_about_credentials) {
             done = match Client::connect(&self.connection).await {
                 Ok(renewed) => {
                     let renewed = Arc::new(renewed);

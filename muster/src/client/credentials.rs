@@ -21,8 +21,8 @@ pub enum Credentials {
     None,
     /// `MUSTER_TOKEN`.
     Variable(Secret),
-    /// The output of the profile's `token_command`.
-    Printed(Secret),
+    /// The profile's `token_command`, and its last output.
+    Printed(String, Mutex<Secret>),
     /// The token that `muster login` has just received.
     Unstored(Secret),
     Session(SessionFile),
@@ -36,7 +36,7 @@ impl Credentials {
             return Ok(Self::Variable(Secret::new(token.trim())));
         }
         if let Some(command) = command {
-            return Ok(Self::Printed(Secret::new(printed(command).await?)));
+            return Ok(Self::Printed(command.to_owned(), Mutex::new(Secret::new(printed(command).await?))));
         }
         let job = || GitHubJob::find(url).filter(|_| !by_aws).map_or(Self::None, Self::GitHubJob);
         Ok(session.filter(SessionFile::exists).map_or_else(job, Self::Session))
@@ -45,10 +45,19 @@ impl Credentials {
     pub async fn token(&self) -> Result<Option<Secret>, Failure> {
         Ok(Some(match self {
             Self::None => return Ok(None),
-            Self::Variable(token) | Self::Printed(token) | Self::Unstored(token) => token.clone(),
+            Self::Variable(token) | Self::Unstored(token) => token.clone(),
+            Self::Printed(_, last) => last.lock().await.clone(),
             Self::Session(file) => Secret::new(file.token().await?),
             Self::GitHubJob(job) => job.token().await?,
         }))
+    }
+
+    /// Runs the `token_command` again after the server has refused its token. Returns whether there is such a command.
+    pub async fn renew(&self) -> Result<bool, Failure> {
+        let Self::Printed(command, last) = self else { return Ok(false) };
+        let mut last = last.lock().await;
+        *last = Secret::new(printed(command).await?);
+        Ok(true)
     }
 
     /// What the user can do if the server refuses the caller.
@@ -56,7 +65,7 @@ impl Credentials {
         match self {
             Self::None => "Run `muster login`, or set MUSTER_TOKEN to a bearer token, or give the profile a token_command that prints one.",
             Self::Variable(_) => "The token comes from MUSTER_TOKEN: set it to a new one.",
-            Self::Printed(_) => "The token comes from the profile's token_command: sign in again with the tool that it calls.",
+            Self::Printed(..) => "The token comes from the profile's token_command: sign in again with the tool that it calls.",
             Self::Unstored(_) => {
                 "The server refuses the token of its sign-in service: ask an operator to check JWT_AUDIENCE and PAGE_TOKEN."
             }

@@ -72,6 +72,11 @@ impl Failure {
         self.kind
     }
 
+    /// Whether other credentials of the same caller could help.
+    pub fn is_about_credentials(&self) -> bool {
+        self.kind == Kind::SignIn && !matches!(self.name(), "not-an-operator" | "not-allowed")
+    }
+
     pub fn code(&self) -> u8 {
         self.kind as u8
     }

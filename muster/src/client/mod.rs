@@ -91,12 +91,16 @@ impl Client {
     /// The server's problem, or the reason for the missing answer.
     pub async fn call(&self, call: Call<'_>) -> Result<Value, Failure> {
         let until = Instant::now() + PATIENCE;
-        let mut pause = FIRST_PAUSE;
+        let (mut pause, mut is_renewed) = (FIRST_PAUSE, false);
         loop {
             let (failure, wait) = match self.once(&call).await {
                 Ok(answer) => return Ok(answer),
                 Err(tried) => tried,
             };
+            if failure.is_about_credentials() && !is_renewed && self.profile.credentials.renew().await? {
+                is_renewed = true;
+                continue;
+            }
             let Some(wait) = wait else { return Err(failure) };
             let wait = wait.max(pause);
             if Instant::now() + wait > until {

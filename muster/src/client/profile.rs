@@ -135,7 +135,7 @@ impl Profile {
 
     /// Adds the source of the token to a refused sign-in.
     pub fn explain(&self, failure: Failure) -> Failure {
-        if failure.kind() != Kind::SignIn || matches!(failure.name(), "not-an-operator" | "not-allowed") {
+        if !failure.is_about_credentials() {
             return failure;
         }
         failure.then(match &self.credentials {

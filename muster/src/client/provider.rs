@@ -146,7 +146,11 @@ impl Provider {
     /// Of the kind `SignIn` if the provider has ended the session.
     pub async fn refresh(&self, refresh: &RefreshToken) -> Result<Tokens, Failure> {
         let client = self.client();
-        let answer = client.exchange_refresh_token(refresh).request_async(self).await;
+        // Entra ID needs the scopes. A provider that has granted fewer of them refuses them.
+        let mut answer = client.exchange_refresh_token(refresh).add_scopes(self.scopes()).request_async(self).await;
+        if matches!(&answer, Err(RequestTokenError::ServerResponse(refusal)) if refusal.error().as_ref() == "invalid_scope") {
+            answer = client.exchange_refresh_token(refresh).request_async(self).await;
+        }
         let tokens = self.tokens(&answer.map_err(|why| self.failure(why))?)?;
         // If the provider sends no new refresh token, the old one stays valid.
         Ok(Tokens { refresh: tokens.refresh.or_else(|| Some(refresh.clone())), ..tokens })

@@ -29,6 +29,7 @@ pub struct Issuer {
 }
 
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "a test turns each fault on by itself")]
 pub struct Records {
     /// The parameters with which the last sign-in began.
     pub asked: Fields,
@@ -39,6 +40,8 @@ pub struct Records {
     /// The next tokens are so close to their end that a client renews them.
     pub is_brief: bool,
     pub is_down: bool,
+    /// It has granted fewer scopes than the client asked for.
+    pub refuses_scopes: bool,
     has_polled: bool,
 }
 
@@ -71,9 +74,9 @@ impl Issuer {
         self.state.lock().expect("no panic")
     }
 
-    /// A token for the audience `muster`, unless the claims name another.
+    /// A token for the audience `muster` with a verified address, unless the claims say otherwise.
     pub fn sign(&self, claims: &Value) -> String {
-        let mut all = json!({ "iss": self.url, "aud": "muster", "sub": "00ueve", "exp": get_current_timestamp() + 3600 });
+        let mut all = json!({ "iss": self.url, "aud": "muster", "sub": "00ueve", "email_verified": true, "exp": get_current_timestamp() + 3600 });
         all.as_object_mut().expect("an object").extend(claims.as_object().expect("an object").clone());
         encode(&Header::new(Algorithm::ES256), &all, &self.key).expect("a token")
     }
@@ -107,6 +110,9 @@ async fn token(State(issuer): State<Arc<Issuer>>, body: String) -> (StatusCode, 
             let challenge = URL_SAFE_NO_PAD.encode(Sha256::digest(&sent["code_verifier"]));
             (&challenge, &sent["redirect_uri"]) == (&records.asked["code_challenge"], &records.asked["redirect_uri"])
         }
+        "refresh_token" if records.refuses_scopes && sent.contains_key("scope") => return refusal(StatusCode::BAD_REQUEST, "invalid_scope"),
+        // As with Entra ID.
+        "refresh_token" if !records.refuses_scopes && sent.get("scope") != records.asked.get("scope") => false,
         "refresh_token" => records.refresh_token.as_ref() == Some(&sent["refresh_token"]),
         _ if !std::mem::replace(&mut records.has_polled, true) => return refusal(StatusCode::BAD_REQUEST, "authorization_pending"),
         _ => sent["device_code"] == "the-device",

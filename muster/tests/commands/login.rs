@@ -87,6 +87,8 @@ async fn a_session_is_private_is_renewed_once_and_ends() {
 
     issuer.records().is_brief = true;
     user.log_in().await;
+    issuer.records().refuses_scopes = true;
+    assert_eq!(user.run(&["status"]).await.code, Some(0));
     issuer.records().refresh_token = None;
     let ended = user.run(&["status"]).await;
     assert!(ended.err.contains("your session has ended"), "{ended:?}");
@@ -110,4 +112,22 @@ async fn a_device_code_signs_in_with_the_token_that_the_server_names() {
     let refused = user.run(&["login", "--device"]).await;
     assert!(refused.code == Some(3) && refused.err.contains("PAGE_TOKEN"), "{refused:?}");
     assert_eq!(user.run(&["logout", "--json"]).await.json()["had_session"], false);
+}
+
+#[tokio::test]
+async fn the_token_command_runs_once_more_after_its_token_has_ended() {
+    let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
+    let server = start(&journey, &issuer, &[]).await;
+    let (user, ended) = (User::of(&server), issuer.sign(&serde_json::json!({ "exp": 1 })));
+    let runs = user.home.path().join("runs");
+    for (later, code) in [(issuer.sign(&serde_json::json!({})), 0), (ended.clone(), 3)] {
+        let script = format!("if test -s {0}; then echo {later}; else echo {ended}; fi; echo >> {0}", runs.display());
+        let profile = format!("[profile.a]\nurl = '{}'\ntoken_command = '{script}'\n", server.url);
+        std::fs::write(user.home.path().join("profiles.toml"), profile).expect("it can be written");
+        std::fs::write(&runs, "").expect("it can be written");
+        let mut command = user.command(&["--profile", "a", "status"]);
+        command.env_remove("MUSTER_URL");
+        let done = run(command).await;
+        assert_eq!((done.code, std::fs::read_to_string(&runs).expect("a file").len()), (Some(code), 2), "{done:?}");
+    }
 }
