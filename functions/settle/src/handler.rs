@@ -1,12 +1,15 @@
-//! Settles the batches that status events name.
+//! Settles the batches that status events name, and reads the rules again after a push.
 //!
 //! An event is only a hint to look: the state comes from the forge, from Git and from the database. Several hints for one
 //! batch in one event cause one look, and a repeated hint finds the batch settled. So no ids of deliveries are stored. A
 //! record that may succeed later is reported as failed. An unreadable record is acknowledged and does not affect the others.
 
+mod rules;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use adapters::forge::webhook::PUSH;
 use aws_lambda_events::sqs::{SqsBatchResponse, SqsEvent, SqsMessage};
 use pipeline::outbound::REMINDER;
 use pipeline::relay::Relay;
@@ -40,13 +43,15 @@ enum Asked {
     Batch(BatchId),
     /// The record is acknowledged, because it is about no batch of ours, or because it can never be read.
     Nothing,
+    /// The record is a push, and the rules could not be read.
+    Again,
 }
 
 impl Asked {
     fn batch(&self) -> Option<BatchId> {
         match self {
             Self::Batch(batch) => Some(*batch),
-            Self::Nothing => None,
+            Self::Nothing | Self::Again => None,
         }
     }
 }
@@ -82,7 +87,7 @@ async fn settle_all(relay: &Relay, event: &SqsEvent, stop_at: Instant) -> SqsBat
     let settled: BTreeMap<BatchId, bool> = settled.await.into_iter().collect();
     let mut response = SqsBatchResponse::default();
     for (record, asked) in wishes {
-        let done = asked.is_some_and(|asked| asked.batch().is_none_or(|batch| settled.get(&batch) == Some(&true)));
+        let done = asked.is_some_and(|asked| asked != Asked::Again && asked.batch().is_none_or(|batch| settled.get(&batch) == Some(&true)));
         match record.message_id.as_deref() {
             Some(id) if !done && !id.is_empty() => response.add_failure(id),
             // An empty identifier in the response would make all records fail. So the record is left out, and the sweep settles its batch.
@@ -134,6 +139,9 @@ async fn asked(relay: &Relay, record: &SqsMessage) -> Result<Asked, StoreError> 
         return asked_by_trailer(relay, token, event.project_id).await;
     }
     let branch = event.source_branch.as_deref().unwrap_or_default();
+    if event.kind.as_deref() == Some(PUSH) {
+        return Ok(if rules::read_again(relay, event.project_id, branch).await? { Asked::Nothing } else { Asked::Again });
+    }
     // The batch is looked up by its token first, because the merge request may not be recorded yet.
     if let Some((_, token)) = parse_branch(branch) {
         return Ok(match batch::find_with_project(&relay.store, token).await? {

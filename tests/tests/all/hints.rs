@@ -1,6 +1,7 @@
 //! Hints of the webhook: how many looks they cause, and which are followed.
 
 mod gitea;
+mod pushes;
 
 use adapters::outbound::{Cloud, Outbound, reminder};
 use local::gitlab::PipelinePlan;

@@ -2,8 +2,10 @@
 
 use hmac::{Hmac, KeyInit, Mac};
 use reqwest::header::HeaderMap;
+use serde_json::Value;
 use sha2::Sha256;
-use shared::ids::ClaimToken;
+use shared::ids::{BRANCH_ROOT, ClaimToken};
+use shared::rules::FILE;
 use subtle::{Choice, ConstantTimeEq};
 
 use super::{ForgeKind, gitea, github, gitlab};
@@ -61,7 +63,10 @@ pub enum Delivery {
     NotAuthentic(&'static str),
 }
 
-/// A change of a merge request, or of a pipeline of one.
+/// Kind of the event for a push that may have changed the rules file. Its branch is a target branch, not that of a batch.
+pub const PUSH: &str = "push";
+
+/// A change of a merge request or of its pipeline, or a [`PUSH`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Event {
     pub kind: &'static str,
@@ -87,6 +92,7 @@ pub enum Ignored {
     NoMergeRequest,
     OtherBranch,
     OtherCommit,
+    OtherFiles,
 }
 
 impl Ignored {
@@ -97,8 +103,26 @@ impl Ignored {
             Self::NoMergeRequest => "the event lacks its project, number or source branch",
             Self::OtherBranch => "the source branch is not one of Muster's",
             Self::OtherCommit => "the commit message names no batch",
+            Self::OtherFiles => "the push does not change the rules file of a target branch",
         }
     }
+}
+
+/// Reads a push of any forge. Forges cut the list of commits, and a forced push can remove a commit without listing one. So only a complete
+/// list shows that the rules file has not changed.
+pub(super) fn of_push(body: &Value) -> Result<Event, Ignored> {
+    let project_id = body["project"]["id"].as_u64().or_else(|| body["repository"]["id"].as_u64()).ok_or(Ignored::NoMergeRequest)?;
+    let branch = body["ref"].as_str().and_then(|name| name.strip_prefix("refs/heads/")).ok_or(Ignored::OtherFiles)?;
+    let commits = body["commits"].as_array().map_or(&[][..], Vec::as_slice);
+    let is_cut = ["total_commits", "total_commits_count"].iter().any(|name| body[*name].as_u64() > Some(commits.len() as u64));
+    let spares_rules = |commit: &Value| {
+        let paths: Vec<&Value> = ["added", "modified", "removed"].iter().filter_map(|list| commit[*list].as_array()).flatten().collect();
+        !paths.is_empty() && paths.iter().all(|path| path.as_str() != Some(FILE))
+    };
+    if branch.starts_with(BRANCH_ROOT) || !commits.is_empty() && !is_cut && body["forced"] != true && commits.iter().all(spares_rules) {
+        return Err(Ignored::OtherFiles);
+    }
+    Ok(Event { kind: PUSH, project_id, mr_iid: None, batch: BatchName::Branch(branch.to_owned()) })
 }
 
 /// Whether `given` is the body's HMAC-SHA256 with one of the secrets, in hex. All are compared in constant time, so the duration shows

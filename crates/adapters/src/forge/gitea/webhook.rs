@@ -9,7 +9,7 @@ use shared::ids::{BRANCH_ROOT, ClaimToken};
 
 use crate::config::Secret;
 use crate::forge::trailer::token_of;
-use crate::forge::webhook::{BatchName, Event, Ignored, is_hmac_of, only};
+use crate::forge::webhook::{BatchName, Event, Ignored, is_hmac_of, of_push, only};
 
 pub const NOT_AUTHENTIC: &str = "the delivery has no valid signature in X-Gitea-Signature or X-Forgejo-Signature; set the same secret in \
     Gitea's webhook and in Muster's WEBHOOK_TOKEN, and choose the content type application/json. For GitLab, set FORGE=gitlab";
@@ -28,6 +28,7 @@ pub fn read(headers: &HeaderMap, body: &[u8]) -> Result<Event, Ignored> {
         Some(b"pull_request") => of_pull_request("pull_request", &body),
         Some(b"pull_request_approved" | b"pull_request_rejected") => of_pull_request("review", &body),
         Some(b"status") => of_status(&body),
+        Some(b"push") => of_push(&body),
         _ => Err(Ignored::OtherKind),
     }
 }

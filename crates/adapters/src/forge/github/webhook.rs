@@ -9,7 +9,7 @@ use shared::ids::{BRANCH_ROOT, ClaimToken};
 
 use crate::config::Secret;
 use crate::forge::trailer::token_of;
-use crate::forge::webhook::{BatchName, Event, Ignored, is_hmac_of, only};
+use crate::forge::webhook::{BatchName, Event, Ignored, is_hmac_of, of_push, only};
 
 pub const NOT_AUTHENTIC: &str = "the delivery has no valid signature in X-Hub-Signature-256; set the same secret in GitHub's webhook and in \
     Muster's WEBHOOK_TOKEN. For another forge, set FORGE";
@@ -30,6 +30,7 @@ pub fn read(headers: &HeaderMap, body: &[u8]) -> Result<Event, Ignored> {
         Some(b"check_suite") if has_ended => of_commit("check_suite", &body, &body["check_suite"]["head_commit"]),
         Some(b"workflow_run") if has_ended => of_commit("workflow_run", &body, &body["workflow_run"]["head_commit"]),
         Some(b"status") if body["state"] != "pending" => of_commit("status", &body, &body["commit"]["commit"]),
+        Some(b"push") => of_push(&body),
         _ => Err(Ignored::OtherKind),
     }
 }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use shared::ids::BRANCH_ROOT;
 
-use crate::forge::webhook::{BatchName, Event, Ignored};
+use crate::forge::webhook::{BatchName, Event, Ignored, of_push};
 
 pub fn read(body: &[u8]) -> Result<Event, Ignored> {
     let body: Value = serde_json::from_slice(body).ok().filter(Value::is_object).ok_or(Ignored::NoJson)?;
@@ -12,6 +12,7 @@ pub fn read(body: &[u8]) -> Result<Event, Ignored> {
         // The event of a branch's pipeline names no merge request, so the branch identifies its batch.
         Some("pipeline") if body["merge_request"].is_null() => return of_branch(&body),
         Some("pipeline") => ("pipeline", &body["merge_request"]),
+        Some("push") => return of_push(&body),
         _ => return Err(Ignored::OtherKind),
     };
     // The project of the merge request, not the fork from which it may come.
@@ -85,7 +86,7 @@ mod tests {
         assert_eq!(read(&of(json!(BRANCH), json!(-3))), Err(Ignored::NoMergeRequest));
         assert_eq!(read(&of(json!(["x"]), json!(3))), Err(Ignored::NoMergeRequest));
         assert_eq!(read(&json!({"object_kind": "pipeline", "project": {"id": 7}, "merge_request": null})), Err(Ignored::NoMergeRequest));
-        assert_eq!(read(&json!({"object_kind": "push"})), Err(Ignored::OtherKind));
+        assert_eq!(read(&json!({"object_kind": "note"})), Err(Ignored::OtherKind));
         assert_eq!(read(&json!({})), Err(Ignored::OtherKind));
         assert_eq!(read(&json!([])), Err(Ignored::NoJson));
         assert_eq!(super::read(b"\xff"), Err(Ignored::NoJson));
