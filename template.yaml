@@ -156,6 +156,11 @@ Parameters:
     Type: String
     Default: ""
     Description: Claim of a token that names the person, such as email. Users must not be able to change it. Without it, no caller can approve.
+  AssumeEmailVerified:
+    Type: String
+    Default: "false"
+    AllowedValues: ["true", "false"]
+    Description: Accept an address without the claim email_verified. Only if JwtIssuer never sends it, and users cannot choose their addresses.
   GroupsClaim:
     Type: String
     Default: groups
@@ -877,6 +882,7 @@ Resources:
           STRICT_TARGETS: !Ref StrictTargets
           JWT_ISSUER: !If [CallersHaveTokens, !Ref JwtIssuer, ""]
           PERSON_CLAIM: !Ref PersonClaim
+          ASSUME_EMAIL_VERIFIED: !Ref AssumeEmailVerified
           GROUPS_CLAIM: !Ref GroupsClaim
           PAGE_ISSUER: !If [PageSignsIn, !Ref JwtIssuer, ""]
           PAGE_CLIENT_ID: !If [PageSignsIn, !Ref PageClientId, ""]
@@ -1319,6 +1325,8 @@ Resources:
           # A name, because claim-round cannot refer to itself.
           CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
           JWT_ISSUER: !If [CallersHaveTokens, !Ref JwtIssuer, ""]
+          OPERATOR_CLAIM: !Ref OperatorClaim
+          OPERATOR_VALUE: !Ref OperatorValue
       Events:
         Audits:
           Type: ScheduleV2

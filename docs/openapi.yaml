@@ -198,6 +198,7 @@ paths:
                     anyOf: [{ $ref: "#/components/schemas/OperationId" }, { type: "null" }]
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /requests/batch:
@@ -285,6 +286,7 @@ paths:
                           minimum: 1
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "413":
           description: The body is too large.
           content:
@@ -306,6 +308,7 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/Request" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "404": { $ref: "#/components/responses/NotFound" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
@@ -382,6 +385,7 @@ paths:
                   next_cursor: { $ref: "#/components/schemas/TextOrNull" }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /proposals/{proposal_id}:
@@ -400,6 +404,7 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/Proposal" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "404": { $ref: "#/components/responses/NotFound" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
@@ -499,6 +504,7 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/Holds" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /holds/{operation_id}:
@@ -567,6 +573,7 @@ paths:
                   next_cursor: { $ref: "#/components/schemas/TextOrNull" }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /me:
@@ -580,6 +587,7 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/Me" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /accesses:
@@ -647,6 +655,7 @@ paths:
               schema: { type: string }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /batches:
@@ -681,6 +690,7 @@ paths:
                     anyOf: [{ $ref: "#/components/schemas/BatchId" }, { type: "null" }]
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /batches/{id}:
@@ -708,6 +718,7 @@ paths:
                         type: array
                         items: { $ref: "#/components/schemas/Member" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "404": { $ref: "#/components/responses/NotFound" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
@@ -722,6 +733,7 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/Status" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /ops:
@@ -743,7 +755,8 @@ paths:
                 action:
                   enum: [status, show, why, plan, get, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
                          list_rules, set_rules, split_partition,
-                         abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard, drift, audit, purge, forget, round]
+                         abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard,
+                         unlock, bind, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
                 required_checks:
@@ -779,13 +792,13 @@ paths:
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403":
-          description: The caller is not an operator. Others may run only `get`, and readers also `log`.
+          description: The caller is not an operator, or is locked out. Others may run only `get`, and readers also `log`.
           content:
             application/problem+json:
               schema:
                 allOf:
                   - $ref: "#/components/schemas/Problem"
-                  - properties: { type: { const: /problems/not-an-operator } }
+                  - properties: { type: { oneOf: [{ const: /problems/not-an-operator }, { const: /problems/not-allowed }] } }
         "413":
           description: The body is too large.
           content:
@@ -823,6 +836,7 @@ paths:
           content:
             text/plain: { schema: { type: string } }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /history:
     get:
@@ -867,6 +881,7 @@ paths:
                         withdrawn: { type: integer, description: Also superseded changes. }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /:

@@ -1554,7 +1554,98 @@
 - id: R-person-verified
   what: "an address that the issuer has not verified names no person"
   file: functions/admit/src/identity.rs
-  text: 'is_refuted("email_verified") || is_refuted(&format!("{name}_verified"))'
+  text: "verified.contains(&Some(false))"
+  replacement: "false"
+  killers: [persons::only_a_verified_address_names_a_person]
+
+- id: S-lock-gate
+  what: "a lock-out waits for a write that has passed its guard"
+  statement: standing.hold_gate
+  text: " LOCK IN SHARE MODE"
+  replacement: ""
+  killers: [lockouts::races::a_lockout_waits_for_a_write_that_has_passed_its_guard]
+
+- id: S-lock-guard
+  what: "no party was locked out after the read"
+  statement: standing.expect_none_locked
+  text: "COUNT(*) = 0"
+  replacement: "COUNT(*) >= 0"
+  killers: [lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
+
+- id: S-lock-route
+  what: "every route refuses a caller who is locked out"
+  statement: standing.read
+  text: "COUNT(*) > 0"
+  replacement: "COUNT(*) < 0"
+  killers: [lockouts::every_route_and_action_refuses_the_person_under_any_name_until_unlock]
+
+- id: S-lock-account
+  what: "an account stays locked out under another name"
+  statement: standing.read
+  text: "account.principal = asked.principal"
+  replacement: "account.principal = ''"
+  killers: [lockouts::every_route_and_action_refuses_the_person_under_any_name_until_unlock]
+
+- id: S-lock-decisions
+  what: "an approval that a lock-out has deleted after the read does not count"
+  statement: decide.expect_read_decisions
+  text: "COUNT(*) = ?"
+  replacement: "COUNT(*) <= ?"
+  killers: [lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
+
+- id: S-lock-approvals
+  what: "a lock-out deletes the approvals of open proposals"
+  statement: set_lockout.delete_approval
+  text: "AND person = ?"
+  replacement: "AND person = ? AND FALSE"
+  killers: [lockouts::her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address]
+
+- id: S-lock-ended-approvals
+  what: "the approvals of ended proposals stay"
+  statement: set_lockout.find_open_approvals
+  text: "proposal.status = 1"
+  replacement: "proposal.status >= 1"
+  killers: [lockouts::her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address]
+
+- id: S-lock-subject-account
+  what: "the database knows the subject's account"
+  statement: decide.insert_owners_decision
+  text: "account.person = proposal.folded_subject"
+  replacement: "FALSE"
+  killers: [lockouts::accounts::the_database_counts_an_account_once_and_refuses_those_of_requester_and_subject]
+
+- id: S-lock-forget
+  what: "the account of a forgotten person stays locked out"
+  statement: forget.rename_accounts
+  text: "version = version + 1"
+  replacement: "is_current = NULL"
+  killers: [lockouts::forget_frees_the_name_and_the_account_stays_locked_out_under_the_pseudonym]
+
+- id: R-lock-own
+  what: "an operator cannot lock themselves out"
+  file: shared/src/transactions/set_lockout.rs
+  text: "was_actor_locked || is_any_locked(tx, &actor).await?"
+  replacement: "was_actor_locked"
+  killers: [lockouts::an_operator_cannot_offboard_themselves]
+
+- id: R-lock-order
+  what: "an order fails if its actor was locked out meanwhile"
+  file: shared/src/transactions/command.rs
+  text: "self.actor != Principal::muster()"
+  replacement: "false"
+  killers: [lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
+
+- id: R-lock-bind
+  what: "an account cannot leave a lock-out by a new name"
+  file: shared/src/transactions/bind.rs
+  text: "is_any_locked_at_commit(tx, &persons).await?"
+  replacement: "false"
+  killers: [lockouts::her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address]
+
+- id: R-lock-verified
+  what: "an address needs the claim email_verified"
+  file: functions/admit/src/identity.rs
+  text: "!names.assumes_verified"
   replacement: "false"
   killers: [persons::only_a_verified_address_names_a_person]
 
@@ -3564,8 +3655,8 @@
 - id: R-record-command
   what: "a recorded command is in the audit"
   file: shared/src/transactions/record_command.rs
-  text: "self.command.conclude(tx, &self.concerns, self.change.clone()).await"
-  replacement: "Command { dry_run: true, ..self.command.clone() }.conclude(tx, &self.concerns, self.change.clone()).await"
+  text: "self.command.conclude_unguarded(tx, &self.concerns, self.change.clone()).await"
+  replacement: "Command { dry_run: true, ..self.command.clone() }.conclude_unguarded(tx, &self.concerns, self.change.clone()).await"
   killers: [already_recorded::a_command_is_recorded_once]
 
 - id: R-commanded-refusal

@@ -48,7 +48,8 @@ class Company:
         checks = {"enable_status_check": True, "status_check_contexts": [CHECK]}
         self.api("POST", f"{REPOSITORY}/branch_protections", {"rule_name": "main"} | pushes | checks)
         hook = {"url": f"{muster_url}/webhooks/gitea", "content_type": "json", "secret": self.webhook_secret}
-        self.api("POST", f"{REPOSITORY}/hooks", {"type": "gitea", "active": True, "events": ["pull_request", "status"], "config": hook})
+        events = ["pull_request", "push", "status"]
+        self.api("POST", f"{REPOSITORY}/hooks", {"type": "gitea", "active": True, "events": events, "config": hook})
         application = {"name": "Muster", "confidential_client": False, "redirect_uris": [f"{muster_url}/", "http://127.0.0.1/"]}
         self.client_id: str = self.api("POST", "/user/applications/oauth2", application)["client_id"]
         self.has_ended = threading.Event()

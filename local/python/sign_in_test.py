@@ -17,6 +17,7 @@ import chromium
 from chromium import look
 from company import EMPLOYEE, OPERATOR, OWNER, REPOSITORY, Company, Person
 from install_guide import DATABASE, Installation, free_address, sql, wait_for
+from intruders import Intruders
 
 ANN, BOB = f"{EMPLOYEE}@example.com", f"{OWNER}@example.com"
 ENTRY = "access/billing-db/ann%40example.com.json"
@@ -31,6 +32,7 @@ class Story:
         self.company, self.installation = company, installation
         self.ann, self.bob, self.olga = (Person(browser, installation.url) for _ in range(3))
         self.proposal_url = ""
+        self.intruders = Intruders(browser, company, installation)
 
     def the_operator_follows_the_guide(self) -> None:
         def log_in(address: str) -> None:
@@ -243,6 +245,10 @@ class Story:
             self.the_access_expires,
             self.an_emergency_needs_no_approval,
             self.the_employee_gives_up_and_signs_out,
+            self.intruders.an_own_organization_gives_no_right,
+            self.intruders.an_offboarded_owner_can_do_nothing,
+            self.intruders.an_address_without_email_verified_names_no_person,
+            self.intruders.another_address_makes_no_owner,
         ):
             begun = time.monotonic()
             step()

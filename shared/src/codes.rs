@@ -70,7 +70,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("access_changed", "another request for the same access was admitted while the proposal was open"),
     ("forgotten", "an operator removed the data of a person in the proposal"),
     ("not_admitted", "the request had its approvals, but Muster could not admit it"),
-    ("offboarded", "an operator removed all accesses of the subject"),
+    ("offboarded", "an operator offboarded the subject or the requester"),
     ("rule_changed", "the rules changed while the proposal was open, and do not allow the request any more"),
     ("rules_off", "an operator turned the rules of the partition off"),
     ("target_closed", "an operator closed the target"),

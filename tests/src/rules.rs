@@ -16,7 +16,7 @@ use crate::world::World;
 
 /// A signed-in person. The principal is opaque, as with most providers.
 pub fn person(name: &str) -> Identity {
-    let opaque = principal(&format!("00u{}", &blob_id(name)[..12]));
+    let opaque = principal(&format!("00u{}", &blob_id(&name.to_lowercase())[..12]));
     Identity { kind: Kind::SignedIn, person: Some(subject(name)), ..Identity::named(opaque, false) }
 }
 

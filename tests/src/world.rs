@@ -61,7 +61,10 @@ impl World {
 
     /// Only the partition `default`.
     pub async fn new() -> Self {
-        Self::empty().await.with_partition("default").await
+        let world = Self::empty().await;
+        // A lease deletes this row of the migration, too.
+        world.sql("INSERT IGNORE INTO lockout_gate (id) VALUES (1)", ()).await;
+        world.with_partition("default").await
     }
 
     /// The partition `default` with this many waiting grants, each for its own subject.

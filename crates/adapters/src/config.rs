@@ -19,7 +19,7 @@ use crate::forge::ForgeKind;
 pub use migrate::{Addresses, MigrateConfig, secret_of};
 pub use notify::{Form, NotifyConfig, OTHER_EVENTS, USUAL_EVENTS};
 use reading::{MR_STATUS_QUEUE, Reading};
-pub use sign_in::{ClaimNames, SignIn, claim};
+pub use sign_in::{ClaimNames, Provider, SignIn, claim};
 pub use values::{OperatorRule, Secret, SecretKey, Stage};
 
 /// Looks up the value of a variable: in the environment, or in a table of a test.
@@ -65,7 +65,7 @@ pub struct AdmitConfig {
     pub operators: Option<OperatorRule>,
     /// `JWT_ISSUER` is set: people of the company can call.
     pub has_company_sign_in: bool,
-    /// `PERSON_CLAIM` and `GROUPS_CLAIM`.
+    /// `PERSON_CLAIM`, `GROUPS_CLAIM` and `ASSUME_EMAIL_VERIFIED`.
     pub claim_names: ClaimNames,
     /// `STRICT_TARGETS`: `true` refuses requests for a target that no operator has set up.
     pub strict_targets: bool,
@@ -122,8 +122,8 @@ pub struct OpsConfig {
     pub runner: RunnerConfig,
     /// `MR_STATUS_QUEUE_URL`: the queue that the action `doctor` examines.
     pub mr_status_queue_url: String,
-    /// `JWT_ISSUER` is set: people sign in, so `doctor` warns of a partition without rules.
-    pub has_sign_in: bool,
+    /// From `JWT_ISSUER`, `OPERATOR_CLAIM` and `OPERATOR_VALUE`. `None`: people do not sign in.
+    pub provider: Option<Provider>,
 }
 
 impl AdmitConfig {
@@ -239,9 +239,10 @@ impl OpsConfig {
         let mut reading = Reading::new(lookup);
         let runner = RunnerConfig::read(&mut reading);
         let mr_status_queue_url = reading.mr_status_queue_url();
-        let has_sign_in = reading.optional("JWT_ISSUER").is_some();
+        let operators = reading.operators();
+        let provider = reading.optional("JWT_ISSUER").map(|issuer| Provider::new(&issuer, &runner, operators.as_ref()));
         reading.end()?;
-        Ok(Self { runner, mr_status_queue_url, has_sign_in })
+        Ok(Self { runner, mr_status_queue_url, provider })
     }
 }
 

@@ -12,7 +12,8 @@ use shared::ids::{OperationId, Principal, RequestKey};
 use shared::rules::Identity;
 use shared::transactions::admit::Member;
 
-use crate::{AdmitState, gateway_claims, identity, problems};
+use crate::route::Route;
+use crate::{AdmitState, gateway_claims, identity, problems, standing};
 
 /// An authenticated caller.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,6 +25,17 @@ pub(crate) struct Caller {
 }
 
 impl Caller {
+    /// The caller, unless [`standing::check`] refuses it. An admission reads the lock-outs itself, which saves a program a round trip.
+    pub async fn checked(state: &AdmitState, request: &Request, route: &Route) -> Result<Self, Problem> {
+        let mut caller = Self::of(state, request)?;
+        let is_admission = matches!(route, Route::PostRequest | Route::PostBatch) && caller.identity.person.is_none();
+        if !is_admission && !matches!(route, Route::GetPage | Route::GetSignIn) {
+            let warning = standing::check(&state.store, Arc::make_mut(&mut caller.identity)).await?;
+            caller.warnings.extend(warning);
+        }
+        Ok(caller)
+    }
+
     pub fn of(state: &AdmitState, request: &Request) -> Result<Self, Problem> {
         if let Some(identity) = request.extensions().get::<Arc<Identity>>() {
             return Self::new(Arc::clone(identity), &state.claim_names);
@@ -157,8 +169,10 @@ mod tests {
             json!({ "sub": "00ueve", "email": "eve@example.com", "email_verified": "true", "realm": "map[roles:[dev Platform Admins]]" });
         let token = format!("Bearer e30.{}.c2ln", URL_SAFE_NO_PAD.encode(claims.to_string()));
         let headers = HeaderMap::from_iter([(AUTHORIZATION, token.parse().unwrap())]);
-        let (names, ops) =
-            (ClaimNames { person: Some("email".into()), groups: "realm.roles".into() }, rule("realm.roles", "Platform Admins"));
+        let (names, ops) = (
+            ClaimNames { person: Some("email".into()), groups: "realm.roles".into(), ..ClaimNames::default() },
+            rule("realm.roles", "Platform Admins"),
+        );
         let found = super::identify(Some(&authorizer(json!({ "jwt": { "claims": passed } }))), &headers, None, Some(&ops), &names).unwrap();
         assert_eq!(found, identity::signed_in(claims.as_object().unwrap().clone(), &names, Some(&ops)).unwrap());
         assert!(found.is_operator && found.is("eve@example.com") && found.groups.len() == 2, "{found:?}");

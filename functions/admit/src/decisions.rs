@@ -54,6 +54,7 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
         }
         DecideOutcome::OwnRequest => return Err(problems::refused("the requester and the subject of a proposal cannot decide it")),
         DecideOutcome::NotAnOwner => return Err(problems::refused("the rule of this proposal does not name you as an approver")),
+        DecideOutcome::LockedOut => return Err(problems::refused("you, the requester or the subject was offboarded, and is locked out")),
         DecideOutcome::RulesStale => return Err(problems::rules_unconfirmed()),
         DecideOutcome::Unknown => return Err(proposals::missing(id)),
         DecideOutcome::Preempted => return Err(problems::try_again("other decisions or requests changed the state first")),

@@ -28,6 +28,7 @@ mod requests;
 mod route;
 mod sight;
 mod sign_in;
+pub mod standing;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -143,8 +144,10 @@ pub fn handle(state: &AdmitState, request: Request) -> BoxFuture<'_, Result<Resp
 }
 
 async fn answer_to(state: &AdmitState, request: &Request) -> Result<Response<Body>, Problem> {
-    let caller = || Caller::of(state, request);
-    match Route::of(request)? {
+    let route = Route::of(request)?;
+    let checked = Caller::checked(state, request, &route).await;
+    let caller = || checked.clone();
+    match route {
         // The page contains no data, so every caller may read it.
         Route::GetPage => Ok(page::page(state.sign_in.as_ref(), false)),
         Route::GetSignIn => sign_in::show(state.sign_in.as_ref()),

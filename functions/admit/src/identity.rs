@@ -53,11 +53,19 @@ pub fn unverified_claims(token: &str) -> Option<Map<String, Value>> {
 fn person(claims: &Map<String, Value>, names: &ClaimNames) -> Result<SubjectId, String> {
     let name = names.person.as_deref().ok_or("the setting PERSON_CLAIM is not set")?;
     let text = claim(claims, name).and_then(Value::as_str).ok_or_else(|| format!("your token has no text in the claim {name}"))?;
-    let is_refuted = |verified: &str| flag(claims, verified) == Some(false);
-    if name.ends_with("email") && (is_refuted("email_verified") || is_refuted(&format!("{name}_verified"))) {
+    let person = SubjectId::parse(text).map_err(|why| format!("the claim {name} of your token is not a valid name ({why})"))?;
+    let verified = [flag(claims, "email_verified"), flag(claims, &format!("{name}_verified"))];
+    let is_address = name.to_lowercase().ends_with("email");
+    if is_address && verified.contains(&Some(false)) {
         return Err(format!("the sign-in service has not verified your address {text}"));
     }
-    SubjectId::parse(text).map_err(|why| format!("the claim {name} of your token is not a valid name ({why})"))
+    if is_address && !verified.contains(&Some(true)) && !names.assumes_verified {
+        return Err(format!(
+            "your token lacks the claim email_verified for your address {text}. If the sign-in service never sends it, and users cannot \
+             choose their addresses, an operator can set ASSUME_EMAIL_VERIFIED=true"
+        ));
+    }
+    Ok(person)
 }
 
 /// Some issuers write `true` and `false` as text.
@@ -75,7 +83,7 @@ mod tests {
     /// The person, the groups and the warnings of a token with these claims.
     fn read(person: Option<&str>, mut claims: Value) -> (Option<String>, Vec<String>, String) {
         claims["sub"] = json!("00ueve");
-        let names = ClaimNames { person: person.map(str::to_owned), groups: "realm_access.roles".into() };
+        let names = ClaimNames { person: person.map(str::to_owned), groups: "realm_access.roles".into(), assumes_verified: false };
         let identity = signed_in(claims.as_object().expect("an object").clone(), &names, None).expect("a caller");
         let warnings = warnings(&identity, &names).join(" ");
         (identity.person.map(|person| person.to_string()), identity.groups, warnings)
@@ -83,7 +91,7 @@ mod tests {
 
     #[test]
     fn the_configured_claims_name_the_person_and_the_groups() {
-        let claims = json!({ "email": "eve@example.com", "groups": ["other"], "realm_access": { "roles": ["dev", "Platform Admins"] } });
+        let claims = json!({ "email": "eve@example.com", "email_verified": true, "groups": ["other"], "realm_access": { "roles": ["dev", "Platform Admins"] } });
         assert_eq!(
             read(Some("email"), claims),
             (Some("eve@example.com".into()), vec!["dev".into(), "Platform Admins".into()], String::new())
@@ -98,6 +106,8 @@ mod tests {
         for (name, claims, cause) in [
             (None, json!({ "email": "eve@example.com" }), "PERSON_CLAIM"),
             (Some("email"), json!({}), "no text in the claim email"),
+            (Some("email"), json!({ "email": "eve@example.com" }), "ASSUME_EMAIL_VERIFIED"),
+            (Some(own), json!({ own: "eve@example.com", "email_verified": "yes" }), "ASSUME_EMAIL_VERIFIED"),
             (Some("email"), json!({ "email": "" }), "not a valid name"),
             (Some("email"), json!({ "email": "eve@example.com", "email_verified": false }), "not verified"),
             (Some("email"), json!({ "email": "eve@example.com", "email_verified": "false" }), "not verified"),

@@ -29,6 +29,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Res
     fields.skip_signature();
     let has_sign_in = fields.flag("sign_in").unwrap_or(false);
     let notifies = fields.flag("notifies").unwrap_or(true);
+    let gitea_groups = fields.texts("gitea_groups");
     let problems = fields.end(Vec::new());
     if !problems.is_empty() {
         return Ok(OpsAnswer::malformed(problems));
@@ -59,6 +60,9 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Res
         }
         checks.extend(stalls::examine(&relay.store).await?);
         checks.extend(rules::examine(&relay.store, has_sign_in).await?);
+        if let Some(groups) = gitea_groups {
+            checks.extend(rules::open_groups(&relay.store, &groups).await?);
+        }
     }
     let wrong = checks.iter().filter(|check| check.is_wrong()).count();
     let found = json!({

@@ -21,6 +21,7 @@ mod looks;
 mod offboard;
 mod operations;
 mod partitions;
+mod persons;
 mod plan;
 mod recover;
 mod reopen;
@@ -34,6 +35,7 @@ mod why;
 
 use std::time::{Duration, Instant};
 
+use adapters::config::Provider;
 use pipeline::relay::Relay;
 use serde_json::Value;
 use shared::BoxFuture;
@@ -98,6 +100,8 @@ actions! { |relay, fields, stop_at|
     Writes "reopen" => reopen::reopen(relay, fields),
     Writes "adopt" => adopt::adopt(relay, fields, stop_at),
     Writes "offboard" => offboard::offboard(relay, fields, stop_at),
+    Writes "unlock" => persons::unlock(relay, fields),
+    Writes "bind" => persons::bind(relay, fields),
     Reads "drift" => drift::drift(relay, fields, stop_at),
     Writes "audit" => audit::audit(relay, fields, stop_at),
     Writes "purge" => retention::purge(relay, fields, stop_at),
@@ -124,6 +128,9 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
             Some(other) => return Ok(unknown(&shortened(&other.to_string())).into_value(None)),
             None => return Ok(OpsAnswer::malformed(vec![format!("action is missing; {}", known())]).into_value(None)),
         };
+        if let Some(refusal) = persons::refusal(relay, &action, event.get("actor")).await? {
+            return Ok(refusal.into_value(Some(&shortened(&action))));
+        }
         let relay = &relay.until(stop_at);
         // Boxed, because the states of all actions nest too deeply for the compiler to lay them out as one value.
         let answer = relay.under_one_circuit(Box::pin(act(relay, &action, Fields::new(event), stop_at))).await?;
@@ -152,9 +159,10 @@ pub async fn get_for(
 }
 
 /// Tells the action `doctor` that people sign in through the company's issuer. Only the deployment knows this.
-pub fn note_sign_in(event: &mut Value) {
+pub fn note_sign_in(event: &mut Value, provider: &Provider) {
     if event["action"] == "doctor" {
         event["sign_in"] = true.into();
+        event["gitea_groups"] = provider.is_gitea.then(|| provider.operator_group.as_slice().to_vec()).into();
     }
 }
 

@@ -10,12 +10,12 @@ use pipeline::deadline;
 async fn main() -> Result<(), Error> {
     telemetry::init();
     let config = OpsConfig::from_environment().map_err(|why| why.to_string());
-    let started = config.and_then(|config| Ok((ops_runner(&config)?, config.has_sign_in)));
-    let (runner, has_sign_in) = started.inspect_err(|why| telemetry::start_refused(why))?;
+    let started = config.and_then(|config| Ok((ops_runner(&config)?, config.provider)));
+    let (runner, provider) = started.inspect_err(|why| telemetry::start_refused(why))?;
     let runner = &runner;
     let serve = async |mut event: LambdaEvent<serde_json::Value>| {
-        if has_sign_in {
-            ops::note_sign_in(&mut event.payload);
+        if let Some(provider) = &provider {
+            ops::note_sign_in(&mut event.payload, provider);
         }
         let answer = Box::pin(ops::handle(runner, event.payload, deadline::stop_at(event.context.deadline))).await;
         telemetry::flush();

@@ -59,6 +59,11 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Re
     let (subject, from) = (fields.needed_id("subject_id", SubjectId::parse), branch::after::<Position>(&mut fields));
     let problems = fields.end(Vec::new());
     let (Some(command), Some(subject), true) = (command, subject, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
+    // After the lock-out, the person cannot add an access or a proposal that the later steps would miss.
+    let lockout = match crate::persons::lock_out(relay, &subject, &command).await? {
+        Ok(lockout) => lockout,
+        Err(refusal) => return Ok(refusal),
+    };
     // Proposals end first. One that is approved meanwhile has become an access, which the revokes then find.
     let ended = match command.dry_run {
         true => Vec::new(),
@@ -80,12 +85,13 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Re
     }
     let Report { requests, entries, mentions, unexplained, unreadable, refused, .. } = report;
     let state = json!({ "subject_id": subject, "revokes": requests.len() });
-    let outcome: CommandOutcome<Infallible> = if requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() {
-        CommandOutcome::Already { state }
-    } else {
-        let change = Change { before: Value::Null, after: state };
-        relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?
-    };
+    let outcome: CommandOutcome<Infallible> =
+        if requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() && lockout["is_new"] == false {
+            CommandOutcome::Already { state }
+        } else {
+            let change = Change { before: Value::Null, after: state };
+            relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?
+        };
     Ok(OpsAnswer::from_outcome(outcome, |never| match never {})
         .with("requests", requests.into())
         .with("entries", entries.into())
@@ -93,6 +99,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Re
         .with("unexplained", unexplained.sentences())
         .with("unreadable", unreadable.sentences())
         .with("refused", refused.into())
+        .with("lockout", lockout)
         .with("ended_proposals", json!(ended))
         .with("named_in_rules", json!(rules::naming(&relay.store, &subject).await?))
         .with("next", branch::next(next)))

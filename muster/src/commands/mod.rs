@@ -163,8 +163,12 @@ pub enum ClientCommand {
     Adopt(branch::Adopt),
     /// Operators: compare the accesses with the target branch
     Drift(branch::Place),
-    /// Operators: end all accesses of a person, and confirm it on the target branches
+    /// Operators: lock a person out, end all their accesses, and confirm it on the target branches
     Offboard(offboard::Offboard),
+    /// Operators: let a person use Muster again after offboard
+    Unlock(orders::Unlock),
+    /// Operators: give a person another account of the sign-in service, or an account another person
+    Bind(orders::Bind),
     /// Operators: replace the name of a person who has left by a pseudonym, in all tables
     Forget(forget::Forget),
     /// Operators: check the database, the queues and the forge, and find stalled work
@@ -234,6 +238,8 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Adopt(adopt) => branch::adopt(&client, adopt, screen).await,
         ClientCommand::Drift(place) => branch::drift(&client, place, screen).await,
         ClientCommand::Offboard(offboard) => offboard::offboard(&client, offboard, screen).await,
+        ClientCommand::Unlock(unlock) => operate::unlock(&client, unlock, screen).await,
+        ClientCommand::Bind(bind) => operate::bind(&client, bind, screen).await,
         ClientCommand::Forget(forget) => forget::forget(&client, forget, screen).await,
         ClientCommand::Doctor(trial::Trial { trial: Some(partition), yes }) => trial::trial(&client, &partition, yes, screen).await,
         ClientCommand::Doctor(_) => operate::doctor(&client, screen).await,

@@ -68,6 +68,15 @@ pub async fn resume(client: &Client, resume: Resume, screen: &Screen) -> Done {
     order(client, event("resume", &[("partition", json!(resume.partition))]), &resume.signed, screen).await
 }
 
+pub async fn unlock(client: &Client, unlock: super::orders::Unlock, screen: &Screen) -> Done {
+    order(client, event("unlock", &[("subject_id", json!(unlock.subject))]), &unlock.signed, screen).await
+}
+
+pub async fn bind(client: &Client, bind: super::orders::Bind, screen: &Screen) -> Done {
+    let members = [("subject_id", json!(bind.subject)), ("issuer", json!(bind.issuer)), ("sub", json!(bind.sub))];
+    order(client, event("bind", &members), &bind.signed, screen).await
+}
+
 pub async fn unblock(client: &Client, on: OnBatch, screen: &Screen) -> Done {
     order(client, event("unblock", &[("batch_id", json!(on.batch_id))]), &on.signed, screen).await
 }

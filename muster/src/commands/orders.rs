@@ -16,6 +16,28 @@ pub struct Signed {
 }
 
 #[derive(Debug, Args)]
+pub struct Unlock {
+    /// The person who is locked out, in any spelling of the name
+    pub subject: String,
+    #[command(flatten)]
+    pub signed: Signed,
+}
+
+#[derive(Debug, Args)]
+pub struct Bind {
+    /// The person, as the account's tokens name them
+    pub subject: String,
+    /// The claim iss of the account's tokens
+    #[arg(long, value_name = "URL")]
+    pub issuer: String,
+    /// The claim sub of the account's tokens
+    #[arg(long, value_name = "ID", allow_hyphen_values = true)]
+    pub sub: String,
+    #[command(flatten)]
+    pub signed: Signed,
+}
+
+#[derive(Debug, Args)]
 pub struct Ending {
     /// Number of the batch
     pub batch_id: String,

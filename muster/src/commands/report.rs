@@ -24,8 +24,15 @@ pub fn change(answer: &Value, screen: &Screen) {
     }
 }
 
-/// Prints the proposals that an order has ended, and the partitions whose rules still name a person.
+/// Prints the lock-out and the ended proposals of an order, and the partitions whose rules still name a person.
 pub fn proposals(answer: &Value, screen: &Screen) {
+    if let Some(lockout) = answer.get("lockout") {
+        let is = if answer["outcome"] == "dry_run" && lockout["is_new"] == true { "would be" } else { "is" };
+        let what = lockout["sub"]
+            .as_str()
+            .map_or("only by name, because no account is bound to it".into(), |sub| format!("with the account {sub}"));
+        screen.say(&format!("The person {is} locked out, {what}. `muster unlock` ends that."));
+    }
     for proposal in items(&answer["ended_proposals"]) {
         screen.say(&format!("The open proposal {} has ended.", text(proposal)));
     }

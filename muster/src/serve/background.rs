@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use adapters::config::Provider;
 use adapters::queue::{Queue, Received};
 use adapters::telemetry;
 use pipeline::relay::Relay;
@@ -33,8 +34,8 @@ const QUEUE_AGAIN_WITHIN: Duration = Duration::from_secs(300);
 pub struct Background {
     pub relay: Relay,
     pub metrics: Metrics,
-    /// People sign in through the company's issuer.
-    pub has_sign_in: bool,
+    /// `None`: people do not sign in.
+    pub provider: Option<Provider>,
     /// Events go to a webhook or a queue.
     pub notifies: bool,
 }

@@ -101,7 +101,8 @@ async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> Htt
 async fn order(State(handlers): State<Arc<Handlers>>, request: Request) -> HttpAnswer {
     let (parts, body) = request.into_parts();
     let ordered = async {
-        let caller = handlers.sign_in.caller(&parts.headers).await?;
+        let mut caller = handlers.sign_in.caller(&parts.headers).await?;
+        admit::standing::check(&handlers.admit.store, &mut caller).await?;
         let bytes = read(parts.uri.path(), body).await?;
         let (background, warnings) = (Arc::clone(&handlers.background), admit::identity::warnings(&caller, &handlers.admit.claim_names));
         let ordered = tokio::spawn(async move { operate::order(&background, &caller, &warnings, &bytes).await }).await;
@@ -124,9 +125,9 @@ async fn health(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
     json(status, "application/json", format!(r#"{{"healthy":{healthy}}}"#))
 }
 
-/// For Prometheus. It reads no database, so it also answers during an outage.
+/// For Prometheus. It also answers during an outage of the database.
 async fn scrape(State(handlers): State<Arc<Handlers>>, headers: HeaderMap) -> HttpAnswer {
-    match handlers.sign_in.may_scrape(&headers).await {
+    match handlers.sign_in.may_scrape(&handlers.admit.store, &headers).await {
         Ok(()) => json(StatusCode::OK, PROMETHEUS_TEXT, handlers.background.metrics.render()),
         Err(problem) => refusal(&problem),
     }

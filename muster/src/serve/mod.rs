@@ -18,6 +18,7 @@ use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use adapters::config::Provider;
 use adapters::forge::ForgeKind;
 use adapters::queue::Queue;
 use adapters::rounds::Rounds;
@@ -169,7 +170,8 @@ impl Server {
         let (follow_up, follow_ups) = mpsc::channel(WITHIN_MAX);
         let rounds = Arc::new(Rounds::within(follow_up.clone()));
         let admit = AdmitState::starting(Some(rounds), settings.admit).context("the database cannot be used")?;
-        let warnings = if admit.has_company_sign_in { sign_in::without_rules(&admit.store).await } else { Vec::new() };
+        let provider = settings.issuer.map(|issuer| Provider::new(&issuer.url, &settings.runner, admit.operators.as_ref()));
+        let warnings = if let Some(provider) = &provider { sign_in::warnings(&admit.store, provider).await } else { Vec::new() };
         let forge = adapters::runner::forge(&settings.runner).map_err(anyhow::Error::msg)?;
         let queue = settings.events_queue.then(|| adapters::runner::cloud(&settings.runner));
         let notifier = settings.notify.map(Notifier::new).transpose().map_err(anyhow::Error::msg)?;
@@ -177,7 +179,7 @@ impl Server {
         let outbound = Within { queue, notifier, queued: Mutex::default(), rounds: follow_up, hints: hint.clone() };
         let relay = Relay { store: admit.store.clone(), forge, outbound: Arc::new(outbound) };
         metrics.set_takes_webhooks(settings.takes_webhooks);
-        let background = Arc::new(Background { relay, metrics, notifies, has_sign_in: admit.has_company_sign_in });
+        let background = Arc::new(Background { relay, metrics, provider, notifies });
         let read = settings.hints_queue.as_ref().map(Queue::connect);
         let hints_queue = settings.hints_queue.map_or_else(|| Queue::within(hint), Queue::connect);
         let webhook = WebhookState { queue: hints_queue, ..WebhookState::new(settings.webhook).map_err(anyhow::Error::msg)? };

@@ -56,8 +56,8 @@ pub async fn order(background: &Background, caller: &Identity, warnings: &[Strin
     if event["action"] == "doctor" {
         event["notifies"] = background.notifies.into();
     }
-    if background.has_sign_in {
-        ops::note_sign_in(&mut event);
+    if let Some(provider) = &background.provider {
+        ops::note_sign_in(&mut event, provider);
     }
     checked(ops::handle(&background.relay, event, Instant::now() + INVOCATION).await.map_err(unavailable)?)
 }

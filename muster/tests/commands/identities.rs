@@ -88,3 +88,53 @@ async fn a_job_needs_the_required_claims_and_is_never_a_person_or_an_operator() 
     let without_rules = in_actions(&["grant", PERSON, "billing-db", "--json"]).await;
     assert_eq!(without_rules.json()["type"], "/problems/not-allowed", "{without_rules:?}");
 }
+
+#[tokio::test]
+async fn an_offboarded_operator_can_neither_order_nor_read_metrics_until_unlock() {
+    let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
+    let sign_in = [("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")];
+    let more = [("OPERATOR_CLAIM", "groups"), ("OPERATOR_VALUE", "ops"), ("ASSUME_EMAIL_VERIFIED", "true")];
+    let server = Server::start(&journey, &[sign_in, more].concat()).await;
+    let token = |sub: &str| issuer.sign(&json!({ "sub": sub, "email": format!("{sub}@x.org"), "email_verified": null, "groups": ["ops"] }));
+    let bind = format!("bind cy@x.org --issuer {} --sub 7 -m new", issuer.url);
+    for (sub, line, code, words) in [
+        ("ann", "offboard bob@x.org -m left --dry-run", 0, "would be locked out, only by name"),
+        ("ann", "offboard ann@x.org -m left", 1, "another operator"),
+        ("ann", "offboard bob@x.org -m left", 0, "is locked out"),
+        ("bob", "unlock bob@x.org -m back", 3, "locked out"),
+        ("bob", "round", 3, "locked out"),
+        ("ann", "unlock Bob@x.org -m back", 0, "done"),
+        ("bob", bind.as_str(), 0, "cy@x.org"),
+        ("bob", "offboard ann@x.org -m left", 0, "with the account ann"),
+    ] {
+        let mut command = muster(&line.split(' ').chain(["--url", &server.url]).collect::<Vec<_>>());
+        command.env("MUSTER_TOKEN", token(sub));
+        let done = run(command).await;
+        assert!(done.code == Some(code) && format!("{}{}", done.out, done.err).contains(words), "{sub}: {line}: {done:?}");
+    }
+    for (sub, status) in [("ann", 403), ("bob", 200)] {
+        let answer = reqwest::Client::new().get(format!("{}/metrics", server.url)).bearer_auth(token(sub)).send().await;
+        assert_eq!(answer.expect("an answer").status().as_u16(), status);
+    }
+}
+
+#[tokio::test]
+async fn with_gitea_the_start_and_doctor_warn_of_a_group_that_is_no_team() {
+    let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
+    journey
+        .world
+        .set_rules("readers: ['group:auditors', 'group:acme:auditors']\nrules: [{name: a, actions: revoke, targets: a, callers: everyone}]")
+        .await;
+    let forge = [("FORGE", "gitea"), ("FORGE_URL", &issuer.url), ("FORGE_TOKEN", "token"), ("GITLAB_URL", ""), ("GITLAB_TOKEN", "")];
+    let sign_in =
+        [("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("OPERATOR_CLAIM", "groups"), ("OPERATOR_VALUE", "ops")];
+    let mut server = Server::start(&journey, &[&forge[..], &sign_in[..]].concat()).await;
+    let mut doctor = muster(&["--url", &server.url, "doctor", "--json"]);
+    doctor.env("MUSTER_TOKEN", issuer.sign(&json!({ "groups": ["ops"] })));
+    let doctor = run(doctor).await.out;
+    for group in ["auditors", "ops"] {
+        let (words, line) = (format!("can join the group {group} "), server.next_line().await);
+        assert!(line.contains(&words) && doctor.contains(&words), "{line}\n{doctor}");
+    }
+    assert!(!doctor.contains("acme:auditors"), "{doctor}");
+}

@@ -76,7 +76,8 @@ impl Issuer {
 
     /// A token for the audience `muster` with a verified address, unless the claims say otherwise.
     pub fn sign(&self, claims: &Value) -> String {
-        let mut all = json!({ "iss": self.url, "aud": "muster", "sub": "00ueve", "email_verified": true, "exp": get_current_timestamp() + 3600 });
+        let mut all =
+            json!({ "iss": self.url, "aud": "muster", "sub": "00ueve", "email_verified": true, "exp": get_current_timestamp() + 3600 });
         all.as_object_mut().expect("an object").extend(claims.as_object().expect("an object").clone());
         encode(&Header::new(Algorithm::ES256), &all, &self.key).expect("a token")
     }
@@ -110,7 +111,9 @@ async fn token(State(issuer): State<Arc<Issuer>>, body: String) -> (StatusCode, 
             let challenge = URL_SAFE_NO_PAD.encode(Sha256::digest(&sent["code_verifier"]));
             (&challenge, &sent["redirect_uri"]) == (&records.asked["code_challenge"], &records.asked["redirect_uri"])
         }
-        "refresh_token" if records.refuses_scopes && sent.contains_key("scope") => return refusal(StatusCode::BAD_REQUEST, "invalid_scope"),
+        "refresh_token" if records.refuses_scopes && sent.contains_key("scope") => {
+            return refusal(StatusCode::BAD_REQUEST, "invalid_scope");
+        }
         // As with Entra ID.
         "refresh_token" if !records.refuses_scopes && sent.get("scope") != records.asked.get("scope") => false,
         "refresh_token" => records.refresh_token.as_ref() == Some(&sent["refresh_token"]),

@@ -37,6 +37,7 @@ pub mod rules_files;
 pub mod scope;
 pub mod siblings;
 pub mod spellings;
+pub mod standing;
 pub mod status;
 pub mod targets;
 pub mod turns;

@@ -14,7 +14,7 @@ pub enum Obsolete<'o> {
     TargetClosed,
     /// The partition has no rules.
     RulesOff,
-    /// This person has left, and is the subject or the requester.
+    /// This person has left, and is the subject or the requester, also under an earlier name.
     Offboarded(&'o SubjectId),
 }
 
@@ -48,7 +48,8 @@ const LIST_WITHOUT_RULES: &str = sql!(
 
 const LIST_OF_PERSON: &str = sql!(
     "/* obsolete_proposals.list_of_person */ SELECT proposal_id FROM proposal FORCE INDEX (idx_proposal_deadline) \
-    WHERE status = {ProposalStatus::Open} AND ? IN (folded_subject, folded_requester)"
+    WHERE status = {ProposalStatus::Open} AND (? IN (folded_subject, folded_requester) \
+        OR principal = (SELECT account.principal FROM account WHERE account.person = ? AND account.is_current = 1))"
 );
 
 /// The list has no pages, because it contains only ids, and each caller can have only a limited number of open proposals.
@@ -57,7 +58,7 @@ pub async fn obsolete_proposals(store: &Store, obsolete: Obsolete<'_>) -> Result
         Obsolete::Late => store.rows(LIST_LATE, ()).await?,
         Obsolete::TargetClosed => store.rows(LIST_OF_CLOSED_TARGETS, ()).await?,
         Obsolete::RulesOff => store.rows(LIST_WITHOUT_RULES, ()).await?,
-        Obsolete::Offboarded(person) => store.rows(LIST_OF_PERSON, (person.folded(),)).await?,
+        Obsolete::Offboarded(person) => store.rows(LIST_OF_PERSON, (person.folded(), person.folded())).await?,
     };
     rows.into_iter().map(|(id,)| Ok(ProposalId::parse(id)?)).collect()
 }

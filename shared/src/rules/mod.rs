@@ -1,5 +1,6 @@
 //! The rules of a partition: which callers may ask for what, and who must approve. All functions here are pure.
 
+mod gitea;
 mod identity;
 mod judge;
 mod parse;
@@ -12,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{SubjectId, TargetKey};
 use crate::moment::Span;
 use crate::state::Action;
+pub use gitea::gitea_warnings;
 pub use identity::{Callers, Identity, Kind};
 pub use judge::{JudgedRequest, Mismatch};
 pub use pattern::Pattern;

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId};
+use crate::read::standing::{Party, is_any_locked_at_commit};
 use crate::store::Store;
 use crate::tx::{Decision, Inserted, Tx, commit, refuse};
 
@@ -123,8 +124,21 @@ impl Command {
             .transpose()
     }
 
-    /// Ends a transaction after its writes: a rehearsal is rolled back, any other command is recorded in the audit and committed.
+    /// Ends a transaction after its writes: a rehearsal is rolled back, any other command is recorded in the audit and committed. Guard:
+    /// the actor was not locked out meanwhile.
     pub async fn conclude<R>(
+        &self,
+        tx: &mut Tx<'_>,
+        concerns: &Concerns,
+        change: Change,
+    ) -> Result<Decision<CommandOutcome<R>>, StoreError> {
+        if self.actor != Principal::muster() && is_any_locked_at_commit(tx, &Party::of_caller(&self.actor, None)).await? {
+            return refuse(CommandOutcome::Preempted);
+        }
+        self.conclude_unguarded(tx, concerns, change).await
+    }
+
+    pub(crate) async fn conclude_unguarded<R>(
         &self,
         tx: &mut Tx<'_>,
         concerns: &Concerns,

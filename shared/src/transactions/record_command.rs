@@ -20,7 +20,7 @@ impl Guarded for RecordCommand {
     type Outcome = CommandOutcome<Infallible>;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
-        self.command.conclude(tx, &self.concerns, self.change.clone()).await
+        self.command.conclude_unguarded(tx, &self.concerns, self.change.clone()).await
     }
 
     fn outcome_name(outcome: &Self::Outcome) -> &'static str {

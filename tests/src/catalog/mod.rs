@@ -70,6 +70,9 @@ macro_rules! commands {
             NoteRules: "note_rules",
             NoteTargets: "note_targets",
             AnnounceEnds: "announce_ends",
+            LockOut: "set_lockout",
+            /// Replaces the account of a person.
+            Bind: "bind",
             Adopt: "adopt",
             Claim: "claim",
             RecordRender: "record_render",

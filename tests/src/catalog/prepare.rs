@@ -123,6 +123,9 @@ impl Command {
                 cast.hash = world.hash_of(&cast.proposal()).await;
             }
             Self::AnnounceEnds => world.sql("UPDATE binding SET expires_at = created_at + INTERVAL 2 DAY WHERE status = 2", ()).await,
+            Self::Bind => {
+                world.sql("INSERT INTO account (person, issuer, principal) VALUES (?, 'i', 'old')", (cast.subject("dave"),)).await;
+            }
             Self::AdmitAgain => {
                 let earlier = admitted(world, grant(&cast.subject("dave"), "db"), "dave", &cast.fresh).await;
                 assert_eq!(world.run(&withdraw(&earlier)).await, WithdrawOutcome::Withdrawn);

@@ -6,6 +6,7 @@ use std::pin::Pin;
 use serde_json::{Value, json};
 use shared::decide::forgotten::Forgotten;
 use shared::ids::Principal;
+use shared::read::standing::Account;
 use shared::request::{self, FileChange, Request};
 use shared::settings::PartitionWish;
 use shared::state::{FailCause, ForgeState, OwnerVerdict};
@@ -13,6 +14,7 @@ use shared::transactions::admit::Member;
 use shared::transactions::adopt::{Adopt, Present};
 use shared::transactions::announce_ends::AnnounceEnds;
 use shared::transactions::begin_fail::BeginFail;
+use shared::transactions::bind::Bind;
 use shared::transactions::close_failed::CloseFailed;
 use shared::transactions::command::{Change, Command as Order, Concerns};
 use shared::transactions::commanded::{Commanded, Subject};
@@ -34,6 +36,7 @@ use shared::transactions::record_command::RecordCommand;
 use shared::transactions::record_render::{Expelled, RecordRender};
 use shared::transactions::recover::{Recover, RecoverTo};
 use shared::transactions::release_hold::ReleaseHold;
+use shared::transactions::set_lockout::SetLockout;
 use shared::transactions::set_partition::{SetPartition, SplitPartition};
 use shared::transactions::set_target::SetTarget;
 use shared::transactions::store_rules::{NoteRules, StoreRules};
@@ -90,6 +93,13 @@ impl Command {
             Self::EndProposal => spawned(store, ending(&cast.proposal(), Ending::Withdrawn)),
             Self::StoreRules => spawned(store, StoreRules { command: ordered("set_rules"), ..storing(&rules("oscar"), 2, Some(1)) }),
             Self::NoteRules => spawned(store, NoteRules { partition: partition_key("default"), read_version: 1, problem: None }),
+            Self::LockOut => {
+                spawned(store, SetLockout { person: subject(&cast.subject("dave")), is_locked: true, command: ordered("lock_out") })
+            }
+            Self::Bind => {
+                let (person, account) = (subject(&cast.subject("dave")), Account::new("i", principal(&cast.subject("new"))));
+                spawned(store, Bind { person, account, replaces: true, command: ordered("bind") })
+            }
             Self::Adopt => spawned(store, adoption(&own, &cast.subject("dave"), "db")),
             Self::Claim => spawned(store, claim(&own)),
             Self::RecordRender | Self::RenderEmptying => {

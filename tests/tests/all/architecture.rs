@@ -17,9 +17,10 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 25] = [
+const STATELESS: [&str; 27] = [
     "announce_ends",
     "begin_fail",
+    "bind",
     "end_forgetting",
     "end_proposal",
     "forget",
@@ -40,6 +41,7 @@ const STATELESS: [&str; 25] = [
     "record_deliveries",
     "record_merge_request",
     "release_hold",
+    "set_lockout",
     "set_partition",
     "set_target",
     "split_partition",

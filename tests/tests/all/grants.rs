@@ -415,6 +415,10 @@ async fn the_database_user_of_ops_can_run_every_action() {
     all.journey.world.sql("UPDATE outbox SET delivered_at = '2000-01-01' WHERE delivered_at IS NOT NULL", ()).await;
     all.journey.world.sql("UPDATE idempotency_record SET expires_at = '2000-01-01'", ()).await;
     order(json!({"action": "offboard", "subject_id": "nobody"})).await;
+    order(json!({"action": "unlock", "subject_id": "nobody"})).await;
+    for sub in ["7", "8"] {
+        order(json!({"action": "bind", "subject_id": "mallory", "issuer": "https://login.example.com", "sub": sub})).await;
+    }
     order(json!({"action": "purge"})).await;
     all.journey.world.sql("UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6) WHERE delivered_at IS NULL", ()).await;
     assert_eq!(order(json!({"action": "forget", "subject_id": "mallory"})).await["outcome"], "done");

@@ -50,6 +50,7 @@ mod json_nulls;
 mod killed;
 mod late_merge;
 mod locking_rules;
+mod lockouts;
 mod lost_commit;
 mod merge_attempts;
 mod migrations;

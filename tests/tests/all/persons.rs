@@ -25,6 +25,9 @@ async fn only_a_verified_address_names_a_person() {
         let found = me(&world, &claims, json!({ "sub": "00ua", "email": ALICE, "email_verified": is_verified.to_string() })).await;
         assert_eq!((&found["person"], found["warnings"].to_string().contains("not verified")), (&person, !is_verified), "{found}");
     }
+    let claims = json!({ "sub": "00ua", "email": ALICE });
+    let found = me(&world, &claims, claims.clone()).await;
+    assert!(found["person"].is_null() && found["warnings"].to_string().contains("ASSUME_EMAIL_VERIFIED"), "{found}");
 }
 
 #[tokio::test]

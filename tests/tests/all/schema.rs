@@ -120,6 +120,8 @@ const WRONG_ROWS: &[Wrong] = &[
     ("ck_proposal_approved", "proposal", &[("status", "2"), ("ended_at", "CURRENT_TIMESTAMP(6)"), ("given", "1")]),
     ("ck_proposal_approved", "proposal", &[("status", "2"), ("ended_at", "CURRENT_TIMESTAMP(6)"), ("operation_id", ID)]),
     ("ck_decision_verdict", "decision", &[("verdict", "3")]),
+    ("ck_decision_account", "decision", &[("principal", "'7'"), ("requester_principal", "'7'")]),
+    ("ck_decision_account", "decision", &[("principal", "'7'"), ("subject_principal", "'7'")]),
     ("ck_decision_other", "decision", &[("person", "'p'")]),
     ("ck_decision_other", "decision", &[("person", "'s'")]),
     ("ck_spelling_kind", "spelling", &[("kind", "3")]),

@@ -3,6 +3,8 @@
 use serde_json::{Map, Value};
 
 use super::reading::Reading;
+use super::{OperatorRule, RunnerConfig};
+use crate::forge::ForgeKind;
 
 /// The claims of a company token that describe its caller.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -11,11 +13,13 @@ pub struct ClaimNames {
     pub person: Option<String>,
     /// `GROUPS_CLAIM`.
     pub groups: String,
+    /// `ASSUME_EMAIL_VERIFIED`: an address names a person also without the claim `email_verified`.
+    pub assumes_verified: bool,
 }
 
 impl Default for ClaimNames {
     fn default() -> Self {
-        Self { person: None, groups: "groups".into() }
+        Self { person: None, groups: "groups".into(), assumes_verified: false }
     }
 }
 
@@ -24,6 +28,23 @@ impl Default for ClaimNames {
 pub fn claim<'c>(claims: &'c Map<String, Value>, name: &str) -> Option<&'c Value> {
     let nested = |(at, _): (usize, &str)| claim(claims.get(&name[..at])?.as_object()?, &name[at + 1..]);
     claims.get(name).or_else(|| name.rmatch_indices('.').find_map(nested))
+}
+
+/// The company's issuer of tokens, as the checks of the start and of `doctor` need it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Provider {
+    pub is_gitea: bool,
+    /// The group whose members are operators.
+    pub operator_group: Option<String>,
+}
+
+impl Provider {
+    /// The issuer counts as Gitea if it is the forge, and that is a Gitea. Muster may call the forge by an internal address without TLS.
+    pub fn new(issuer: &str, runner: &RunnerConfig, operators: Option<&OperatorRule>) -> Self {
+        let is_forge = runner.forge_url.trim_end_matches('/') == issuer.trim_end_matches('/') || runner.forge_url.starts_with("http:");
+        let operator_group = operators.filter(|rule| rule.claim == "groups").map(|rule| rule.value.clone());
+        Self { is_gitea: runner.forge == ForgeKind::Gitea && is_forge, operator_group }
+    }
 }
 
 /// Where people sign in: an OpenID Connect provider that issues tokens to public clients with PKCE.
@@ -57,9 +78,9 @@ impl SignIn {
 }
 
 impl Reading<'_> {
-    pub fn claim_names(&self) -> ClaimNames {
+    pub fn claim_names(&mut self) -> ClaimNames {
         let groups = self.optional("GROUPS_CLAIM").unwrap_or_else(|| ClaimNames::default().groups);
-        ClaimNames { person: self.optional("PERSON_CLAIM"), groups }
+        ClaimNames { person: self.optional("PERSON_CLAIM"), groups, assumes_verified: self.switch("ASSUME_EMAIL_VERIFIED") }
     }
 
     pub fn sign_in(&mut self) -> Option<SignIn> {

@@ -5,8 +5,9 @@ use shared::ids::PartitionKey;
 use shared::read::doctor::Check;
 use shared::read::doctor::fence::{ADD_FENCE, is_fenced};
 use shared::read::partitions::partitions;
+use shared::read::rules::rule_sets;
 use shared::read::rules_files::{RulesFile, rules_files};
-use shared::rules::FILE;
+use shared::rules::{FILE, gitea_warnings};
 use shared::store::Store;
 
 pub async fn examine(store: &Store, has_sign_in: bool) -> Result<Vec<Check>, StoreError> {
@@ -25,6 +26,13 @@ pub async fn examine(store: &Store, has_sign_in: bool) -> Result<Vec<Check>, Sto
         checks.extend(open.filter(|key| files.iter().all(|file| file.partition != *key)).map(|key| without_rules(&key)));
     }
     Ok(checks)
+}
+
+/// Warns of these groups, and of those in the rules, if a user of Gitea can create them.
+pub async fn open_groups(store: &Store, groups: &[String]) -> Result<Vec<Check>, StoreError> {
+    let sets = rule_sets(store).await?;
+    let warnings = gitea_warnings(groups.iter().map(String::as_str).chain(sets.iter().flat_map(|set| set.rules.groups())));
+    Ok(warnings.into_iter().map(|risk| Check::warning("sign_in.groups", risk, format!("correct OPERATOR_VALUE or {FILE}"))).collect())
 }
 
 fn without_rules(partition: &PartitionKey) -> Check {

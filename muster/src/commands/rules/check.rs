@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde_json::{Value, json};
-use shared::rules::{FILE, JudgedRequest, Rule, Rules};
+use shared::rules::{FILE, JudgedRequest, Rule, Rules, gitea_warnings};
 use shared::state::Action;
 
 use super::example::{Example, Imagined};
@@ -34,7 +34,9 @@ pub fn check(check: &Check, screen: &Screen) -> Result<(), Failure> {
             return Err(failure.with(json!({ "valid": false, "problems": problems })));
         }
     };
-    let (warnings, request) = (warnings(&rules), imagined.map(|imagined| explained(&rules, &imagined)));
+    let of_groups = gitea_warnings(rules.groups()).into_iter().map(|risk| format!("if people sign in at Gitea, {risk}"));
+    let (warnings, request) =
+        (warnings(&rules).into_iter().chain(of_groups).collect::<Vec<_>>(), imagined.map(|imagined| explained(&rules, &imagined)));
     let answer = json!({ "valid": true, "problems": [], "rules": rules.rules.len(), "warnings": warnings, "request": request });
     screen.answer(&answer, |screen| {
         screen.say(&format!("{name} is valid. Rules: {}", rules.rules.len()));

@@ -4,7 +4,7 @@ pub mod jobs;
 pub mod oidc;
 pub mod tokens;
 
-use adapters::config::{ClaimNames, OperatorRule};
+use adapters::config::{ClaimNames, OperatorRule, Provider};
 use adapters::problem::{Problem, ProblemType};
 use admit::identity::{signed_in, unverified_claims};
 use axum::http::HeaderMap;
@@ -14,7 +14,7 @@ use shared::Store;
 use shared::ids::Principal;
 use shared::read::partitions::partitions;
 use shared::read::rules::rule_sets;
-use shared::rules::{Identity, Kind};
+use shared::rules::{Identity, Kind, gitea_warnings};
 
 use super::settings::Settings;
 use jobs::JobIssuer;
@@ -61,11 +61,14 @@ impl SignIn {
     ///
     /// # Errors
     /// As [`caller`](Self::caller).
-    pub async fn may_scrape(&self, headers: &HeaderMap) -> Result<(), Problem> {
+    pub async fn may_scrape(&self, store: &Store, headers: &HeaderMap) -> Result<(), Problem> {
         if bearer(headers).is_some_and(|token| tokens::find(self.scraper.as_slice(), token).is_some()) {
             return Ok(());
         }
-        self.caller(headers).await.map(drop)
+        let mut caller = self.caller(headers).await?;
+        // The metrics are needed most while the database does not answer.
+        let refusal = if caller.kind == Kind::SignedIn { admit::standing::check(store, &mut caller).await.err() } else { None };
+        refusal.filter(|problem| problem.kind.status == 403).map_or(Ok(()), Err)
     }
 
     /// Without tokens, callers cannot be distinguished: then only this machine may call.
@@ -120,15 +123,18 @@ impl SignIn {
     }
 }
 
-/// A warning for each partition without rules. A fault is only a warning too, because operators need the server to repair it.
-pub(super) async fn without_rules(store: &Store) -> Vec<String> {
+/// A warning for each partition without rules, and each group that a user can create. A fault is only a warning too, because operators need
+/// the server to repair it.
+pub(super) async fn warnings(store: &Store, provider: &Provider) -> Vec<String> {
     let (all, ruled) = match tokio::try_join!(partitions(store), rule_sets(store)) {
         Ok(both) => both,
         Err(why) => return vec![format!("the rules cannot be read ({why}). Run `muster doctor`.")],
     };
     let open = all.into_iter().filter(|partition| partition.closed_at.is_none());
     let keys = open.map(|partition| partition.key).filter(|key| ruled.iter().all(|set| set.partition != *key));
+    let groups = provider.operator_group.as_deref().into_iter().chain(ruled.iter().flat_map(|set| set.rules.groups()));
     keys.map(|key| format!("the partition {key} has no rules, so every person who signs in can grant any access. See `muster rules on`."))
+        .chain(gitea_warnings(groups.filter(|_| provider.is_gitea)))
         .collect()
 }
 

@@ -24,6 +24,7 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V21__partitions_that_share_a_branch.sql"),
     include_str!("../../../../migrations/V22__what_the_pipeline_said.sql"),
     include_str!("../../../../migrations/V24__numbers_and_holds_of_places.sql"),
+    include_str!("../../../../migrations/V26__lockouts_and_accounts.sql"),
     include_str!("../../../../migrations/V28__persons_in_the_audit.sql"),
 ];
 
@@ -134,7 +135,7 @@ mod tests {
         assert_eq!((token.table, token.kind.as_str(), token.collation), ("merge_batch", "BINARY(16)", None));
         let target = all.columns.iter().find(|column| column.table == "target" && column.name == "target_key").unwrap();
         assert_eq!((target.kind.as_str(), target.collation), ("VARCHAR(128)", Some("utf8mb4_bin")));
-        assert_eq!(all.tables.len(), 26);
+        assert_eq!(all.tables.len(), 30);
         let of_each = |table: &&str| all.keys.iter().any(|key| key.table == *table && key.name == "PRIMARY");
         assert!(all.tables.iter().all(of_each));
     }

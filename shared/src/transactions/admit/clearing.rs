@@ -15,6 +15,7 @@ pub(super) enum Clearing {
 
 /// It comes before all other checks, so that a refused caller learns nothing about the access.
 pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result<Clearing, AdmitOutcome> {
+    super::lockouts::check(member, state)?;
     let request = &member.request;
     let Some(identity) = &member.caller else {
         return Ok(Clearing::Enters(Cleared { requester: request.ordered_by.clone(), clearance: None }));

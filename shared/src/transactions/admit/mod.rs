@@ -6,7 +6,8 @@
 //!
 //! Guards: the idempotency keys and new names are new, the accesses are as read, the targets have seats, targets and partitions are as
 //! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: proposals, pairs, marks, new rows, the
-//! members' accesses, targets (exclusive to take a seat, otherwise shared). An admission never locks the gate.
+//! members' accesses, targets (exclusive to take a seat, otherwise shared), the lock-out gate (shared). An admission never locks
+//! the gate of its partition.
 
 mod admissions;
 mod adopt;
@@ -16,6 +17,7 @@ mod checks;
 mod clearing;
 mod decide;
 mod kept;
+mod lockouts;
 mod marks;
 mod overtake;
 mod pairs;
@@ -216,7 +218,7 @@ impl Guarded for Admit<'_> {
         if admitted.is_empty() && !state.proposals.has_writes() {
             return refuse(answers);
         }
-        match tx.end(write::rows(&admitted, &state)?).await? {
+        match tx.end([write::rows(&admitted, &state)?, lockouts::guards(&members, &state)].into_iter().flatten().collect()).await? {
             Ended::Committed => commit(answers),
             Ended::Duplicate(_) | Ended::GuardLost => {
                 let preempted = |(at, answer)| if state.known.contains_key(&at) { answer } else { AdmitOutcome::Preempted };

@@ -10,6 +10,7 @@ mod targets;
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
+use mysql_async::Row;
 use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
@@ -26,6 +27,7 @@ use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::packet::Statement;
 use crate::read::siblings::{self, READ_OF_TARGETS};
 use crate::read::spellings::{self, READ_STORED};
+use crate::read::standing;
 use crate::state::{Action, OperationStatus};
 use crate::tx::{Tx, typed};
 
@@ -86,7 +88,7 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
         reads.extend([of_list(READ_CREATORS, json!(touched)), of_list(READ_NAMED, json!(named))]);
     }
     let mut state = StoredState::before_read(has_seen_rules);
-    let mut answers = rules::look_around(tx, members, &targets, reads, &mut state).await?.into_iter();
+    let mut answers = look_around(tx, members, &targets, reads, &mut state).await?.into_iter();
 
     state.pairs = Pairs::read(answers.by_ref().take(of_pairs).collect())?;
     state.marks = Marks::of(answers.by_ref().take(of_marks).flatten().collect())?;
@@ -114,6 +116,21 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
         state.neighbours.subjects.extend(is_subject.then_some(id));
     }
     Ok(state)
+}
+
+/// As [`rules::look_around`]. If a member has a caller, the same packet also reads the lock-outs into `state`.
+async fn look_around(
+    tx: &mut Tx<'_>,
+    members: &[Member],
+    targets: &Value,
+    mut reads: Vec<Statement>,
+    state: &mut StoredState,
+) -> Result<Vec<Vec<Row>>, StoreError> {
+    let (parties, count) = (super::lockouts::parties(members), reads.len());
+    reads.extend((!parties.is_empty()).then(|| standing::read_locked(&parties)));
+    let mut answers = rules::look_around(tx, members, targets, reads, state).await?;
+    state.locked = standing::locked_of(answers.split_off(count).pop())?;
+    Ok(answers)
 }
 
 /// A statement whose only parameter is a list.

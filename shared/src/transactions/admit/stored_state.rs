@@ -1,6 +1,6 @@
 //! The stored state on which the decision about requests depends.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::Admission;
@@ -14,6 +14,7 @@ use crate::decide::route::{Sibling, route};
 use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::layout::Layout;
 use crate::read::rules::RuleSet;
+use crate::read::standing::Party;
 use crate::request::{Change, Request};
 use crate::state::{AccessStatus, Action};
 
@@ -38,6 +39,8 @@ pub(super) struct StoredState {
     /// Owners of the files that the members' own changes name.
     pub neighbours: Neighbours,
     pub spellings: Spellings,
+    /// The callers and subjects that are locked out.
+    pub locked: BTreeSet<Party>,
     pub pairs: Pairs,
     pub marks: Marks,
     /// `false`: `rules` and `proposals` were not read, because the store has not met a partition with rules.

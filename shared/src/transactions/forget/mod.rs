@@ -9,6 +9,7 @@
 //! still has the same pseudonym. Refusals: `Held`, `Over`.
 
 mod accesses;
+mod accounts;
 mod contents;
 mod keys;
 mod proposals;
@@ -258,6 +259,7 @@ impl Guarded for EndForgetting {
             _ => return refuse(EndForgettingOutcome::Over),
         }
         tx.write(DELETE_NAME, (&name,)).await?;
+        accounts::forget(tx, &self.subject, &self.pseudonym).await?;
         commit(EndForgettingOutcome::Ended)
     }
 

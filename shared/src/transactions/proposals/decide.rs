@@ -1,7 +1,8 @@
 //! Counts an owner's decision about a proposal. One denial ends the proposal. The last approval admits its request, in the same transaction.
 //!
 //! Guards: the proposal is as read, has the content that the owner saw, and is not late; the person is a present owner, has not decided,
-//! and is neither requester nor subject; the rules are as read. Locks, in house order: the proposal, then those of an admission.
+//! and is neither requester nor subject, by name or by account; none of the three is locked out; the rules and the other decisions are as
+//! read. Locks, in house order: the proposal, then those of an admission.
 
 mod read;
 
@@ -13,7 +14,9 @@ use crate::error::StoreError;
 use crate::ids::{OperationId, Principal, ProposalId, SubjectId};
 use crate::packet::{EXPECT_CHANGED, Statement};
 use crate::read::rules::RuleSet;
+use crate::read::standing::{Party, expect_none_locked, is_any_locked};
 use crate::rules::{JudgedRequest, Rule};
+use crate::sql::{require, sql};
 use crate::state::{OperationStatus, OwnerVerdict, ProposalStatus};
 use crate::transactions::admit::{Admission, Approved, EXPECT_READ_PARTITION, Member, Terms};
 use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun};
@@ -22,10 +25,14 @@ const TAKE_READ_PROPOSAL: &str = "/* decide.take_read_proposal */ \
     UPDATE proposal SET needed = ?, version = version + 1 \
     WHERE proposal_id = ? AND version = ? AND content_hash = ? AND deadline > CURRENT_TIMESTAMP(6)";
 
-/// Inserts no row unless the person is an owner. The table refuses a second decision, and one by the requester or the subject.
+/// Inserts no row unless the person is an owner. The table refuses a second decision, and one by the requester or the subject, by name
+/// and by account. If the subject has had several accounts, the CHECK gets the one that decides.
 const INSERT_OWNERS_DECISION: &str = "/* decide.insert_owners_decision */ \
-    INSERT INTO decision (proposal_id, person, verdict, comment, content_hash, commit_sha, folded_requester, folded_subject) \
-    SELECT proposal.proposal_id, owner.person, ?, ?, proposal.content_hash, ?, proposal.folded_requester, proposal.folded_subject \
+    INSERT INTO decision (proposal_id, person, verdict, comment, content_hash, commit_sha, folded_requester, folded_subject, \
+        principal, requester_principal, subject_principal) \
+    SELECT proposal.proposal_id, owner.person, ?, ?, proposal.content_hash, ?, proposal.folded_requester, proposal.folded_subject, \
+        ?, proposal.principal, (SELECT account.principal FROM account WHERE account.person = proposal.folded_subject \
+            ORDER BY account.principal = ? DESC, account.bound_at DESC LIMIT 1) \
     FROM proposal STRAIGHT_JOIN owner FORCE INDEX (PRIMARY) ON owner.partition_key = proposal.partition_key AND owner.rule_name = proposal.rule_name \
     WHERE proposal.proposal_id = ? AND owner.person = ?";
 
@@ -37,6 +44,10 @@ const COUNT_OWNERS_APPROVALS: &str = "/* decide.count_owners_approvals */ \
 
 const APPROVE_COUNTED_PROPOSAL: &str = "/* decide.approve_counted_proposal */ \
     UPDATE proposal SET status = ?, operation_id = ?, ended_at = CURRENT_TIMESTAMP(6) WHERE proposal_id = ? AND given >= needed";
+
+/// A lock-out deletes approvals. It waits for the lock-out gate, so a plain read is enough.
+const EXPECT_READ_DECISIONS: &str =
+    sql!("/* decide.expect_read_decisions */ SELECT ", require!("COUNT(*) = ?"), " FROM decision WHERE proposal_id = ?");
 
 #[derive(Debug, Clone)]
 pub struct Decide {
@@ -75,6 +86,8 @@ pub enum DecideOutcome {
     AlreadyDecided,
     OwnRequest,
     NotAnOwner,
+    /// The person is locked out. An approval also gets this if the requester or the subject is.
+    LockedOut,
     OtherContent,
     RulesStale,
     Unknown,
@@ -99,6 +112,10 @@ impl Guarded for Decide {
             Ok(found) => found,
             Err(refusal) => return refuse(refusal),
         };
+        let parties = self.parties(&state);
+        if is_any_locked(tx, &parties).await? {
+            return refuse(DecideOutcome::LockedOut);
+        }
         let State { heading, proposal, .. } = &state;
         // A rule that now needs more approvals also applies to open proposals.
         let needed = proposal.needed.max(rule.needed());
@@ -119,7 +136,10 @@ impl Guarded for Decide {
         let mut rows: Vec<Statement> = vec![
             (TAKE_READ_PROPOSAL, (needed, id, proposal.version, &self.hash).into()),
             (EXPECT_CHANGED, (1,).into()),
-            (INSERT_OWNERS_DECISION, (self.verdict, &self.comment, &rules.commit_sha, id, self.person.folded()).into()),
+            (
+                INSERT_OWNERS_DECISION,
+                (self.verdict, &self.comment, &rules.commit_sha, &self.actor, &self.actor, id, self.person.folded()).into(),
+            ),
             (EXPECT_CHANGED, (1,).into()),
             (COUNT_OWNERS_APPROVALS, (&heading.partition_key, &rule.name, id, OwnerVerdict::Approve, id).into()),
         ];
@@ -129,6 +149,8 @@ impl Guarded for Decide {
         rows.extend(rest);
         rows.push(heading.audit((self.verdict.name(), proposal.version), &self.actor, comment, ProposalStatus::Open, more));
         rows.push((EXPECT_READ_PARTITION, (&heading.partition_key, proposal.partition_version).into()));
+        rows.extend(expect_none_locked(&parties));
+        rows.push((EXPECT_READ_DECISIONS, (state.verdicts.len() + 1, id).into()));
         match tx.end(rows).await? {
             Ended::Committed => commit(outcome),
             Ended::Duplicate(_) | Ended::GuardLost => rerun(DecideOutcome::Preempted),
@@ -145,6 +167,7 @@ impl Guarded for Decide {
             DecideOutcome::AlreadyDecided => "already_decided",
             DecideOutcome::OwnRequest => "own_request",
             DecideOutcome::NotAnOwner => "not_an_owner",
+            DecideOutcome::LockedOut => "locked_out",
             DecideOutcome::OtherContent => "other_content",
             DecideOutcome::RulesStale => "rules_stale",
             DecideOutcome::Unknown => "unknown",
@@ -154,6 +177,16 @@ impl Guarded for Decide {
 }
 
 impl Decide {
+    /// The parties whose lock-outs refuse this decision. An operator may have asked for a subject who is locked out.
+    fn parties(&self, State { heading, proposal, content, .. }: &State) -> Vec<Party> {
+        let mut parties = Party::of_caller(&self.actor, Some(&self.person));
+        if self.verdict == OwnerVerdict::Approve {
+            parties.extend(Party::of_caller(&heading.principal, proposal.requester.as_ref()));
+            parties.extend((!content.is_operator).then(|| Party::named(heading.subject_id.as_str())));
+        }
+        parties
+    }
+
     /// The present rule of the proposal, if this person may decide now. The guards refuse the same cases, but cannot name the cause.
     fn check<'s>(&self, state: &'s State, is_resumed: bool) -> Result<(&'s RuleSet, &'s Rule), DecideOutcome> {
         let State { heading, proposal, .. } = state;
@@ -169,6 +202,7 @@ impl Decide {
         }
         if [proposal.folded_requester.clone(), heading.subject_id.folded()].contains(&self.person.folded())
             || self.actor == heading.principal
+            || state.subject_accounts.contains(&self.actor)
         {
             return Err(DecideOutcome::OwnRequest);
         }
@@ -176,7 +210,7 @@ impl Decide {
         let found = state.rules.as_ref().and_then(|set| Some((set, set.rules.named(&proposal.rule_name).filter(is_owners)?)));
         match found {
             None => Err(DecideOutcome::NotAnOwner),
-            Some(_) if earlier.is_some() => Err(DecideOutcome::AlreadyDecided),
+            Some(_) if earlier.is_some() || state.has_decided(&self.actor) => Err(DecideOutcome::AlreadyDecided),
             Some(_) if self.hash != proposal.content_hash => Err(DecideOutcome::OtherContent),
             Some((set, _)) if set.is_stale && self.verdict == OwnerVerdict::Approve => Err(DecideOutcome::RulesStale),
             Some(found) => Ok(found),

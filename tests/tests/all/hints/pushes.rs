@@ -56,10 +56,11 @@ async fn a_removed_owner_is_gone_in_each_partition_of_the_branch_without_a_sweep
     let journey = Journey::new().await;
     let world = &journey.world;
     world.set_rules(&rules("bob")).await;
-    let second = "INSERT INTO merge_partition (partition_key, project, target_branch, path_template, allowed_prefixes) \
-                  VALUES ('second', 'acme/access', 'main', 'second/{target_key}/{subject_id}.json', '[\"second/\"]')";
+    let second = "INSERT INTO merge_partition (partition_key, project, target_branch, branch_position, path_template, allowed_prefixes) \
+                  VALUES ('second', 'acme/access', 'main', 1, 'second/{target_key}/{subject_id}.json', '[\"second/\"]')";
     world.sql(second, ()).await;
-    let same = "INSERT INTO rule_set (partition_key, commit_sha, blob_id, content) SELECT 'second', commit_sha, blob_id, content FROM rule_set";
+    let same =
+        "INSERT INTO rule_set (partition_key, commit_sha, blob_id, content) SELECT 'second', commit_sha, blob_id, content FROM rule_set";
     world.sql(same, ()).await;
     push(&journey, "main", FILE, Some(&rules("cy"))).await;
     for (branch, owners) in [("other", vec!["bob"]), ("main", vec!["cy", "cy"])] {

@@ -57,7 +57,7 @@ async fn listed(journey: &Journey) -> Value {
 async fn check(journey: &Journey, name: &str, has_sign_in: bool) -> Value {
     let mut event = json!({ "action": "doctor" });
     if has_sign_in {
-        ops::note_sign_in(&mut event);
+        ops::note_sign_in(&mut event, &adapters::config::Provider::default());
     }
     let answer = ask(journey, event).await;
     let checks = answer["doctor"]["checks"].as_array().expect("checks");

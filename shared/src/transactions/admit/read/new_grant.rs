@@ -30,7 +30,7 @@ pub(super) async fn read(tx: &mut Tx<'_>, members: &[Member], has_seen_rules: &A
         (FIND_ACCESS_OR_KEY, (subject, target, principal, &member.key).into()),
     ];
     let mut state = StoredState::before_read(has_seen_rules);
-    let mut answers = rules::look_around(tx, members, &serde_json::json!([{ "target": target }]), reads, &mut state).await?.into_iter();
+    let mut answers = super::look_around(tx, members, &serde_json::json!([{ "target": target }]), reads, &mut state).await?.into_iter();
     let mut next = || answers.next().unwrap_or_default();
 
     targets::add(typed(READ_TARGET, next())?, &mut state)?;

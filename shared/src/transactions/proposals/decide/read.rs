@@ -3,7 +3,7 @@
 use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
-use crate::ids::{OperationId, ProposalId, RequestKey, SubjectId};
+use crate::ids::{OperationId, Principal, ProposalId, RequestKey, SubjectId};
 use crate::moment::Moment;
 use crate::read::rules::{RuleSet, RuleSetRow, rule_set_columns};
 use crate::state::OwnerVerdict;
@@ -20,7 +20,11 @@ const READ_PROPOSAL: &str = "/* decide.read_proposal */ \
     LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id \
     WHERE proposal.proposal_id = ?";
 
-const READ_VERDICTS: &str = "/* decide.read_verdicts */ SELECT person, verdict FROM decision WHERE proposal_id = ?";
+const READ_VERDICTS: &str = "/* decide.read_verdicts */ SELECT person, verdict, principal FROM decision WHERE proposal_id = ?";
+
+const READ_SUBJECT_ACCOUNTS: &str = "/* decide.read_subject_accounts */ SELECT account.principal \
+    FROM proposal STRAIGHT_JOIN sign_in_account account FORCE INDEX (PRIMARY) ON account.person = proposal.folded_subject \
+    WHERE proposal.proposal_id = ?";
 
 const READ_RULES: &str = concat!(
     "/* decide.read_rules */ SELECT ",
@@ -51,29 +55,36 @@ pub(super) struct State {
     pub heading: Heading,
     pub proposal: Proposal,
     pub content: Content,
-    /// By the folded person.
-    verdicts: Vec<(String, OwnerVerdict)>,
+    /// By the folded person, with the account that decided.
+    pub verdicts: Vec<(String, OwnerVerdict, Option<Principal>)>,
+    /// The present account of the subject, and the earlier ones.
+    pub subject_accounts: Vec<Principal>,
     pub rules: Option<RuleSet>,
     pub now: Moment,
 }
 
 impl State {
     pub fn verdict_of(&self, person: &SubjectId) -> Option<OwnerVerdict> {
-        self.verdicts.iter().find(|(known, _)| *known == person.folded()).map(|(_, verdict)| *verdict)
+        self.verdicts.iter().find(|(known, ..)| *known == person.folded()).map(|(_, verdict, _)| *verdict)
+    }
+
+    pub fn has_decided(&self, account: &Principal) -> bool {
+        self.verdicts.iter().any(|(.., known)| known.as_ref() == Some(account))
     }
 }
 
 /// The versions are read first, so their guards also cover the later reads.
 pub(super) async fn state(tx: &mut Tx<'_>, id: &ProposalId) -> Result<Option<State>, StoreError> {
-    let reads = [READ_PROPOSAL, READ_HEADING, READ_VERDICTS, READ_RULES].map(|sql| (sql, (id,).into()));
+    let reads = [READ_PROPOSAL, READ_HEADING, READ_VERDICTS, READ_SUBJECT_ACCOUNTS, READ_RULES].map(|sql| (sql, (id,).into()));
     let mut answers = tx.look(reads.into()).await?.into_iter();
     let mut next = || answers.next().unwrap_or_default();
     let (proposal, heading) = (typed::<Proposal>(READ_PROPOSAL, next())?.pop(), typed::<Heading>(READ_HEADING, next())?.pop());
     let Some((proposal, heading)) = proposal.zip(heading) else { return Ok(None) };
     let verdicts = typed(READ_VERDICTS, next())?;
+    let subject_accounts = typed::<(Principal,)>(READ_SUBJECT_ACCOUNTS, next())?.into_iter().map(|(principal,)| principal).collect();
     let rules = typed::<RuleSetRow>(READ_RULES, next())?.pop().map(RuleSetRow::parsed).transpose()?;
     let content =
         serde_json::from_str(&proposal.content).map_err(|why| StoreError::corrupt(format!("the content of proposal {id}: {why}")))?;
     let now = Moment::from_sql(&proposal.now).ok_or_else(|| StoreError::corrupt(format!("the server's time reads {:?}", proposal.now)))?;
-    Ok(Some(State { heading, proposal, content, verdicts, rules, now }))
+    Ok(Some(State { heading, proposal, content, verdicts, subject_accounts, rules, now }))
 }

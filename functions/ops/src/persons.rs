@@ -1,0 +1,57 @@
+//! Actions on who may call: the lock-out of `offboard`, `unlock` and `bind`.
+
+use pipeline::relay::Relay;
+use serde_json::{Value, json};
+use shared::StoreError;
+use shared::ids::{Principal, SubjectId};
+use shared::read::standing::{Account, LOCKED_OUT, Standing, principal_of, standing};
+use shared::transactions::bind::Bind;
+use shared::transactions::command::{Command, CommandOutcome};
+use shared::transactions::set_lockout::SetLockout;
+
+use crate::answer::OpsAnswer;
+use crate::fields::Fields;
+
+const OWN_LOCKOUT: &str = "the actor is this person, or is locked out; another operator must order it";
+
+/// The answer to every action of an actor who is locked out.
+pub async fn refusal(relay: &Relay, action: &str, actor: Option<&Value>) -> Result<Option<OpsAnswer>, StoreError> {
+    let Some(actor) = actor.and_then(|actor| Principal::parse(actor.as_str()?).ok()) else { return Ok(None) };
+    match standing(&relay.store, &Account::new("", actor), None).await {
+        Ok(found) => Ok((found == Standing::LockedOut).then(|| OpsAnswer::refused(LOCKED_OUT, Value::Null))),
+        // The doctor must be able to report a missing table or right.
+        Err(_) if action == "doctor" => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+/// The first step of `offboard`. Returns the member `lockout` of its answer, or its refusal.
+pub async fn lock_out(relay: &Relay, person: &SubjectId, order: &Command) -> Result<Result<Value, OpsAnswer>, StoreError> {
+    let command = order.causing("lock_out", &order.reason);
+    let is_new = match relay.store.run(&SetLockout { person: person.clone(), is_locked: true, command }).await? {
+        CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. } => true,
+        CommandOutcome::Already { .. } => false,
+        other => return Ok(Err(OpsAnswer::from_outcome(other, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))),
+    };
+    Ok(Ok(json!({ "is_new": is_new, "sub": principal_of(&relay.store, person).await? })))
+}
+
+pub async fn unlock(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
+    let (command, person) = (fields.command("unlock"), fields.needed_id("subject_id", SubjectId::parse));
+    let problems = fields.end(Vec::new());
+    let (Some(command), Some(person), true) = (command, person, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
+    let outcome = relay.store.run(&SetLockout { person, is_locked: false, command }).await?;
+    Ok(OpsAnswer::from_outcome(outcome, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))
+}
+
+pub async fn bind(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
+    let (command, person) = (fields.command("bind"), fields.needed_id("subject_id", SubjectId::parse));
+    let (issuer, sub) = (fields.text("issuer").filter(|issuer| issuer.contains("://")), fields.needed_id("sub", Principal::parse));
+    let problems = fields.end(issuer.is_none().then(|| "issuer must be the address in the claim iss".to_owned()).into_iter().collect());
+    let (Some(command), Some(person), Some(issuer), Some(sub), true) = (command, person, issuer, sub, problems.is_empty()) else {
+        return Ok(OpsAnswer::malformed(problems));
+    };
+    let outcome = relay.store.run(&Bind { person, account: Account::new(&issuer, sub), replaces: true, command }).await?;
+    let locked_out = "this person, or the present person of this account, is locked out; run `muster unlock` first";
+    Ok(OpsAnswer::from_outcome(outcome, |_| OpsAnswer::refused(locked_out, Value::Null)))
+}

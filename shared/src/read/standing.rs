@@ -1,0 +1,137 @@
+//! Who is locked out, and which account belongs to a person.
+
+use std::collections::BTreeSet;
+
+use mysql_async::Row;
+use mysql_async::prelude::FromRow;
+use serde::Serialize;
+use serde_json::json;
+
+use crate::error::StoreError;
+use crate::ids::{Principal, SubjectId};
+use crate::packet::Statement;
+use crate::sql::{require, sql};
+use crate::store::Store;
+use crate::tx::{Tx, typed};
+
+/// Why a caller is refused.
+pub const LOCKED_OUT: &str = "you were offboarded, and are locked out until another operator runs `muster unlock`";
+
+/// The parties of a list that are locked out. If two issuers have used a principal, its newer account counts.
+macro_rules! locked_parties {
+    () => {
+        concat!(
+            " FROM JSON_TABLE(?, '$[*]' COLUMNS (name {FOLDED_NAME} PATH '$.name', principal {FOLDED_NAME} PATH '$.principal')) AS asked \
+            STRAIGHT_JOIN lockout FORCE INDEX (PRIMARY) ON lockout.person = COALESCE(asked.name, \
+                (SELECT account.person FROM account FORCE INDEX (uk_account_principal) \
+                WHERE account.principal = asked.principal AND account.is_current = 1 ORDER BY account.bound_at DESC LIMIT 1))"
+        )
+    };
+}
+
+const READ_LOCKED: &str = sql!("/* standing.read_locked */ SELECT asked.name, asked.principal", locked_parties!());
+
+const HOLD_GATE: &str = "/* standing.hold_gate */ SELECT version FROM lockout_gate WHERE id = 1 LOCK IN SHARE MODE";
+
+/// A new lock-out waits for the gate, so a plain read is enough.
+const EXPECT_NONE_LOCKED: &str = sql!("/* standing.expect_none_locked */ SELECT ", require!("COUNT(*) = 0"), locked_parties!());
+
+const READ_STANDING: &str = sql!(
+    "/* standing.read */ SELECT COUNT(*) > 0, EXISTS (SELECT 1 FROM account WHERE person = ? AND is_current = 1), \
+        (SELECT person FROM account WHERE principal = ? AND is_current = 1 AND issuer = ?)",
+    locked_parties!()
+);
+
+const READ_PRINCIPAL: &str = "/* standing.read_principal */ SELECT principal FROM account WHERE person = ? AND is_current = 1";
+
+/// A folded name, or the person whom a principal is bound to.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, FromRow)]
+pub(crate) struct Party {
+    name: Option<String>,
+    principal: Option<String>,
+}
+
+impl Party {
+    pub fn named(name: &str) -> Self {
+        Self { name: Some(edits::folded(name)), principal: None }
+    }
+
+    /// A caller is locked out by its account, its person or its principal. The ARN of an AWS user or session ends with a name.
+    pub fn of_caller(principal: &Principal, person: Option<&SubjectId>) -> Vec<Self> {
+        let id = principal.as_str();
+        let is_personal = id.starts_with("arn:") && (id.contains(":user/") || id.contains(":assumed-role/") && id.matches('/').count() > 1);
+        let names = [Some(id), person.map(SubjectId::as_str), id.rsplit('/').next().filter(|_| is_personal)];
+        names.into_iter().flatten().map(Self::named).chain([Self { name: None, principal: Some(id.to_owned()) }]).collect()
+    }
+}
+
+/// The statement whose rows [`locked_of`] takes.
+pub(crate) fn read_locked(parties: &impl Serialize) -> Statement {
+    (READ_LOCKED, (json!(parties).to_string(),).into())
+}
+
+pub(crate) fn locked_of(rows: Option<Vec<Row>>) -> Result<BTreeSet<Party>, StoreError> {
+    Ok(typed(READ_LOCKED, rows.unwrap_or_default())?.into_iter().collect())
+}
+
+pub(crate) async fn is_any_locked(tx: &mut Tx<'_>, parties: &[Party]) -> Result<bool, StoreError> {
+    Ok(!locked_of(tx.look(vec![read_locked(&parties)]).await?.pop())?.is_empty())
+}
+
+/// As [`is_any_locked`], and no lock-out begins until the transaction ends. The gate is the last lock in the house order.
+pub(crate) async fn is_any_locked_at_commit(tx: &mut Tx<'_>, parties: &[Party]) -> Result<bool, StoreError> {
+    tx.rows::<(u64,)>(HOLD_GATE, ()).await?;
+    is_any_locked(tx, parties).await
+}
+
+/// The same as a guard at the end of a packet.
+pub(crate) fn expect_none_locked(parties: &impl Serialize) -> [Statement; 2] {
+    [(HOLD_GATE, ().into()), (EXPECT_NONE_LOCKED, (json!(parties).to_string(),).into())]
+}
+
+/// An account at the sign-in service.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Account {
+    pub issuer: String,
+    pub principal: Principal,
+}
+
+impl Account {
+    /// Width of `account.issuer`, in characters.
+    const ISSUER_MAX: usize = 255;
+
+    /// A slash at the end of the issuer does not count.
+    pub fn new(issuer: &str, principal: Principal) -> Self {
+        Self { issuer: issuer.trim().trim_end_matches('/').chars().take(Self::ISSUER_MAX).collect(), principal }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Standing {
+    Good,
+    LockedOut,
+    /// Neither the person nor the account is bound yet.
+    Unbound,
+    /// The person is bound to another account.
+    OtherAccount,
+    /// The account is bound to another person.
+    OtherPerson,
+}
+
+/// `person`: the person whom the caller's token names.
+pub async fn standing(store: &Store, account: &Account, person: Option<&SubjectId>) -> Result<Standing, StoreError> {
+    let (name, parties) = (person.map(SubjectId::folded), json!(Party::of_caller(&account.principal, person)).to_string());
+    let read = store.first::<(bool, bool, Option<String>)>(READ_STANDING, (&name, &account.principal, &account.issuer, parties)).await?;
+    Ok(match read.unwrap_or_default() {
+        (true, ..) => Standing::LockedOut,
+        (_, _, bound) if name.is_none() || bound == name => Standing::Good,
+        (_, _, Some(_)) => Standing::OtherPerson,
+        (_, true, None) => Standing::OtherAccount,
+        (_, false, None) => Standing::Unbound,
+    })
+}
+
+/// The principal of the account that the person is bound to.
+pub async fn principal_of(store: &Store, person: &SubjectId) -> Result<Option<String>, StoreError> {
+    Ok(store.first::<(String,)>(READ_PRINCIPAL, (person.folded(),)).await?.map(|(principal,)| principal))
+}

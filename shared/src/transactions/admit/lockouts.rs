@@ -1,0 +1,40 @@
+//! Refuses the requests of a person who is locked out. Only an operator can ask for such a person, but a revoke needs no operator.
+
+use std::collections::BTreeSet;
+
+use super::stored_state::StoredState;
+use super::{AdmitOutcome, Member};
+use crate::packet::Statement;
+use crate::read::standing::{LOCKED_OUT, Party, expect_none_locked};
+use crate::state::Action;
+
+fn caller(member: &Member) -> Vec<Party> {
+    member.caller.iter().flat_map(|caller| Party::of_caller(&member.principal, caller.person.as_ref())).collect()
+}
+
+fn subject(member: &Member) -> Option<Party> {
+    let is_exempt = member.caller.is_none() || member.is_operator || member.request.action == Action::Revoke;
+    (!is_exempt).then(|| Party::named(member.request.subject.as_str()))
+}
+
+/// The parties whose lock-outs refuse a member. Muster's own requests have none.
+pub(super) fn parties(members: &[Member]) -> BTreeSet<Party> {
+    members.iter().flat_map(|member| caller(member).into_iter().chain(subject(member))).collect()
+}
+
+pub(super) fn check(member: &Member, state: &StoredState) -> Result<(), AdmitOutcome> {
+    let reason = if caller(member).iter().any(|party| state.locked.contains(party)) {
+        LOCKED_OUT.to_owned()
+    } else if subject(member).is_some_and(|party| state.locked.contains(&party)) {
+        format!("{} was offboarded; only an operator can ask for this person, or end that with `muster unlock`", member.request.subject)
+    } else {
+        return Ok(());
+    };
+    Err(AdmitOutcome::NotAllowed { reason })
+}
+
+/// Fails if a party was locked out after the read.
+pub(super) fn guards(members: &[Member], state: &StoredState) -> Vec<Statement> {
+    let free = &parties(members) - &state.locked;
+    if free.is_empty() { Vec::new() } else { expect_none_locked(&free).into() }
+}

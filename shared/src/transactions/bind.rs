@@ -1,0 +1,68 @@
+//! Binds a person to an account at the sign-in service: at the first sign-in, or by an operator's order.
+//!
+//! Guards: unique keys allow one account for a person, and one person for an account; none of these persons is locked out.
+//! Refusal: `PersonLockedOut`. Locks, in house order: accounts, the lock-out gate (shared).
+
+use serde_json::{Value, json};
+
+use crate::error::StoreError;
+use crate::ids::SubjectId;
+use crate::read::standing::{Account, Party, is_any_locked_at_commit};
+use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
+use crate::tx::{Decision, Guarded, Inserted, Tx, refuse, rerun};
+
+const READ_BOUND: &str = "/* bind.read_bound */ \
+    SELECT person, issuer, principal FROM account WHERE person = ? AND is_current = 1 \
+    UNION SELECT person, issuer, principal FROM account WHERE principal = ? AND is_current = 1 AND issuer = ? ORDER BY person";
+
+/// The row stays, because the account must still not approve a proposal for its earlier name.
+const END_READ_ACCOUNT: &str = "/* bind.end_read_account */ \
+    UPDATE account SET is_current = NULL, version = version + 1 WHERE person = ? AND issuer = ? AND principal = ? AND is_current = 1";
+
+const INSERT_NEW_ACCOUNT: &str = "/* bind.insert_new_account */ INSERT INTO account (person, issuer, principal) VALUES (?, ?, ?)";
+
+#[derive(Debug, Clone)]
+pub struct Bind {
+    pub person: SubjectId,
+    pub account: Account,
+    /// An operator's order replaces the person's account, and the account's person. A first sign-in replaces nothing.
+    pub replaces: bool,
+    pub command: Command,
+}
+
+/// A change of the account would let a person evade a lock-out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PersonLockedOut;
+
+impl Guarded for Bind {
+    const NAME: &'static str = "bind";
+    type Outcome = CommandOutcome<PersonLockedOut>;
+
+    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
+        if let Some(done) = self.command.done_before(tx).await? {
+            return refuse(done);
+        }
+        let wanted = (self.person.folded(), self.account.issuer.clone(), self.account.principal.to_string());
+        let shown = |(person, issuer, sub): &(String, String, String)| json!({ "person": person, "issuer": issuer, "sub": sub });
+        let bound = tx.rows::<(String, String, String)>(READ_BOUND, (&wanted.0, &wanted.2, &wanted.1)).await?;
+        if bound.contains(&wanted) {
+            return refuse(CommandOutcome::Already { state: shown(&wanted) });
+        }
+        for row in bound.iter().filter(|_| self.replaces) {
+            tx.write(END_READ_ACCOUNT, row.clone()).await?;
+        }
+        if let Inserted::Duplicate(_) = tx.insert_new(INSERT_NEW_ACCOUNT, wanted.clone()).await? {
+            return rerun(CommandOutcome::Preempted);
+        }
+        let persons: Vec<Party> = bound.iter().chain([&wanted]).map(|(person, ..)| Party::named(person)).collect();
+        if is_any_locked_at_commit(tx, &persons).await? {
+            return refuse(CommandOutcome::Refused(PersonLockedOut));
+        }
+        let before = if bound.is_empty() { Value::Null } else { json!({ "replaced": bound.iter().map(shown).collect::<Vec<_>>() }) };
+        self.command.conclude(tx, &Concerns::default(), Change { before, after: shown(&wanted) }).await
+    }
+
+    fn outcome_name(outcome: &Self::Outcome) -> &'static str {
+        outcome.name()
+    }
+}

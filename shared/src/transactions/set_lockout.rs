@@ -1,0 +1,82 @@
+//! Locks a person out, or lifts the lock-out. A new lock-out also deletes the person's approvals of open proposals.
+//!
+//! Each write for a caller shares the lock-out gate until its COMMIT. So it is committed before a lock-out, or it sees the lock-out.
+//!
+//! Guard: the actor is not locked out, before and after. So one operator always remains. Refusal: `ActorLockedOut`.
+//! Locks: the lock-out gate, then only rows that no waiting transaction holds.
+
+use serde_json::json;
+
+use crate::error::StoreError;
+use crate::ids::SubjectId;
+use crate::read::standing::{Party, is_any_locked};
+use crate::sql::sql;
+use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
+use crate::tx::{Decision, Guarded, Inserted, Tx, refuse};
+
+const TAKE_GATE: &str =
+    "/* set_lockout.take_gate */ INSERT INTO lockout_gate (id) VALUES (1) ON DUPLICATE KEY UPDATE version = version + 1";
+
+const INSERT_NEW_LOCKOUT: &str = "/* set_lockout.insert_new */ INSERT INTO lockout (person) VALUES (?)";
+
+const DELETE_LOCKOUT: &str = "/* set_lockout.delete */ DELETE FROM lockout WHERE person = ?";
+
+/// The person's account may have approved under an earlier name.
+const FIND_OPEN_APPROVALS: &str = sql!(
+    "/* set_lockout.find_open_approvals */ SELECT decision.proposal_id, decision.person FROM proposal FORCE INDEX (idx_proposal_deadline) \
+    STRAIGHT_JOIN decision FORCE INDEX (PRIMARY) ON decision.proposal_id = proposal.proposal_id \
+    WHERE proposal.status = {ProposalStatus::Open} AND (decision.person = ? \
+        OR decision.principal IN (?, (SELECT account.principal FROM account WHERE account.person = ? AND account.is_current = 1)))"
+);
+
+const DELETE_APPROVAL: &str = "/* set_lockout.delete_approval */ DELETE FROM decision WHERE proposal_id = ? AND person = ?";
+
+#[derive(Debug, Clone)]
+pub struct SetLockout {
+    pub person: SubjectId,
+    /// `false` lifts the lock-out.
+    pub is_locked: bool,
+    pub command: Command,
+}
+
+/// The actor is this person, or was locked out meanwhile.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ActorLockedOut;
+
+impl Guarded for SetLockout {
+    const NAME: &'static str = "set_lockout";
+    type Outcome = CommandOutcome<ActorLockedOut>;
+
+    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
+        tx.write(TAKE_GATE, ()).await?;
+        if let Some(done) = self.command.done_before(tx).await? {
+            return refuse(done);
+        }
+        let (name, actor) = (self.person.folded(), Party::of_caller(&self.command.actor, None));
+        let state = |is_locked: bool| json!({ "subject_id": self.person, "locked_out": is_locked });
+        let was_actor_locked = is_any_locked(tx, &actor).await?;
+        let is_changed = match self.is_locked {
+            true => matches!(tx.insert_new(INSERT_NEW_LOCKOUT, (&name,)).await?, Inserted::New(_)),
+            false => tx.write(DELETE_LOCKOUT, (&name,)).await? == 1,
+        };
+        if was_actor_locked || is_any_locked(tx, &actor).await? {
+            return refuse(CommandOutcome::Refused(ActorLockedOut));
+        }
+        if !is_changed {
+            return refuse(CommandOutcome::Already { state: state(self.is_locked) });
+        }
+        let mut change = Change { before: state(!self.is_locked), after: state(self.is_locked) };
+        if self.is_locked {
+            let approvals = tx.rows::<(String, String)>(FIND_OPEN_APPROVALS, (&name, &self.person, &name)).await?;
+            change.after["removed_approvals"] = approvals.iter().map(|(proposal, _)| proposal.as_str()).collect();
+            for approval in approvals {
+                tx.write(DELETE_APPROVAL, approval).await?;
+            }
+        }
+        self.command.conclude_unguarded(tx, &Concerns::default(), change).await
+    }
+
+    fn outcome_name(outcome: &Self::Outcome) -> &'static str {
+        outcome.name()
+    }
+}
