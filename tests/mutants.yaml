@@ -1635,6 +1635,13 @@
   replacement: "false"
   killers: [lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
 
+- id: R-lock-called
+  what: "a withdrawal fails if its caller was locked out meanwhile"
+  file: shared/src/transactions/called.rs
+  text: "is_any_locked_at_commit(tx, &parties).await?"
+  replacement: "false"
+  killers: [lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
+
 - id: R-lock-bind
   what: "an account cannot leave a lock-out by a new name"
   file: shared/src/transactions/bind.rs

@@ -8,9 +8,12 @@ use lambda_http::aws_lambda_events::apigw::ApiGatewayRequestAuthorizer;
 use lambda_http::http::HeaderMap;
 use lambda_http::request::RequestContext;
 use lambda_http::{Request, RequestExt};
+use shared::Guarded;
 use shared::ids::{OperationId, Principal, RequestKey};
+use shared::read::standing::LOCKED_OUT;
 use shared::rules::Identity;
 use shared::transactions::admit::Member;
+use shared::transactions::called::Called;
 
 use crate::route::Route;
 use crate::{AdmitState, gateway_claims, identity, problems, standing};
@@ -59,6 +62,12 @@ impl Caller {
     /// Why the caller's token gives fewer rights than they may expect.
     pub fn warnings(&self) -> &[String] {
         &self.warnings
+    }
+
+    /// Runs a transaction that commits only if this caller is still not locked out.
+    pub async fn run<G: Guarded>(&self, state: &AdmitState, transaction: &G) -> Result<G::Outcome, Problem> {
+        let outcome = state.store.run(&Called { transaction, caller: &self.identity }).await.map_err(|error| problems::store(&error))?;
+        outcome.ok_or_else(|| problems::refused(LOCKED_OUT))
     }
 
     /// This caller's request, as an admission takes it.

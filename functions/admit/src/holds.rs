@@ -65,6 +65,6 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
         return Err(problems::refused("only operators, and callers whom a rule allows to hold these places, can release them"));
     }
     let transaction = ReleaseHold { operation: first.operation_id.clone(), actor: caller.principal.clone(), reason };
-    state.store.run(&transaction).await.map_err(|error| problems::store(&error))?;
+    caller.run(state, &transaction).await?;
     listed(&holds)
 }

@@ -84,7 +84,7 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> R
         return Err(problems::refused("only the caller who sent a proposal, its subject and operators can withdraw it"));
     }
     let transaction = EndProposal { proposal: proposal.proposal_id, actor: caller.principal.clone(), ending: Ending::Withdrawn };
-    match state.store.run(&transaction).await.map_err(|error| problems::store(&error))? {
+    match caller.run(state, &transaction).await? {
         EndOutcome::Ended => current(state, &sight, id).await,
         EndOutcome::AlreadyEnded { status } => Err(ended(&transaction.proposal, status)),
         EndOutcome::NotLate | EndOutcome::Unknown => Err(missing(id)),

@@ -80,7 +80,7 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> R
     sight.may_withdraw_request(&request).map_err(problems::refused)?;
     let operation = request.operation_id;
     let transaction = Withdraw { operation: operation.clone(), actor: caller.principal.clone(), ending: WaitingEnd::Withdrawn };
-    let outcome = state.store.run(&transaction).await.map_err(|error| problems::store(&error))?;
+    let outcome = caller.run(state, &transaction).await?;
     let (code, status) = match outcome {
         WithdrawOutcome::Withdrawn => (StatusCode::OK, OperationStatus::Withdrawn),
         WithdrawOutcome::Noted { status } => (StatusCode::ACCEPTED, status),

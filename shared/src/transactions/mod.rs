@@ -7,6 +7,7 @@ pub mod batch_row;
 pub mod begin_fail;
 pub mod bind;
 pub mod block;
+pub mod called;
 pub mod claim;
 pub mod close_failed;
 pub mod command;

@@ -17,7 +17,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 27] = [
+const STATELESS: [&str; 28] = [
     "announce_ends",
     "begin_fail",
     "bind",

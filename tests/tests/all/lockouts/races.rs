@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use muster_tests::probes::{At, Pause};
-use muster_tests::rules::{asking, person};
+use muster_tests::rules::{asking, ending, person};
 use muster_tests::*;
 use serde_json::json;
 use shared::state::OwnerVerdict;
+use shared::transactions::called::Called;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::pause::{self, Rounds};
-use shared::transactions::proposals::DecideOutcome;
+use shared::transactions::proposals::{DecideOutcome, Ending};
 use shared::transactions::set_lockout::{ActorLockedOut, SetLockout};
 use shared::{Guarded, StoreError};
 
@@ -56,7 +57,9 @@ async fn a_write_is_refused_if_the_lockout_comes_after_its_read() {
     }
     let (rounds, command) = (Rounds::Paused { until: None, spares_revokes: false }, Command::new("pause", principal(DANA), "x", false));
     assert_eq!(overtaken(&world, &pause::Pause { partition: partition_key("default"), rounds, command }).await, CommandOutcome::Preempted);
-    assert_eq!((world.count("operation").await, world.count("proposal").await), (0, 2));
+    let transaction = &ending(&of_ann, Ending::Withdrawn);
+    assert_eq!(overtaken(&world, &Called { transaction, caller: &person(DANA) }).await, None);
+    assert_eq!((world.count("operation").await, world.count("proposal WHERE status = 1").await), (0, 2));
 }
 
 #[tokio::test]
