@@ -143,8 +143,8 @@ bench-kernel: ## Compare admissions and claims with the least work of the databa
 	@cargo build --quiet --profile bench-run --package muster-bench
 	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin kernel -- $(ARGS)
 
-# ARGS=--quick is a trial of a minute, which writes only into .muster. ARGS=--report writes the page and the plot again from day.json.
-bench-day: ## Replay a busy day of deploy jobs on a real Gitea, with and without Muster; writes docs/benchmarks (15 to 20 minutes)
+# ARGS names parts, --report or --quick: see the end of docs/benchmarks/day.md.
+bench-day: ## Replay a rough and a clean day of deploy jobs on a real Gitea, with and without Muster; writes docs/benchmarks (hours, or by parts)
 	@cargo build --quiet --bin muster
 	@DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
 

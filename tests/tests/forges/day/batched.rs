@@ -1,14 +1,15 @@
 //! Sends the changes to `muster serve`, and plays the CI for its pull requests.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
-use local::gitea::{Gitea, Status};
+use local::gitea::{Gitea, TARGET_BRANCH};
 use serde_json::json;
 use tokio::task::JoinSet;
 
+use super::ci::Ci;
 use super::clock::Clock;
-use super::load::{Change, Load, builds_in};
+use super::load::{Change, Load, bad_merged_in, builds_in};
 use super::meter::Meter;
 use super::results::{Merges, Run, Way};
 use super::{PIPELINE_S, ideal};
@@ -17,40 +18,78 @@ use crate::serve::serve_with;
 use crate::site::{LIMIT, Site};
 
 const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// Time for Muster to begin the calls that an admission causes.
+const REACTION: Duration = Duration::from_millis(50);
+/// After a merge, Gitea checks the other open pull requests for conflicts. That is work, so the clock does not skip this time.
+const RECHECK_S: f64 = 3.0;
 /// The default period of rounds and sweeps.
 const SCHEDULE_S: &str = "60";
 
 /// Returns Muster's run, and that of the ideal batcher with the forge's times from Muster's run.
-pub async fn run(gitea: &Gitea, load: &Load) -> [Run; 2] {
+pub async fn run(gitea: &Gitea, load: &Load, way: Way) -> [Run; 2] {
     let site = load.with_first_files(async |files| Site::on(gitea, files).await).await;
-    site.set_partition(json!({ "allowed_prefixes": ["access/", "apps/"] })).await;
+    set_partitions(&site, load, way).await;
     let meter = Meter::before(gitea.url()).await;
     let (server, url) = serve_with(&site, SCHEDULE_S, &[("FORGE_URL", &meter.url), ("RUST_LOG", "warn")]).await;
     let (merges, refused) = replay(&site, &meter, &url, load).await;
     site.world.assert_invariants().await;
     let left = builds_in(&site.repository).await;
+    let failed: Vec<usize> = site.world.rows("SELECT sequence FROM operation WHERE status = 5", ()).await;
+    let bad_merged = bad_merged_in(&site.repository).await;
     let calls = meter.calls();
     let muster = Run {
         refused,
+        good_failed: load.good().filter(|change| failed.contains(&change.build)).count(),
+        bad_merged,
+        committed_files: calls.files,
+        routes: calls.routes.clone(),
         peak_mb: Some(peak_mb(server.id().expect("the server runs"))),
-        ..Run::new(load, Way::Muster, calls.heads.len(), calls.count(), &merges, &left)
+        ..Run::new(load, way, calls.heads.len(), calls.count(), &merges, &left)
     };
     let (opening_s, merging_s) =
         (calls.opening.as_secs_f64() / calls.heads.len() as f64, calls.merging.as_secs_f64() / calls.merges as f64);
     [muster, ideal::run(load, opening_s, merging_s)]
 }
 
-/// Returns the merges, and the number of requests that were refused or ended without their value.
+/// Each environment is a target. The first partition is `default`.
+async fn set_partitions(site: &Site, load: &Load, way: Way) {
+    if way != Way::ThreePartitions {
+        return site.set_partition(json!({ "allowed_prefixes": ["access/", "apps/"] })).await;
+    }
+    let environments: BTreeSet<&str> = load.changes.iter().map(|change| change.environment.as_str()).collect();
+    for (number, environment) in environments.into_iter().enumerate() {
+        let (partition, folder) = (if number == 0 { "default" } else { environment }, format!("apps/{environment}/"));
+        let settings = json!({
+            "partition": partition, "project": site.repository.project(), "target_branch": TARGET_BRANCH,
+            "path_template": format!("{folder}access/{{target_key}}/{{subject_id}}.json"), "allowed_prefixes": [folder],
+        });
+        site.order("set_partition", settings).await;
+        site.order("set_target", json!({ "target_key": environment, "partition": partition })).await;
+    }
+}
+
+/// Whether each partition with open requests waits for one of these pipelines.
+async fn only_waits(site: &Site, pipelines: &VecDeque<(f64, String)>) -> bool {
+    let heads = "SELECT DISTINCT COALESCE(b.head_sha, '') FROM operation o \
+                 LEFT JOIN merge_batch b ON b.partition_key = o.partition_key AND b.status = 1 WHERE o.status IN (1, 2)";
+    site.world.rows::<String>(heads, ()).await.iter().all(|head| pipelines.iter().any(|(_, tested)| tested == head))
+}
+
+/// Returns the merges, and the number of requests that were refused, or ended neither merged, nor FAILED, nor replaced.
 async fn replay(site: &Site, meter: &Meter, url: &str, load: &Load) -> (Merges, usize) {
     let client = reqwest::Client::builder().no_proxy().build().expect("a client");
-    let (mut clock, mut last_skip) = (Clock::start(), Instant::now());
+    let (mut clock, mut last_skip, mut ci) = (Clock::start(), Instant::now(), Ci::new(load));
     let (mut coming, mut pipelines) = (load.changes.as_slice(), VecDeque::new());
     let (mut merges, mut refused, mut heads_seen, mut merges_seen) = (Merges::default(), 0, 0, 0);
+    let mut rechecked_at = 0.0;
     loop {
         let (due, later) = coming.split_at(coming.partition_point(|change| change.second <= clock.now()));
         refused += send(&client, url, due).await;
         coming = later;
-        let is_idle = pipelines.is_empty() && site.world.count("operation WHERE status IN (1, 2)").await == 0;
+        if !due.is_empty() {
+            tokio::time::sleep(REACTION).await;
+        }
+        let only_waits = only_waits(site, &pipelines).await;
         let (heads, merged, is_quiet) = {
             let calls = meter.calls();
             (calls.heads[heads_seen..].to_vec(), calls.merges, calls.is_quiet())
@@ -60,10 +99,13 @@ async fn replay(site: &Site, meter: &Meter, url: &str, load: &Load) -> (Merges, 
         pipelines.extend(heads.into_iter().map(|head| (now + PIPELINE_S, head)));
         if std::mem::replace(&mut merges_seen, merged) < merged {
             builds_in(&site.repository).await.into_iter().for_each(|(path, build)| merges.add(path, build, now));
+            if !pipelines.is_empty() {
+                rechecked_at = now + RECHECK_S;
+            }
         }
         if let Some((_, head)) = pipelines.pop_front_if(|(end, _)| *end <= now) {
-            site.repository.post_status(&head, Status::Success).await.expect("a status");
-        } else if is_quiet && (is_idle || !pipelines.is_empty()) {
+            ci.check(&site.repository, &head).await;
+        } else if is_quiet && only_waits && now >= rechecked_at {
             let events = [coming.first().map(|change| change.second), pipelines.front().map(|(end, _)| *end)];
             let Some(next) = events.into_iter().flatten().reduce(f64::min) else { break };
             clock.skip_to(next);
@@ -73,7 +115,7 @@ async fn replay(site: &Site, meter: &Meter, url: &str, load: &Load) -> (Merges, 
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }
-    let lost = site.world.count("operation WHERE status <> 3 AND NOT code <=> 'superseded'").await;
+    let lost = site.world.count("operation WHERE status NOT IN (3, 5) AND COALESCE(code, '') NOT IN ('superseded', 'outdated')").await;
     (merges, refused + lost as usize)
 }
 
@@ -83,7 +125,7 @@ async fn send(client: &reqwest::Client, url: &str, changes: &[Change]) -> usize 
     for change in changes {
         let body = json!({
             "subject_id": change.application, "target_key": change.environment, "action": "change", "sequence": change.build,
-            "change": { "edits": [{ "path": change.path(), "at": ["image", "tag"], "set": format!("v{}", change.build) }] },
+            "change": { "edits": [{ "path": change.path(), "at": ["image", "tag"], "set": change.tag() }] },
         });
         let request = client.post(format!("{url}/requests")).header("idempotency-key", format!("build-{}", change.build)).json(&body);
         by_file.entry(change.path()).or_default().push(request);

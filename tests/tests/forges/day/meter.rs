@@ -21,7 +21,9 @@ pub struct Calls {
     /// The head commit of each pull request that was opened.
     pub heads: Vec<String>,
     pub merges: usize,
-    /// Gitea's time for all branches, commits and pull requests.
+    /// The sum of the files of all commits.
+    pub files: usize,
+    /// Gitea's time for all commits and pull requests.
     pub opening: Duration,
     /// Gitea's time for all merges.
     pub merging: Duration,
@@ -68,6 +70,7 @@ impl Meter {
         let written = head.uri.path().rsplit('/').next().filter(|_| head.method == "POST").map(str::to_owned);
         let route = format!("{} {}", head.method, route_of(head.uri.path()));
         let body = to_bytes(body, usize::MAX).await.expect("a body");
+        let files = serde_json::from_slice::<Value>(&body).ok().and_then(|body| Some(body["files"].as_array()?.len())).unwrap_or(0);
         self.calls().running += 1;
         let started = Instant::now();
         let answer = pass_on(client.request(head.method, format!("{gitea}{}", head.uri)).headers(head.headers).body(body)).await;
@@ -75,7 +78,7 @@ impl Meter {
         *calls.routes.entry(route).or_default() += 1;
         (calls.running, calls.last_ended) = (calls.running - 1, Some(Instant::now()));
         match written.as_deref().filter(|_| answer.status().is_success()) {
-            Some("branches" | "contents") => calls.opening += started.elapsed(),
+            Some("contents") => (calls.files, calls.opening) = (calls.files + files, calls.opening + started.elapsed()),
             Some("pulls") => {
                 calls.opening += started.elapsed();
                 let pull: Value = serde_json::from_slice(answer.body()).expect("a pull request");

@@ -1,75 +1,97 @@
-//! `make bench-day`: a busy day of deploy jobs and a burst, through Muster and through one pull request for each change.
+//! `make bench-day`: a rough day of deploy jobs, a clean day and a burst, through Muster and through one pull request for each change.
 //!
-//! `page.rs` states the method.
+//! `page.rs` states the method and the options.
 
 mod batched;
+mod ci;
 mod clock;
+mod goals;
 mod ideal;
 mod load;
 pub mod meter;
 mod page;
+mod parts;
 mod plot;
 mod results;
 mod single;
 
-use std::path::Path;
-use std::time::Instant;
+use std::path::{Path, PathBuf};
 
-use local::gitea::{Gitea, User};
-use serde_json::Value;
+use local::gitea::Gitea;
 
-use load::Load;
-use results::{Results, Run, Way};
+use load::Kind;
+use parts::Part;
+use results::Results;
 
 /// Duration of every pipeline.
 const PIPELINE_S: f64 = 300.0;
-const BURST: usize = 100;
-const QUICK_BURST: usize = 3;
-const QUICK_DAY: usize = 5;
 
-async fn measure(is_quick: bool) -> Results {
-    let started = Instant::now();
-    let gitea = Gitea::from_environment().expect("a Gitea");
-    let burst = Load::burst(if is_quick { QUICK_BURST } else { BURST });
-    let day = Load::day(if is_quick { QUICK_DAY } else { usize::MAX });
-    let tenfold = day.tenfold();
-    // In a burst the forge's speed matters, so no run shares a core with another one.
-    let mut runs = Vec::from(batched::run(&gitea, &burst).await);
-    runs.extend(<[Run; 2]>::from(tokio::join!(single::in_turn(&gitea, &burst), single::in_parallel(&gitea, &burst))));
-    let (muster, in_turn, in_parallel, more) = tokio::join!(
-        Box::pin(batched::run(&gitea, &day)),
-        Box::pin(single::in_turn(&gitea, &day)),
-        Box::pin(single::in_parallel(&gitea, &day)),
-        Box::pin(batched::run(&gitea, &tenfold)),
-    );
-    runs.extend(muster.into_iter().chain([in_turn, in_parallel]).chain(more));
-    runs.sort_by_key(|run| (run.load, run.way));
-    let about = gitea.call(User::Admin, "GET", "/version", Value::Null).await.expect("Gitea answers").body;
-    Results::new(about["version"].as_str().expect("a version"), started.elapsed(), runs)
+fn read(file: &Path) -> Option<Results> {
+    let text = std::fs::read_to_string(file).ok()?;
+    Some(serde_json::from_str(&text).unwrap_or_else(|error| panic!("{} has no results, so delete it: {error}", file.display())))
 }
 
-fn write(folder: &Path, name: &str, text: &str) {
-    std::fs::write(folder.join(name), text).expect("the result can be written");
+/// Another process never reads half a file.
+fn write(file: &Path, text: &str) {
+    let unfinished = file.with_extension("unfinished");
+    std::fs::write(&unfinished, text).and_then(|()| std::fs::rename(&unfinished, file)).expect("the result can be written");
+}
+
+fn json(results: &Results) -> String {
+    serde_json::to_string_pretty(results).expect("JSON") + "\n"
+}
+
+/// Writes the page and the plot. A kept part replaces its run in the last report.
+async fn report(folder: &Path, parts: &[Part], file_of: impl Fn(&Part) -> PathBuf) {
+    let found = read(&folder.join("day.json")).into_iter().chain(parts.iter().filter_map(|part| read(&file_of(part))));
+    let mut results = found.reduce(Results::with).expect("no part was measured yet");
+    for part in parts {
+        let key = (part.load.kind, part.way, part.load.seed);
+        if !results.runs.iter().any(|run| run.key() == key && !run.is_calculated) {
+            let runs = Vec::from_iter(part.calculate().await);
+            results = results.clone().with(Results { runs, ..results });
+        }
+    }
+    results.goals = goals::judged(&results);
+    let page = page::markdown(&results);
+    write(&folder.join("day.json"), &json(&results));
+    write(&folder.join("day.md"), &page);
+    write(&folder.join("day.svg"), &plot::svg(&results));
+    println!("{page}");
+    // A missed goal is a result. A bad value on the branch, or a lost value without any failure, is a defect.
+    for run in results.runs.iter().filter(|run| run.way.is_muster()) {
+        assert!(run.refused + run.bad_merged == 0 && (run.load == Kind::RoughDay || run.old_values == 0), "Muster has a defect: {run:?}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "a benchmark: make bench-day"]
 async fn the_busy_day_and_a_burst() {
-    let options = local::environment::variable("DAY").unwrap_or_default();
-    let options: Vec<&str> = options.split_whitespace().collect();
+    let words = local::environment::variable("DAY").unwrap_or_default();
+    let (options, names): (Vec<&str>, Vec<&str>) = words.split_whitespace().partition(|word| word.starts_with('-'));
     assert!(options.iter().all(|option| ["--quick", "--report"].contains(option)), "the options are --quick and --report, not {options:?}");
-    let is_quick = options.contains(&"--quick");
-    let folder = if is_quick { local::places::muster().expect("a folder") } else { local::places::checkout().join("docs/benchmarks") };
-    let results = if options.contains(&"--report") {
-        serde_json::from_str(&std::fs::read_to_string(folder.join("day.json")).expect("an earlier run")).expect("its results")
-    } else {
-        Box::pin(measure(is_quick)).await
-    };
-    write(&folder, "day.json", &(serde_json::to_string_pretty(&results).expect("JSON") + "\n"));
-    let page = page::markdown(&results);
-    write(&folder, "day.md", &page);
-    write(&folder, "day.svg", &plot::svg(&results));
-    println!("{page}");
-    // A missed time is a result. A lost or overwritten value is a defect.
-    assert!(results.runs.iter().all(|run| run.way != Way::Muster || run.refused + run.old_values == 0), "Muster has lost a value");
+    let (is_quick, is_report) = (options.contains(&"--quick"), options.contains(&"--report"));
+    let parts = parts::all(is_quick);
+    let known: Vec<&str> = parts.iter().map(|part| part.name.as_str()).collect();
+    assert!(names.iter().all(|name| known.iter().any(|one| one.starts_with(name))), "the parts are {known:?}, not {names:?}");
+    let kept = local::places::muster().expect("a folder").join(if is_quick { "day-quick" } else { "day" });
+    std::fs::create_dir_all(&kept).expect("a folder for the parts");
+    let file_of = |part: &Part| kept.join(format!("{}.json", part.name));
+    let is_whole = names.is_empty() && !is_report;
+    for part in &parts {
+        if names.iter().any(|name| part.name.starts_with(name)) || (is_whole && !file_of(part).exists()) {
+            let results = part.measure(&Gitea::from_environment().expect("a Gitea")).await;
+            write(&file_of(part), &json(&results));
+            println!("{}: {}", part.name, serde_json::to_string(&results.runs[0]).expect("JSON"));
+            if results.is_too_busy(&results.runs[0]) {
+                println!("{}: the machine was too busy, so the times are too long", part.name);
+            }
+        }
+    }
+    if is_whole || is_report {
+        report(&if is_quick { kept.clone() } else { local::places::checkout().join("docs/benchmarks") }, &parts, file_of).await;
+    }
+    if is_whole {
+        parts.iter().for_each(|part| std::fs::remove_file(file_of(part)).expect("the report contains the part now"));
+    }
 }

@@ -1,132 +1,183 @@
 //! Writes `day.md` from the results.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use super::load::{COPIES_WITHIN_S, Kind};
-use super::results::{Results, Run, Way, time};
+use super::ci::{FLAKY_SHARE, NAMING_SHARE};
+use super::load::{BAD_PERCENT, COPIES_WITHIN_S, Kind};
+use super::parts::SEEDS;
+use super::results::{BUSY_PER_CORE, Figure, Results, Run, Way, time};
+
+/// Only a rough day has the last two.
+const COUNTS: [(&str, Figure); 4] = [
+    ("old values left", |run| run.old_values as f64),
+    ("refused", |run| run.refused as f64),
+    ("good changes failed", |run| run.good_failed as f64),
+    ("bad values merged", |run| run.bad_merged as f64),
+];
 
 const LIMITS: &str = "\
 ## Limits
 
-- It is one run. Every pipeline passes and takes the same time, and any number of them can run at once. With few runners, (b) is slower.
+- Every pipeline takes the same time. The CI posts one status at its end, and does not check the target branch.
+- Batches of different partitions are not tested together. Nor are the pull requests of (b), (d) and (e).
 - Muster's timers do not run in the skipped time. Without skipping, Muster also looks at an open pull request four times in its first
-  five minutes, and once a minute. It also deletes each branch six minutes after the merge. So Muster makes more forge calls than the
-  tables show. The jobs of (a) and (b) neither poll nor delete their branches, and the calls of the CI count for nobody.
-- The four runs of the day share the cores. This makes Gitea slower for all of them, and for (c), which takes its times from Muster's run.
+  five minutes, and once or twice a minute. Each further status causes a look, too. A look costs six or seven calls, and the deletion of the branch one.
+  So Muster makes more forge calls than the tables show. The jobs neither poll nor delete their branches, and the calls of the CI count for nobody.
+- The repository has fewer than 1,000 files and folders. In a larger one, a batch also lists each folder on the way to its files.
+- Three days are few: the P95 of a rough day depends on when its bad changes arrive. All other runs were made once.
 - Ten times the day changes the same files as the day. Ten times as many files need a higher `max_requests`, and a forge that commits so
   many files in time ([GITEA.md](../guides/GITEA.md#limits)). This was not measured.
-- A job of (b) could compare build numbers before it starts again. Then it would leave no old value.
 - `muster serve` is a debug build. Gitea uses SQLite, and all programs run on one machine.
+
+## Run it
+
+`make bench-day` measures all parts, which takes hours on two cores. It keeps each part in `.muster/day` until the end, and continues there after
+an interruption. `ARGS` can have:
+
+- names of parts, or their beginnings: `rough-three-1`, `rough-one`, `rough-pulls`, `rough-runners`, `clean-muster`, `clean`, `burst`, `tenfold`.
+  It measures only these. Several such commands can run at once.
+- `--report`: writes this page and the plot. It takes the kept parts, and the other runs from `day.json`.
+- `--quick`: a trial with five changes, which writes only into `.muster`.
 ";
 
 pub fn markdown(results: &Results) -> String {
-    let [day, burst, tenfold] = [Kind::Day, Kind::Burst, Kind::TenfoldDay].map(|load| results.run(load, Way::Muster));
-    let mut goals = "| figure | goal | result | |\n|---|--:|--:|---|\n".to_owned();
-    for goal in &results.goals {
-        let _ = writeln!(goals, "| {} | {} | {} | {} |", goal.name, goal.goal, goal.result, if goal.is_met { "met" } else { "**missed**" });
-    }
-    format!(
+    let mut page = format!(
         "# A busy day of deploy jobs
 
 `make bench-day` writes this page, [day.json](day.json) and the plot. Each change sets the image tag in one file of a protected branch on a real
-Gitea {gitea}. A pipeline takes {pipeline}. The benchmark took {took} on {cores} cores.
+Gitea {}. A pipeline takes {}.
 
 ![Pipelines, time to merge and old values, for Muster and for one pull request for each change](day.svg)
-
-## The day: {} changes of {} files
-
-{}
-{}
-
-## The burst: {} changes of different files at once
-
-{}
-{}
-
-## Ten times the day: {} changes of {} files
-
-{}
-`muster serve` used at most {} MB of memory.
-
-## Goals
-
-{goals}
-{}
-{LIMITS}",
-        day.changes,
-        day.files,
-        table(results, Kind::Day),
-        against_parallel(day, results.run(Kind::Day, Way::InParallel)),
-        burst.changes,
-        table(results, Kind::Burst),
-        against_parallel(burst, results.run(Kind::Burst, Way::InParallel)),
-        tenfold.changes,
-        tenfold.files,
-        table(results, Kind::TenfoldDay),
-        tenfold.peak_mb.expect("the memory was measured"),
-        method(results),
-        gitea = results.gitea,
-        pipeline = time(results.pipeline_s),
-        took = time(results.took_s as f64),
-        cores = results.cores,
-    )
+",
+        results.gitea,
+        time(results.pipeline_s),
+    );
+    for load in [Kind::RoughDay, Kind::Day, Kind::Burst, Kind::TenfoldDay] {
+        if let Some(run) = results.runs.iter().find(|run| run.load == load) {
+            let _ = writeln!(page, "\n## {}: {} changes of {} files\n\n{}", load.name(), run.changes, run.files, table(results, load));
+            page.extend(results.comparisons(load).iter().map(|sentence| format!("{sentence}\n")));
+            page += &notes(results, load);
+        }
+    }
+    page += "\n## Goals\n\n| figure | goal | result | |\n|---|--:|--:|---|\n";
+    for goal in &results.goals {
+        let (result, verdict) = match goal.result {
+            Some(result) => (result.to_string(), if goal.is_met { "reached" } else { "**missed**" }),
+            None => (String::new(), "**not measured**"),
+        };
+        let _ = writeln!(page, "| {} | {} | {result} | {verdict} |", goal.name, goal.goal);
+    }
+    format!("{page}{}\n{}\n{LIMITS}", routes(results), method(results))
 }
 
 fn table(results: &Results, load: Kind) -> String {
-    let mut table = "| | pipelines | forge calls | median time to merge | P95 | longest | old values left | refused |\n".to_owned();
-    table += "|---|--:|--:|--:|--:|--:|--:|--:|\n";
-    for run in results.runs.iter().filter(|run| run.load == load) {
-        let Run { pipelines, forge_calls, old_values, refused, .. } = run;
-        let times = [run.median_s, run.p95_s, run.longest_s].map(time).join(" | ");
-        let _ = writeln!(table, "| {} | {pipelines} | {forge_calls} | {times} | {old_values} | {refused} |", run.way.name());
+    let counts = &COUNTS[..if load == Kind::RoughDay { COUNTS.len() } else { 2 }];
+    let headings: Vec<&str> = counts.iter().map(|(heading, _)| *heading).collect();
+    let mut table = format!("| | pipelines | forge calls | median time to merge | P95 | longest | {} |\n", headings.join(" | "));
+    let _ = writeln!(table, "|---|{}", "--:|".repeat(5 + counts.len()));
+    for way in results.ways(load) {
+        let mean = |figure: Figure| results.mean(load, way, figure).expect("the way has a run");
+        let (pipelines, calls) = (mean(|run| run.pipelines as f64), mean(|run| run.forge_calls as f64));
+        let times = [mean(|run| run.median_s), mean(|run| run.p95_s), mean(|run| run.longest_s)].map(time).join(" | ");
+        let sums: Vec<String> = counts.iter().map(|(_, figure)| results.runs_of(load, way).map(figure).sum::<f64>().to_string()).collect();
+        let _ = writeln!(table, "| {} | {pipelines:.0} | {calls:.0} | {times} | {} |", results.name(load, way), sums.join(" | "));
     }
     table
 }
 
-fn against_parallel(muster: &Run, parallel: &Run) -> String {
-    let compared = |figure: &str, own_s: f64, other_s: f64| {
-        let verdict = if other_s < own_s { "**(b) is faster than Muster**" } else { "Muster is not slower than (b)" };
-        format!("At the {figure}, {verdict}: (b) takes {other_s:.0} s, and Muster {own_s:.0} s.\n")
+fn notes(results: &Results, load: Kind) -> String {
+    let mut text = String::new();
+    if load == Kind::RoughDay {
+        text += "\nThe last four columns are sums of the days, and the others are means. These are the single days:\n\n";
+        text += "| | seed | pipelines | median | P95 |\n|---|--:|--:|--:|--:|\n";
+        for run in results.runs.iter().filter(|run| run.load == load) {
+            let name = if run.is_calculated { format!("{}, calculated", run.way.name(load)) } else { run.way.name(load).to_owned() };
+            let (median, p95) = (time(run.median_s), time(run.p95_s));
+            let _ = writeln!(text, "| {name} | {} | {} | {median} | {p95} |", run.seed.unwrap_or_default(), run.pipelines);
+        }
+        for way in [Way::ThreePartitions, Way::Muster].into_iter().filter(|way| results.runs_of(load, *way).count() < SEEDS.len()) {
+            let _ = writeln!(text, "\n**{}: only {} of {} days were measured.**", way.name(load), results.runs_of(load, way).count(), SEEDS.len());
+        }
+    }
+    if let Some(peak_mb) = results.runs_of(load, Way::Muster).find_map(|run| run.peak_mb).filter(|_| load == Kind::TenfoldDay) {
+        let _ = writeln!(text, "`muster serve` used at most {peak_mb} MB of memory.");
+    }
+    text
+}
+
+/// Muster's calls for each batch, by route.
+fn routes(results: &Results) -> String {
+    let columns = [(Kind::Day, Way::Muster), (Kind::RoughDay, Way::ThreePartitions)];
+    let mut rows: BTreeMap<&str, [f64; 2]> = BTreeMap::new();
+    for (column, (load, way)) in columns.into_iter().enumerate() {
+        let batches: usize = results.runs_of(load, way).map(|run| run.pipelines).sum();
+        for (route, calls) in results.runs_of(load, way).flat_map(|run| &run.routes) {
+            rows.entry(route).or_default()[column] += *calls as f64 / batches as f64;
+        }
+    }
+    let mut text = "\n## Forge calls for each batch\n\n| route | clean day | rough day, three partitions |\n|---|--:|--:|\n".to_owned();
+    for (route, [clean, rough]) in rows.into_iter().filter(|(_, calls)| calls.iter().any(|calls| *calls >= 0.05)) {
+        let _ = writeln!(text, "| `{route}` | {clean:.1} | {rough:.1} |");
+    }
+    text
+}
+
+fn machine(results: &Results) -> String {
+    let took_s: u64 = results.runs.iter().filter_map(|run| run.took_s).sum();
+    let described = |run: &Run| {
+        let seed = run.seed.map(|seed| format!(", seed {seed}")).unwrap_or_default();
+        format!("{}: {}{seed}", run.load.name().to_lowercase(), run.way.name(run.load))
+    };
+    let busy: Vec<String> = results.runs.iter().filter(|run| results.is_too_busy(run)).map(described).collect();
+    let verdict = if busy.is_empty() {
+        "No run reports that.".to_owned()
+    } else {
+        format!("**So the times of these runs are too long:** {}.", busy.join("; "))
     };
     format!(
-        "{}{}(b) runs {:.1} times as many pipelines, and leaves an old value in {} of {} files.\n\
-         Muster makes {} forge calls for each pipeline, and (b) {}. A batch needs four writes; Muster's other calls read files and states.",
-        compared("median", muster.median_s, parallel.median_s),
-        compared("P95", muster.p95_s, parallel.p95_s),
-        parallel.pipelines as f64 / muster.pipelines as f64,
-        parallel.old_values,
-        parallel.files,
-        muster.forge_calls / muster.pipelines,
-        parallel.forge_calls / parallel.pipelines,
+        "**Machine.** The runs that report their duration took {} on {} cores. The machine is too busy if, on average, more than {BUSY_PER_CORE} processes\n\
+         want each core. {verdict}",
+        time(took_s as f64),
+        results.cores,
     )
 }
 
 fn method(results: &Results) -> String {
-    let forge_s = |load| results.run(load, Way::Ideal).forge_s.expect("the forge's time was measured");
+    let forge_s = results.runs_of(Kind::Day, Way::Ideal).find_map(|run| run.forge_s);
     format!(
         "## Method
 
 **Arrivals.** The day has the times of the image-tag commits on the busiest day of a year in `alphagov/govuk-helm-charts`
 ([busy-day.csv](../../tests/tests/forges/day/busy-day.csv); from the history of the Government Digital Service's repository, MIT licence). For ten
-times the day, nine more builds for the same file follow each change within {COPIES_WITHIN_S} s.
+times the day, nine more builds for the same file follow each change within {COPIES_WITHIN_S} s. In the burst, all changes arrive at once.
+
+**The rough day** has the same arrivals, but {BAD_PERCENT}% of the changes set a tag that does not exist. The CI reads each commit with Git, and fails if it
+finds such a tag. In {naming:.0}% of these failures, the description of its status names the bad files. Other pipelines fail by chance, in {flaky:.0}% of the
+cases. A seed chooses the bad changes and the chances. In all other runs, every pipeline passes.
 
 **Time.** Each run has its own repository and its own clock. The clock skips the time in which all programs only wait, for a pipeline or
 for the next change. All other time counts in full: every call of Gitea and of Muster, and every delay of Muster before and after a pipeline.
-So the tables show the times of the real day. The time to merge ends when the target branch has the change's value, or a newer one.
-Git shows the old values that are left at the end. Muster's burst runs alone, then the two other bursts, then the four runs of the day.
+The time to merge is that of the good changes. It ends when the target branch has the change's value, or a newer one. A file is left with an old
+value if Git does not show its newest good tag at the end.
 
-- **Muster** is `muster serve` with its default settings, MySQL and Gitea's webhooks. Each job sends one request with its build number as
-  `sequence`, and does not repeat it. A request also counts as refused if it ends neither merged nor superseded. A change that arrives during a
-  pipeline waits for its end and then for its own pipeline.
+- **Muster** is `muster serve` with its default settings, MySQL and Gitea's webhooks. It has one partition, or one for each of the three environments.
+  Each job sends one request with its build number as `sequence`, and does not repeat it. A request also counts as refused if it ends neither
+  merged, nor FAILED, nor replaced by a newer one.
 - **(a)** merges only branches that are up to date. A job makes its branch when its turn comes, so it needs no rebase and only one pipeline.
 - **(b)** pushes a branch at once, and merges it without a test of the merged result. If another job has changed the same line in the meantime, the
   job starts again with its own value. It opens its pull request after the pipeline, because Gitea checks all open pull requests again after
   each merge. The jobs call Gitea one after another.
-- **(c)** is calculated. Whenever it is free, it takes all changes that have arrived. A batch takes one pipeline, and Gitea's mean time for a branch, a
-  commit, a pull request and a merge in Muster's run: {} s in the day, {} s in the burst, and {} s in ten times the day.
+- **(c)** is calculated. Whenever it is free, it takes all changes that have arrived. A batch takes one pipeline, and Gitea's mean time for a
+  commit, a pull request and a merge in Muster's run{forge_s}.
+- **(d)** is a more careful (b), with any number of runners. A job waits for the earlier job of its file, so it has no conflict and leaves no old
+  value. It runs a failed pipeline once more. **(e)** is (d) with six runners. In a *calculated* day, the same jobs have a forge that takes no time.
+
+{}
 ",
-        forge_s(Kind::Day),
-        forge_s(Kind::Burst),
-        forge_s(Kind::TenfoldDay),
+        machine(results),
+        naming = NAMING_SHARE * 100.0,
+        flaky = FLAKY_SHARE * 100.0,
+        forge_s = forge_s.map(|seconds| format!(": {seconds} s on the clean day")).unwrap_or_default(),
     )
 }

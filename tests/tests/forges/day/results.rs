@@ -1,29 +1,45 @@
-//! The figures of the runs, and the goals.
+//! The figures of the runs.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use super::PIPELINE_S;
+use super::goals::Goal;
 use super::load::{Builds, Change, Kind, Load};
+
+/// With a higher mean load for each core, the machine was too busy.
+pub const BUSY_PER_CORE: f64 = 2.0;
+
+pub type Figure = fn(&Run) -> f64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Way {
+    ThreePartitions,
     Muster,
     InTurn,
     InParallel,
     Ideal,
+    InOrder,
+    SixRunners,
 }
 
 impl Way {
-    pub fn name(self) -> &'static str {
+    pub fn is_muster(self) -> bool {
+        matches!(self, Self::ThreePartitions | Self::Muster)
+    }
+
+    pub fn name(self, load: Kind) -> &'static str {
         match self {
+            Self::ThreePartitions => "Muster, three partitions",
+            Self::Muster if load == Kind::RoughDay => "Muster, one partition",
             Self::Muster => "Muster",
             Self::InTurn => "(a) pull requests in turn",
             Self::InParallel => "(b) pull requests in parallel",
             Self::Ideal => "(c) ideal batcher, calculated",
+            Self::InOrder => "(d) pull requests, any runners",
+            Self::SixRunners => "(e) pull requests, 6 runners",
         }
     }
 }
@@ -37,6 +53,11 @@ impl Merges {
         self.0.entry(path).or_default().push((build, second));
     }
 
+    /// The last build of each file.
+    pub fn last(&self) -> Builds {
+        self.0.iter().filter_map(|(path, builds)| Some((path.clone(), builds.last()?.0))).collect()
+    }
+
     /// The first time at which the branch had this build or a newer one.
     fn time_of(&self, change: &Change) -> Option<f64> {
         self.0.get(&change.path())?.iter().find(|(build, _)| *build >= change.build).map(|(_, second)| *second)
@@ -47,6 +68,11 @@ impl Merges {
 pub struct Run {
     pub load: Kind,
     pub way: Way,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seed: Option<u64>,
+    /// It ran without Gitea.
+    #[serde(default)]
+    pub is_calculated: bool,
     pub changes: usize,
     pub files: usize,
     pub pipelines: usize,
@@ -54,9 +80,25 @@ pub struct Run {
     pub median_s: f64,
     pub p95_s: f64,
     pub longest_s: f64,
-    /// Files that do not have their newest build at the end.
+    /// Files that do not have their newest good build at the end.
     pub old_values: usize,
     pub refused: usize,
+    #[serde(default)]
+    pub good_failed: usize,
+    #[serde(default)]
+    pub bad_merged: usize,
+    /// Only for Muster: the sum of the files of all its commits.
+    #[serde(default)]
+    pub committed_files: usize,
+    /// Only for Muster: its calls by route.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub routes: BTreeMap<String, usize>,
+    /// Real time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub took_s: Option<u64>,
+    /// The mean number of processes that wanted a core.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub machine_load: Option<f64>,
     /// Only for Muster: the largest resident memory of the server.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peak_mb: Option<u64>,
@@ -68,16 +110,18 @@ pub struct Run {
 impl Run {
     /// `left` is the target branch at the end.
     pub fn new(load: &Load, way: Way, pipelines: usize, forge_calls: usize, merges: &Merges, left: &Builds) -> Self {
-        let mut waits: Vec<f64> = load.changes.iter().filter_map(|change| Some(merges.time_of(change)? - change.second)).collect();
-        assert!(!waits.is_empty(), "{} has merged nothing", way.name());
+        let mut waits: Vec<f64> = load.good().filter_map(|change| Some(merges.time_of(change)? - change.second)).collect();
+        assert!(!waits.is_empty(), "{} has merged nothing", way.name(load.kind));
         waits.sort_by(f64::total_cmp);
         let percentile = |percent: usize| tenths(waits[(waits.len() * percent).div_ceil(100) - 1]);
         let newest = load.newest();
         Self {
             load: load.kind,
             way,
+            seed: load.seed,
+            is_calculated: false,
             changes: load.changes.len(),
-            files: newest.len(),
+            files: load.changes.iter().map(Change::path).collect::<BTreeSet<_>>().len(),
             pipelines,
             forge_calls,
             median_s: percentile(50),
@@ -85,77 +129,87 @@ impl Run {
             longest_s: percentile(100),
             old_values: newest.iter().filter(|(path, build)| left.get(*path) != Some(build)).count(),
             refused: 0,
+            good_failed: 0,
+            bad_merged: 0,
+            committed_files: 0,
+            routes: BTreeMap::new(),
+            took_s: None,
+            machine_load: None,
             peak_mb: None,
             forge_s: None,
         }
     }
-}
 
-#[derive(Debug, Serialize, Deserialize)]
-pub struct Goal {
-    pub name: String,
-    pub goal: String,
-    pub result: f64,
-    pub is_met: bool,
-}
-
-impl Goal {
-    fn new(name: &str, result: f64, relation: &str, limit: f64, holds: fn(&f64, &f64) -> bool) -> Self {
-        let (goal, is_met) = (format!("{relation} {limit}"), holds(&result, &limit));
-        Self { name: name.to_owned(), goal, result: (result * 100.0).round() / 100.0, is_met }
-    }
-
-    fn at_most(name: &str, result: f64, limit: f64) -> Self {
-        Self::new(name, result, "≤", limit, f64::le)
+    pub fn key(&self) -> (Kind, Way, Option<u64>) {
+        (self.load, self.way, self.seed)
     }
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Results {
     pub gitea: String,
     pub cores: usize,
     pub pipeline_s: f64,
-    /// Real time of the whole benchmark.
-    pub took_s: u64,
     pub goals: Vec<Goal>,
     pub runs: Vec<Run>,
 }
 
 impl Results {
-    pub fn new(gitea: &str, took: Duration, runs: Vec<Run>) -> Self {
+    pub fn new(gitea: &str, runs: Vec<Run>) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let results = Self { gitea: gitea.to_owned(), cores, pipeline_s: PIPELINE_S, took_s: took.as_secs(), goals: Vec::new(), runs };
-        Self { goals: results.judged(), ..results }
+        Self { gitea: gitea.to_owned(), cores, pipeline_s: PIPELINE_S, goals: Vec::new(), runs }
     }
 
-    pub fn run(&self, load: Kind, way: Way) -> &Run {
-        self.runs.iter().find(|run| (run.load, run.way) == (load, way)).expect("the benchmark has this run")
+    /// A newer run replaces the older one of the same load, way and seed.
+    pub fn with(self, newer: Self) -> Self {
+        let runs: BTreeMap<_, Run> = self.runs.into_iter().chain(newer.runs).map(|run| (run.key(), run)).collect();
+        Self { runs: runs.into_values().collect(), ..newer }
     }
 
-    fn judged(&self) -> Vec<Goal> {
-        let [day, burst, tenfold] = [Kind::Day, Kind::Burst, Kind::TenfoldDay].map(|load| self.run(load, Way::Muster));
-        let (ideal, in_turn) = (self.run(Kind::Day, Way::Ideal), self.run(Kind::Burst, Way::InTurn));
-        let peak_mb = tenfold.peak_mb.expect("the memory was measured") as f64;
-        vec![
-            Goal::at_most("refused requests, in all of Muster's runs", (day.refused + burst.refused + tenfold.refused) as f64, 0.0),
-            Goal::at_most(
-                "files with an old value, in all of Muster's runs",
-                (day.old_values + burst.old_values + tenfold.old_values) as f64,
-                0.0,
-            ),
-            Goal::at_most("the day: Muster's pipelines, divided by those of (c)", day.pipelines as f64 / ideal.pipelines as f64, 1.1),
-            Goal::at_most("the day: Muster's P95, divided by that of (c)", day.p95_s / ideal.p95_s, 1.1),
-            Goal::new(
-                "the burst: time to the last merge of (a), divided by Muster's",
-                in_turn.longest_s / burst.longest_s,
-                "≥",
-                30.0,
-                f64::ge,
-            ),
-            Goal::at_most("the burst: Muster's pipelines", burst.pipelines as f64, 2.0),
-            Goal::at_most("ten times the day: Muster's P95, divided by that of the day", tenfold.p95_s / day.p95_s, 1.5),
-            Goal::new("ten times the day: peak memory of `muster serve`, MB", peak_mb, "<", 150.0, f64::lt),
-        ]
+    pub fn runs_of(&self, load: Kind, way: Way) -> impl Iterator<Item = &Run> {
+        self.runs.iter().filter(move |run| (run.load, run.way) == (load, way))
+    }
+
+    pub fn ways(&self, load: Kind) -> BTreeSet<Way> {
+        self.runs.iter().filter(|run| run.load == load).map(|run| run.way).collect()
+    }
+
+    pub fn mean(&self, load: Kind, way: Way, figure: Figure) -> Option<f64> {
+        let days = self.runs_of(load, way).count();
+        (days > 0).then(|| self.runs_of(load, way).map(figure).sum::<f64>() / days as f64)
+    }
+
+    pub fn name(&self, load: Kind, way: Way) -> String {
+        match self.runs_of(load, way).filter(|run| run.is_calculated).count() {
+            0 => way.name(load).to_owned(),
+            days if days == self.runs_of(load, way).count() => format!("{}, calculated", way.name(load)),
+            _ => format!("{}, partly calculated", way.name(load)),
+        }
+    }
+
+    pub fn is_too_busy(&self, run: &Run) -> bool {
+        run.machine_load.is_some_and(|load| load > BUSY_PER_CORE * self.cores as f64)
+    }
+
+    /// For each way with parallel pull requests, a sentence that says where it is faster than Muster.
+    pub fn comparisons(&self, load: Kind) -> Vec<String> {
+        let (own, of_own) = if load == Kind::RoughDay { (Way::ThreePartitions, "three partitions") } else { (Way::Muster, "Muster") };
+        let sentence = |(way, who): (Way, &str)| {
+            let ratio = |figure: Figure| Some(self.mean(load, way, figure)? / self.mean(load, own, figure)?);
+            let speed = match (ratio(|run| run.median_s)? < 1.0, ratio(|run| run.p95_s)? < 1.0) {
+                (true, true) => format!("faster than {of_own} at the median and at the P95"),
+                (true, false) => format!("faster than {of_own} at the median, but not at the P95"),
+                (false, true) => format!("faster than {of_own} at the P95, but not at the median"),
+                (false, false) => format!("not faster than {of_own}"),
+            };
+            Some(format!("{who} are {speed}. They run {:.1} times as many pipelines.", ratio(|run| run.pipelines as f64)?))
+        };
+        let others = [
+            (Way::InParallel, "Parallel pull requests"),
+            (Way::InOrder, "Pull requests with any number of runners"),
+            (Way::SixRunners, "Pull requests with six runners"),
+        ];
+        others.into_iter().filter_map(sentence).collect()
     }
 }
 

@@ -1,25 +1,28 @@
 //! One pull request for each change, as deploy jobs make them without Muster.
 
+use std::collections::VecDeque;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use local::gitea::{Gitea, Repository, Status, TARGET_BRANCH, User};
+use local::gitea::{Gitea, Repository, TARGET_BRANCH, User};
 use serde_json::{Value, json};
 
 use super::PIPELINE_S;
+use super::ci::Ci;
 use super::clock::Clock;
-use super::load::{Change, Load, builds_in, content};
+use super::load::{Change, Load, bad_merged_in, builds_in, content};
 use super::results::{Merges, Run, Way};
 use crate::site::until;
 
 /// (a) The target branch takes only branches that are up to date. So the next change starts when the one before it is merged.
 pub async fn in_turn(gitea: &Gitea, load: &Load) -> Run {
-    let mut jobs = Jobs::new(gitea, load, true).await;
+    let mut jobs = Jobs::new(Some(gitea), load, true).await;
     for change in &load.changes {
         jobs.clock.skip_to(change.second);
         let blob = jobs.blob(change).await;
         let branch = jobs.push(change, blob).await;
         let pull = jobs.open(&branch).await;
-        jobs.pass(&branch).await;
+        assert!(jobs.passes(change, &branch).await);
         jobs.merge(change, pull).await;
     }
     jobs.run(load, Way::InTurn).await
@@ -27,8 +30,8 @@ pub async fn in_turn(gitea: &Gitea, load: &Load) -> Run {
 
 /// (b) Each change starts its pipeline at once. If its file has changed when the pipeline ends, the job starts again with its own value.
 pub async fn in_parallel(gitea: &Gitea, load: &Load) -> Run {
-    let mut jobs = Jobs::new(gitea, load, false).await;
-    let (mut coming, mut running) = (load.changes.iter().peekable(), std::collections::VecDeque::<(&Change, Branch)>::new());
+    let mut jobs = Jobs::new(Some(gitea), load, false).await;
+    let (mut coming, mut running) = (load.changes.iter().peekable(), VecDeque::<(&Change, Branch)>::new());
     loop {
         let first_end = running.front().map_or(f64::INFINITY, |(_, branch)| branch.pipeline_ends);
         if let Some(change) = coming.next_if(|change| change.second <= first_end) {
@@ -38,7 +41,7 @@ pub async fn in_parallel(gitea: &Gitea, load: &Load) -> Run {
             continue;
         }
         let Some((change, branch)) = running.pop_front() else { break };
-        jobs.pass(&branch).await;
+        assert!(jobs.passes(change, &branch).await);
         let blob = jobs.blob(change).await;
         if blob == branch.old_blob {
             // Gitea checks all open pull requests again after each merge. Opening it only now saves that work.
@@ -51,6 +54,40 @@ pub async fn in_parallel(gitea: &Gitea, load: &Load) -> Run {
     jobs.run(load, Way::InParallel).await
 }
 
+/// (d), (e) A job starts when it has a runner, and the earlier job of its file has ended. It runs a failed pipeline once more.
+pub async fn in_order(gitea: Option<&Gitea>, load: &Load, way: Way) -> Run {
+    let runners = if way == Way::SixRunners { 6 } else { usize::MAX };
+    let mut jobs = Jobs::new(gitea, load, false).await;
+    let (mut coming, mut waiting, mut good_failed) = (load.changes.iter().peekable(), Vec::<&Change>::new(), 0);
+    // With each job, whether its pipeline has failed before.
+    let mut running = VecDeque::<(&Change, Branch, bool)>::new();
+    loop {
+        let is_free = |change: &&Change| running.len() < runners && running.iter().all(|(other, ..)| other.path() != change.path());
+        if let Some(at) = waiting.iter().position(is_free) {
+            let change = waiting.remove(at);
+            let blob = jobs.blob(change).await;
+            running.push_back((change, jobs.push(change, blob).await, false));
+            continue;
+        }
+        let first_end = running.front().map_or(f64::INFINITY, |(_, branch, _)| branch.pipeline_ends);
+        if let Some(change) = coming.next_if(|change| change.second <= first_end) {
+            jobs.clock.skip_to(change.second);
+            waiting.push(change);
+            continue;
+        }
+        let Some((change, branch, has_failed)) = running.pop_front() else { break };
+        if jobs.passes(change, &branch).await {
+            let pull = jobs.open(&branch).await;
+            jobs.merge(change, pull).await;
+        } else if has_failed {
+            good_failed += usize::from(!change.is_bad);
+        } else {
+            running.push_back((change, Branch { pipeline_ends: jobs.clock.now() + PIPELINE_S, ..branch }, true));
+        }
+    }
+    Run { good_failed, ..jobs.run(load, way).await }
+}
+
 struct Branch {
     name: String,
     head: String,
@@ -61,24 +98,31 @@ struct Branch {
 
 /// The jobs of one run. They call Gitea one after another.
 struct Jobs {
-    repository: Repository,
+    /// `None`: the run is calculated, and each call succeeds at once.
+    repository: Option<Repository>,
+    ci: Ci,
     clock: Clock,
     calls: usize,
-    pipelines: usize,
+    branches: usize,
     merges: Merges,
 }
 
 impl Jobs {
-    async fn new(gitea: &Gitea, load: &Load, must_be_up_to_date: bool) -> Self {
-        let repository = load.with_first_files(async |files| gitea.repository(files).await).await.expect("a repository");
-        let (path, rule) = (format!("/branch_protections/{TARGET_BRANCH}"), json!({ "block_on_outdated_branch": must_be_up_to_date }));
-        repository.call(User::Admin, "PATCH", &path, rule).await.expect("Gitea answers").ok().expect("Gitea accepts the rule");
-        Self { repository, clock: Clock::start(), calls: 0, pipelines: 0, merges: Merges::default() }
+    async fn new(gitea: Option<&Gitea>, load: &Load, must_be_up_to_date: bool) -> Self {
+        let mut repository = None;
+        if let Some(gitea) = gitea {
+            let made = load.with_first_files(async |files| gitea.repository(files).await).await.expect("a repository");
+            let (path, rule) = (format!("/branch_protections/{TARGET_BRANCH}"), json!({ "block_on_outdated_branch": must_be_up_to_date }));
+            made.call(User::Admin, "PATCH", &path, rule).await.expect("Gitea answers").ok().expect("Gitea accepts the rule");
+            repository = Some(made);
+        }
+        Self { repository, ci: Ci::new(load), clock: Clock::start(), calls: 0, branches: 0, merges: Merges::default() }
     }
 
     async fn call(&mut self, method: &str, path: &str, body: Value) -> Value {
         self.calls += 1;
-        self.repository.call(User::Person, method, path, body).await.expect("Gitea answers").ok().expect("Gitea accepts the call")
+        let Some(repository) = &self.repository else { return Value::Null };
+        repository.call(User::Person, method, path, body).await.expect("Gitea answers").ok().expect("Gitea accepts the call")
     }
 
     /// The id of the change's file on the target branch.
@@ -88,12 +132,12 @@ impl Jobs {
 
     /// Commits the change to a new branch, which starts a pipeline.
     async fn push(&mut self, change: &Change, old_blob: Value) -> Branch {
-        self.pipelines += 1;
-        let name = format!("deploy-{}", self.pipelines);
+        self.branches += 1;
+        let name = format!("deploy-{}", self.branches);
         let file =
-            json!({ "operation": "update", "path": change.path(), "sha": old_blob, "content": STANDARD.encode(content(change.build)) });
+            json!({ "operation": "update", "path": change.path(), "sha": old_blob, "content": STANDARD.encode(content(&change.tag())) });
         let made = self.call("POST", "/contents", json!({ "branch": TARGET_BRANCH, "new_branch": name, "files": [file] })).await;
-        let head = made["commit"]["sha"].as_str().expect("a commit").to_owned();
+        let head = made["commit"]["sha"].as_str().unwrap_or_default().to_owned();
         Branch { name, head, old_blob, pipeline_ends: self.clock.now() + PIPELINE_S }
     }
 
@@ -101,16 +145,20 @@ impl Jobs {
         self.call("POST", "/pulls", json!({ "head": branch.name, "base": TARGET_BRANCH, "title": branch.name })).await["number"].take()
     }
 
-    async fn pass(&mut self, branch: &Branch) {
+    async fn passes(&mut self, change: &Change, branch: &Branch) -> bool {
         self.clock.skip_to(branch.pipeline_ends);
-        self.repository.post_status(&branch.head, Status::Success).await.expect("a status");
+        match &self.repository {
+            Some(repository) => self.ci.check(repository, &branch.head).await,
+            None => self.ci.failure(change.is_bad.then(|| change.path()).as_slice()).is_none(),
+        }
     }
 
     /// Gitea answers 405 while it checks the pull request. The tries count as one call.
     async fn merge(&mut self, change: &Change, pull: Value) {
         self.calls += 1;
         until("a merge", async || {
-            let answer = self.repository.call(User::Person, "POST", &format!("/pulls/{pull}/merge"), json!({ "Do": "merge" })).await;
+            let Some(repository) = &self.repository else { return true };
+            let answer = repository.call(User::Person, "POST", &format!("/pulls/{pull}/merge"), json!({ "Do": "merge" })).await;
             let answer = answer.expect("Gitea answers");
             assert!(answer.status == 200 || answer.body.to_string().contains("try again later"), "{answer:?}");
             answer.status == 200
@@ -120,6 +168,11 @@ impl Jobs {
     }
 
     async fn run(self, load: &Load, way: Way) -> Run {
-        Run::new(load, way, self.pipelines, self.calls, &self.merges, &builds_in(&self.repository).await)
+        let (left, bad_merged) = match &self.repository {
+            Some(repository) => (builds_in(repository).await, bad_merged_in(repository).await),
+            None => (self.merges.last(), 0),
+        };
+        let is_calculated = self.repository.is_none();
+        Run { is_calculated, bad_merged, ..Run::new(load, way, self.ci.pipelines, self.calls, &self.merges, &left) }
     }
 }
