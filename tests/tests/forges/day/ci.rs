@@ -25,7 +25,9 @@ impl Ci {
         self.pipelines += 1;
         let happens = |what, share| self.seed.is_some_and(|seed| chance(seed, what, self.pipelines) < share);
         if !bad_files.is_empty() && happens("naming", NAMING_SHARE) {
-            return Some(bad_files.iter().map(|path| format!("{path}: error: the tag is not in the registry")).collect::<Vec<_>>().join("; "));
+            return Some(
+                bad_files.iter().map(|path| format!("{path}: error: the tag is not in the registry")).collect::<Vec<_>>().join("; "),
+            );
         }
         (!bad_files.is_empty() || happens("flake", FLAKY_SHARE)).then(|| "1 check failed".to_owned())
     }

@@ -46,7 +46,11 @@ pub fn judged(results: &Results) -> Vec<Goal> {
         at_most("rough day, three partitions: forge calls for a batch, besides one for each file", of(three, calls), 25.0),
         at_most("clean day: Muster's pipelines, divided by those of (c)", ratio(day, (Day, Ideal), pipelines), 1.1),
         at_most("clean day: Muster's P95, divided by that of (c)", ratio(day, (Day, Ideal), p95), 1.1),
-        at_least("burst: time to the last merge of (a), divided by Muster's", ratio((Burst, InTurn), (Burst, Muster), |run| run.longest_s), 30.0),
+        at_least(
+            "burst: time to the last merge of (a), divided by Muster's",
+            ratio((Burst, InTurn), (Burst, Muster), |run| run.longest_s),
+            30.0,
+        ),
         at_most("burst: Muster's pipelines", of((Burst, Muster), pipelines), 2.0),
         at_most("ten times the day: Muster's P95, divided by that of the clean day", ratio((TenfoldDay, Muster), day, p95), 1.5),
         goal("ten times the day: peak memory of `muster serve`, MB", peak_mb, "<", 150.0, f64::lt),

@@ -87,14 +87,26 @@ impl Load {
         let rows = include_str!("busy-day.csv").lines().filter(|line| !line.starts_with('#')).skip(1).take(count);
         let change = |row: &str| {
             let [second, environment, application] = row.split(',').collect::<Vec<_>>()[..] else { panic!("{row:?} has not three cells") };
-            Change { second: second.parse().expect("seconds"), environment: environment.into(), application: application.into(), build: 0, is_bad: false }
+            Change {
+                second: second.parse().expect("seconds"),
+                environment: environment.into(),
+                application: application.into(),
+                build: 0,
+                is_bad: false,
+            }
         };
         Self::new(Kind::Day, rows.map(change).collect())
     }
 
     /// Changes of different files in the same second.
     pub fn burst(count: usize) -> Self {
-        let change = |number| Change { second: 0.0, environment: "production".into(), application: format!("app-{number}"), build: 0, is_bad: false };
+        let change = |number| Change {
+            second: 0.0,
+            environment: "production".into(),
+            application: format!("app-{number}"),
+            build: 0,
+            is_bad: false,
+        };
         Self::new(Kind::Burst, (1..=count).map(change).collect())
     }
 

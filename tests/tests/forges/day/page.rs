@@ -97,7 +97,13 @@ fn notes(results: &Results, load: Kind) -> String {
             let _ = writeln!(text, "| {name} | {} | {} | {median} | {p95} |", run.seed.unwrap_or_default(), run.pipelines);
         }
         for way in [Way::ThreePartitions, Way::Muster].into_iter().filter(|way| results.runs_of(load, *way).count() < SEEDS.len()) {
-            let _ = writeln!(text, "\n**{}: only {} of {} days were measured.**", way.name(load), results.runs_of(load, way).count(), SEEDS.len());
+            let _ = writeln!(
+                text,
+                "\n**{}: only {} of {} days were measured.**",
+                way.name(load),
+                results.runs_of(load, way).count(),
+                SEEDS.len()
+            );
         }
     }
     if let Some(peak_mb) = results.runs_of(load, Way::Muster).find_map(|run| run.peak_mb).filter(|_| load == Kind::TenfoldDay) {
