@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use crate::expand::expanded;
 use crate::index::Index;
 use crate::locate::{Spot, keys_in_use, locate, name, push_item, push_pair, refuse_shared_within};
 use crate::number::{rounded, written};
@@ -63,7 +64,7 @@ fn way_back(tree: &Tree, edit: &Edit, around: Option<(Id, usize)>) -> Vec<Step> 
     let mut at = edit.at.clone();
     if let ([.., Step::Item(pairs), Step::Key(key)], Action::Unset, Some((list, item))) = (&mut at[..], &edit.action, around)
         && pairs.contains_key(key)
-        && let Value::Object(left) = value_of(tree, tree.items(list)[item])
+        && let Ok(Value::Object(left)) = expanded(tree, tree.items(list)[item])
     {
         *pairs = left;
     }
@@ -118,7 +119,7 @@ fn add(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
                     }
                     if let Some(at) = known.first() {
                         return Err(Cause::OtherValues {
-                            found: describe::value(&value_of(tree, tree.items(id)[*at])),
+                            found: describe::value(&expanded(tree, tree.items(id)[*at])?),
                             expected: describe::value(value),
                         });
                     }
@@ -168,7 +169,7 @@ fn remove(tree: &mut Tree, index: &mut Index, spot: Spot, value: &Value, by: Opt
     for at in index.items(tree, list, &identity) {
         let item = tree.items(list)[at];
         refuse_shared_within(tree, item)?;
-        back.push((Action::Add { value: value_of(tree, item), by: by.map(str::to_owned) }, None));
+        back.push((Action::Add { value: expanded(tree, item)?, by: by.map(str::to_owned) }, None));
         tree.remove(list, at, name.clone());
     }
     // The undo adds an entry once, even if the list contained it twice.
@@ -183,7 +184,7 @@ fn set(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
             if same(tree, id, value) {
                 return Ok(Vec::new());
             }
-            let old = value_of(tree, id);
+            let old = expanded(tree, id)?;
             expect(edit, Some(&old))?;
             let is_whole = tree.live_items(id).next().is_some() || tree.live_pairs(id).next().is_some();
             if is_whole && edit.was.is_none() {
@@ -220,7 +221,7 @@ fn unset(tree: &mut Tree, spot: Spot, edit: &Edit) -> Result<Back, Cause> {
     let pair = tree.pairs(map)[index];
     refuse_shared_within(tree, pair.key)?;
     refuse_shared_within(tree, pair.value)?;
-    let old = value_of(tree, pair.value);
+    let old = expanded(tree, pair.value)?;
     expect(edit, Some(&old))?;
     let key = tree.text(pair.key).unwrap_or_default().to_owned();
     tree.remove(map, index, key);

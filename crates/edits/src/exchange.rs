@@ -4,11 +4,12 @@ use serde_json::{Map, Value};
 
 use crate::change::{change, identity, spellings};
 use crate::collide::collide;
+use crate::expand::expanded;
 use crate::index::Index;
 use crate::locate::{Spot, locate};
 use crate::names::same_name;
 use crate::tree::{Id, Kind, Tree};
-use crate::values::{as_map, fits, value_of};
+use crate::values::{as_map, fits};
 use crate::{Action, Edit, Step};
 
 /// The position of the later edit that adds the entry again, if the edit at `removed_at` removes one. `None` also if any other edit touches
@@ -85,7 +86,7 @@ fn differences(tree: &Tree, index: &mut Index, map: Id, place: &Edit, old: &Map<
             continue;
         }
         let at = [&place.at[..], &[Step::Key(key.clone())]].concat();
-        let was = Some(present.map(|id| value_of(tree, id)).filter(|value| !value.is_null()));
+        let was = Some(present.and_then(|id| expanded(tree, id).ok()).filter(|value| !value.is_null()));
         let edit = Edit { at, action: new.cloned().map_or(Action::Unset, Action::Set), was, ..place.clone() };
         match (present, old.map_or(Some(&no_pairs), as_map), new.and_then(as_map)) {
             // A change to an empty map means that no right in it stays.

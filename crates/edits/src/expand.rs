@@ -18,14 +18,19 @@ const LEVELS_MAX: usize = 255;
 pub fn settings(text: &str, format: Format) -> Result<Value, Cause> {
     let as_json = (format == Format::Yaml).then(|| syntax::read(Format::Json, text).ok()).flatten();
     let tree = as_json.map_or_else(|| syntax::read(format, text), Ok)?;
-    within_limits(&tree)?;
+    within_limits(&tree, &tree.documents)?;
     let value = if let [root] = tree.documents[..] { merged(&tree, root) } else { Err("it has more than one document".to_owned()) };
     value.map_err(|reason| Cause::Unreadable { format, reason })
 }
 
+/// The value of one node. The rest of its file may exceed the limits.
+pub(crate) fn expanded(tree: &Tree, id: Id) -> Result<Value, Cause> {
+    within_limits(tree, &[id]).map(|()| value_of(tree, id))
+}
+
 /// Counts the values that the aliases stand for, and stops at the first limit.
-pub(crate) fn within_limits(tree: &Tree) -> Result<(), Cause> {
-    let mut open: Vec<(Id, usize)> = tree.documents.iter().filter(|_| !tree.aliased.is_empty()).map(|root| (*root, 0)).collect();
+pub(crate) fn within_limits(tree: &Tree, roots: &[Id]) -> Result<(), Cause> {
+    let mut open: Vec<(Id, usize)> = roots.iter().filter(|_| !tree.aliased.is_empty()).map(|root| (*root, 0)).collect();
     let (mut values, mut bytes) = (0, 0);
     while let Some((id, level)) = open.pop() {
         let repeated = if let Kind::Alias(anchor) = &tree.nodes[id].kind { tree.anchors.get(anchor) } else { None };

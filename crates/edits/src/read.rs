@@ -15,7 +15,7 @@ const ALIAS: &str = "\u{1f}alias";
 /// # Errors
 /// If the file cannot be read. The message is written for a requester who wants to edit the file.
 pub fn documents(path: &str, text: &str, format: Option<Format>) -> Result<Vec<Value>, Refusal> {
-    read_with(path, text, format, expand::within_limits, value_of)
+    read_with(path, text, format, |tree| expand::within_limits(tree, &tree.documents), value_of)
 }
 
 /// Like [`documents`], but only with what is written at each place. A YAML alias is a marker: see [`is_alias`]. A value without quotes is
@@ -37,7 +37,7 @@ pub fn value_at(path: &str, text: &str, edit: &Edit) -> Result<Option<Value>, Re
         let (at, part) = parts::split(&edit.at);
         let Some(document) = crate::documents::choose(&mut tree, edit)? else { return Ok(None) };
         let (id, []) = follow(&mut tree, document, at)? else { return Ok(None) };
-        let Some(part) = part else { return Ok(Some(value_of(&tree, id))) };
+        let Some(part) = part else { return expand::expanded(&tree, id).map(Some) };
         Ok(tree.text(id).and_then(|text| Some(text[parts::range(text, part)?].into())))
     };
     read().map_err(|cause| Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause })

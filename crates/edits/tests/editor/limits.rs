@@ -177,6 +177,11 @@ fn aliases_are_replaced_only_within_the_limits() {
             "{causes:?}"
         );
     }
+    let set: Edit = serde_json::from_value(json!({"at": ["b"], "set": 1})).expect("an edit");
+    let level = |number: usize| format!("a{number}: &a{number} [{}]\n", format!("*a{}, ", number - 1).repeat(9));
+    let repeating = format!("members: []\na0: &a0 1\n{}b: [*a11]\n", (1..12).map(level).collect::<String>());
+    assert!(refusal("a.yaml", &repeating, &set).contains("aliases replaced") && edits::value_at("a.yaml", &repeating, &set).is_err());
+    assert_eq!(edits::holds("a.yaml", Some(&repeating), &[add()]), Ok(false));
     let merging = "a: &a {x: 1, y: !!str 2}\nb: &b {<<: *a, x: 3}\nc: {<<: [*b, *a], z: 1.50}\n";
     assert_eq!(edits::settings(merging, Format::Yaml).expect("YAML")["c"], json!({ "x": 3, "y": "2", "z": 1.5 }));
 }
