@@ -900,6 +900,27 @@
   replacement: "false"
   killers: [ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
 
+- id: S-folder-suspects
+  what: "suspects keep their turn after the merge of a sibling"
+  statement: claim.read_last_was_suspects
+  text: " AND NOT code <=> 'sibling_merged'"
+  replacement: ""
+  killers: [ops::folders::turns::suspects_keep_their_turn_after_the_merge_of_a_sibling]
+
+- id: S-folder-markers
+  what: "the marker of an access lies in no folder"
+  statement: folders.read_paths
+  text: " AND p.path NOT LIKE '.git/%'"
+  replacement: ""
+  killers: [ops::folders::a_partition_can_have_all_that_its_siblings_leave]
+
+- id: R-folder-undone
+  what: "a split that was undone is not reported as done"
+  file: shared/src/transactions/set_partition/split.rs
+  text: " && !known.settings.closed"
+  replacement: ""
+  killers: [ops::folders::a_hold_follows_its_folder_into_a_new_partition_and_back]
+
 - id: S-folder-turn-ends
   what: "a batch without progress loses the turn"
   statement: turns.read_newest_batches
@@ -3789,7 +3810,7 @@
 - id: R-target-moved-attempt
   what: "a moved target uses up no attempt"
   file: shared/src/transactions/members.rs
-  text: "matches!(\n            end.code.as_deref(),\n            Some(HELD | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)\n        ))"
+  text: "matches!(\n            end.code.as_deref(),\n            Some(HELD | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)\n        )"
   replacement: "end.code.as_deref() == Some(COMMIT_TOO_SLOW)"
   killers: [slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
 

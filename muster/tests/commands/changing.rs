@@ -71,6 +71,17 @@ async fn texts_stay_texts_and_a_condition_is_checked() {
 }
 
 #[tokio::test]
+async fn a_job_lands_in_the_new_partition_after_a_split() {
+    let (journey, server) = serving(&[(SHOP, "tag: v1\n")]).await;
+    let split = server.run(&["partition", "split", "production", "--folder", "apps/production", "--reason", "reviews"]).await;
+    assert!(split.code == Some(0) && split.out.contains("!apps/production/") && split.out.contains("not tested together"), "{split:?}");
+    assert_eq!(server.run(&["pause", "--reason", "only the other folders wait"]).await.code, Some(0));
+    let outside = tempfile::tempdir().expect("a folder");
+    let set = run_in(outside.path(), &["--url", &server.url, "set", SHOP, "tag=v2", "--wait"]).await;
+    assert_eq!((set.code, journey.file_on_main(SHOP).as_deref()), (Some(0), Some("tag: v2")), "{set:?}");
+}
+
+#[tokio::test]
 async fn a_superseded_request_is_followed_to_the_merge_commit() {
     let (journey, server) = serving(&[(SHOP, "shop: v1\ncart: v1\n")]).await;
     let outside = tempfile::tempdir().expect("a folder");

@@ -82,7 +82,7 @@ const READ_PATHS_OF_WAITING: &str = sql!(
     STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id WHERE p.path NOT LIKE '/%'"
 );
 
-/// What earlier batches mean for this one:
+/// What earlier batches mean for this one. A batch that a sibling's merge has outdated does not count, so its members keep their turn.
 ///
 /// 1. Whether it is the turn of the new requests. It also is if errors have named members, so that the other members go on at once.
 /// 2. Whether the last batch has left open if the target branch is red.
@@ -93,7 +93,7 @@ const READ_LAST_WAS_SUSPECTS: &str = sql!(
            status = {BatchStatus::Failed} AND code NOT IN ('pipeline_failed', 'failed_alone', 'target_was_red'), \
            (SELECT reduced_max_requests FROM merge_partition WHERE partition_key = ? AND reduced_until > CURRENT_TIMESTAMP(6)) \
     FROM merge_batch FORCE INDEX (idx_partition_created) \
-    WHERE partition_key = ? AND id <> ? ORDER BY created_at DESC, id DESC LIMIT 1"
+    WHERE partition_key = ? AND id <> ? AND NOT code <=> 'sibling_merged' ORDER BY created_at DESC, id DESC LIMIT 1"
 );
 
 /// A row of the waiting set.

@@ -15,9 +15,13 @@ use shared::{Store, StoreOptions};
 type Part = (String, String, String, String, bool);
 
 /// Changes of the schema with which the previous version cannot work. A text column may accept more characters than before.
+/// `uk_project_branch` may gain a column that is 0 in all rows of the previous version, so it refuses the same rows of that version.
 fn obstacles(before: &BTreeSet<Part>, after: &BTreeSet<Part>) -> Vec<String> {
     let known: BTreeSet<&str> = before.iter().map(|part| part.1.as_str()).collect();
-    let widened = |part: &Part| (part.0.clone(), part.1.clone(), part.2.clone(), part.3.replace(" ascii_bin", " utf8mb4_bin"), part.4);
+    let widened = |part: &Part| {
+        let added = if part.2 == "uk_project_branch" { ",branch_position" } else { "" };
+        (part.0.clone(), part.1.clone(), part.2.clone(), part.3.replace(" ascii_bin", " utf8mb4_bin") + added, part.4)
+    };
     let before: BTreeSet<Part> = before.iter().map(|part| if after.contains(part) { part.clone() } else { widened(part) }).collect();
     let gone = before.difference(after).map(|(kind, table, name, ..)| format!("the {kind} {table}.{name} is gone, or another"));
     let strict = after.difference(&before).filter(|(_, table, _, _, refuses)| *refuses && known.contains(table.as_str()));

@@ -77,7 +77,9 @@ async fn the_guide_to_deploy_jobs_works_and_a_late_job_changes_nothing() {
 
 #[tokio::test]
 async fn the_guide_for_operators_works() {
-    let mut reader = Reader::of("OPERATE.md", World::new().await).await;
+    let world = World::new().await;
+    world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "apps/"]'"#, ()).await;
+    let mut reader = Reader::of("OPERATE.md", world).await;
     reader.journey.forge.git(&["branch", "staging", "main"]).expect("a branch");
     reader.follow_up_to("A request that fails").await;
     reader.until_request_of("ann@example.com", "MERGED").await;

@@ -15,7 +15,7 @@ use crate::state::OperationStatus;
 use crate::tx::Tx;
 
 /// The paths with this beginning, also of requests that have ended. Then whether an access that has not ended rests on the request, and
-/// whether it is a rejected change, which an operator may let wait again.
+/// whether it is a rejected change, which an operator may let wait again. It leaves out the markers, which name no file.
 const READ_PATHS: &str = sql!(
     "/* folders.read_paths */ SELECT p.operation_id, p.path, binding.operation_id IS NOT NULL, \
         request.action = {Action::Change} AND request.status = {OperationStatus::Rejected} \
@@ -24,7 +24,7 @@ const READ_PATHS: &str = sql!(
     LEFT JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
         AND binding.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
         AND p.operation_id IN (binding.operation_id, binding.granted_by_operation_id) \
-    WHERE p.partition_key = ? AND p.path LIKE ?"
+    WHERE p.partition_key = ? AND p.path LIKE ? AND p.path NOT LIKE '/%' AND p.path NOT LIKE '.git/%'"
 );
 
 const READ_OPEN_CHANGES: &str = sql!(
@@ -50,12 +50,18 @@ const MOVE_PATHS: &str = sql!(
     STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id AND p.path = j.path SET p.partition_key = ?"
 );
 
+/// With their new positions: after the marks that the new owner has for the same file. The condition on `holds` is always true. Without
+/// it, MySQL plans a scan of the index while the table is almost empty.
 const READ_MARKS: &str = "/* folders.read_marks */ \
-    SELECT operation_id, path FROM place_mark FORCE INDEX (uk_mark_position) WHERE path LIKE ? AND partition_key = ?";
+    SELECT m.operation_id, m.path, m.position + (SELECT COALESCE(MAX(own.position) + 1, 0) FROM place_mark own FORCE INDEX (uk_mark_position) \
+        WHERE own.path = m.path AND own.partition_key = ?) \
+    FROM place_mark m FORCE INDEX (uk_mark_position) WHERE m.path LIKE ? AND m.partition_key = ? AND m.holds >= 0";
 
 const MOVE_MARKS: &str = sql!(
-    "/* folders.move_marks */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$[0]', path {FILE_PATH} PATH '$[1]')) AS j \
-    STRAIGHT_JOIN place_mark m FORCE INDEX (PRIMARY) ON m.operation_id = j.operation_id AND m.path = j.path SET m.partition_key = ?"
+    "/* folders.move_marks */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.o', path {FILE_PATH} PATH '$.p', \
+        position BIGINT UNSIGNED PATH '$.n')) AS j \
+    STRAIGHT_JOIN place_mark m FORCE INDEX (PRIMARY) ON m.operation_id = j.operation_id AND m.path = j.path \
+    SET m.partition_key = ?, m.position = j.position"
 );
 
 /// `prefixes` are those of `to`. Returns the number of moved changes, or why the folders cannot move.
@@ -73,8 +79,8 @@ pub(super) async fn take(
     let mut marks = BTreeSet::new();
     for prefix in prefixes {
         let start = format!("{}%", prefix.replace('%', "\\%").replace('_', "\\_"));
-        let marked = tx.rows::<(OperationId, String)>(READ_MARKS, (&start, from)).await?;
-        marks.extend(marked.into_iter().filter(|(_, path)| is_allowed(path, prefixes)));
+        let marked = tx.rows::<(OperationId, String, u64)>(READ_MARKS, (to, &start, from)).await?;
+        marks.extend(marked.into_iter().filter(|(_, path, _)| is_allowed(path, prefixes)));
         let found = tx.rows::<(OperationId, String, bool, bool)>(READ_PATHS, (from, start)).await?;
         for (operation, path, has_access, is_rejected) in found.into_iter().filter(|(_, path, ..)| is_allowed(path, prefixes)) {
             if has_access {
@@ -99,7 +105,7 @@ pub(super) async fn take(
     let (moved, operations) = (rows.len(), operations.into_iter().map(|operation| json!(operation)).collect());
     let rows: Vec<Value> = rows.into_iter().map(Value::from).collect();
     let paths = paths.into_iter().map(|(operation, path)| json!({ "o": operation, "p": path })).collect();
-    let marks = marks.into_iter().map(|mark| json!(mark)).collect();
+    let marks = marks.into_iter().map(|(operation, path, position)| json!({ "o": operation, "p": path, "n": position })).collect();
     for (sql, items) in [(MOVE_MARKS, marks), (MOVE_ROWS, rows), (MOVE_OPERATIONS, operations), (MOVE_PATHS, paths)] {
         for chunk in items.chunks(CHUNK) {
             tx.write(sql, (json!(chunk).to_string(), to)).await?; // A request that was withdrawn meanwhile has no waiting row.

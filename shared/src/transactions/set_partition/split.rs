@@ -44,7 +44,7 @@ impl Guarded for SplitPartition {
         let Some(parent) = branch.iter().find(|one| one.key == *from) else { return refused(unknown_partition(from)) };
         if let Some(known) = tx.first::<Row>(READ_PARTITION, (key,)).await?.map(partition_from).transpose()? {
             let has_folders = self.folders.iter().all(|folder| paths::is_allowed(folder, &known.settings.allowed_prefixes));
-            if has_folders && known.position.split_from.as_ref() == Some(from) {
+            if has_folders && !known.settings.closed && known.position.split_from.as_ref() == Some(from) {
                 return refuse(CommandOutcome::Already { state: known.to_json() });
             }
             return refused(format!("the partition {key} exists already; choose another name"));

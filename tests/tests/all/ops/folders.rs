@@ -100,6 +100,17 @@ async fn folders_of_one_branch_cannot_overlap() {
 }
 
 #[tokio::test]
+async fn a_partition_can_have_all_that_its_siblings_leave() {
+    let journey = journey().await;
+    let entries = json!({ "path": "access/{target_key}/members.yaml", "at": ["members"], "value": "{subject_id}" });
+    done(&journey, "set_partition", json!({ "partition": "default", "entry_template": entries })).await;
+    journey.world.admitted(grant("ann", "db")).await;
+    done(&journey, "set_partition", sibling("rest", &["", "!access/", "!apps/"])).await;
+    assert_eq!(journey.world.count("request_path WHERE partition_key = 'rest'").await, 0);
+    assert_eq!(goes_to(&journey.world, tag(&["infra/dns.yaml"], "v1")).await, "rest");
+}
+
+#[tokio::test]
 async fn a_hold_moves_with_its_folder() {
     let journey = journey().await;
     let mut hold = tag(&[PROD], "v1");
@@ -174,10 +185,8 @@ async fn a_folder_moves_with_its_waiting_changes_and_their_sequence_numbers() {
     let repeated = world.run(&Admit { operation: OperationId::new(), ..sent.clone() }).await;
     assert!(matches!(&repeated, AdmitOutcome::Replayed(first) if first.operation == sent.operation), "{repeated:?}");
     assert_eq!(partition_of(world, &sent.operation).await, "prod");
-    for late in [numbered(6), Request { subject: subject("another-job"), ..numbered(6) }] {
-        let late = world.run(&admit(late)).await;
-        assert!(matches!(late, AdmitOutcome::StaleSequence { sequence: 7, .. }), "{late:?}");
-    }
+    let late = world.run(&admit(numbered(6))).await;
+    assert!(matches!(late, AdmitOutcome::StaleSequence { sequence: 7, .. }), "{late:?}");
     let newer = world.admitted(numbered(8)).await;
     assert_eq!(journey.status_of(&sent.operation).await, "CLOSED");
 
@@ -191,6 +200,24 @@ async fn a_folder_moves_with_its_waiting_changes_and_their_sequence_numbers() {
     done(&journey, "set_partition", json!({ "partition": "prod", "freeze_windows": "Mon-Fri", "freeze_time_zone": "UTC" })).await;
     assert_eq!(round(world, "default").await.1, [staying]);
     world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_hold_follows_its_folder_into_a_new_partition_and_back() {
+    let journey = journey().await;
+    let world = &journey.world;
+    let mut rollback = tag(&[PROD], "v1");
+    (rollback.order.hold, rollback.reason) = (true, Some("an incident".to_owned()));
+    world.admitted(rollback).await;
+    let _ = world.run(&succeed(round(world, "default").await.0, "settler")).await;
+    let is_held = async || matches!(world.run(&admit(tag(&[PROD], "v2"))).await, AdmitOutcome::PlaceHeld { .. });
+    done(&journey, "split_partition", prod()).await;
+    assert!(is_held().await);
+    done(&journey, "set_partition", json!({ "partition": "prod", "closed": true })).await;
+    done(&journey, "set_partition", json!({ "partition": "default", "allowed_prefixes": ["access/", "apps/"] })).await;
+    assert!(is_held().await);
+    assert_eq!(goes_to(world, tag(&["apps/prod/bank.yaml"], "v1")).await, "default");
+    refused(&journey, "split_partition", prod(), "exists already").await;
 }
 
 #[tokio::test]

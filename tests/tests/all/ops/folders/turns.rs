@@ -12,7 +12,7 @@ use shared::transactions::fail::TARGET_MOVED;
 
 use super::super::ask;
 use super::races::splitting;
-use super::{PROD, STAGE, done, journey, prod, round, tag, with_apps};
+use super::{PROD, STAGE, done, end_by, journey, prod, round, tag, with_apps};
 
 /// A change waits in `default`, in `prod` and in `test`.
 async fn three() -> World {
@@ -89,6 +89,19 @@ async fn partitions_that_have_lost_take_their_turns_in_order() {
     assert_eq!((waits(&world).await.as_str(), an_hour_later), ("prod - prod", None));
     let _ = world.run(&block(batch)).await;
     assert_eq!(waits(&world).await, "- - -");
+}
+
+/// Otherwise the new requests would get each turn, and a faster sibling would outdate each batch of suspects.
+#[tokio::test]
+async fn suspects_keep_their_turn_after_the_merge_of_a_sibling() {
+    let world = three().await;
+    world.admitted(tag(&["apps/prod/bank.yaml"], "v1")).await;
+    end_by(&world, round(&world, "prod").await.0, FailCause::Content).await;
+    let new = world.admitted(tag(&["apps/prod/new.yaml"], "v1")).await;
+    let (batch, suspects) = round(&world, "prod").await;
+    assert!(!suspects.contains(&new));
+    lose(&world, batch, SIBLING_MERGED).await;
+    assert_eq!(round(&world, "prod").await.1, suspects);
 }
 
 #[tokio::test]
