@@ -3246,44 +3246,44 @@
 - id: R-edit-checked
   what: "a round rejects a change with a wrong result"
   file: shared/src/decide/render.rs
-  text: "if of_values.contains(id)"
-  replacement: "if of_values.contains(id) && false"
-  killers: [releasing::many_files_change_together_or_not_at_all_and_the_log_says_how]
+  text: "of_values.contains(id)"
+  replacement: "false"
+  killers: [values::releasing::a_round_rejects_a_wrong_change_whole_and_checks_no_grant]
 
 - id: R-edit-document
   what: "a change does not land in another service's document"
   file: crates/edits/src/mistakes.rs
-  text: "if may_mean_another(tree, number, edit)"
-  replacement: "if may_mean_another(tree, number, edit) && false"
-  killers: [releasing::a_wrong_edit_is_refused_with_the_option_that_helps]
+  text: "may_mean_another(tree, number, edit)"
+  replacement: "false"
+  killers: [values::releasing::a_round_rejects_a_wrong_change_whole_and_checks_no_grant]
 
 - id: R-edit-sops
   what: "a change does not break the signature of SOPS"
   file: crates/edits/src/mistakes.rs
   text: "setting(\"mac\").is_some() && !is_unsigned"
   replacement: "setting(\"mac\").is_some() && !is_unsigned && false"
-  killers: [releasing::a_wrong_edit_is_refused_with_the_option_that_helps]
+  killers: [values::releasing::a_round_rejects_a_wrong_change_whole_and_checks_no_grant]
 
 - id: R-edit-get-prefix
   what: "get reads only below the allowed prefixes"
   file: functions/ops/src/get.rs
   text: "!paths::is_allowed(path, &found.settings.allowed_prefixes)"
   replacement: "false"
-  killers: [releasing::a_caller_reads_only_what_it_may_change]
+  killers: [values::releasing::a_caller_reads_only_what_it_may_change]
 
 - id: R-edit-get-rules
   what: "get shows a caller only a file that it may change without an approval"
   file: functions/ops/src/get.rs
   text: "rule.needed() == 0"
   replacement: "rule.needed() < 9"
-  killers: [releasing::a_caller_reads_only_what_it_may_change]
+  killers: [values::releasing::a_caller_reads_only_what_it_may_change]
 
 - id: R-edit-inert
   what: "a value in a commit gives the forge no command"
   file: crates/pipeline/src/relay/message.rs
   text: "format!(\"- {}\", inert(line))"
   replacement: "format!(\"- {line}\")"
-  killers: [releasing::an_added_key_is_reported_and_its_value_gives_the_forge_no_command]
+  killers: [values::releasing::a_commit_names_the_value_and_gives_the_forge_no_command]
 
 - id: R-edits-was
   what: "an edit changes only the value that it expects"

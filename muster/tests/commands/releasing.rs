@@ -2,7 +2,6 @@
 
 use muster_tests::journey::Journey;
 use serde_json::json;
-use shared::rules::FILE;
 
 use crate::issuer::Issuer;
 use crate::running::{Done, Server, muster, run};
@@ -175,59 +174,17 @@ async fn many_files_change_together_or_not_at_all_and_the_log_says_how() {
 }
 
 #[tokio::test]
-async fn an_added_key_is_reported_and_its_value_gives_the_forge_no_command() {
-    let journey = journey_with(&[("apps/a.yaml", "tag: v1\n")]).await;
-    let server = Server::start(&journey, &[]).await;
-    let value = r#"note:="[skip ci] closes #1 @all\n\nMuster-Batch: 00\nskip-checks: true""#;
-    let done = ran(&server, None, &["set", "apps/a.yaml", "tag=v2", value, "--wait"], 0).await;
-    assert!(done.err.contains("has been added: apps/a.yaml: note") && !done.err.contains("a.yaml: tag"), "{done:?}");
-    // The merge commit and Muster's own commit.
-    for commit in ["main", "main^2"] {
-        let log = journey.forge.git(&["log", "-1", "--format=%B", commit]).expect("a log");
-        assert!(log.starts_with("Change apps/a.yaml: tag = v2, note = "), "{log}");
-        for command in ["[skip ci]", "closes ", "#1", "@all", "\nMuster-Batch: 00\n", "\nskip-checks"] {
-            assert!(!log.contains(command), "{command:?} in {log}");
-        }
-    }
-}
-
-#[tokio::test]
-async fn a_caller_reads_only_what_it_may_change() {
-    let rules = "readers: ['person:rita@x.org']
-rules:
-  - {name: staging, actions: change, targets: default, callers: 'person:ann@x.org', subjects: '*', paths: ['apps/staging/*', 'access/**']}
-  - {name: production, actions: change, targets: default, callers: everyone, subjects: '*', paths: 'apps/*', approvers: bob@x.org}
-";
-    let staging = "image: {tag: 1.10}\npassword: ENC[x]\n";
-    let files = [
-        (FILE, rules),
-        ("apps/staging/a.yaml", staging),
-        ("apps/staging/secret.yaml", "kind: Secret\ndata: {key: eA==}\n"),
-        ("apps/staging/VERSION", "2.0\n"),
-        ("apps/prod.yaml", staging),
-        ("private.yaml", staging),
-        ("access/db/ben.json", "{\"role\": \"admin\"}"),
-    ];
-    let (journey, issuer) = tokio::join!(journey_with(&files), Issuer::start());
-    journey.world.set_rules(rules).await;
-    let server =
-        Server::start(&journey, &[("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")]).await;
-    for (person, file, key, code, printed) in [
-        ("ann", "apps/staging/a.yaml", "image.tag", 0, "1.10\n"),
-        ("ann", "apps/staging/VERSION", ".", 0, "2.0\n"),
-        ("rita", "apps/prod.yaml", "image.tag", 0, "1.10\n"),
-        ("ann", "apps/staging/a.yaml", "image.none", 4, ""),
-        ("ann", "apps/staging/none.yaml", "tag", 4, ""),
-        ("ann", "apps/staging/a.yaml", "image", 1, ""),
-        ("ann", "apps/staging/a.yaml", "password", 3, ""),
-        ("ann", "apps/staging/secret.yaml", "data.key", 3, ""),
-        ("ann", "apps/prod.yaml", "image.tag", 3, ""),
-        ("ann", "access/db/ben.json", "role", 3, ""),
-        ("eve", "apps/staging/a.yaml", "image.tag", 3, ""),
-        ("rita", "private.yaml", "image.tag", 3, ""),
-    ] {
-        let token = issuer.sign(&json!({ "sub": person, "email": format!("{person}@x.org") }));
-        assert_eq!(ran(&server, Some(token), &["get", file, key], code).await.out, printed, "{person} {file} {key}");
+async fn a_caller_who_is_no_operator_adds_a_key_and_reads_it() {
+    let (journey, issuer) = tokio::join!(journey_with(&[("apps/a.yaml", "image: {tag: 1.9}\n"), ("b.yaml", "tag: v1\n")]), Issuer::start());
+    let server = Server::start(&journey, &[("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster")]).await;
+    let token = issuer.sign(&json!({ "sub": "ann" }));
+    let line = async |line: &str, code| ran(&server, Some(token.clone()), &line.split(' ').collect::<Vec<_>>(), code).await;
+    let done = line("set apps/a.yaml image.tag:=1.10 image.repo=k --wait", 0).await;
+    assert!(done.err.contains("has been added: apps/a.yaml: image.repo") && !done.err.contains("image.tag"), "{done:?}");
+    for (place, code, printed) in
+        [("apps/a.yaml image.tag", 0, "1.10\n"), ("apps/a.yaml none", 4, ""), ("apps/a.yaml image", 1, ""), ("b.yaml tag", 3, "")]
+    {
+        assert_eq!(line(&format!("get {place}"), code).await.out, printed);
     }
 }
 

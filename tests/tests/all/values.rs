@@ -6,6 +6,7 @@ mod holding;
 mod incidents;
 mod landing;
 mod order;
+mod releasing;
 
 use muster_tests::*;
 use shared::ids::{BatchId, ClaimToken, OperationId};

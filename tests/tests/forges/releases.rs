@@ -11,7 +11,9 @@ const PINNED: &str = "images:\n  - name: k\n    newTag: v1\n    digest: sha256:a
 const VALUES: &str = "image:\n  tag: v1 # {\"$imagepolicy\": \"a:b:tag\"}\ncanary: true\n";
 
 /// A file, its text, the keys of one command, and the part of the text that they change. A refused command has only its reason.
-const CASES: [(&str, &str, &str, Result<(&str, &str), &str>); 16] = [
+type Case<'c> = (&'c str, &'c str, &'c str, Result<(&'c str, &'c str), &'c str>);
+
+const CASES: [Case<'static>; 16] = [
     ("which.yaml", TWO, "image.tag=v2", Err("--document")),
     ("named.yaml", TWO, "image.tag=v2 --document App/kiosk", Ok(("repo: k}", "repo: k, tag: v2}"))),
     ("slip.yaml", VALUES, "image.tga=v2", Err("--create")),

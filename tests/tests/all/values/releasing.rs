@@ -1,0 +1,94 @@
+//! What a round does with the edits of releases, what its commit says, and who may read a value.
+
+use muster_tests::rules::person;
+use muster_tests::*;
+use serde_json::{Value, json};
+use shared::request::Request;
+
+use crate::places::{CORE, end_of, file, finish, teams, with_places};
+
+fn change(edits: &Value) -> Request {
+    request(&json!({ "subject_id": "shop", "target_key": "default", "action": "change", "change": { "edits": edits } }))
+}
+
+#[tokio::test]
+async fn a_round_rejects_a_wrong_change_whole_and_checks_no_grant() {
+    let two = "name: kiosk\nimage: {}\n---\nname: ledger\nimage: {tag: v7}\n";
+    let files = [("a.yaml", "tag: v1\n"), ("two.yaml", two), ("sops.yaml", "tag: v1\nsops: {mac: m}\n"), ("roles.yaml", "anne: dev\n")];
+    let journey = with_places(teams(), &files).await;
+    let mut wrong = Vec::new();
+    for (path, at) in [("two.yaml", json!(["image", "tag"])), ("sops.yaml", json!(["tag"])), ("a.yaml", json!(["tga"]))] {
+        let edits = json!([{ "path": "a.yaml", "at": [format!("of {path}")], "set": "x" }, { "path": path, "at": at, "set": "v2" }]);
+        wrong.push(journey.world.admitted(change(&edits)).await);
+    }
+    let mut role = json!({ "subject_id": "ann", "target_key": "db", "action": "grant" });
+    role["change"] = json!({ "edits": [{ "path": "roles.yaml", "at": ["ann"], "set": "dev" }] });
+    journey.world.admitted(request(&role)).await;
+    finish(&journey).await;
+    for (operation, (path, text)) in wrong.iter().zip(files) {
+        assert!(end_of(&journey, operation).await.starts_with("REJECTED edit_refused"), "{path}");
+        assert_eq!(file(&journey, path), text);
+    }
+    assert_eq!(file(&journey, "roles.yaml"), "anne: dev\nann: dev\n");
+    role["change"]["edits"][0]["document"] = json!("Role/db");
+    assert!(Request::parse(role.to_string().as_bytes()).is_err_and(|why| why[0].contains("only the action \"change\"")));
+}
+
+#[tokio::test]
+async fn one_key_of_two_documents_is_two_places() {
+    let before = "{kind: A, metadata: {name: a}, tag: v1}\n---\n{kind: A, metadata: {name: b}, tag: v1}\n";
+    let journey = with_places(teams(), &[("a.yaml", before)]).await;
+    for name in ["A/a", "A/b"] {
+        journey.world.admitted(change(&json!([{ "path": "a.yaml", "at": ["tag"], "set": "v2", "document": name }]))).await;
+    }
+    finish(&journey).await;
+    assert_eq!((file(&journey, "a.yaml"), journey.forge.merge_requests().len()), (before.replace("v1", "v2"), 1));
+}
+
+#[tokio::test]
+async fn a_commit_names_the_value_and_gives_the_forge_no_command() {
+    let journey = with_places(teams(), &[("a.yaml", "tag: v1\n")]).await;
+    let value = "[skip ci] closes #1 @all\n\nMuster-Batch: 00\nskip-checks: true";
+    let edits = json!([{ "path": "a.yaml", "at": ["tag"], "set": "v2" }, { "path": "a.yaml", "at": ["note"], "set": value }]);
+    journey.world.admitted(change(&edits)).await;
+    finish(&journey).await;
+    assert!(journey.forge.merge_requests()[0].title.starts_with("Change a.yaml: tag = v2, note = "));
+    // The merge commit and Muster's own commit.
+    for commit in ["main", "main^2"] {
+        let log = journey.forge.git(&["log", "-1", "--format=%B", commit]).expect("a log");
+        assert!(log.starts_with("Change a.yaml: tag = v2, note = ") && log.contains("\n\n- a.yaml: tag = v2, "), "{log}");
+        for command in ["[skip ci]", "closes ", "#1", "@all", "\nMuster-Batch: 00\n", "\nskip-checks"] {
+            assert!(!log.contains(command), "{command:?} in {log}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_caller_reads_only_what_it_may_change() {
+    let rules = "readers: ['person:rita@x.org']
+rules:
+  - {name: staging, actions: change, targets: default, callers: 'person:ann@x.org', subjects: '*', paths: ['apps/staging/*', 'teams/*']}
+  - {name: production, actions: change, targets: default, callers: everyone, subjects: '*', paths: 'apps/*', approvers: bob@x.org}
+";
+    let values = "tag: v1\npassword: ENC[x]\n";
+    let secret = ("apps/staging/secret.yaml", "kind: Secret\ndata: {key: eA==}\n");
+    let files = [("apps/staging/a.yaml", values), ("apps/prod.yaml", values), ("private.yaml", values), (CORE, "admin: [ben]\n"), secret];
+    let journey = with_places(teams(), &files).await;
+    journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["teams/", "apps/"]'"#, ()).await;
+    journey.world.set_rules(rules).await;
+    for (name, path, at, expected) in [
+        ("ann", "apps/staging/a.yaml", json!(["tag"]), "v1"),
+        ("rita", "apps/prod.yaml", json!(["tag"]), "v1"),
+        ("ann", "apps/staging/none.yaml", json!(["tag"]), "not_found"),
+        ("ann", "apps/staging/a.yaml", json!(["password"]), "forbidden"),
+        ("ann", secret.0, json!(["data", "key"]), "forbidden"),
+        ("ann", "apps/prod.yaml", json!(["tag"]), "forbidden"),
+        ("ann", CORE, json!(["admin", { "^": "b" }]), "forbidden"),
+        ("eve", "apps/staging/a.yaml", json!(["tag"]), "forbidden"),
+        ("rita", "private.yaml", json!(["tag"]), "forbidden"),
+    ] {
+        let event = serde_json::from_value(json!({ "target_key": "default", "path": path, "at": at })).expect("an object");
+        let answer = ops::get_for(&journey.relay, &person(&format!("{name}@x.org")), event).await.expect("the database answers");
+        assert_eq!(answer.get("value").unwrap_or(&answer["code"]), expected, "{name} {path}: {answer}");
+    }
+}
