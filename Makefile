@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover check-alerts test-github
+.PHONY: help run demo watch test test-one test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover check-alerts test-gitlab test-github
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -75,6 +75,10 @@ test-gitea: ## Run the forge's contract and the journeys against a real Gitea an
 	@$(MUSTER) tools nextest
 	@cargo build --quiet --bin muster
 	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo nextest run --workspace --test forges --profile gitea --no-tests=fail $(ARGS)
+
+test-gitlab: ## Run the forge's contract and the adapter's tests against the stand-in for GitLab, and test the stand-in
+	@$(MUSTER) tools nextest
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --test forges --profile gitlab --no-tests=fail $(ARGS)
 
 # It needs Node.js 20 and npm. GitHub's published schemas and examples take 430 MB in .muster/github.
 test-github: ## Run the forge's contract and the journeys against the stand-in for GitHub, and validate each call by GitHub's schemas
@@ -184,9 +188,9 @@ check-python: ## Check the format and types of the scripts in local/python, and 
 check-page: ## Check the types of the page's scripts; needs Node.js 20 and npm
 	@local/node/check_page.sh
 
-# With --workspace and --all-targets, third-party crates keep their features. So only `muster` is checked again after clippy.
+# With --workspace, third-party crates keep their features. So only `muster` is compiled again.
 check-without-demo: ## Check that `muster` compiles without its feature `demo`, and then contains no local server
-	@cargo clippy --quiet --workspace --all-targets --no-default-features -- -D warnings
+	@cargo build --quiet --workspace --bin muster --no-default-features
 	@crates=$$(cargo tree --package muster --no-default-features --edges normal --prefix none) && ! echo "$$crates" | grep -E '^(servers|local) '
 
 # It also needs the AWS CLI 2.

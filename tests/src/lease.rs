@@ -56,16 +56,9 @@ pub async fn lease() -> Lease {
     let database = until("a free test database", async || take_free(&mut session).await).await;
     let url = server.url_of(&database);
     end_leftovers(&mut session, &database).await;
-    session
-        .query_drop(format!("CREATE DATABASE IF NOT EXISTS {database} CHARACTER SET utf8mb4"))
-        .await
-        .expect("the user of DATABASE_URL may create databases");
-    if let Err(why) = migrations::apply(&url).await {
-        // The usual cause is a migration that changed during its development.
-        eprintln!("{database} is created again: {why:#}");
-        session.query_drop(format!("DROP DATABASE {database}")).await.expect("a test database can be dropped");
-        session.query_drop(format!("CREATE DATABASE {database} CHARACTER SET utf8mb4")).await.expect("and created");
-        migrations::apply(&url).await.expect("the migrations apply to an empty database");
+    let run = local::environment::variable("NEXTEST_RUN_ID");
+    if run.is_none() || run != last_migrating_run(&mut session, &database).await {
+        migrate(&mut session, &database, &url, &run.unwrap_or_default()).await;
     }
     empty(&mut session, &database).await;
     migrations::set_fence(&url, &[], false).await.expect("the fence of an earlier test can be lifted");
@@ -117,6 +110,25 @@ pub async fn connect(url: &str, without_database: bool) -> Conn {
     let session = concat!("SET SESSION ", shared::isolation_variable!(), " = 'READ-COMMITTED', time_zone = '+00:00'");
     conn.query_drop(session).await.expect("a session can be set up");
     conn
+}
+
+/// The run of the tests that last migrated this database. Each test is a process, and a migration without work costs a process 40 ms.
+async fn last_migrating_run(session: &mut Conn, database: &str) -> Option<String> {
+    let sql = "SELECT CONCAT(table_comment) FROM information_schema.tables WHERE table_schema = ? AND table_name = ?";
+    session.exec_first(sql, (database, HISTORY_TABLE)).await.expect("the comment of a table can be read")
+}
+
+async fn migrate(session: &mut Conn, database: &str, url: &str, run: &str) {
+    let create = format!("CREATE DATABASE IF NOT EXISTS {database} CHARACTER SET utf8mb4");
+    session.query_drop(&create).await.expect("the user of DATABASE_URL may create databases");
+    if let Err(why) = migrations::apply(url).await {
+        // The usual cause is a migration that changed during its development.
+        eprintln!("{database} is created again: {why:#}");
+        session.query_drop(format!("DROP DATABASE {database}")).await.expect("a test database can be dropped");
+        session.query_drop(&create).await.expect("and created");
+        migrations::apply(url).await.expect("the migrations apply to an empty database");
+    }
+    session.query_drop(format!("ALTER TABLE {database}.{HISTORY_TABLE} COMMENT '{run}'")).await.expect("a table takes a comment");
 }
 
 async fn take_free(session: &mut Conn) -> Option<String> {
