@@ -3355,6 +3355,13 @@
   replacement: "true"
   killers: [places::offboarding::offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read]
 
+- id: R-chain-offboard-reason
+  what: "a caller's reason does not make a revoke one of an offboard"
+  file: shared/src/request/mod.rs
+  text: "reason == OFFBOARD_REASON"
+  replacement: "false"
+  killers: [places::offboarding::offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read]
+
 - id: R-chain-offboard-hidden
   what: "an offboard does not close an access of which it can read no entry"
   file: crates/places/src/revoke.rs

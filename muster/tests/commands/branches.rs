@@ -79,6 +79,29 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
 }
 
 #[tokio::test]
+async fn a_revoke_and_an_offboard_reach_the_end_of_a_chain_beside_an_empty_item() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    let places = json!([
+        { "path": "teams/members.yaml", "at": ["members"], "target": "org" },
+        { "path": "teams/all/{target_key}.yaml", "at": ["members"], "requires": "org" },
+        { "path": "teams/all/{target_key}.yaml", "at": ["mentors"], "role": "mentors", "requires": "{target_key}" },
+    ]);
+    expect(set_places(&server, &places.to_string()).await, 0, "done");
+    push(&journey, "teams/members.yaml", Some("members:\n- ann\n- ben\n- kim\n")).await;
+    push(&journey, "teams/all/web.yaml", Some("members:\n- ann\n- ben\n- kim\nmentors:\n- ann\n- ben\n- kim\n")).await;
+    push(&journey, "teams/all/new.yaml", Some("members:\n  - \"\"\n")).await;
+    expect(server.run(&["adopt", "-m", "given by hand"]).await, 0, "Adopted: 6");
+
+    expect(server.run(&["offboard", "kim", "-m", "left"]).await, 0, "no entry");
+    expect(server.run(&["revoke", "ben", "org", "--wait"]).await, 0, "MERGED");
+    assert_eq!(journey.file_on_main("teams/members.yaml").as_deref(), Some("members:\n- ann"));
+    assert_eq!(journey.file_on_main("teams/all/web.yaml").as_deref(), Some("members:\n- ann\nmentors:\n- ann"));
+    let left = server.run(&["accesses"]).await;
+    assert!(left.out.contains("ann") && !left.out.contains("kim"), "{left:?}");
+}
+
+#[tokio::test]
 async fn a_grant_for_some_time_says_what_happens_at_its_end() {
     let journey = Journey::new().await;
     let server = Server::start(&journey, &[]).await;

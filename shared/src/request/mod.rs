@@ -38,7 +38,7 @@ pub const BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const BATCH_ITEMS_MAX: usize = 1_000;
 /// Highest priority; each step moves a request five minutes ahead, so overtaking is bounded at 45 minutes.
 pub const PRIORITY_MAX: u8 = 9;
-/// The `reason` of each revoke of an offboard. A round and a settlement know such a revoke by it.
+/// The `reason` of each revoke of an offboard. A round and a settlement know such a revoke by it. From a caller, it gets quotes.
 pub const OFFBOARD_REASON: &str = "muster offboard";
 /// Value of `expires_at` for an access without an end. It also removes an existing end.
 const NEVER: &str = "never";
@@ -198,7 +198,7 @@ impl Request {
             sequence: parsed.sequence,
             order: parsed.order,
             duration_s: parsed.duration_s,
-            reason: parsed.reason,
+            reason: parsed.reason.map(|reason| if reason == OFFBOARD_REASON { format!("{reason:?}") } else { reason }),
             is_break_glass: parsed.break_glass,
             ordered_by: None,
             asked: None,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use local::gitlab::PipelinePlan;
-use muster_tests::{grant, revoke};
+use muster_tests::{grant, request, revoke};
 use serde_json::json;
 
 use super::{CORE, assert_agree, ended, file, finish, order, organization, with_places};
@@ -69,7 +69,9 @@ async fn offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read() {
     let said = journey.world.rows::<(String, Option<String>)>("SELECT target_key, message FROM operation WHERE action = 2", ()).await;
     assert_eq!([file(&journey, "org.yaml"), file(&journey, CORE)], ["members: ['', ben]\n"; 2], "{said:?}");
     assert_eq!([journey.binding_of("kim", "org").await, journey.binding_of("kim", "web").await], ["CLOSED", "ACTIVE"], "{said:?}");
-    // Another revoke is MERGED only if nothing may hide an entry.
+    // Another revoke is MERGED only if nothing may hide an entry, whatever its reason says.
     super::push(&journey, &[("teams/web.yaml", "members: [ben\n")]).await;
-    assert!(ended(&journey, revoke("ben", "org")).await.starts_with("REJECTED edit_refused"));
+    let typed = request(&json!({ "subject_id": "ben", "target_key": "org", "action": "revoke", "reason": " muster offboard " }));
+    let end = ended(&journey, typed).await;
+    assert!(end.starts_with("REJECTED edit_refused"), "{end}");
 }
