@@ -51,6 +51,7 @@ fn merged(tree: &Tree, id: Id) -> Result<Value, String> {
     match (&node.kind, node.tag.as_deref().map(|tag| tag.strip_prefix("tag:yaml.org,2002:").ok_or(tag))) {
         (_, Some(Err(tag))) => Err(format!("{tag} is a YAML tag, and this file has no tags; put a text that starts with ! in quotes")),
         (Kind::Plain(text), Some(Ok("str"))) => Ok(text.as_str().into()),
+        (Kind::Plain(text), _) => Ok(whole_number(text).map_or_else(|| rounded(&value_of(tree, id)), Value::from)),
         (Kind::Alias(anchor), _) => tree.anchors.get(anchor).map_or(Ok(Value::Null), |id| merged(tree, *id)),
         (Kind::List(items), _) => items.iter().map(|item| merged(tree, *item)).collect(),
         (Kind::Map(pairs), _) => {
@@ -74,6 +75,19 @@ fn merged(tree: &Tree, id: Id) -> Result<Value, String> {
             }
             Ok(members.into())
         }
-        _ => Ok(rounded(&value_of(tree, id))),
+        _ => Ok(value_of(tree, id)),
     }
+}
+
+/// Also reads the forms that JSON lacks, such as `+5` and `0x1F`. `007` is a text.
+fn whole_number(text: &str) -> Option<i64> {
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let (radix, digits) = match unsigned.split_at_checked(2) {
+        Some(("0x", digits)) => (16, digits),
+        Some(("0o", digits)) => (8, digits),
+        Some(("0b", digits)) => (2, digits),
+        Some(_) if unsigned.starts_with('0') => return None,
+        _ => (10, unsigned),
+    };
+    i64::from_str_radix(&format!("{}{digits}", &text[..text.len() - unsigned.len()]), radix).ok()
 }

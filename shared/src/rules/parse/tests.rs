@@ -114,6 +114,13 @@ fn all_problems_of_a_file_are_reported_at_once() {
 }
 
 #[test]
+fn another_yaml_library_reads_the_same_whole_numbers() {
+    let file = "[0x1F, -0x1F, 0o17, 0b11, +5, -5, -0, 0, 10, 007, +007, 1_000, 0x, '0x1F', !!str 0x1F, 12345678901234567890, True]";
+    let expected: serde_json::Value = serde_yaml_ng::from_str(file).expect("YAML");
+    assert_eq!(edits::settings(file, edits::Format::Yaml).ok(), Some(expected));
+}
+
+#[test]
 fn a_file_that_is_no_list_of_rules_is_refused_with_the_cause() {
     let aliases =
         format!("x-a: &a {}\nrules: {{name: a, actions: grant, callers: owners, targets: [{}]}}", "a".repeat(200_000), "*a,".repeat(6));
