@@ -40,9 +40,11 @@ fn mistake(tree: &mut Tree, edit: &Edit, all: &[Edit]) -> Option<Cause> {
     numbers.into_iter().find_map(in_document).map(Cause::Mistake)
 }
 
-/// Whether the edit names no document, and another one could get its key. Another kind with the same name is the same service.
+/// Whether the edit names no document, and another one could be meant. Another kind with the same name is the same service.
 fn may_mean_another(tree: &mut Tree, number: usize, edit: &Edit) -> bool {
-    let (None, None, Action::Set(_), [parent @ .., _]) = (edit.document, &edit.named, &edit.action, parts::split(&edit.at).0) else {
+    let (None, None, Action::Set(_) | Action::Unset, [parent @ .., _]) =
+        (edit.document, &edit.named, &edit.action, parts::split(&edit.at).0)
+    else {
         return false;
     };
     (0..tree.documents.len()).filter(|other| *other != number).any(|other| {
@@ -74,6 +76,10 @@ impl Place<'_> {
         if matches!(&self.tree.nodes[last].kind, Kind::Text(text) if !text.is_empty()) && matches!(self.edit.action, Action::Set(_)) {
             let text = describe::place(found);
             return Some(format!("{text} is a text; a part of it is {text}.|tag, {text}.|ref or {text}.|yaml.KEY"));
+        }
+        let dotted = describe::place(left);
+        if left.len() > 1 && self.keys(last).any(|other| other == dotted) {
+            return Some(format!("the file has one key with dots there; write it with its double quotes: '{dotted:?}'"));
         }
         let is_near = |other: &&str| {
             let is_alike = key.len().abs_diff(other.len()) <= 2 && key.len().max(other.len()) >= SLIP_CHARS_MIN;
@@ -114,7 +120,9 @@ impl Place<'_> {
         if self.part == Some(parts::TAG) && old.contains('@') {
             return (!new.as_str()?.contains('@')).then(|| "the image has a digest; write TAG@DIGEST, or set the whole text".to_owned());
         }
-        let stem = if self.part == Some(parts::TAG) { "" } else { key.strip_suffix("tag")?.trim_start_matches("new") };
+        let is_tagged = key == "image" && new.as_str().is_some_and(|new| has_tag(new) && !new.contains('@'));
+        let is_tag = self.part == Some(parts::TAG) || key == "version" || is_tagged;
+        let stem = if is_tag { "" } else { key.strip_suffix("tag")?.trim_start_matches("new") };
         let parent = self.parent?;
         let is_digest = |other: &&str| {
             let value = values_of(self.tree, parent, other).pop().and_then(|id| self.tree.text(id)).unwrap_or_default();
@@ -133,12 +141,15 @@ impl Place<'_> {
             !values_of(self.tree, self.root, "apiVersion").is_empty() && !["tag", "version", "cpu"].iter().any(|end| key.ends_with(end));
         let is_image = key.ends_with("image") || new.contains('/') && !new.contains("://") || old.len() > new.len() && old.starts_with(new);
         let lacks_part = new.ends_with([':', '@']) || new.contains(":@") || new.starts_with(':') && key.ends_with("image");
+        let is_only_tag = self.part.is_none() && !new.contains([':', '/']) && new.contains(|c: char| c.is_ascii_digit());
         if is_plain && is_boolean(old) && (is_boolean(new) || new == "0" || new == "1") {
             Some(format!("the value is a boolean, and {new:?} is a text; write KEY:=true or KEY:=false"))
         } else if is_plain && is_typed && old.parse::<i64>().is_ok() && new.parse::<i64>().is_ok() {
             Some(format!("the value is a number, and {new:?} is a text; write KEY:={new}"))
         } else if !new.contains(char::is_whitespace) && (is_image && lacks_part || new.ends_with("?ref=") || new.ends_with("@sha256:")) {
             Some(format!("a part of {new:?} is empty; check the variable that gives it"))
+        } else if self.edit.was.is_none() && is_only_tag && key.ends_with("image") && has_tag(old) && !old.starts_with(new) {
+            Some(format!("{new:?} would replace the whole image; its tag is {}.|tag", describe::place(self.at)))
         } else if self.edit.was.is_none() && old.contains('\n') && !new.contains([':', '\n']) && holds_map(old) {
             Some(format!("the text is a YAML document; a key in it is {}.|yaml.KEY", describe::place(self.at)))
         } else {
@@ -160,6 +171,10 @@ impl Place<'_> {
         let in_document = self.all.iter().filter(|other| (other.document, &other.named) == (self.edit.document, &self.edit.named));
         in_document.filter_map(|other| other.at.strip_prefix(parent)).any(|below| matches!(below, [Step::Key(own)] if own == key))
     }
+}
+
+fn has_tag(image: &str) -> bool {
+    parts::range(image, parts::TAG).is_some()
 }
 
 fn holds_map(text: &str) -> bool {

@@ -30,14 +30,19 @@ pub(crate) fn is_in_text(at: &[Step]) -> bool {
 }
 
 /// Where the part is. A tag includes the digest behind it. A colon before the last slash belongs to the registry's port.
+/// The port of an address is no tag, and neither is the end of `${IMAGE:-shop:v1}` or of `run shop:v1 --fast`.
 pub(crate) fn range(text: &str, part: &str) -> Option<Range<usize>> {
     if part == TAG {
         let image = text.split('@').next()?;
         let name = image.rfind('/').unwrap_or(0);
-        return Some(name + image[name..].find(':')? + 1..text.len());
+        let start = name + image[name..].find(':')? + 1;
+        let is_tag = !image[..name].ends_with(":/") && (start == text.len() || is_valid(&text[start..], TAG));
+        return is_tag.then_some(start..text.len());
     }
     let start = text.find("?ref=").or_else(|| text.find("&ref="))? + "?ref=".len();
-    Some(start..text[start..].find(['&', '#']).map_or(text.len(), |end| start + end))
+    // No ref has two slashes in a row: they begin a folder.
+    let length = text[start..].split(['&', '#', ' ', '\n']).next()?.split("//").next()?.len();
+    Some(start..start + length)
 }
 
 /// For an edit that sets a part: the edit that sets the whole text.

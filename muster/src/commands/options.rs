@@ -2,7 +2,7 @@
 
 use crate::client::failure::Failure;
 
-const OF_EDITS: [(&str, &str); 11] = [
+const OF_EDITS: [(&str, &str); 12] = [
     ("send \"create\"", "add --create"),
     ("send \"format\":", "add --format"),
     ("the same \"format\"", "the same --format"),
@@ -13,6 +13,7 @@ const OF_EDITS: [(&str, &str); 11] = [
     ("\"at\" selects", "KEY selects"),
     ("with \"unset\"", "with KEY-"),
     ("and submit it whole", "and send it with `muster submit`"),
+    ("not of the form NAME=VALUE", "not of the form NAME=VALUE; for a file with another format, add --format"),
     ("hcl, lines, env", "hcl, env"),
 ];
 
