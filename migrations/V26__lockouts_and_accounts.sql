@@ -16,7 +16,7 @@ CREATE TABLE lockout_gate (
 INSERT INTO lockout_gate (id) VALUES (1);
 
 -- is_current is NULL after an operator has replaced the row. So the unique keys allow one account for a person, and one person for an account.
-CREATE TABLE account (
+CREATE TABLE sign_in_account (
   person     VARCHAR(384) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin NOT NULL COMMENT 'folded',
   bound_at   DATETIME(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6),
   issuer     VARCHAR(255) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin NOT NULL,

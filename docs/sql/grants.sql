@@ -38,7 +38,7 @@ GRANT INSERT ON muster.proposal TO 'muster_admit'@'%';
 GRANT INSERT ON muster.decision TO 'muster_admit'@'%';
 GRANT UPDATE (needed, given, status, code, message, operation_id, ended_at, version) ON muster.proposal TO 'muster_admit'@'%';
 -- admit binds a person to an account at the first sign-in. It cannot change that, nor a lock-out. Older servers need UPDATE for a shared lock.
-GRANT INSERT ON muster.account TO 'muster_admit'@'%';
+GRANT INSERT ON muster.sign_in_account TO 'muster_admit'@'%';
 GRANT UPDATE ON muster.lockout_gate TO 'muster_admit'@'%';
 -- admit counts merged groups in hot_row. After a rollback, the previous version needs the other three tables.
 GRANT INSERT, UPDATE ON muster.hot_row TO 'muster_admit'@'%';
@@ -89,7 +89,7 @@ GRANT UPDATE, DELETE ON muster.change_pair TO 'muster_ops'@'%';
 -- ops locks persons out, and changes their accounts.
 GRANT INSERT, UPDATE, DELETE ON muster.lockout TO 'muster_ops'@'%';
 GRANT INSERT, UPDATE ON muster.lockout_gate TO 'muster_ops'@'%';
-GRANT INSERT, UPDATE, DELETE ON muster.account TO 'muster_ops'@'%';
+GRANT INSERT, UPDATE, DELETE ON muster.sign_in_account TO 'muster_ops'@'%';
 
 -- settle, sweep and ops store the rules that they read from the target branch. sweep and ops also delete ended proposals.
 GRANT UPDATE ON muster.rule_set TO 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';

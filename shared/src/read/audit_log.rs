@@ -75,7 +75,7 @@ macro_rules! person_of_record {
             "COALESCE(record.person, IF(request.requested_by = record.actor, request.requester, NULL), \
                 CASE WHEN record.action = 'propose' THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.requester')) \
                     WHEN record.action IN ('approve', 'deny') THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.person')) END, \
-                (SELECT account.person FROM account FORCE INDEX (uk_account_principal) WHERE account.principal = record.actor \
+                (SELECT account.person FROM sign_in_account account FORCE INDEX (uk_account_principal) WHERE account.principal = record.actor \
                     AND account.bound_at <= record.at ORDER BY account.bound_at DESC LIMIT 1), \
                 (SELECT newest.requester FROM operation newest FORCE INDEX (idx_requester) WHERE newest.requested_by = record.actor \
                     ORDER BY newest.requested_by DESC, newest.operation_id DESC LIMIT 1))"

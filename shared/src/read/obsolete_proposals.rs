@@ -49,7 +49,7 @@ const LIST_WITHOUT_RULES: &str = sql!(
 const LIST_OF_PERSON: &str = sql!(
     "/* obsolete_proposals.list_of_person */ SELECT proposal_id FROM proposal FORCE INDEX (idx_proposal_deadline) \
     WHERE status = {ProposalStatus::Open} AND (? IN (folded_subject, folded_requester) \
-        OR principal = (SELECT account.principal FROM account WHERE account.person = ? AND account.is_current = 1))"
+        OR principal = (SELECT account.principal FROM sign_in_account account WHERE account.person = ? AND account.is_current = 1))"
 );
 
 /// The list has no pages, because it contains only ids, and each caller can have only a limited number of open proposals.

@@ -17,14 +17,15 @@ use crate::tx::{Tx, typed};
 /// Why a caller is refused.
 pub const LOCKED_OUT: &str = "you were offboarded, and are locked out until another operator runs `muster unlock`";
 
-/// The parties of a list that are locked out. If two issuers have used a principal, its newer account counts.
+/// The parties of a list that are locked out. A principal belongs to the person whom it was bound to last, also after that person has got
+/// another account.
 macro_rules! locked_parties {
     () => {
         concat!(
             " FROM JSON_TABLE(?, '$[*]' COLUMNS (name {FOLDED_NAME} PATH '$.name', principal {FOLDED_NAME} PATH '$.principal')) AS asked \
             STRAIGHT_JOIN lockout FORCE INDEX (PRIMARY) ON lockout.person = COALESCE(asked.name, \
-                (SELECT account.person FROM account FORCE INDEX (uk_account_principal) \
-                WHERE account.principal = asked.principal AND account.is_current = 1 ORDER BY account.bound_at DESC LIMIT 1))"
+                (SELECT account.person FROM sign_in_account account FORCE INDEX (uk_account_principal) \
+                WHERE account.principal = asked.principal ORDER BY account.bound_at DESC LIMIT 1))"
         )
     };
 }
@@ -37,12 +38,12 @@ const HOLD_GATE: &str = "/* standing.hold_gate */ SELECT version FROM lockout_ga
 const EXPECT_NONE_LOCKED: &str = sql!("/* standing.expect_none_locked */ SELECT ", require!("COUNT(*) = 0"), locked_parties!());
 
 const READ_STANDING: &str = sql!(
-    "/* standing.read */ SELECT COUNT(*) > 0, EXISTS (SELECT 1 FROM account WHERE person = ? AND is_current = 1), \
-        (SELECT person FROM account WHERE principal = ? AND is_current = 1 AND issuer = ?)",
+    "/* standing.read */ SELECT COUNT(*) > 0, EXISTS (SELECT 1 FROM sign_in_account WHERE person = ? AND is_current = 1), \
+        (SELECT person FROM sign_in_account WHERE principal = ? AND is_current = 1 AND issuer = ?)",
     locked_parties!()
 );
 
-const READ_PRINCIPAL: &str = "/* standing.read_principal */ SELECT principal FROM account WHERE person = ? AND is_current = 1";
+const READ_PRINCIPAL: &str = "/* standing.read_principal */ SELECT principal FROM sign_in_account WHERE person = ? AND is_current = 1";
 
 /// A folded name, or the person whom a principal is bound to.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, FromRow)]
@@ -97,7 +98,7 @@ pub struct Account {
 }
 
 impl Account {
-    /// Width of `account.issuer`, in characters.
+    /// Width of `sign_in_account.issuer`, in characters.
     const ISSUER_MAX: usize = 255;
 
     /// A slash at the end of the issuer does not count.

@@ -12,14 +12,14 @@ use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::tx::{Decision, Guarded, Inserted, Tx, refuse, rerun};
 
 const READ_BOUND: &str = "/* bind.read_bound */ \
-    SELECT person, issuer, principal FROM account WHERE person = ? AND is_current = 1 \
-    UNION SELECT person, issuer, principal FROM account WHERE principal = ? AND is_current = 1 AND issuer = ? ORDER BY person";
+    SELECT person, issuer, principal FROM sign_in_account WHERE person = ? AND is_current = 1 \
+    UNION SELECT person, issuer, principal FROM sign_in_account WHERE principal = ? AND is_current = 1 AND issuer = ? ORDER BY person";
 
 /// The row stays, because the account must still not approve a proposal for its earlier name.
 const END_READ_ACCOUNT: &str = "/* bind.end_read_account */ \
-    UPDATE account SET is_current = NULL, version = version + 1 WHERE person = ? AND issuer = ? AND principal = ? AND is_current = 1";
+    UPDATE sign_in_account SET is_current = NULL, version = version + 1 WHERE person = ? AND issuer = ? AND principal = ? AND is_current = 1";
 
-const INSERT_NEW_ACCOUNT: &str = "/* bind.insert_new_account */ INSERT INTO account (person, issuer, principal) VALUES (?, ?, ?)";
+const INSERT_NEW_ACCOUNT: &str = "/* bind.insert_new_account */ INSERT INTO sign_in_account (person, issuer, principal) VALUES (?, ?, ?)";
 
 #[derive(Debug, Clone)]
 pub struct Bind {

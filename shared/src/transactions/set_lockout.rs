@@ -26,7 +26,7 @@ const FIND_OPEN_APPROVALS: &str = sql!(
     "/* set_lockout.find_open_approvals */ SELECT decision.proposal_id, decision.person FROM proposal FORCE INDEX (idx_proposal_deadline) \
     STRAIGHT_JOIN decision FORCE INDEX (PRIMARY) ON decision.proposal_id = proposal.proposal_id \
     WHERE proposal.status = {ProposalStatus::Open} AND (decision.person = ? \
-        OR decision.principal IN (?, (SELECT account.principal FROM account WHERE account.person = ? AND account.is_current = 1)))"
+        OR decision.principal IN (?, (SELECT account.principal FROM sign_in_account account WHERE account.person = ? AND account.is_current = 1)))"
 );
 
 const DELETE_APPROVAL: &str = "/* set_lockout.delete_approval */ DELETE FROM decision WHERE proposal_id = ? AND person = ?";

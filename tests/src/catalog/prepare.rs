@@ -124,7 +124,7 @@ impl Command {
             }
             Self::AnnounceEnds => world.sql("UPDATE binding SET expires_at = created_at + INTERVAL 2 DAY WHERE status = 2", ()).await,
             Self::Bind => {
-                world.sql("INSERT INTO account (person, issuer, principal) VALUES (?, 'i', 'old')", (cast.subject("dave"),)).await;
+                world.sql("INSERT INTO sign_in_account (person, issuer, principal) VALUES (?, 'i', 'old')", (cast.subject("dave"),)).await;
             }
             Self::AdmitAgain => {
                 let earlier = admitted(world, grant(&cast.subject("dave"), "db"), "dave", &cast.fresh).await;

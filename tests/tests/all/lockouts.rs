@@ -188,7 +188,7 @@ async fn forget_frees_the_name_and_the_account_stays_locked_out_under_the_pseudo
     }
     done(&journey, "offboard", DANA).await;
     let forgotten = done(&journey, "forget", DANA).await;
-    let names = ["lockout WHERE person", "account WHERE person", "audit_record WHERE after_state"];
+    let names = ["lockout WHERE person", "sign_in_account WHERE person", "audit_record WHERE after_state"];
     for column in names {
         assert_eq!(journey.world.count(&format!("{column} LIKE '%dana%'")).await, 0, "{column}");
     }

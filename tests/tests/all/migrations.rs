@@ -16,6 +16,7 @@ type Part = (String, String, String, String, bool);
 
 /// Changes of the schema with which the previous version cannot work. A text column may accept more characters than before.
 /// `uk_project_branch` may gain a column that is 0 in all rows of the previous version, so it refuses the same rows of that version.
+/// `uk_decision_account` and `ck_decision_account` have only columns that the previous version leaves NULL, so they refuse none of its rows.
 fn obstacles(before: &BTreeSet<Part>, after: &BTreeSet<Part>) -> Vec<String> {
     let known: BTreeSet<&str> = before.iter().map(|part| part.1.as_str()).collect();
     let widened = |part: &Part| {
@@ -25,6 +26,7 @@ fn obstacles(before: &BTreeSet<Part>, after: &BTreeSet<Part>) -> Vec<String> {
     let before: BTreeSet<Part> = before.iter().map(|part| if after.contains(part) { part.clone() } else { widened(part) }).collect();
     let gone = before.difference(after).map(|(kind, table, name, ..)| format!("the {kind} {table}.{name} is gone, or another"));
     let strict = after.difference(&before).filter(|(_, table, _, _, refuses)| *refuses && known.contains(table.as_str()));
+    let strict = strict.filter(|part| !["uk_decision_account", "ck_decision_account"].contains(&part.2.as_str()));
     gone.chain(strict.map(|(kind, table, name, ..)| format!("the new {kind} {table}.{name} may refuse what was right"))).collect()
 }
 

@@ -6,12 +6,12 @@ use crate::tx::Tx;
 
 const RENAME_LOCKOUT: &str = "/* forget.rename_lockout */ UPDATE lockout SET person = ?, version = version + 1 WHERE person = ?";
 
-const RENAME_ACCOUNTS: &str = "/* forget.rename_accounts */ UPDATE account SET person = ?, version = version + 1 WHERE person = ?";
+const RENAME_ACCOUNTS: &str = "/* forget.rename_accounts */ UPDATE sign_in_account SET person = ?, version = version + 1 WHERE person = ?";
 
-const DELETE_ACCOUNTS: &str = "/* forget.delete_accounts */ DELETE FROM account WHERE person = ?";
+const DELETE_ACCOUNTS: &str = "/* forget.delete_accounts */ DELETE FROM sign_in_account WHERE person = ?";
 
 /// The id of an account may be the name.
-const DELETE_NAMED_ACCOUNTS: &str = "/* forget.delete_named_accounts */ DELETE FROM account WHERE principal IN (?, ?)";
+const DELETE_NAMED_ACCOUNTS: &str = "/* forget.delete_named_accounts */ DELETE FROM sign_in_account WHERE principal IN (?, ?)";
 
 pub(super) async fn forget(tx: &mut Tx<'_>, subject: &SubjectId, pseudonym: &str) -> Result<(), StoreError> {
     let name = subject.folded();

@@ -27,7 +27,11 @@ const READ_PROPOSALS: &str = sql!(
 );
 
 const READ_DECISIONS: &str = "/* forget.read_decisions */ \
-    SELECT proposal_id, person, comment FROM decision FORCE INDEX (PRIMARY) WHERE proposal_id > ? AND proposal_id <= ?";
+    SELECT proposal_id, person, comment, principal, subject_principal \
+    FROM decision FORCE INDEX (PRIMARY) WHERE proposal_id > ? AND proposal_id <= ?";
+
+/// The proposal, the person, the comment, and the accounts of the person and of the subject.
+type DecisionRow = (String, String, String, Option<String>, Option<String>);
 
 #[derive(FromRow)]
 struct ProposalRow {
@@ -56,8 +60,10 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let Some(last) = next_window(tx, WINDOW_OF_PROPOSALS, after).await? else { return Ok(Found::default()) };
     // The proposals are read first: one that has ended by then gets no more decisions.
     let proposals = typed::<ProposalRow>(READ_PROPOSALS, window(tx, READ_PROPOSALS, (after, &last).into()).await?)?;
-    let decisions = typed::<(String, String, String)>(READ_DECISIONS, window(tx, READ_DECISIONS, (after, &last).into()).await?)?;
-    let naming = decisions.iter().filter(|(_, decider, comment)| person.id(decider).is_some() || person.text(comment).is_some());
+    let decisions = typed::<DecisionRow>(READ_DECISIONS, window(tx, READ_DECISIONS, (after, &last).into()).await?)?;
+    let naming = decisions.iter().filter(|(_, decider, comment, account, of_subject)| {
+        account.iter().chain(of_subject).chain([decider]).any(|id| person.id(id).is_some()) || person.text(comment).is_some()
+    });
     let named_by_decision: BTreeSet<&String> = naming.map(|(proposal, ..)| proposal).collect();
     let named: Vec<&ProposalRow> =
         proposals.iter().filter(|row| named_by_decision.contains(&row.proposal_id) || row.names(person)).collect();

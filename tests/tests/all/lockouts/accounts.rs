@@ -7,7 +7,7 @@ use shared::rules::Identity;
 use shared::state::OwnerVerdict;
 use shared::transactions::proposals::{Decide, DecideOutcome};
 
-use super::{ANN, BOB, CY, DANA, approve, ask, assert_refused, bind, company, me, renamed, with_rules};
+use super::{ANN, BOB, CY, DANA, approve, ask, assert_refused, bind, company, done, me, renamed, with_rules};
 
 fn at(issuer: &str, identity: Identity) -> Identity {
     Identity { claims: [("iss".to_owned(), json!(issuer))].into_iter().collect(), ..identity }
@@ -36,6 +36,8 @@ async fn the_first_sign_in_binds_and_only_an_operator_changes_that() {
     }
     assert_eq!(me(&api, &stranger).await.body["person"], ANN);
     assert_refused(&me(&api, &ann).await, "another account");
+    done(&journey, "offboard", ANN).await;
+    assert_refused(&me(&api, &as_bob).await, "locked out");
 }
 
 #[tokio::test]
@@ -48,6 +50,8 @@ async fn an_account_with_a_new_name_decides_neither_twice_nor_for_itself() {
     assert_eq!(approve(world, &api, &account(DANA), &of_ann).await.problem(), (409, "already-decided".to_owned()));
     assert_refused(&approve(world, &api, &account(DANA), &for_bob).await, "the requester and the subject");
     assert_eq!(world.count("operation").await, 0);
+    done(&journey, "forget", person(BOB).principal.as_str()).await;
+    assert_eq!((world.count("decision").await, world.count("sign_in_account").await), (0, 0));
 }
 
 #[tokio::test]
@@ -56,7 +60,7 @@ async fn the_database_counts_an_account_once_and_refuses_those_of_requester_and_
     let proposal = world.proposed(&person(ANN), grant("eve", "vault")).await;
     let approval = world.decision(&proposal, BOB, OwnerVerdict::Approve).await;
     // The subject signs in with the deciding account after the read.
-    let signs_in = world.sql("INSERT INTO account (person, issuer, principal) VALUES ('eve', 'i', 'of-eve')", ());
+    let signs_in = world.sql("INSERT INTO sign_in_account (person, issuer, principal) VALUES ('eve', 'i', 'of-eve')", ());
     let of_eve = Decide { actor: principal("of-eve"), ..approval.clone() };
     let refused = super::races::around(&world, &of_eve, "decide.take_read_proposal", signs_in).await;
     assert!(format!("{refused:?}").contains("ck_decision_account"), "{refused:?}");
