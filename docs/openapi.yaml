@@ -175,7 +175,7 @@ paths:
           schema: { const: "false" }
         - name: break_glass
           in: query
-          description: Only break-glass requests, of the newest 5,000. An owner needs no `target`. A page can be empty although another follows.
+          description: Only break-glass requests, of the newest 1,000. An owner needs no `target`.
           schema: { const: "true" }
         - name: cursor
           in: query

@@ -952,7 +952,7 @@
 - id: S-who-reader-partitions
   what: "a reader gets only the records of their partitions"
   statement: audit_log.read_by_time
-  text: "FIND_IN_SET(record.partition_key, ?)"
+  text: "FIND_IN_SET(COALESCE(record.partition_key, '-'), ?)"
   replacement: "? IS NOT NULL"
   killers: [who::log::the_log_names_and_finds_the_person_behind_each_actor]
 

@@ -49,14 +49,20 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         status: query.optional("status", |text| query::state(text, OperationStatus::from_name, &names)),
     };
     let after = query.optional("cursor", |text| OperationId::parse(text).map_err(|why| why.to_string()));
-    let page = Page { after, limit: query.limit() };
+    let limit = query.limit();
     query.end()?;
     let sight = Sight::of(state, caller).await?;
-    // A scope cannot name all targets of an owner, so the few break-glass requests are chosen one by one.
-    filter.scope = sight.scope_of_requests(filter.target.as_ref()).filter(|_| !filter.only_break_glass);
-    let Listed { mut items, next_cursor } = read::requests(&state.store, &filter, &page).await.map_err(|error| problems::store(&error))?;
-    let is_of_subject = |one: &RequestView| filter.subject.as_ref().is_none_or(|subject| subject.folded() == one.subject_id.folded());
-    items.retain(|one| !filter.only_break_glass || sight.sees(&About::request(one)) && is_of_subject(one));
+    // A scope cannot name all targets of an owner. So all break-glass requests are read, and the page is cut from those that the caller sees.
+    filter.scope = sight.scope_of_requests(filter.target.as_ref()).filter(|_| !(filter.only_break_glass && sight.is_owner()));
+    let page = Page { after, limit: if filter.only_break_glass { read::BREAK_GLASS_MAX } else { limit } };
+    let Listed { mut items, mut next_cursor } =
+        read::requests(&state.store, &filter, &page).await.map_err(|error| problems::store(&error))?;
+    if filter.only_break_glass {
+        let is_of_subject = |one: &RequestView| filter.subject.as_ref().is_none_or(|subject| subject.folded() == one.subject_id.folded());
+        items.retain(|one| sight.sees(&About::request(one)) && is_of_subject(one));
+        next_cursor = (items.len() > limit as usize).then(|| items[limit as usize - 1].operation_id.to_string());
+        items.truncate(limit as usize);
+    }
     let items: Vec<Shown> = items.into_iter().map(|request| Shown::to(&sight, request)).collect();
     answer::json(StatusCode::OK, &json!({ "requests": items, "next_cursor": next_cursor }))
 }

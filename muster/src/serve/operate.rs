@@ -6,7 +6,7 @@ use std::time::Instant;
 use adapters::problem::{Problem, ProblemType};
 use serde_json::{Map, Value, json};
 use shared::StoreError;
-use shared::ids::Principal;
+use shared::ids::{PartitionKey, Principal};
 use shared::read::partitions::partitions;
 use shared::read::rules::rule_sets;
 use shared::rules::Identity;
@@ -70,12 +70,11 @@ fn checked(answer: Value) -> Result<Value, Problem> {
 }
 
 /// Limits a read of the log to the partitions whose rules name the caller as a reader. Returns whether there is one. Only a reader of all
-/// partitions also gets the records without a partition.
+/// open partitions also gets the records without a partition.
 async fn limit_to_reader(store: &Store, caller: &Identity, event: &mut Map<String, Value>) -> Result<bool, StoreError> {
     let own: Vec<_> = rule_sets(store).await?.into_iter().filter(|set| set.rules.is_reader(caller)).map(|set| set.partition).collect();
-    if partitions(store).await?.iter().any(|partition| !own.contains(&partition.key)) {
-        event.insert("partitions".to_owned(), json!(own));
-    }
+    let reads_all = partitions(store).await?.iter().all(|partition| partition.closed_at.is_some() || own.contains(&partition.key));
+    event.insert("partitions".to_owned(), own.iter().map(PartitionKey::as_str).chain(reads_all.then_some("-")).collect());
     Ok(!own.is_empty())
 }
 

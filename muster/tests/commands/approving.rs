@@ -178,11 +178,12 @@ async fn a_reader_sees_who_approved_and_both_parties_read_that_a_request_shorten
     has(&company.run("bob", "log", 3).await.err, &["bob@x.org is not an operator"]);
     company.run("rita", "pause --reason audit", 3).await;
     company.journey.world.sql("INSERT INTO audit_record (dedup_key, action, actor) VALUES ('whole', 'offboard', 'olga')", ()).await;
-    has(&company.run("rita", "log --action offboard", 0).await.out, &["olga"]);
     let other = "INSERT INTO merge_partition (partition_key, project, target_branch, path_template, allowed_prefixes, closed_at) \
         SELECT 'other', project, 'other', path_template, allowed_prefixes, created_at FROM merge_partition";
     company.journey.world.sql(other, ()).await;
-    assert_eq!(company.run("rita", "log --action offboard", 0).await.out, "", "she does not read all partitions any more");
+    has(&company.run("rita", "log --action offboard", 0).await.out, &["olga"]);
+    company.journey.world.sql("UPDATE merge_partition SET closed_at = NULL", ()).await;
+    assert_eq!(company.run("rita", "log --action offboard", 0).await.out, "", "she does not read all open partitions any more");
 
     let asked = company.run("ann", "grant ann@x.org wiki --until 1h", 0).await.out;
     has(&asked, &["This shortens the access, which lasts until 20"]);

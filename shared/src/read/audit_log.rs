@@ -29,7 +29,7 @@ pub struct Filter {
     pub target: Option<TargetKey>,
     pub action: Option<String>,
     pub partition: Option<PartitionKey>,
-    /// The partitions that a reader may see.
+    /// The partitions that a reader may see. `-` stands for the records without one.
     pub partitions: Option<Vec<String>>,
     pub operation: Option<OperationId>,
     pub batch: Option<BatchId>,
@@ -109,7 +109,7 @@ macro_rules! select_records {
             $key,
             "at >= ? AND at <= ? AND (at < ? OR dedup_key < ?) AND (? IS NULL OR record.action = ?) \
              AND (? IS NULL OR record.partition_key = ?) AND (? IS NULL OR record.batch_id = ?) \
-             AND (? IS NULL OR FIND_IN_SET(record.partition_key, ?)) AND (? IS NULL OR LOWER(?) = LOWER(",
+             AND (? IS NULL OR FIND_IN_SET(COALESCE(record.partition_key, '-'), ?)) AND (? IS NULL OR LOWER(?) = LOWER(",
             name_in_record!("subject_id"),
             ")) AND (? IS NULL OR LOWER(?) = LOWER(",
             name_in_record!("target_key"),

@@ -156,7 +156,7 @@ pub struct RequestFilter {
     pub status: Option<OperationStatus>,
     /// Leaves out the grants that stand for adopted accesses.
     pub without_adopted: bool,
-    /// Only the newest 5,000 break-glass requests. `subject` is then ignored.
+    /// Only the newest [`BREAK_GLASS_MAX`] break-glass requests. `subject` is then ignored.
     pub only_break_glass: bool,
 }
 
@@ -226,12 +226,14 @@ const LIST_OF_BREAK_GLASS: &str = select_requests!(
     "requests.list_of_break_glass",
     concat!(
         "FORCE INDEX (PRIMARY) JOIN (SELECT operation_id FROM audit_record FORCE INDEX (PRIMARY) WHERE dedup_key LIKE 'break|_glass:%' \
-            ESCAPE '|' ORDER BY dedup_key DESC LIMIT 5000) marked USING (operation_id) WHERE TRUE",
+            ESCAPE '|' ORDER BY dedup_key DESC LIMIT 1000) marked USING (operation_id) WHERE TRUE",
         a_page_of_requests!()
     )
 );
 const LIST_OF_ALL: &str = select_requests!("requests.list_of_all", concat!("FORCE INDEX (PRIMARY) WHERE TRUE", a_page_of_requests!()));
 
+/// Most break-glass requests that a list has, as its statement says.
+pub const BREAK_GLASS_MAX: u32 = 1_000;
 /// Greater than every id: the first page contains the newest ids below it.
 const ABOVE_ALL: &str = "~";
 

@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use edits::folded;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
-use shared::request::Request;
+use shared::request::{REASON_MAX, Request};
 
 use super::dates::{self, Order};
 use super::headings::Column;
@@ -139,7 +139,7 @@ fn take(row: &mut Row, column: &Column, heading: &str, cell: &str, order: Option
         Column::Until => row.expires_at = Some(dates::end(cell, order, heading.to_uppercase().contains("UTC"))?),
         Column::Approval => row.body["approval_ref"] = json!(cell),
         Column::Reason => {
-            row.body["reason"] = json!(cell.split_whitespace().collect::<Vec<_>>().join(" "));
+            row.body["reason"] = json!(cell.replace(char::is_control, " ").chars().take(REASON_MAX).collect::<String>());
             return Ok(());
         }
         Column::Priority => {

@@ -70,6 +70,11 @@ async fn the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_a
     let extended = company.granted("admin", json!({ "duration_s": DAY }), Some("bob")).await;
     assert_eq!((&extended["earlier_break_glass"], &extended["first_since"]), (&json!(true), &fire["since"]));
     assert_eq!(company.get("bob", "/requests?break_glass=true").await.each("requests", "reason"), ["outage"]);
+    company.granted("admin", json!({ "duration_s": HOUR, "break_glass": true, "reason": "again" }), None).await;
+    for (name, has_more) in [("bob", true), ("otto", false), ("eve", false)] {
+        let listed = company.get(name, "/requests?break_glass=true&target=prod-db&limit=1").await;
+        assert_eq!(listed.body["next_cursor"].is_string(), has_more, "{name}: {listed:?}");
+    }
     let table = ::admit::csv::row(&extended);
     assert!(table.contains("\"bob@x.org\"") && table.ends_with(",\"outage\",\"true\"\r\n"), "{table}");
 
