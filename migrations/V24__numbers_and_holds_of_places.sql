@@ -14,6 +14,7 @@ CREATE TABLE place_mark (
   base          VARCHAR(128) CHARACTER SET ascii COLLATE ascii_bin NULL COMMENT 'of a whole file: JSON of the content that the change expects',
   blob_id       VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin NULL COMMENT 'of a whole file: the content that the change writes',
   head_sha      VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin NULL COMMENT 'head of the target branch after the admission; NULL: still to be noted',
+  version       BIGINT UNSIGNED NOT NULL DEFAULT 1,
   PRIMARY KEY (operation_id, path),
   UNIQUE KEY uk_mark_position (path, partition_key, position),
   KEY idx_unnoted (head_sha, partition_key),

@@ -47,6 +47,17 @@ fn right_row(table: &str) -> Vec<(&'static str, String)> {
         "hot_counter" => &[("counter_key", "'c'"), ("value", "0"), ("low", "0"), ("high", "1")],
         "hot_log" => &[("operation_id", ID), ("counter_key", "'c'"), ("delta", "1"), ("verdict", "2")],
         "change_pair" => &[("pair_key", "REPEAT('a', 64)"), ("last_admitted_at", "CURRENT_TIMESTAMP(6)"), ("open_changes", "'[]'")],
+        "place_mark" => &[
+            ("operation_id", ID),
+            ("path", "'a'"),
+            ("partition_key", "'p'"),
+            ("position", "0"),
+            ("places", "'null'"),
+            ("is_inherited", "0"),
+            ("is_of_place", "0"),
+            ("holds", "0"),
+            ("overwrites", "0"),
+        ],
         "spelling" => &[("kind", "1"), ("folded", "'s'"), ("spelled", "'S'")],
         "proposal" => &[
             ("proposal_id", ID),

@@ -134,9 +134,13 @@ impl Mark {
         format!("{} {}", self.path, self.keys().join(", ")).trim_end().to_owned()
     }
 
-    /// Empty for a whole file.
+    /// Empty for a whole file, and for a file with one value. A key of one document begins with it: `#Deployment/shop image.tag`.
     pub fn keys(&self) -> Vec<String> {
-        self.places.iter().flatten().map(|edit| edits::place(&edit.at)).collect()
+        let key = |edit: &Edit| match edit.named.clone().or(edit.document.map(|number| number.to_string())) {
+            Some(document) => format!("#{document} {}", edits::place(&edit.at)),
+            None => edits::place(&edit.at),
+        };
+        self.places.iter().flatten().map(key).filter(|key| !key.is_empty()).collect()
     }
 
     /// Who holds the place, and why.

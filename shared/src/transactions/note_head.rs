@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::error::StoreError;
 use crate::ids::OperationId;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Tx, commit};
+use crate::tx::{Decision, Guarded, Tx, commit, refuse};
 
 #[derive(Debug, Clone)]
 pub struct NoteHead {
@@ -21,7 +21,7 @@ pub struct NoteHead {
 const NOTE_FIRST_HEAD: &str = sql!(
     "/* note_head.note_first_head */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
     STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = asked.operation_id \
-    SET mark.head_sha = ? WHERE mark.head_sha IS NULL"
+    SET mark.head_sha = ?, mark.version = mark.version + 1 WHERE mark.head_sha IS NULL"
 );
 
 impl Guarded for NoteHead {
@@ -29,8 +29,8 @@ impl Guarded for NoteHead {
     type Outcome = ();
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<()>, StoreError> {
-        tx.write(NOTE_FIRST_HEAD, (json!(self.operations).to_string(), &self.head_sha)).await?;
-        commit(())
+        let noted = tx.write(NOTE_FIRST_HEAD, (json!(self.operations).to_string(), &self.head_sha)).await?;
+        if noted == 0 { refuse(()) } else { commit(()) }
     }
 
     fn outcome_name((): &()) -> &'static str {

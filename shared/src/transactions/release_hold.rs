@@ -13,8 +13,8 @@ pub struct ReleaseHold {
     pub reason: Option<String>,
 }
 
-const RELEASE_HELD_MARKS: &str =
-    "/* release_hold.release_held_marks */ UPDATE place_mark FORCE INDEX (PRIMARY) SET holds = 0 WHERE operation_id = ? AND holds = 1";
+const RELEASE_HELD_MARKS: &str = "/* release_hold.release_held_marks */ \
+    UPDATE place_mark FORCE INDEX (PRIMARY) SET holds = 0, version = version + 1 WHERE operation_id = ? AND holds = 1";
 
 const INSERT_AUDIT: &str = "/* release_hold.insert_audit */ \
     INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id) \

@@ -28,14 +28,15 @@ const INSERT_NEXT_MARKS: &str = "/* admit.insert_next_marks */ \
 const EXPECT_LAST_MARKS: &str = sql!(
     "/* admit.expect_last_marks */ SELECT ",
     require!("COUNT(*) = ?"),
-    " FROM JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$[0]', partition_key {KEY} PATH '$[1]', position BIGINT UNSIGNED PATH '$[2]')) AS asked \
+    " FROM JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$.path', partition_key {KEY} PATH '$.partition', \
+        position BIGINT UNSIGNED PATH '$.position')) AS asked \
     STRAIGHT_JOIN place_mark mark FORCE INDEX (uk_mark_position) \
         ON mark.path = asked.path AND mark.partition_key = asked.partition_key AND mark.position >= asked.position"
 );
 
 const DELETE_OBSOLETE_MARKS: &str = sql!(
     "/* admit.delete_obsolete_marks */ \
-    DELETE mark FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$[0]', path {FILE_PATH} PATH '$[1]')) AS asked \
+    DELETE mark FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', path {FILE_PATH} PATH '$.path')) AS asked \
     STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = asked.operation_id AND mark.path = asked.path"
 );
 
@@ -146,6 +147,7 @@ impl Marks {
         let new: BTreeMap<_, &Mark> = new.iter().map(|mark| ((&mark.path, &mark.partition_key, mark.position), mark)).collect();
         let mut first: Vec<_> = new.keys().collect();
         first.dedup_by_key(|(path, partition, _)| (*path, *partition));
+        let first: Vec<_> = first.iter().map(|(path, partition, position)| json!({ "path": path, "partition": partition, "position": position })).collect();
         let row = |mark: &&Mark| -> Params {
             let Mark {
                 operation_id, path, partition_key, position, places, sequence, is_inherited, is_of_place, holds, overwrites, ..
@@ -157,6 +159,7 @@ impl Marks {
         writes.extend((!new.is_empty()).then(|| (EXPECT_LAST_MARKS, (new.len(), json!(first).to_string()).into())));
         let obsolete = stored.iter().filter(|old| new.values().any(|mark| mark.is_in_file_of(old)) && old.is_obsolete(stored));
         let obsolete: BTreeSet<_> = obsolete.map(|old| (&old.operation_id, &old.path)).collect();
+        let obsolete: Vec<_> = obsolete.iter().map(|(id, path)| json!({ "id": id, "path": path })).collect();
         writes.extend((!obsolete.is_empty()).then(|| (DELETE_OBSOLETE_MARKS, (json!(obsolete).to_string(),).into())));
         writes
     }

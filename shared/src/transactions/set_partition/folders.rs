@@ -61,7 +61,7 @@ const MOVE_MARKS: &str = sql!(
     "/* folders.move_marks */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.o', path {FILE_PATH} PATH '$.p', \
         position BIGINT UNSIGNED PATH '$.n')) AS j \
     STRAIGHT_JOIN place_mark m FORCE INDEX (PRIMARY) ON m.operation_id = j.operation_id AND m.path = j.path \
-    SET m.partition_key = ?, m.position = j.position"
+    SET m.partition_key = ?, m.position = j.position, m.version = m.version + 1"
 );
 
 /// `prefixes` are those of `to`. Returns the number of moved changes, or why the folders cannot move.
