@@ -41,8 +41,10 @@ fn covers(hold: &Value, document: Option<&str>, wanted: &[String]) -> bool {
     let keys: Vec<&str> = hold["keys"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
     keys.is_empty()
         || keys.iter().any(|key| {
-            let (own, key) = key.strip_prefix('#').and_then(|rest| rest.split_once(' ')).map_or((None, *key), |(own, key)| (Some(own), key));
-            let is_in_document = own.zip(document).is_none_or(|(own, document)| own == document || own.split('/').any(|word| word == document));
+            let (own, key) =
+                key.strip_prefix('#').and_then(|rest| rest.split_once(' ')).map_or((None, *key), |(own, key)| (Some(own), key));
+            let is_in_document =
+                own.zip(document).is_none_or(|(own, document)| own == document || own.split('/').any(|word| word == document));
             is_in_document && (wanted.is_empty() || wanted.iter().any(|one| contains(one, key) || contains(key, one)))
         })
 }
@@ -94,7 +96,11 @@ mod tests {
     fn a_release_finds_each_hold_that_stops_a_change_of_its_key() {
         let finds = |keys: &[&str], document, key: &str| covers(&json!({ "keys": keys }), document, &[key.to_owned()]);
         let ledger = ["#Deployment/ledger image.|tag"];
-        assert!(finds(&ledger, None, "image") && finds(&ledger, Some("ledger"), "image.|tag") && finds(&ledger, Some("Deployment/ledger"), "image"));
+        assert!(
+            finds(&ledger, None, "image")
+                && finds(&ledger, Some("ledger"), "image.|tag")
+                && finds(&ledger, Some("Deployment/ledger"), "image")
+        );
         assert!(!finds(&ledger, Some("Deployment/kiosk"), "image") && !finds(&ledger, None, "im"));
         assert!(finds(&["image"], None, "image.tag") && finds(&[], None, "image.tag"));
     }

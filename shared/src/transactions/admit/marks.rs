@@ -147,7 +147,8 @@ impl Marks {
         let new: BTreeMap<_, &Mark> = new.iter().map(|mark| ((&mark.path, &mark.partition_key, mark.position), mark)).collect();
         let mut first: Vec<_> = new.keys().collect();
         first.dedup_by_key(|(path, partition, _)| (*path, *partition));
-        let first: Vec<_> = first.iter().map(|(path, partition, position)| json!({ "path": path, "partition": partition, "position": position })).collect();
+        let first: Vec<_> =
+            first.iter().map(|(path, partition, position)| json!({ "path": path, "partition": partition, "position": position })).collect();
         let row = |mark: &&Mark| -> Params {
             let Mark {
                 operation_id, path, partition_key, position, places, sequence, is_inherited, is_of_place, holds, overwrites, ..

@@ -122,7 +122,8 @@ const REWRITE_WAITING_ROW: &str = "/* forget.rewrite_waiting_row */ \
 
 const WINDOW_OF_MARKS: &str = window_of!("place_mark", "operation_id");
 const ROWS_OF_MARKS: &str = rows_of!("place_mark", "path, places", "operation_id, path", "operation_id");
-const REWRITE_MARK: &str = "/* forget.rewrite_mark */ UPDATE place_mark SET path = ?, places = ?, version = version + 1 WHERE operation_id = ? AND path = ?";
+const REWRITE_MARK: &str =
+    "/* forget.rewrite_mark */ UPDATE place_mark SET path = ?, places = ?, version = version + 1 WHERE operation_id = ? AND path = ?";
 
 const WINDOW_OF_MEMBERS: &str = numbers_of!("merge_batch_member", "batch_id", "20");
 const ROWS_OF_MEMBERS: &str = rows_of!("merge_batch_member", "evidence", "batch_id, operation_id", "batch_id");
