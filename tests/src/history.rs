@@ -22,7 +22,7 @@ const OPERATION: &str = "CONCAT('01880000-0000-7000-8000-', LPAD(LOWER(HEX(n)), 
 const AT: &str = "TIMESTAMP'2025-01-01 00:00:00' + INTERVAL n SECOND";
 
 /// Half of the accesses were revoked since; the last state of their bindings is CLOSED.
-const PARTS: [Part; 19] = [
+const PARTS: [Part; 20] = [
     Part {
         table: "merge_batch",
         columns: "id, partition_key, status, claim_token, trigger_kind, requested_by, mr_iid, mr_url, start_sha, head_sha, merge_sha, code, \
@@ -61,6 +61,12 @@ const PARTS: [Part; 19] = [
         columns: "operation_id, path, partition_key, deletes",
         values: "@operation, CONCAT('access/old-', n % 50, '/old-', n, '.json'), 'default', 0",
         per_batch: false,
+    },
+    Part {
+        table: "place_mark",
+        columns: "operation_id, path, partition_key, position, places, sequence, is_inherited, is_of_place, holds, overwrites, head_sha",
+        values: "@operation, CONCAT('apps/old-', n, '.yaml'), 'default', 0, 'null', 1, 0, 1, 0, 0, REPEAT('a', 40)",
+        per_batch: true,
     },
     Part {
         table: "binding",
