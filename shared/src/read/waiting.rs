@@ -209,6 +209,12 @@ pub async fn prospect(store: &Store, partition: &PartitionKey, max_requests: Opt
     Ok(Prospect::Claimable { members: seen.chosen.members.into_iter().map(|one| one.operation).collect() })
 }
 
+/// Whether the claim of this active batch put the requests last that had failed on a red target branch.
+pub async fn put_untried_first(store: &Store, partition: &PartitionKey, batch: BatchId) -> Result<bool, StoreError> {
+    let earlier = store.first::<(bool, Option<bool>, Option<usize>)>(READ_LAST_WAS_SUSPECTS, (partition, partition, batch)).await?;
+    Ok(earlier.is_some_and(|(_, may_be_red, _)| may_be_red == Some(true)))
+}
+
 /// Reads rows: a transaction, or the store without one.
 pub(crate) trait Rows {
     fn read<T: FromRow + Send + 'static>(

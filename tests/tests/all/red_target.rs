@@ -90,3 +90,24 @@ async fn a_repair_leaves_a_bad_request_of_its_batch_behind() {
     assert_eq!([run_batch(&journey).await, run_batch(&journey).await], ["mallory repair", "repair"]);
     assert_eq!(journey.status_of(&repair).await, "MERGED");
 }
+
+#[tokio::test]
+async fn a_repair_is_tried_after_a_merge_that_left_the_branch_red() {
+    let journey = Journey::new().await;
+    let world = &journey.world;
+    world.admitted(grant("leaver", "db")).await;
+    run_batch(&journey).await;
+    turn_red(&journey).await;
+    world.admitted(revoke("leaver", "db")).await;
+    waits(&journey).await;
+    world.admitted(grant("useless", "db")).await;
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    assert_eq!(run_batch(&journey).await, "useless");
+
+    // The repair is older than the next batch, and the revoke goes before it.
+    turn_red(&journey).await;
+    world.admitted(grant("repair", "db")).await;
+    assert_eq!(run_batch(&journey).await, "leaver");
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    assert_eq!(run_batch(&journey).await, "repair");
+}

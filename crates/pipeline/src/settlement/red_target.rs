@@ -7,6 +7,7 @@ use shared::ids::Principal;
 use shared::read::batch::Batch;
 use shared::read::changes::changes;
 use shared::read::red_target::{self, Queued};
+use shared::read::waiting::put_untried_first;
 use shared::store::Store;
 use shared::transactions::withdraw::{WaitingEnd, Withdraw};
 
@@ -27,7 +28,9 @@ pub(super) async fn gives_way(relay: &Relay, batch: &Batch, observed: &Observed)
             return Ok(Some(findings));
         }
     }
-    let has_other_work = waiting.iter().any(|one| one.is_new || !untried.is_empty());
+    // After a merge the claim takes the usual order, although the branch may still be red. The next claim puts untried requests first.
+    let has_other_work = waiting.iter().any(|one| one.is_new || !untried.is_empty())
+        || (waiting.iter().any(|one| !one.failed_on_red) && !put_untried_first(&relay.store, &batch.partition, batch.id).await?);
     Ok((has_withdrawn || has_other_work).then(Findings::default))
 }
 
