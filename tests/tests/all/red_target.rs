@@ -8,6 +8,7 @@ use muster_tests::journey::Journey;
 use muster_tests::{admit, grant, revoke, set};
 use pipeline::settlement::Progress;
 use shared::ids::BatchId;
+use shared::request::Request;
 use shared::transactions::admit::{AdmitOutcome, Terms, admit_one};
 
 use crate::failed_jobs::{run_batch, subjects};
@@ -110,4 +111,19 @@ async fn a_repair_is_tried_after_a_merge_that_left_the_branch_red() {
     assert_eq!(run_batch(&journey).await, "leaver");
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
     assert_eq!(run_batch(&journey).await, "repair");
+}
+
+#[tokio::test]
+async fn a_job_that_runs_again_does_not_replace_a_rollback() {
+    let journey = Journey::new().await;
+    let job = || Request { sequence: Some(42), ..set("kiosk", &[("tag", "v42")]) };
+    journey.forge.push_as("dave", "main", &[("access/apps/kiosk.yaml", Some("tag: v41\n"))], "Add it").await.expect("a push");
+    journey.world.admitted(job()).await;
+    run_batch(&journey).await;
+    turn_red(&journey).await;
+    let rollback = journey.world.admitted(set("kiosk", &[("tag", "v41")])).await;
+    waits(&journey).await;
+    let again = journey.world.admitted(job()).await;
+    waits(&journey).await;
+    assert_eq!([journey.status_of(&rollback).await, journey.status_of(&again).await], ["IN_BATCH", "WAITING"]);
 }

@@ -2,10 +2,12 @@
 
 use shared::StoreError;
 use shared::decide::job_output::Findings;
+use shared::decide::marks::Mark;
 use shared::decide::supersede::{Footprint, superseded};
 use shared::ids::Principal;
 use shared::read::batch::Batch;
 use shared::read::changes::changes;
+use shared::read::marks;
 use shared::read::red_target::{self, Queued};
 use shared::read::waiting::put_untried_first;
 use shared::store::Store;
@@ -41,9 +43,10 @@ async fn withdraw_replaced(store: &Store, batch: &Batch, members: &[Queued], wai
     if newer.is_empty() {
         return Ok(false);
     }
+    let all_marks = marks::of_batch(store, batch.id).await?;
     let mut has_withdrawn = false;
     for (old, old_places) in footprints(store, batch, members.iter().collect()).await? {
-        if newer.iter().any(|(new, places)| new.changes_since_us > old.changes_since_us && superseded(places, &[(&old_places, true)])[0]) {
+        if newer.iter().any(|(new, places)| superseded(places, &[(&old_places, true)])[0] && may_replace(new, old, &all_marks)) {
             let transaction = Withdraw { operation: old.operation_id.clone(), actor: Principal::muster(), ending: WaitingEnd::Withdrawn };
             let outcome = store.run(&transaction).await?;
             tracing::info!(event = "replaced_on_red_target", operation = %old.operation_id, ?outcome);
@@ -51,6 +54,12 @@ async fn withdraw_replaced(store: &Store, batch: &Batch, members: &[Queued], wai
         }
     }
     Ok(has_withdrawn)
+}
+
+/// As in an admission, a job that runs again replaces only its earlier runs. It must not replace a rollback.
+fn may_replace(new: &Queued, old: &Queued, all: &[Mark]) -> bool {
+    let runs: Vec<&Mark> = all.iter().filter(|mark| mark.operation_id == new.operation_id).flat_map(|mark| mark.repeats(all)).collect();
+    new.changes_since_us > old.changes_since_us && (runs.is_empty() || runs.iter().any(|run| run.operation_id == old.operation_id))
 }
 
 /// The changes among the requests, with their places.
