@@ -78,15 +78,23 @@ impl<'p> Files<'p> {
         is_file && self.files.owners(word).is_empty()
     }
 
+    /// Whether the word has the extension of a member's file, but names another file. It needs no folder.
+    fn is_other_of_same_kind(&self, word: &str) -> bool {
+        let Some((stem, extension)) = word.trim_end_matches('.').rsplit_once('.') else { return false };
+        let has_extension = |name: &&str| name.rsplit_once('.').is_some_and(|(_, own)| own == extension);
+        !stem.is_empty() && self.files.0.keys().any(has_extension) && self.files.owners(word).is_empty()
+    }
+
+    /// A name without a folder counts only at the start. Later in a line it can be a part of a member's chart.
     pub fn has_others(&self, line: &str) -> bool {
-        words(line).any(|word| self.is_other(word))
+        words(line).any(|word| self.is_other(word)) || words(line).next().is_some_and(|word| self.is_other_of_same_kind(word))
     }
 
     /// The path of another file can contain the name of another person.
     pub fn without_others(&self, line: &str) -> String {
         let hide = |part: &str| {
             let word = part.trim_end_matches(is_separator);
-            if self.is_other(word) { part.replacen(word, "[another file]", 1) } else { part.to_owned() }
+            if self.is_other(word) || self.is_other_of_same_kind(word) { part.replacen(word, "[another file]", 1) } else { part.to_owned() }
         };
         line.split_inclusive(is_separator).map(hide).collect()
     }

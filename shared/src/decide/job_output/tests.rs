@@ -98,3 +98,9 @@ fn a_requester_gets_a_few_plain_lines_about_the_own_file() {
     let both = ["access/ann.json", "access/eve.json"].map(|path| (OperationId::new(), vec![path]));
     assert_eq!(findings(&[output], &both, 10).job, None, "it could quote the other member");
 }
+
+#[test]
+fn a_requester_reads_nothing_of_another_file_that_is_named_without_its_folder() {
+    let log = "ann.json: error: same key as bob.json\neve.json: error: eve is too old";
+    assert_eq!(shown(job(log), "access/ann.json", 10).lines, ["ann.json: error: same key as [another file]"]);
+}
