@@ -1362,6 +1362,27 @@
   replacement: "true"
   killers: [values::incidents::only_a_commit_after_the_admission_and_in_the_same_place_rejects_a_change]
 
+- id: R-order-first-run
+  what: "a job that runs again does not replace a hotfix"
+  file: shared/src/decide/marks.rs
+  text: "run.is_unfinished()"
+  replacement: "false"
+  killers: [values::incidents::a_job_that_runs_again_does_not_replace_a_hotfix]
+
+- id: R-order-first-run-kept
+  what: "the mark of a replaced run stays for the next run of its job"
+  file: shared/src/decide/marks.rs
+  text: "continues(later)"
+  replacement: "false"
+  killers: [values::incidents::a_job_that_runs_again_does_not_replace_a_hotfix]
+
+- id: R-order-first-run-repaired
+  what: "the repair of a file does not reject the job that needed it"
+  file: shared/src/decide/marks.rs
+  text: "self.code.as_deref() == Some(CHANGED_BY_OTHERS)"
+  replacement: "true"
+  killers: [values::incidents::a_job_that_runs_again_lands_after_a_person_has_repaired_its_file]
+
 - id: R-order-own-commits
   what: "a commit of Muster rejects no change"
   file: crates/pipeline/src/history.rs

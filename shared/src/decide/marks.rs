@@ -12,6 +12,8 @@ pub const HELD: &str = "held";
 pub const LATE_SEQUENCE: &str = "late_sequence";
 /// Code of a change whose number has landed before, if its place has changed since.
 pub const LANDED_BEFORE: &str = "landed_before";
+/// Code of a change whose place got a commit of somebody else after its admission.
+pub const CHANGED_BY_OTHERS: &str = "changed_by_others";
 
 /// What one change does in one file: a row of `place_mark`, with the present state of its request.
 #[allow(clippy::struct_excessive_bools)]
@@ -33,6 +35,7 @@ pub struct Mark {
     pub blob_id: Option<String>,
     pub head_sha: Option<String>,
     pub status: OperationStatus,
+    pub code: Option<String>,
     pub subject_id: String,
     pub target_key: String,
     /// The person who asked, or else the caller.
@@ -101,6 +104,29 @@ impl Mark {
         self.numbered_rivals(all).filter(|other| !self.overwrites && other.own_sequence() == self.sequence)
     }
 
+    /// Whether both are runs of one job: they have the same number, and edit the same places. A whole file has its base instead.
+    fn is_same_job(&self, other: &Self) -> bool {
+        let has_same_number = self.own_sequence().is_some() && self.own_sequence() == other.own_sequence();
+        has_same_number && self.is_in_file_of(other) && self.has_pair_of(other) && self.places.is_some() && self.places == other.places
+    }
+
+    /// Whether the next run of its job continues this run. After another rejection, a person's commit may be the repair that the job needs.
+    fn is_unfinished(&self) -> bool {
+        match self.status {
+            OperationStatus::Waiting | OperationStatus::InBatch | OperationStatus::Failed | OperationStatus::Closed => true,
+            OperationStatus::Rejected => self.code.as_deref() == Some(CHANGED_BY_OTHERS),
+            OperationStatus::Merged | OperationStatus::Withdrawn => false,
+        }
+    }
+
+    /// The first run of its job since the job last landed. Commits count from its admission, so a repeated job replaces no hotfix.
+    pub fn first_run<'m>(&'m self, all: &'m [Self]) -> &'m Self {
+        let earlier: Vec<&Self> = all.iter().filter(|run| run.position < self.position && self.is_same_job(run)).collect();
+        let landed = earlier.iter().filter(|run| run.is_merged()).map(|run| run.position).max();
+        let open = earlier.into_iter().filter(|run| run.is_unfinished() && run.head_sha.is_some() && Some(run.position) > landed);
+        open.min_by_key(|run| run.position).unwrap_or(self)
+    }
+
     /// For a whole file: the last merged build of the same subject that started from the same content.
     pub fn older_build<'m>(&'m self, all: &'m [Self]) -> Option<&'m Self> {
         let is_older = |other: &&Self| other.is_merged() && other.own_sequence().is_some() && other.sequence <= self.sequence;
@@ -121,11 +147,13 @@ impl Mark {
                 && later.floor() >= self.floor()
                 && covers()
         };
+        let continues = |later: &Self| later.position > self.position && later.is_unfinished() && self.is_same_job(later);
         match self.status {
             OperationStatus::Waiting | OperationStatus::InBatch => false,
             OperationStatus::Merged => !self.holds && (self.sequence.is_none() || all.iter().any(replaces)),
             OperationStatus::Failed | OperationStatus::Rejected => self.is_old,
-            OperationStatus::Withdrawn | OperationStatus::Closed => true,
+            OperationStatus::Closed => !all.iter().any(|later| later.status != OperationStatus::Closed && continues(later)),
+            OperationStatus::Withdrawn => true,
         }
     }
 

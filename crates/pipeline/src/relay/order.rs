@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use shared::StoreError;
-use shared::decide::marks::{HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark};
+use shared::decide::marks::{CHANGED_BY_OTHERS, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark};
 use shared::decide::render::{Expelled, Members};
 use shared::ids::{BatchId, PartitionKey};
 use shared::read::batch::{self, Batch};
@@ -17,9 +17,6 @@ use super::{EffectError, Relay, begin_fail};
 use crate::forge::ProjectRef;
 use crate::history::{Changer, History};
 use crate::settlement::settle;
-
-/// Code of a change whose place got a commit of somebody else after its admission.
-const CHANGED_BY_OTHERS: &str = "changed_by_others";
 
 impl Relay {
     /// Notes the head of the target branch for the changes that have none, by one call. A new hold also withdraws a batch that would
@@ -78,8 +75,9 @@ impl Relay {
         if !unnoted.is_empty() {
             self.store.run(&NoteHead { operations: unnoted, head_sha: head.to_owned() }).await?;
         }
-        let moved = own.iter().filter(|mark| mark.head_sha.as_ref().is_some_and(|noted| noted != head));
-        let ours = match moved.min_by_key(|mark| &mark.created_at) {
+        let has_moved = |run: &&Mark| run.head_sha.as_ref().is_some_and(|noted| noted != head);
+        let oldest = own.iter().map(|mark| mark.first_run(&all)).filter(has_moved).min_by_key(|run| &run.created_at);
+        let ours = match oldest {
             Some(oldest) => marks::own_commits(&self.store, &batch.project, oldest).await?,
             None => BTreeSet::new(),
         };
@@ -124,13 +122,13 @@ async fn refusal(
         {
             return Ok(Some((LANDED_BEFORE, format!("{} has changed since this job landed in {commit}; {advice}", mark.place()))));
         }
-        let Some(noted) = &mark.head_sha else { continue };
+        let Some(noted) = &mark.first_run(all).head_sha else { continue };
         let by = match history.changer(noted, &mark.path, change).await? {
             None => continue,
             Some(Changer::Commit { id, author }) => format!("commit {id} by {author}"),
             Some(Changer::Unknown) => format!("a force-push, or a commit between {noted} and {}", history.head),
         };
-        return Ok(Some((CHANGED_BY_OTHERS, format!("{by} changed {} after this request was admitted; {advice}", mark.place()))));
+        return Ok(Some((CHANGED_BY_OTHERS, format!("{by} changed {} after this change was first admitted; {advice}", mark.place()))));
     }
     Ok(None)
 }

@@ -75,6 +75,7 @@ fn marks_of(Admitted { member, partition, change, paths, .. }: &Admitted<'_>) ->
             blob_id: whole.and_then(|file| file.content.as_deref()).map(blob_id),
             head_sha: None,
             status: OperationStatus::Waiting,
+            code: None,
             subject_id: request.subject.to_string(),
             target_key: request.target.to_string(),
             asked_by: member.caller.as_ref().map_or(member.principal.as_str(), |caller| caller.name()).to_owned(),
@@ -158,7 +159,7 @@ impl Marks {
         };
         let mut writes = insert(INSERT_NEXT_MARKS, new.values().map(row));
         writes.extend((!new.is_empty()).then(|| (EXPECT_LAST_MARKS, (new.len(), json!(first).to_string()).into())));
-        let obsolete = stored.iter().filter(|old| new.values().any(|mark| mark.is_in_file_of(old)) && old.is_obsolete(stored));
+        let obsolete = stored.iter().filter(|old| new.values().any(|mark| mark.is_in_file_of(old)) && old.is_obsolete(&self.all));
         let obsolete: BTreeSet<_> = obsolete.map(|old| (&old.operation_id, &old.path)).collect();
         let obsolete: Vec<_> = obsolete.iter().map(|(id, path)| json!({ "id": id, "path": path })).collect();
         writes.extend((!obsolete.is_empty()).then(|| (DELETE_OBSOLETE_MARKS, (json!(obsolete).to_string(),).into())));

@@ -65,6 +65,33 @@ async fn only_a_commit_after_the_admission_and_in_the_same_place_rejects_a_chang
 }
 
 #[tokio::test]
+async fn a_job_that_runs_again_does_not_replace_a_hotfix() {
+    let journey = shop().await;
+    let build = || job(41, &[("tag", "v41")]);
+    sent(&journey, build()).await;
+    let hotfix = by_hand(&journey, "main", &text("hotfix", "one")).await;
+    // The second run replaces the first while that waits. The third follows a rejection.
+    for number in 1..3 {
+        let again = sent(&journey, build()).await;
+        sent(&journey, job(number, &[("replicas", "one")])).await;
+        assert_ends(&journey, &again, &format!("REJECTED changed_by_others: commit {hotfix} by dora")).await;
+    }
+    let mut forced = build();
+    forced.order.overwrite = true;
+    assert_ends(&journey, &sent(&journey, forced).await, "MERGED").await;
+    assert_eq!(file(&journey, SHOP), text("v41", "one"));
+}
+
+#[tokio::test]
+async fn a_job_that_runs_again_lands_after_a_person_has_repaired_its_file() {
+    let journey = shop().await;
+    let build = || job(41, &[("tags", "v41")]);
+    assert_ends(&journey, &sent(&journey, build()).await, "REJECTED edit_refused").await;
+    by_hand(&journey, "main", "tags: v40\n").await;
+    assert_ends(&journey, &sent(&journey, build()).await, "MERGED").await;
+}
+
+#[tokio::test]
 async fn a_hotfix_that_comes_by_a_merge_is_named_by_its_own_commit() {
     let journey = shop().await;
     let hotfix = by_hand(&journey, "repair", &text("hotfix", "one")).await;

@@ -111,11 +111,12 @@ impl Model {
             let landed: Vec<&Sent> = rivals.iter().filter(|(id, _)| self.landed.contains(id)).map(|(_, other)| other).collect();
             let is_late = own.number.is_some() && landed.iter().any(|other| other.number > own.number);
             let is_repeated = own.number.is_some() && landed.iter().any(|other| other.number == own.number);
+            let is_run_before_push = |other: &Sent| own.number.is_some() && other.number == own.number && other.met_push;
             let changes = own.places.iter().any(|place| self.values[place] != own.value);
             let (status, code, _) = state(&self.journey.world, &id).await;
             let is_right = match (status, code.as_deref()) {
                 ("MERGED", _) => !(changes && (own.met_push || is_held || is_late || is_repeated)),
-                ("REJECTED", Some("changed_by_others")) => own.met_push,
+                ("REJECTED", Some("changed_by_others")) => own.met_push || self.sent.values().any(is_run_before_push),
                 ("REJECTED", Some("held")) => own.met_hold,
                 ("REJECTED", Some("late_sequence")) => is_late,
                 ("REJECTED", Some("landed_before")) => is_repeated,
