@@ -1348,6 +1348,13 @@
   replacement: "false && other.holds"
   killers: [values::incidents::a_job_that_has_landed_does_not_land_over_a_rollback]
 
+- id: S-order-recovered
+  what: "a job that was recovered as merged does not land over a rollback"
+  statement: marks.read_of_batch
+  text: "batch.head_sha, "
+  replacement: ""
+  killers: [values::incidents::a_job_that_was_recovered_as_merged_does_not_land_over_a_rollback]
+
 - id: R-order-rollback-stays
   what: "a repeated job replaces no waiting rollback"
   file: shared/src/transactions/admit/marks.rs

@@ -42,7 +42,7 @@ pub struct Mark {
     pub asked_by: String,
     pub reason: Option<String>,
     pub created_at: String,
-    /// If the request is merged: a commit of the target branch that has its values.
+    /// If the request is merged: a commit that has its values. After `recover`, it is the commit of the failed batch.
     pub landed_sha: Option<String>,
     /// The request has not changed for so long that it cannot wait again.
     pub is_old: bool,

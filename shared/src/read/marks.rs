@@ -18,7 +18,8 @@ macro_rules! select_marks {
                 mark.is_of_place, mark.holds, mark.overwrites, mark.base, mark.blob_id, mark.head_sha, request.status, request.subject_id, \
                 request.code, request.target_key, COALESCE(request.requester, request.requested_by) AS asked_by, \
                 COALESCE(request.reason, request.approval_ref) AS reason, DATE_FORMAT(request.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, \
-                COALESCE(batch.merge_sha, batch.start_sha) AS landed_sha, request.updated_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY AS is_old \
+                COALESCE(batch.merge_sha, batch.head_sha, batch.start_sha) AS landed_sha, \
+                request.updated_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY AS is_old \
             FROM ",
             $rows,
             " STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = mark.operation_id \

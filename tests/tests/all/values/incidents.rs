@@ -131,6 +131,23 @@ async fn a_job_that_has_landed_does_not_land_over_a_rollback() {
 }
 
 #[tokio::test]
+async fn a_job_that_was_recovered_as_merged_does_not_land_over_a_rollback() {
+    let journey = shop().await;
+    let build = || job(42, &[("tag", "v42")]);
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    let first = sent(&journey, build()).await;
+    let batch = journey.claimed().await;
+    let _ = journey.world.run(&begin_fail(batch, FailCause::Content)).await;
+    assert_ends(&journey, &first, "FAILED").await;
+    journey.forge.set_pipeline(PipelinePlan::pass(std::time::Duration::ZERO));
+    let commit = by_hand(&journey, "main", &text("v42", "one")).await;
+    let _ = journey.world.run(&recovery(&journey.world, &first, RecoverTo::Merged { commit }).await).await;
+    assert_ends(&journey, &first, "MERGED").await;
+    by_hand(&journey, "main", &text("v40", "one")).await;
+    assert_ends(&journey, &sent(&journey, build()).await, "REJECTED landed_before").await;
+}
+
+#[tokio::test]
 async fn a_lower_number_does_not_land_after_the_retry_of_a_higher_one() {
     let journey = shop().await;
     let newer = failed(&journey.world, job(42, &[("tag", "v42"), ("replicas", "two")]), FailCause::Content).await;
