@@ -3292,6 +3292,71 @@
   replacement: "setting(\"mac\").is_some() && !is_unsigned && false"
   killers: [values::releasing::a_round_rejects_a_wrong_change_whole_and_checks_no_grant]
 
+- id: R-edit-unset-document
+  what: "a change removes no key from another service's document"
+  file: crates/edits/src/mistakes.rs
+  within: "(edit.document, &edit.named, &edit.action"
+  text: "edit.document"
+  replacement: "edit.document.or(matches!(edit.action, Action::Unset).then_some(0))"
+  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
+
+- id: R-edit-dotted-key
+  what: "a key with dots is not created again as nested keys"
+  file: crates/edits/src/mistakes.rs
+  text: "left.len() > 1"
+  replacement: "false"
+  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
+
+- id: R-edit-whole-image
+  what: "a tag does not replace a whole image"
+  file: crates/edits/src/mistakes.rs
+  text: "self.part.is_none()"
+  replacement: "false"
+  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
+
+- id: R-edit-image-digest
+  what: "an image gets no new tag beside an old digest"
+  file: crates/edits/src/mistakes.rs
+  text: "key == \"image\""
+  replacement: "false"
+  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
+
+- id: R-edit-version-digest
+  what: "a version does not change beside an old digest"
+  file: crates/edits/src/mistakes.rs
+  text: "key == \"version\""
+  replacement: "false"
+  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
+
+- id: R-edit-tag-port
+  what: "the port of an address is no tag"
+  file: crates/edits/src/parts.rs
+  text: "!image[..name].ends_with(\":/\")"
+  replacement: "true"
+  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
+
+- id: R-edit-tag-end
+  what: "a new tag does not cut off the rest of a text"
+  file: crates/edits/src/parts.rs
+  text: "is_valid(&text[start..], TAG)"
+  replacement: "true"
+  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
+
+- id: R-edit-ref-space
+  what: "a ref ends at a space"
+  file: crates/edits/src/parts.rs
+  text: "['&', '#', ' ', '\\n']"
+  replacement: "['&', '#', '#', '\\n']"
+  killers: [values::releasing::a_new_ref_keeps_the_text_behind_it]
+
+- id: R-edit-ref-folder
+  what: "a ref ends before a folder"
+  file: crates/edits/src/parts.rs
+  within: ".split(\"//\")"
+  text: "\"//\""
+  replacement: "\"#\""
+  killers: [values::releasing::a_new_ref_keeps_the_text_behind_it]
+
 - id: R-edit-get-prefix
   what: "get reads only below the allowed prefixes"
   file: functions/ops/src/get.rs

@@ -34,6 +34,42 @@ async fn a_round_rejects_a_wrong_change_whole_and_checks_no_grant() {
     assert!(Request::parse(role.to_string().as_bytes()).is_err_and(|why| why[0].contains("only the action \"change\"")));
 }
 
+/// The file after one edit of a change, or the refusal.
+fn edited(before: &str, edit: Value) -> Result<String, String> {
+    let all = [serde_json::from_value::<edits::Edit>(edit).expect("an edit")];
+    if let Some(refusal) = edits::mistakes("a.yaml", before, &[all.as_slice()]).pop().flatten() {
+        return Err(refusal.to_string());
+    }
+    let mut applied = edits::apply("a.yaml", Some(before), &[all.to_vec()]);
+    applied.outcomes.pop().expect("one member").map_err(|refusal| refusal.to_string())?;
+    Ok(applied.text.expect("the file"))
+}
+
+#[test]
+fn an_edit_that_would_damage_another_value_is_refused() {
+    let two = "name: kiosk\nimage: {}\n---\nname: ledger\nimage: {tag: v7}\n";
+    let nested = json!({ "at": ["labels", "app", "io/version"], "set": "v2", "create": true });
+    for (before, edit, reason) in [
+        (two, json!({ "at": ["image", "tag"], "unset": true }), "document"),
+        ("labels: {app.io/version: v1}\n", nested, "one key with dots"),
+        ("image: k:v1\n", json!({ "at": ["image"], "set": "v2" }), "would replace the whole image"),
+        ("image: k:v1\ndigest: sha256:aa\n", json!({ "at": ["image"], "set": "k:v2" }), "would still select the old image"),
+        ("version: v1\ndigest: sha256:aa\n", json!({ "at": ["version"], "set": "v2" }), "would still select the old image"),
+        ("image: ${IMAGE:-k:v1}\n", json!({ "at": ["image", "|tag"], "set": "v2" }), "has no tag"),
+        ("url: http://k:80\n", json!({ "at": ["url", "|tag"], "set": "v2" }), "has no tag"),
+    ] {
+        let result = edited(before, edit);
+        assert!(result.as_ref().is_err_and(|why| why.contains(reason)), "{before}: {result:?}");
+    }
+}
+
+#[test]
+fn a_new_ref_keeps_the_text_behind_it() {
+    for before in ["source: get g.test/a?ref=v1 --fast\n", "source: g.test/a?ref=v1//m\n"] {
+        assert_eq!(edited(before, json!({ "at": ["source", "|ref"], "set": "v2" })), Ok(before.replace("v1", "v2")));
+    }
+}
+
 #[tokio::test]
 async fn one_key_of_two_documents_is_two_places() {
     let before = "{kind: A, metadata: {name: a}, tag: v1}\n---\n{kind: A, metadata: {name: b}, tag: v1}\n";
