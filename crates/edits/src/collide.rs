@@ -2,6 +2,7 @@
 
 use serde_json::{Map, Value};
 
+use crate::documents::kind_and_name;
 use crate::names::{folded, same_name};
 use crate::number::written;
 use crate::{Action, Edit, Step, parts};
@@ -10,9 +11,12 @@ use crate::{Action, Edit, Step, parts};
 ///
 /// Different entries of one list do not collide. Two ways to select a list item collide unless they contradict each other.
 pub fn collide(a: &Edit, b: &Edit) -> bool {
-    // A number, a kind or a name alone may mean the same document as any other selector.
-    let in_full = |edit: &Edit| edit.named.as_ref().filter(|named| named.contains('/')).map(|named| named.to_lowercase());
-    if a.document.zip(b.document).is_some_and(|(a, b)| a != b) || in_full(a).zip(in_full(b)).is_some_and(|(a, b)| a != b) {
+    // Two selectors may mean the same document, unless their numbers, their kinds or their names differ.
+    let [(kind_a, name_a), (kind_b, name_b)] = [a, b].map(|edit| edit.named.as_deref().map(kind_and_name).unwrap_or_default());
+    if a.document.zip(b.document).is_some_and(|(a, b)| a != b)
+        || kind_a.zip(kind_b).is_some_and(|(a, b)| !a.eq_ignore_ascii_case(b))
+        || name_a.zip(name_b).is_some_and(|(a, b)| a != b)
+    {
         return false;
     }
     let (entry_a, entry_b) = (entry(a), entry(b));

@@ -40,10 +40,19 @@ pub(crate) fn identity(tree: &Tree, number: usize) -> (Option<&str>, Option<&str
     (text(&["kind"]), text(&["metadata", "name"]))
 }
 
+/// The kind and the name in a selector. A single word is a kind if it begins with a capital letter, as all kinds of Kubernetes do.
+pub(crate) fn kind_and_name(named: &str) -> (Option<&str>, Option<&str>) {
+    match named.split_once('/') {
+        Some((kind, name)) => (Some(kind), Some(name)),
+        None if named.starts_with(char::is_uppercase) => (Some(named), None),
+        None => (None, Some(named)),
+    }
+}
+
 pub(crate) fn is_named(tree: &Tree, number: usize, named: &str) -> bool {
-    let (kind, name) = identity(tree, number);
-    let is_kind = |wanted: &str| kind.is_some_and(|kind| kind.eq_ignore_ascii_case(wanted));
-    named.split_once('/').map_or_else(|| is_kind(named) || name == Some(named), |(kind, wanted)| is_kind(kind) && name == Some(wanted))
+    let ((kind, name), (wanted_kind, wanted_name)) = (identity(tree, number), kind_and_name(named));
+    wanted_kind.is_none_or(|wanted| kind.is_some_and(|kind| kind.eq_ignore_ascii_case(wanted)))
+        && wanted_name.is_none_or(|wanted| name == Some(wanted))
 }
 
 fn names(tree: &Tree) -> String {

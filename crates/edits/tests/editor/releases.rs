@@ -25,7 +25,11 @@ fn all_names_of_one_place_collide_and_read_the_same_value() {
     assert_eq!(value_at("a.yaml", text, &edit(json!({ "at": ["again", "|tag"] }))), Ok(Some(json!("v1"))));
     assert_eq!(value_at("a.yaml", text, &edit(json!({ "at": ["none"] }))), Ok(None));
     assert!(value_at("a.yaml", text, &edit(json!({ "at": ["image"], "document": "shop" }))).is_err());
-    assert!(!collide(&all[4], &edit(json!({ "at": ["image"], "document": "Job/cart" }))));
+    let of = |document: &str| edit(json!({ "at": ["image"], "document": document }));
+    for (a, b) in [("Job/shop", "Job/cart"), ("shop", "cart"), ("Job/shop", "cart"), ("Job", "Service"), ("Job/shop", "Service")] {
+        assert!(!collide(&of(a), &of(b)) && !collide(&of(b), &of(a)), "{a} and {b} are two documents");
+    }
+    assert!(collide(&of("Job"), &of("shop")) && collide(&of("Job/shop"), &of("shop")));
 }
 
 #[test]
