@@ -225,7 +225,7 @@ api-fuzz: ## Send valid and invalid calls to `muster serve`, and compare its ans
 
 # local/python/page_test.py clicks. It finds Chromium on PATH or by MUSTER_BROWSER. If there is none, root installs it with apt.
 page-test: ## Test the page in headless Chromium with mouse, keyboard and a telephone's screen; a minute
-	@$(MUSTER) tools nextest browser
+	@$(MUSTER) tools nextest browser sql
 	@.muster/venv/bin/python local/python/chromium.py
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^page::a_person_/)'
 
