@@ -917,8 +917,8 @@
 - id: R-folder-undone
   what: "a split that was undone is not reported as done"
   file: shared/src/transactions/set_partition/split.rs
-  text: " && !known.settings.closed"
-  replacement: ""
+  text: "!known.settings.closed"
+  replacement: "true"
   killers: [ops::folders::a_hold_follows_its_folder_into_a_new_partition_and_back]
 
 - id: S-folder-turn-ends
@@ -3409,8 +3409,8 @@
 - id: R-chain-holds
   what: "a revoke does not hold while an entry requires its target"
   file: crates/places/src/plan.rs
-  text: "self.with_dependents(&wish.access).values().flatten().next()"
-  replacement: "self.entries(&wish.access).first()"
+  text: "self.with_dependents(&wish.access)"
+  replacement: "std::collections::BTreeMap::from([(String::new(), self.entries(&wish.access).to_vec())])"
   killers: [chains::a_revoke_does_not_hold_while_an_entry_requires_its_target]
 
 - id: R-chain-slow-settlement
