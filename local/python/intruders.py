@@ -47,7 +47,7 @@ class Account:
                 assert login.wait(60) == 0
             finally:
                 login.kill()
-        page.close()
+        # The page stays open: Chromium may never answer a close while the page loads.
         [self.session] = (self.home / "sessions").glob("*.json")
 
     def renewed(self, **changes: Any) -> dict[str, Any]:
