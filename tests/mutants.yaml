@@ -3488,7 +3488,7 @@
   file: crates/edits/src/expand.rs
   text: "values + open.len() > VALUES_MAX"
   replacement: "values + open.len() > 2 * VALUES_MAX"
-  killers: [rules::parse::tests::a_file_that_is_no_list_of_rules_is_refused_with_the_cause]
+  killers: [language::a_file_of_places_with_too_many_aliases_is_refused]
 
 - id: R-edits-read-back
   what: "a file that would say something else is not committed"

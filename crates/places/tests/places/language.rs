@@ -190,3 +190,10 @@ fn an_item_gets_the_form_that_has_a_place_for_its_role() {
     files.does(grant("ann", "db", role("b")));
     assert_eq!(listed(&files), ["ann db b", "ben db c"]);
 }
+
+#[test]
+fn a_file_of_places_with_too_many_aliases_is_refused() {
+    let text = format!("a: &a [{}]\nb: [{}]", "1, ".repeat(600), "*a, ".repeat(600));
+    let refusal = edits::settings(&text, edits::Format::Yaml).map(drop).expect_err("it has 360,000 values");
+    assert!(refusal.to_string().contains("300000 values"), "{refusal}");
+}
