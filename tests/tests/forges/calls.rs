@@ -12,7 +12,7 @@ use crate::site::{Site, adapter, stop_at};
 
 const CALLS_OF_A_BATCH: usize = 25;
 
-/// The batch gets the two hints that Gitea's webhooks cause: one for the passed check, and one for the merge.
+/// The batch gets the two hints that it needs: one for the passed check, and one for the merge. Each other hint costs a look.
 #[tokio::test]
 async fn a_small_batch_costs_25_calls_and_one_for_each_file() {
     let files =

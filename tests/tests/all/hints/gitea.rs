@@ -100,7 +100,6 @@ async fn an_event_that_is_not_about_a_batch_causes_no_hint() {
         ("gitea-review", "/pull_request/head/label", json!("feature/x")),
         ("gitea-review", "/pull_request/head/repo_id", json!(2)),
         ("gitea-review", "/pull_request", json!(7)),
-        ("gitea-branch-deleted", "/action", json!("opened")),
         ("gitea-status", "/commit/message", json!(format!("Merge pull request 'x' (#1) from muster/default/{TOKEN} into main"))),
         ("gitea-status", "/commit/message", json!("Grant\n\nMuster-Batch: 12")),
         ("gitea-status", "/repository", Value::Null),

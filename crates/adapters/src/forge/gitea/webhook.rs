@@ -23,8 +23,6 @@ pub fn is_signed(headers: &HeaderMap, body: &[u8], secrets: &[Secret]) -> bool {
 pub fn read(headers: &HeaderMap, body: &[u8]) -> Result<Event, Ignored> {
     let body: Value = serde_json::from_slice(body).ok().filter(Value::is_object).ok_or(Ignored::NoJson)?;
     match first_of(headers, EVENT_HEADERS) {
-        // Muster has opened it itself, and reads it directly after that.
-        Some(b"pull_request") if body["action"] == "opened" => Err(Ignored::OtherKind),
         Some(b"pull_request") => of_pull_request("pull_request", &body),
         Some(b"pull_request_approved" | b"pull_request_rejected") => of_pull_request("review", &body),
         Some(b"status") => of_status(&body),
