@@ -1666,8 +1666,8 @@
 - id: S-lock-forget
   what: "the account of a forgotten person stays locked out"
   statement: forget.rename_accounts
-  text: "version = version + 1"
-  replacement: "is_current = NULL"
+  text: "WHERE person = ?"
+  replacement: "WHERE person = ? AND FALSE"
   killers: [lockouts::forget_frees_the_name_and_the_account_stays_locked_out_under_the_pseudonym]
 
 - id: R-lock-own
