@@ -16,7 +16,7 @@ use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseTo
 use shared::transactions::purge::PurgeDated;
 
 /// The order of locks; all histories share one place.
-const HOUSE_ORDER: [&[&str]; 20] = [
+const HOUSE_ORDER: [&[&str]; 21] = [
     &["merge_partition"],
     &["rule_set"],
     &["owner"],
@@ -30,6 +30,7 @@ const HOUSE_ORDER: [&[&str]; 20] = [
     &["request_path"],
     &["operation"],
     &["spelling"],
+    &["lockout", "sign_in_account"],
     &["binding"],
     &["merge_batch_member", "binding_history", "audit_record"],
     &["outbox"],
@@ -75,15 +76,22 @@ fn tables(seen: &[Lock]) -> Vec<&str> {
 
 #[tokio::test]
 async fn every_transaction_locks_tables_in_the_fixed_order() {
+    let mut wrong = Vec::new();
     for &command in Command::ALL {
-        let seen = footprint(command).await;
+        let mut seen = footprint(command).await;
+        // After the gate of the lock-outs, a caller's transaction only adds records. A lock-out itself takes this gate first.
+        let after_gate: Vec<&str> = tables(&seen).into_iter().skip_while(|table| *table != "lockout_gate").skip(1).collect();
+        if command != Command::LockOut && !after_gate.iter().all(|table| ["audit_record", "outbox"].contains(table)) {
+            wrong.push(format!("{command:?} after the gate of the lock-outs: {after_gate:?}"));
+        }
+        seen.retain(|lock| lock.table != "lockout_gate");
         let mut tables = tables(&seen);
         match command.transaction_name() {
             "admit" => {
                 let access: &[&str] = match command {
                     Command::AdmitAgain | Command::AdmitRevoke | Command::AdmitChange => &["binding", "spelling"],
                     Command::AdmitOvertaking => &["binding", "merge_batch_request", "operation", "spelling"],
-                    Command::AdmitSuperseding => &["change_pair", "merge_batch_request", "operation", "spelling"],
+                    Command::AdmitSuperseding => &["change_pair", "merge_batch_request", "operation", "place_mark", "spelling"],
                     _ => &[],
                 };
                 let is_row = |lock: &&Lock| lock.index.is_some() && lock.table != "target" && !is_chance(command, &lock.table);
@@ -92,6 +100,8 @@ async fn every_transaction_locks_tables_in_the_fixed_order() {
             }
             // The row of a person's name is the gate of the transactions that forget this person.
             "forget_rows" => assert_eq!(tables.remove(0), "spelling", "{command:?}"),
+            // A split holds the gates of both partitions, and moves the paths after their requests.
+            _ if command == Command::SplitPartition => tables.retain(|table| !["request_path", "audit_record"].contains(table)),
             // An operator's command writes its audit record last.
             _ if matches!(command, Command::SetPartition | Command::SetTarget | Command::RecoverClosing | Command::RecoverMerging) => {
                 assert_eq!(tables.pop(), Some("audit_record"), "{command:?}");
@@ -100,8 +110,11 @@ async fn every_transaction_locks_tables_in_the_fixed_order() {
         }
         let place =
             |table: &&str| HOUSE_ORDER.iter().position(|place| place.contains(table)).unwrap_or_else(|| panic!("{table} has no place"));
-        assert!(tables.iter().map(place).is_sorted(), "{command:?}: {tables:?}");
+        if !tables.iter().map(place).is_sorted() {
+            wrong.push(format!("{command:?}: {tables:?}"));
+        }
     }
+    assert_eq!(wrong, Vec::<String>::new());
 }
 
 #[tokio::test]
@@ -123,6 +136,7 @@ async fn a_transaction_that_locks_the_gate_locks_it_first() {
             | "rearm"
             | "pause"
             | "store_rules"
+            | "split_partition"
             | "set_partition" => {
                 assert_eq!(tables[0], "merge_partition", "{command:?}: {seen:?}");
             }
@@ -176,7 +190,9 @@ async fn existing_rows_are_locked_through_primary_and_without_gap_locks() {
         for lock in footprint(command).await {
             // The insert checks the slot's key for a duplicate, and the key remembers the entry of a batch that has just settled.
             let is_slot = command == Command::Claim && lock.index.as_deref() == Some("uk_active_slot");
-            if lock.index.is_none() || is_slot || is_chance(command, &lock.table) {
+            // The same check finds the entries of the account that an operator has just replaced.
+            let is_account = command == Command::Bind && lock.index.as_deref().is_some_and(|index| index.starts_with("uk_account_"));
+            if lock.index.is_none() || is_slot || is_account || is_chance(command, &lock.table) {
                 continue;
             }
             assert_eq!(lock.index.as_deref(), Some("PRIMARY"), "{command:?}: {lock:?}");
