@@ -1250,7 +1250,7 @@ components:
           description: Only for the action `change`. Until the hold is released, Muster refuses other changes of its places, unless they also have `hold`.
         overwrite:
           type: [boolean, "null"]
-          description: Only for the action `change`. It lands also if somebody else has changed its place since its admission, or since the same `sequence` landed.
+          description: Only for the action `change`. It lands also if a commit that Muster did not make has changed its place since its admission, or since the same `sequence` landed.
         sequence:
           description: >-
             Only for the action `change`: a build number. Muster refuses the request if an earlier change of the same subject and

@@ -46,7 +46,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller) -> Result<Response
     listed(&holds)
 }
 
-/// Whoever may hold all places of a hold may release it, and so may operators.
+/// Operators may release a hold, and so may a caller who may hold all its places.
 pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Result<Response<Body>, Problem> {
     let mut query = Query::of(request, &["reason"]);
     let reason = query.optional("reason", |text| check_reason("it", text).map(|()| text.to_owned()));

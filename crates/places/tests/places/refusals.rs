@@ -92,7 +92,7 @@ fn an_empty_item_names_nobody_and_stops_nothing() {
 }
 
 #[test]
-fn the_places_explain_the_name_only_in_entries_leavers_and_what_is_named_after_the_person() {
+fn a_name_is_explained_only_in_entries_leavers_and_the_persons_own_record() {
     let places = Places::parse(&json!([
         { "path": "t.yaml", "at": ["{target_key}", "members"], "leavers": { "at": ["alumni"] },
           "record": { "at": ["users", "{subject_id}"], "value": { "a": 1 } } },

@@ -74,7 +74,7 @@ fn only_an_error_names_a_file() {
         ("diff --git a/a/two.yaml b/a/two.yaml\n+++ b/a/two.yaml\n@@ -1 +1 @@\n+level: error\nError: no network", vec![]),
         ("Checking a/two.yaml\nfour.yaml is invalid.\nChecking a/error/one.yaml\n1 check failed", vec![3]),
         ("Checking a/two.yaml\nerror in b/two.yaml\nerror in b/four.yaml\nerror in a/two.yaml.bak", vec![]),
-        ("FAIL \"my docs/three.yaml\"\nFAIL D:\\work\\a\\two.yaml\nFAIL /work/four.yaml", vec![1, 2, 3]),
+        ("FAIL \"my docs/three.yaml\"\nFAIL D:\\work\\a\\two.yaml\nFAIL /builds/four.yaml", vec![1, 2, 3]),
         ("FAIL a/error/one.yaml a/two.yaml my docs/three.yaml four.yaml", vec![]),
         // A log that misleads is believed. The request then passes alone.
         ("Error: connection reset while reading a/two.yaml", vec![1]),
