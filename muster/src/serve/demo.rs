@@ -30,7 +30,7 @@ pub struct Demo {
 }
 
 /// Starts both servers. If a database is given, no MySQL is started.
-pub async fn start(database: Option<&str>, forge: ForgeKind) -> Result<Demo> {
+pub async fn start(database: Option<&str>, forge: ForgeKind, _samples: bool) -> Result<Demo> {
     places::keep_in(home::cache()?);
     let (database_url, server) = match database {
         Some(url) => (url.to_owned(), None),

@@ -50,6 +50,9 @@ pub struct ServeOptions {
     /// Start a demo with its own MySQL and forge (a GitLab stand-in, or Gitea); both are deleted at the end
     #[arg(long)]
     demo: bool,
+    /// Fill the demo with teams, rules, requests and three persons
+    #[arg(long, requires = "demo")]
+    samples: bool,
     /// mysql://user:password@host:port/database; set DATABASE_URL instead if the address has a password
     #[arg(long, value_name = "URL")]
     database: Option<String>,
@@ -106,7 +109,7 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
     let mut interrupts = Interrupts::catch()?;
     let demo = if options.demo {
         tokio::select! {
-            demo = demo::start(options.database.as_deref(), options.forge.unwrap_or(ForgeKind::GitLab)) => Some(demo?),
+            demo = demo::start(options.database.as_deref(), options.forge.unwrap_or(ForgeKind::GitLab), options.samples) => Some(demo?),
             code = interrupts.next() => return Ok(ExitCode::from(code)),
         }
     } else {

@@ -10,7 +10,7 @@ use super::Server;
 /// This type has no value, because no demo can start.
 pub enum Demo {}
 
-pub async fn start(_database: Option<&str>, _forge: ForgeKind) -> Result<Demo> {
+pub async fn start(_database: Option<&str>, _forge: ForgeKind, _samples: bool) -> Result<Demo> {
     bail!(
         "this build of muster has no demo. On Linux or macOS, `cargo install --path muster --locked` builds one with the feature \
          `demo`. Or leave out --demo, and give your own database and forge: see `muster serve --help`"
