@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover check-alerts test-gitlab test-github
+.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover check-alerts test-gitlab test-github
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -36,7 +36,11 @@ test-one: ## After an edit of a transaction: run the tests of tests/tests/all wi
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --test all --ignore-default-filter --no-tests=fail $(ARGS)
 
-test-slow: ## Run the slow tests that `make test` leaves out; .config/nextest.toml lists them
+test-e2e: ## Run the end-to-end tests: commands, server and functions as processes, and upgrades of released databases
+	@$(MUSTER) tools nextest
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile e2e --no-tests=fail $(ARGS)
+
+test-slow: ## Run the end-to-end and the slow tests, which `make test` leaves out; .config/nextest.toml lists them
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --ignore-default-filter -E 'not default() - binary(=forges)' --no-tests=fail $(ARGS)
 
@@ -60,8 +64,11 @@ test-mariadb: ## Run the tests of the database against a real MariaDB 10.11 (MAR
 	@$(MUSTER) with-mariadb -- cargo nextest run --workspace --profile mariadb --no-tests=fail $(ARGS)
 
 # The omitted modules are about files, faults, states and interleavings. They are slow, and other tests run their SQL.
-test-mariadb-short: ## The same without the slowest modules, in a third of the time
-	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^(architecture|bisect_properties|changes|fault_sweep|interleavings|journeys|killed|neighbours|ops::auditing|ops::contradicted|outages|places|shared_files|side_by_side|verdicts)::/)'"
+SLOW_ON_MARIADB := architecture|bisect_properties|changes|explanations|fault_sweep|guards_one_by_one|interleavings|journeys|killed|neighbours
+SLOW_ON_MARIADB := $(SLOW_ON_MARIADB)|never_blocked|obstructions|ops::auditing|ops::batches|ops::contradicted|ops::rewritten|outages|places|red_target
+SLOW_ON_MARIADB := $(SLOW_ON_MARIADB)|rewrites|rounds|shared_files|side_by_side|sight|stale_writes|stalls|sweeping|template|verdicts
+test-mariadb-short: ## The same without the slowest modules, in a quarter of the time
+	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^($(SLOW_ON_MARIADB))::/)'"
 
 # ARGS='--ignore-default-filter ops::' chooses other tests.
 test-oldest-mysql: ## Run the journeys and the main tests of the database against MySQL 8.0.19 from conda-forge
