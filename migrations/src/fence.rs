@@ -1,7 +1,8 @@
-//! Adds and lifts the fence, which keeps a version of Muster without rules from admitting requests.
+//! Adds and lifts the fence, by which the database refuses the writes of older releases. The fence is no migration, because the previous
+//! release must work after each migration.
 //!
-//! Such a version does not write `merge_batch_request.cleared`. With the fence, its rows get 0, and a CHECK refuses them. Only the revokes
-//! of expired accesses pass. The fence is no migration, because the previous version must work after each migration.
+//! A release without rules does not write `merge_batch_request.cleared`. With the fence, its rows get 0, and a CHECK refuses them. Only the
+//! revokes of expired accesses pass. No older release writes `passes_fence`. Without a default for it, strict mode refuses their rows.
 
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Opts};
@@ -22,28 +23,64 @@ const DROP_CHECK: &str = "ALTER TABLE merge_batch_request DROP CONSTRAINT ck_req
 /// Rows that were admitted while a part of the fence was missing would make the new CHECK fail.
 const CLEAR_EARLIER_ROWS: &str = "UPDATE merge_batch_request SET cleared = 1, version = version + 1 WHERE cleared <> 1";
 
+/// The tables whose column `passes_fence` has a default (parameter 1), or has none (0).
+const FIND_TABLES: &str = "SELECT CONCAT(table_name) FROM information_schema.columns WHERE table_schema = DATABASE() \
+    AND table_name IN ('merge_batch_request', 'merge_batch', 'proposal', 'decision') AND column_name = 'passes_fence' \
+    AND (column_default IS NOT NULL) = ?";
+
+/// The releases that the fence refuses. `true` and `false` stand for `WithoutRules` and `Nothing`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Fenced {
+    Nothing,
+    /// The requests of releases that know no rules. A fence for all older releases stays.
+    WithoutRules,
+    /// The requests, proposals, decisions and rounds of all older releases.
+    AllOlder,
+}
+
+impl From<bool> for Fenced {
+    fn from(is_wanted: bool) -> Self {
+        if is_wanted { Self::WithoutRules } else { Self::Nothing }
+    }
+}
+
 /// Adds the fence to the migrated database of `url`, or lifts it. Returns whether the database has changed.
 ///
 /// # Errors
 /// If the database cannot be reached, or refuses a statement.
-pub async fn set_fence(url: &str, authorities: &[u8], is_wanted: bool) -> Result<bool, MigrationError> {
-    set_fence_of(crate::options(url, authorities)?, is_wanted).await
+pub async fn set_fence(url: &str, authorities: &[u8], wanted: impl Into<Fenced>) -> Result<bool, MigrationError> {
+    set_fence_of(crate::options(url, authorities)?, wanted.into()).await
 }
 
 /// As [`set_fence`], for a database given by connection options.
 ///
 /// # Errors
 /// As [`set_fence`].
-pub async fn set_fence_of(options: Opts, is_wanted: bool) -> Result<bool, MigrationError> {
+pub async fn set_fence_of(options: Opts, wanted: Fenced) -> Result<bool, MigrationError> {
     let mut session = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
-    let changed = change(&mut session, is_wanted).await;
+    let changed = change(&mut session, wanted).await;
     let closed = session.disconnect().await;
     let changed = changed.map_err(MigrationError::Fence)?;
     closed.map_err(MigrationError::Close)?;
     Ok(changed)
 }
 
-async fn change(session: &mut Conn, is_wanted: bool) -> Result<bool, mysql_async::Error> {
+async fn change(session: &mut Conn, wanted: Fenced) -> Result<bool, mysql_async::Error> {
+    session.query_drop(LIMIT_WAIT).await?;
+    let is_changed = change_check(session, wanted != Fenced::Nothing).await?;
+    let default = match wanted {
+        Fenced::Nothing => "SET DEFAULT 0",
+        Fenced::WithoutRules => return Ok(is_changed),
+        Fenced::AllOlder => "DROP DEFAULT",
+    };
+    let tables: Vec<String> = session.exec(FIND_TABLES, (wanted == Fenced::AllOlder,)).await?;
+    for table in &tables {
+        session.query_drop(format!("ALTER TABLE {table} ALTER COLUMN passes_fence {default}")).await?;
+    }
+    Ok(is_changed || !tables.is_empty())
+}
+
+async fn change_check(session: &mut Conn, is_wanted: bool) -> Result<bool, mysql_async::Error> {
     let found: Fence = session.exec_first(READ_FENCE, ()).await?.unwrap_or_default();
     let is_as_wanted = if is_wanted { found.is_complete() } else { found == Fence::default() };
     if is_as_wanted {
@@ -51,7 +88,6 @@ async fn change(session: &mut Conn, is_wanted: bool) -> Result<bool, mysql_async
     }
     // An incomplete fence is removed before it is added again.
     let statements = [
-        (true, LIMIT_WAIT),
         (found.has_default, RESTORE_DEFAULT),
         (found.has_check, DROP_CHECK),
         (is_wanted && found != Fence::default(), CLEAR_EARLIER_ROWS),

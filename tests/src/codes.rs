@@ -1,6 +1,8 @@
 //! Error numbers that tests expect; the two servers number some of them differently.
 
 pub const DUPLICATE: u16 = 1062;
+/// An INSERT does not name a column that has no default.
+pub const NO_DEFAULT: u16 = 1364;
 
 /// Whether a CHECK refused the row: MySQL's number and MariaDB's.
 pub fn is_check_violation(code: u16) -> bool {

@@ -9,6 +9,7 @@ use std::error::Error as _;
 use adapters::config::{Addresses, MigrateConfig, secret_of};
 use adapters::queue::SdkConfig;
 use adapters::secret::DatabaseSecret;
+use migrations::Fenced;
 use serde_json::{Value, json};
 use shared::BoxFuture;
 use shared::{AddressSource, Tls};
@@ -42,21 +43,21 @@ impl Migrator {
 
 /// Applies the missing migrations, then creates the users. A repeated call changes only passwords that have changed in the secrets. Takes
 /// `{}`; returns `{"outcome": "done", "applied": […], "version", "users": […]}`. With `{"fence": true}` it also adds the fence that rules
-/// need, and with `{"fence": false}` it lifts the fence; the answer then repeats `fence`.
+/// need, and with `{"fence": "all"}` the fence for all older releases. `{"fence": false}` lifts both. The answer repeats `fence`.
 ///
 /// # Errors
 /// A sentence that says what could not be read or done. Earlier steps stay done.
 pub fn handle(migrator: &Migrator, event: Value) -> BoxFuture<'_, Result<Value, lambda_runtime::Error>> {
     Box::pin(async move {
-        let fence = event["fence"].as_bool();
-        if !(event.is_null() || event == fence.map_or_else(|| json!({}), |fence| json!({ "fence": fence }))) {
-            return Err(r#"migrate accepts only the event {}, {"fence": true} or {"fence": false}"#.into());
+        let fence = if event["fence"] == "all" { Some(Fenced::AllOlder) } else { event["fence"].as_bool().map(Fenced::from) };
+        if !(event.is_null() || event == fence.map_or_else(|| json!({}), |_| json!({ "fence": event["fence"] }))) {
+            return Err(r#"migrate accepts only the event {}, {"fence": true}, {"fence": "all"} or {"fence": false}"#.into());
         }
         let (applied, users) = match &migrator.config.addresses {
             Addresses::Given(url) => {
                 let applied = migrations::apply(url.expose()).await.map_err(with_causes)?;
-                if let Some(is_wanted) = fence {
-                    migrations::set_fence(url.expose(), &[], is_wanted).await.map_err(with_causes)?;
+                if let Some(wanted) = fence {
+                    migrations::set_fence(url.expose(), &[], wanted).await.map_err(with_causes)?;
                 }
                 (applied, Vec::new())
             }
@@ -64,14 +65,14 @@ pub fn handle(migrator: &Migrator, event: Value) -> BoxFuture<'_, Result<Value, 
         };
         tracing::info!(event = "migrated", applied = applied.len(), users = users.len());
         let mut answer = json!({ "outcome": "done", "applied": applied, "version": migrations::versions().last(), "users": users });
-        if let Some(fence) = fence {
-            answer["fence"] = fence.into();
+        if fence.is_some() {
+            answer["fence"] = event["fence"].clone();
         }
         Ok(answer)
     })
 }
 
-async fn from_secrets(migrator: &Migrator, name: &str, fence: Option<bool>) -> Result<(Vec<String>, Vec<String>), String> {
+async fn from_secrets(migrator: &Migrator, name: &str, fence: Option<Fenced>) -> Result<(Vec<String>, Vec<String>), String> {
     let authorities = match &migrator.config.tls {
         Tls::Always { authorities } => authorities.as_slice(),
         Tls::AsAddressed => &[],
@@ -93,8 +94,8 @@ async fn from_secrets(migrator: &Migrator, name: &str, fence: Option<bool>) -> R
     migrations::create_database(&own).await.map_err(with_causes)?;
     let applied = migrations::apply_to(own.clone()).await.map_err(with_causes)?;
     let users = migrations::create_users(own.clone(), &roles).await.map_err(with_causes)?;
-    if let Some(is_wanted) = fence {
-        migrations::set_fence_of(own, is_wanted).await.map_err(with_causes)?;
+    if let Some(wanted) = fence {
+        migrations::set_fence_of(own, wanted).await.map_err(with_causes)?;
     }
     Ok((applied, users))
 }

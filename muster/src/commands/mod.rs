@@ -29,7 +29,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 use clap::{Args, CommandFactory, Parser, Subcommand};
-use migrations::MigrationError;
+use migrations::{Fenced, MigrationError};
 use serde_json::json;
 
 use crate::client::failure::Failure;
@@ -199,8 +199,11 @@ pub struct MigrateOptions {
     /// Add the fence that rules need: the database then refuses the requests of a Muster that knows no rules
     #[arg(long)]
     fence: bool,
-    /// Lift the fence, before you go back to a Muster that knows no rules
-    #[arg(long, conflicts_with = "fence")]
+    /// Add the fence for all older releases, which ignore holds and lock-outs: the database refuses their requests, approvals and rounds
+    #[arg(long)]
+    fence_all: bool,
+    /// Lift both fences, before you go back to an older release
+    #[arg(long, conflicts_with_all = ["fence", "fence_all"])]
     no_fence: bool,
 }
 
@@ -288,13 +291,15 @@ pub async fn migrate(options: MigrateOptions, screen: &Screen) -> Result<ExitCod
         screen.say(&format!("{user} has the rights that `muster serve` needs"));
     }
     let mut answer = json!({ "applied": applied });
-    if options.fence || options.no_fence {
-        migrations::set_fence(&options.database, &authorities, options.fence).await?;
-        screen.say(match options.fence {
-            true => "the database has the fence: it refuses the requests of a Muster that knows no rules",
-            false => "the database has no fence: an older Muster can admit requests, and it ignores all rules",
+    if options.fence || options.fence_all || options.no_fence {
+        let wanted = if options.fence_all { Fenced::AllOlder } else { options.fence.into() };
+        migrations::set_fence(&options.database, &authorities, wanted).await?;
+        screen.say(match wanted {
+            Fenced::AllOlder => "the database has the fence: it refuses the requests, approvals and rounds of all older releases",
+            Fenced::WithoutRules => "the database has the fence: it refuses the requests of a Muster that knows no rules",
+            Fenced::Nothing => "the database has no fence: an older Muster can admit requests, and it ignores all rules",
         });
-        answer["fence"] = options.fence.into();
+        answer["fence"] = (wanted != Fenced::Nothing).into();
     }
     screen.answer(&answer, |_| {});
     Ok(ExitCode::SUCCESS)

@@ -87,8 +87,8 @@ struct Gate {
 const READ_PARTITION: &str = "/* claim.read_partition */ SELECT 1 FROM merge_partition WHERE partition_key = ?";
 
 const TAKE_FREE_SLOT: &str = sql!(
-    "/* claim.take_free_slot */ \
-    INSERT INTO merge_batch (partition_key, claim_token, status, trigger_kind, requested_by) VALUES (?, ?, {BatchStatus::Running}, ?, ?)"
+    "/* claim.take_free_slot */ INSERT INTO merge_batch (partition_key, claim_token, status, trigger_kind, requested_by, passes_fence) \
+    VALUES (?, ?, {BatchStatus::Running}, ?, ?, 1)"
 );
 
 const READ_MY_BATCH: &str = "/* claim.read_my_batch */ SELECT id FROM merge_batch WHERE claim_token = ?";

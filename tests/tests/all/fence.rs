@@ -1,11 +1,14 @@
-//! The fence: the database refuses the requests of a release that knows no rules.
+//! The fence: the database refuses the writes of older releases.
 
-use muster_tests::codes::{is_check_violation, names_check};
+use local::migrations::Fenced;
+use muster_tests::codes::{DUPLICATE, NO_DEFAULT, is_check_violation, names_check};
+use muster_tests::rules::person;
 use muster_tests::{World, begin_fail, fail, grant, principal};
 use mysql_async::Params;
 use shared::ids::OperationId;
 use shared::read::doctor::fence::is_fenced;
 use shared::state::FailCause;
+use shared::transactions::proposals::DecideOutcome;
 use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
 
 /// The two statements with which the release c0dbce3 makes a request wait.
@@ -36,7 +39,7 @@ async fn set_fence(world: &World, is_wanted: bool) -> bool {
 }
 
 #[tokio::test]
-async fn the_fence_refuses_only_the_new_requests_of_the_last_release() {
+async fn the_fence_refuses_only_the_new_requests_of_a_release_without_rules() {
     let world = World::new().await;
     let rejected = world.admitted(grant("rejected", "db")).await;
     let batch = world.claimed("round-1").await;
@@ -72,4 +75,45 @@ async fn an_incomplete_fence_does_not_count_and_is_repaired() {
         assert!(!is_fenced(&world.store()).await.expect("the database answers"), "{damage}");
         assert!(set_fence(&world, true).await, "{damage}");
     }
+}
+
+/// The columns that release a482c83 writes in each table behind the fence.
+const RELEASED_COLUMNS: [(&str, &str); 4] = [
+    ("merge_batch_request", "operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn, admitted_at, cleared"),
+    ("merge_batch", "partition_key, claim_token, status, trigger_kind, requested_by"),
+    ("decision", "proposal_id, person, verdict, comment, content_hash, commit_sha, folded_requester, folded_subject"),
+    (
+        "proposal",
+        "proposal_id, partition_key, rule_name, principal, request_key, payload_hash, requester, subject_id, target_key, action, \
+         folded_requester, folded_subject, access_key, content, content_hash, needed, deadline",
+    ),
+];
+
+/// Writes a row of each table again, with the columns of the release. A row that passes the fence is a duplicate.
+async fn assert_rows_of_release(world: &World, code: u16) {
+    for (table, columns) in RELEASED_COLUMNS {
+        let refusal = world.sql_refused(&format!("INSERT INTO {table} ({columns}) SELECT {columns} FROM {table} LIMIT 1"), ()).await;
+        assert_eq!(refusal.0, code, "{table}: {refusal:?}");
+    }
+}
+
+#[tokio::test]
+async fn the_fence_for_all_older_releases_refuses_their_rows_until_it_is_lifted() {
+    let world = World::new().await;
+    let fence_all = async || local::migrations::set_fence(world.url(), &[], Fenced::AllOlder).await.expect("an administrator may add it");
+    assert_eq!((fence_all().await, fence_all().await, set_fence(&world, true).await), (true, false, false));
+
+    world.set_rules("rules: [{name: db, actions: grant, targets: db, callers: everyone, approvers: bob@x.org}]").await;
+    let proposal = world.proposed(&person("ann@x.org"), grant("ann@x.org", "db")).await;
+    assert!(matches!(world.approve(&proposal, "bob@x.org").await, DecideOutcome::Approved(_)));
+    let batch = world.claimed("round-1").await;
+    let _ = world.run(&begin_fail(batch, FailCause::Rejected)).await;
+    let _ = world.run(&fail(batch, "settler")).await;
+    let (operation, version) = world.rows::<(OperationId, u64)>("SELECT operation_id, version FROM operation", ()).await.remove(0);
+    assert_eq!(world.run(&Recover { operation, version, to: RecoverTo::Waiting, actor: principal("ana") }).await, RecoverOutcome::Recovered);
+    assert_rows_of_release(&world, NO_DEFAULT).await;
+
+    assert_eq!((set_fence(&world, false).await, set_fence(&world, false).await), (true, false));
+    assert_rows_of_release(&world, DUPLICATE).await;
+    world.assert_invariants().await;
 }

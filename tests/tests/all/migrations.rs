@@ -142,7 +142,7 @@ async fn the_previous_version_works_after_each_migration() {
 }
 
 /// Admissions and claims use columns of this migration.
-const NEEDED: i32 = 19;
+const NEEDED: i32 = 29;
 
 #[tokio::test]
 async fn requests_land_without_the_last_migration() {

@@ -103,9 +103,9 @@ async fn a_migration_creates_schema_and_users_once() {
     let again = place.migrate().await.expect("it may be repeated");
     assert_eq!((&again["outcome"], &again["applied"]), (&json!("done"), &json!([])));
     assert!(place.signs_in("ops", "second-2").await && !place.signs_in("ops", "it's 1 \\ first").await);
-    for fence in [true, false] {
+    for fence in [json!(true), json!("all"), json!(false)] {
         let answer = migrate::handle(&place.migrator, json!({ "fence": fence })).await.expect("an administrator may change the fence");
-        assert_eq!((&answer["fence"], is_fenced(&store).await.expect("the database answers")), (&json!(fence), fence));
+        assert_eq!((&answer["fence"], is_fenced(&store).await.expect("the database answers")), (&fence, fence != false));
     }
     place.world.sql(&format!("DROP DATABASE {}", place.database), ()).await;
 }

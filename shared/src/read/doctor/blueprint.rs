@@ -26,10 +26,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V24__numbers_and_holds_of_places.sql"),
     include_str!("../../../../migrations/V26__lockouts_and_accounts.sql"),
     include_str!("../../../../migrations/V28__persons_in_the_audit.sql"),
+    include_str!("../../../../migrations/V29__a_fence_for_older_releases.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 28;
+pub const VERSION: i64 = 29;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

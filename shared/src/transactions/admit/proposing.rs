@@ -27,8 +27,8 @@ const OPEN_OF_PERSON_MAX: u64 = 100;
 
 const INSERT_NEW_PROPOSALS: &str = "/* admit.insert_new_proposals */ \
     INSERT INTO proposal (proposal_id, partition_key, rule_name, principal, request_key, payload_hash, requester, subject_id, target_key, action, \
-        folded_requester, folded_subject, access_key, content, content_hash, needed, deadline) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+        folded_requester, folded_subject, access_key, content, content_hash, needed, deadline, passes_fence) \
+    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1)";
 
 /// A proposal with the idempotency key of a member.
 #[derive(Debug, Clone, FromRow)]

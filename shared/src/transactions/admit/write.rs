@@ -22,8 +22,8 @@ use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
 
 const INSERT_WAITING_ROWS: &str = "/* admit.insert_waiting_rows */ \
-    INSERT INTO merge_batch_request (operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn, admitted_at, cleared) \
-    VALUES (?, ?, ?, CAST(? AS DATETIME(6)) - INTERVAL ? MINUTE, ?, ?, ?, ?, ?, 1)";
+    INSERT INTO merge_batch_request (operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn, admitted_at, \
+        cleared, passes_fence) VALUES (?, ?, ?, CAST(? AS DATETIME(6)) - INTERVAL ? MINUTE, ?, ?, ?, ?, ?, 1, 1)";
 
 const INSERT_CONTENTS: &str = "/* admit.insert_contents */ INSERT INTO operation_content (operation_id, content) VALUES (?, ?)";
 

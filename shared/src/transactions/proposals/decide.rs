@@ -29,10 +29,10 @@ const TAKE_READ_PROPOSAL: &str = "/* decide.take_read_proposal */ \
 /// and by account. If the subject has had several accounts, the CHECK gets the one that decides.
 const INSERT_OWNERS_DECISION: &str = "/* decide.insert_owners_decision */ \
     INSERT INTO decision (proposal_id, person, verdict, comment, content_hash, commit_sha, folded_requester, folded_subject, \
-        principal, requester_principal, subject_principal) \
+        principal, requester_principal, subject_principal, passes_fence) \
     SELECT proposal.proposal_id, owner.person, ?, ?, proposal.content_hash, ?, proposal.folded_requester, proposal.folded_subject, \
         ?, proposal.principal, (SELECT account.principal FROM sign_in_account account WHERE account.person = proposal.folded_subject \
-            ORDER BY account.principal = ? DESC, account.bound_at DESC LIMIT 1) \
+            ORDER BY account.principal = ? DESC, account.bound_at DESC LIMIT 1), 1 \
     FROM proposal STRAIGHT_JOIN owner FORCE INDEX (PRIMARY) ON owner.partition_key = proposal.partition_key AND owner.rule_name = proposal.rule_name \
     WHERE proposal.proposal_id = ? AND owner.person = ?";
 

@@ -27,9 +27,9 @@ const HOLD_REMEMBERED_SUBJECT: &str = sql!(
 
 const INSERT_WAITING_ROW: &str = sql!(
     "/* recover.insert_waiting_row */ \
-    INSERT INTO merge_batch_request (operation_id, partition_key, created_at, rank_at, bytes, expires_at, admitted_at, cleared) \
+    INSERT INTO merge_batch_request (operation_id, partition_key, created_at, rank_at, bytes, expires_at, admitted_at, cleared, passes_fence) \
     SELECT operation_id, partition_key, created_at, created_at - INTERVAL priority * 5 MINUTE, ?, \
-        IF(action = {Action::Grant}, expires_at, NULL), IF(action = {Action::Change}, created_at, NULL), 1 \
+        IF(action = {Action::Grant}, expires_at, NULL), IF(action = {Action::Change}, created_at, NULL), 1, 1 \
     FROM operation WHERE operation_id = ?"
 );
 
