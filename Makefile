@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover check-alerts test-gitlab test-github
+.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -77,6 +77,18 @@ test-oldest-mysql: ## Run the journeys and the main tests of the database agains
 
 failover: ## Stop and kill the primary of three MySQL servers behind MySQL Router, under load; needs Debian; some minutes
 	@cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture failover::no_request_is_lost_or_doubled_when_the_primary_fails
+
+RELEASE := a482c83
+RELEASE_BINARY ?= .muster/muster-$(RELEASE)
+test-release: $(RELEASE_BINARY) ## Run the last release beside today's binary on today's schema; builds it from Git, unless RELEASE_BINARY names it
+	@$(MUSTER) tools nextest
+	@RELEASE_BINARY='$(abspath $(RELEASE_BINARY))' $(MUSTER) with-mysql -- cargo nextest run --workspace --test commands --profile long --no-tests=fail --run-ignored only -E 'test(/^last_release::/)'
+
+.muster/muster-$(RELEASE):
+	@git cat-file -e '$(RELEASE)^{commit}' || { echo 'fetch the whole history with `git fetch --unshallow`, or set RELEASE_BINARY'; exit 1; }
+	@mkdir -p $@.build && git archive $(RELEASE) | tar -x -C $@.build
+	@cd $@.build && cargo build --locked --bin muster --target-dir target
+	@mv $@.build/target/debug/muster $@ && rm -rf $@.build
 
 test-gitea: ## Run the forge's contract and the journeys against a real Gitea and MySQL; some minutes
 	@$(MUSTER) tools nextest

@@ -30,6 +30,7 @@ PARTS = {
     "soak": ["soak"],
     "crowd": ["crowd"],
     "failover": ["failover"],
+    "release": ["test-release"],
     "mariadb": ["test-mariadb"],
     "mutants": ["mutants"],
     "plans": ["plans"],

@@ -18,6 +18,7 @@ mod importing;
 mod incidents;
 mod issuer;
 mod landing;
+mod last_release;
 mod login;
 mod manual;
 mod metrics;

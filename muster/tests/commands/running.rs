@@ -24,7 +24,12 @@ pub struct Server {
 
 /// A command without the settings of the user who runs the tests.
 pub fn muster(words: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_muster"));
+    command_of(env!("CARGO_BIN_EXE_muster"), words)
+}
+
+/// As [`muster`], for another binary.
+pub fn command_of(binary: &str, words: &[&str]) -> Command {
+    let mut command = Command::new(binary);
     command.args(words).env_clear().stdin(Stdio::null()).kill_on_drop(true);
     command.env("PATH", local::environment::variable("PATH").unwrap_or_default()).env("MUSTER_PROFILES", "/nowhere/profiles.toml");
     // Without other credentials, the AWS SDK would call the metadata service of EC2.
@@ -35,7 +40,12 @@ pub fn muster(words: &[&str]) -> Command {
 impl Server {
     /// Starts a server on the journey's database and forge, with these additional settings.
     pub async fn start(journey: &Journey, settings: &[(&str, &str)]) -> Self {
-        let mut command = muster(&["serve", "--listen", "127.0.0.1:0"]);
+        Self::start_binary(env!("CARGO_BIN_EXE_muster"), journey, settings).await
+    }
+
+    /// As [`Self::start`], for another binary.
+    pub async fn start_binary(binary: &str, journey: &Journey, settings: &[(&str, &str)]) -> Self {
+        let mut command = command_of(binary, &["serve", "--listen", "127.0.0.1:0"]);
         command.env("DATABASE_URL", journey.world.url()).env("GITLAB_URL", journey.forge.url()).env("GITLAB_TOKEN", TOKEN);
         command.env("WEBHOOK_TOKEN", SECRET).env("ROUND_EVERY_S", "1").env("SWEEP_EVERY_S", "1").envs(settings.iter().copied());
         let mut process = command.stdout(Stdio::piped()).spawn().expect("the binary starts");

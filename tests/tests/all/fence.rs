@@ -79,7 +79,10 @@ async fn an_incomplete_fence_does_not_count_and_is_repaired() {
 
 /// The columns that release a482c83 writes in each table behind the fence.
 const RELEASED_COLUMNS: [(&str, &str); 4] = [
-    ("merge_batch_request", "operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn, admitted_at, cleared"),
+    (
+        "merge_batch_request",
+        "operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn, admitted_at, cleared",
+    ),
     ("merge_batch", "partition_key, claim_token, status, trigger_kind, requested_by"),
     ("decision", "proposal_id, person, verdict, comment, content_hash, commit_sha, folded_requester, folded_subject"),
     (
@@ -110,7 +113,10 @@ async fn the_fence_for_all_older_releases_refuses_their_rows_until_it_is_lifted(
     let _ = world.run(&begin_fail(batch, FailCause::Rejected)).await;
     let _ = world.run(&fail(batch, "settler")).await;
     let (operation, version) = world.rows::<(OperationId, u64)>("SELECT operation_id, version FROM operation", ()).await.remove(0);
-    assert_eq!(world.run(&Recover { operation, version, to: RecoverTo::Waiting, actor: principal("ana") }).await, RecoverOutcome::Recovered);
+    assert_eq!(
+        world.run(&Recover { operation, version, to: RecoverTo::Waiting, actor: principal("ana") }).await,
+        RecoverOutcome::Recovered
+    );
     assert_rows_of_release(&world, NO_DEFAULT).await;
 
     assert_eq!((set_fence(&world, false).await, set_fence(&world, false).await), (true, false));

@@ -1,0 +1,260 @@
+//! `make test-release`: the binary of release a482c83 runs on today's schema, beside today's binary. The tests show what that release
+//! still does right, what it gets wrong, and what the fence refuses. CHANGELOG.md has a step of the upgrade for the rest.
+
+use std::sync::Arc;
+
+use muster_tests::journey::Journey;
+use serde_json::json;
+use shared::rules::FILE;
+
+use self::Version::{New, Old};
+use crate::issuer::Issuer;
+use crate::running::{Done, Server, command_of, muster, run};
+
+const SHOP: &str = "access/production/shop.yaml";
+
+const RULES: &str = "rules:
+  - {name: db, actions: grant, targets: 'db*', callers: everyone, approvers: [bob@x.org, cy@x.org]}
+  - {name: deploy, actions: change, targets: default, callers: everyone, subjects: '*', paths: access/production/}
+  - {name: give-up, actions: revoke, targets: '*', callers: everyone}
+";
+
+#[derive(Debug, Clone, Copy)]
+enum Version {
+    Old,
+    New,
+}
+
+impl Version {
+    fn binary(self) -> String {
+        match self {
+            Old => local::environment::variable("RELEASE_BINARY").expect("`make test-release` sets RELEASE_BINARY"),
+            New => env!("CARGO_BIN_EXE_muster").to_owned(),
+        }
+    }
+}
+
+/// A server of each version on one database and one forge. All persons are operators.
+struct Both {
+    journey: Journey,
+    issuer: Arc<Issuer>,
+    servers: [Option<Server>; 2],
+    /// A wrong result does not end a test, so that one run shows all of them.
+    surprises: Vec<String>,
+}
+
+impl Both {
+    async fn new() -> Self {
+        let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
+        let files = [(FILE, Some(RULES)), (SHOP, Some("tag: v40\nworker: registry/worker:v1\n"))];
+        journey.forge.push_as("dora", "main", &files, "Add the shop").await.expect("a push");
+        let mut both = Self { journey, issuer, servers: [None, None], surprises: Vec::new() };
+        both.run_servers(&[New, Old]).await;
+        both
+    }
+
+    /// Stops all servers, and starts these.
+    async fn run_servers(&mut self, versions: &[Version]) {
+        for server in self.servers.iter_mut().filter_map(Option::take) {
+            assert_eq!(server.end().await, Some(0));
+        }
+        let sign_in = [("JWT_ISSUER", self.issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")];
+        let settings = [&sign_in[..], &[("OPERATOR_CLAIM", "groups"), ("OPERATOR_VALUE", "ops")]].concat();
+        for &version in versions {
+            self.servers[version as usize] = Some(Server::start_binary(&version.binary(), &self.journey, &settings).await);
+        }
+    }
+
+    async fn call(&self, command: Version, server: Version, person: &str, line: &str) -> Done {
+        let url = &self.servers[server as usize].as_ref().expect("the server runs").url;
+        let words: Vec<&str> = line.split(' ').map(|word| if word == "SHOP" { SHOP } else { word }).chain(["--url", url]).collect();
+        let token = self.issuer.sign(&json!({ "sub": format!("00u{person}"), "email": format!("{person}@x.org"), "groups": ["ops"] }));
+        let mut command = command_of(&command.binary(), &words);
+        // Outside a checkout, the file of `set` starts at the root of the repository.
+        command.current_dir("/").env("MUSTER_TOKEN", token);
+        run(command).await
+    }
+
+    /// Runs the command of a version against the server of that version.
+    async fn expect(&mut self, version: Version, person: &str, line: &str, code: i32, said: &str) {
+        let done = self.call(version, version, person, line).await;
+        if done.code != Some(code) || !(done.out.contains(said) || done.err.contains(said)) {
+            eprintln!("{version:?}, {person}: {line}: expected {code} and {said:?}: {done:?}");
+            self.surprises.push(line.to_owned());
+        }
+    }
+
+    /// The id of a new proposal or request.
+    async fn ask(&self, version: Version, person: &str, line: &str) -> String {
+        let done = self.call(version, version, person, &format!("{line} --json")).await;
+        let answer = done.json();
+        answer["proposal_id"].as_str().or(answer["operation_id"].as_str()).unwrap_or_else(|| panic!("{line}: {done:?}")).to_owned()
+    }
+
+    /// The old server must fail, and store no request, proposal, decision or batch.
+    async fn expect_fenced(&mut self, person: &str, line: &str) {
+        let rows = "(SELECT 1 FROM operation UNION ALL SELECT 1 FROM proposal UNION ALL SELECT 1 FROM decision \
+                    UNION ALL SELECT 1 FROM merge_batch) AS stored_rows";
+        let before = self.journey.world.count(rows).await;
+        let done = self.call(Old, Old, person, line).await;
+        let is_refused = done.code == Some(5) || done.out.contains("the database refused the statement claim.");
+        assert!(is_refused && self.journey.world.count(rows).await == before, "{line}: {done:?}");
+    }
+
+    async fn migrate(&self, option: &str) {
+        let done = run(muster(&["migrate", "--database", self.journey.world.url(), option])).await;
+        assert_eq!(done.code, Some(0), "{done:?}");
+    }
+
+    #[track_caller]
+    fn assert_tag(&self, tag: &str) {
+        let file = self.journey.file_on_main(SHOP).expect("the file of the shop");
+        assert_eq!(file.lines().next(), Some(format!("tag: {tag}").as_str()));
+    }
+
+    /// The audit of neither version may find a broken invariant, because it would pause a partition.
+    async fn audit(mut self) {
+        self.run_servers(&[New, Old]).await;
+        for version in [Old, New] {
+            let done = self.call(version, version, "olga", "audit --json").await;
+            assert_eq!(done.json()["breaches"], json!([]), "{version:?}: {done:?}");
+        }
+        self.journey.world.assert_invariants().await;
+        assert_eq!(self.surprises, Vec::<String>::new());
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn each_version_approves_and_lands_what_the_other_has_admitted() {
+    let mut both = Both::new().await;
+    both.migrate("--fence").await;
+    both.expect(New, "olga", "rules on -m upgrade", 0, "").await;
+    for (number, one, other) in [(41, Old, New), (42, New, Old)] {
+        both.run_servers(&[one, other]).await;
+        both.expect(one, "olga", "pause -m upgrade", 0, "").await;
+        let proposal = both.ask(one, "ann", &format!("grant ann@x.org db{number}")).await;
+        both.expect(other, "ann", &format!("approve {proposal} --yes"), 3, "").await;
+        both.expect(other, "bob", &format!("approve {proposal} --yes"), 0, "APPROVED").await;
+        let change = both.ask(one, "ann", &format!("set SHOP tag=v{number} --subject shop --sequence {number}")).await;
+        both.expect(other, "ann", "set SHOP tag=v1 --subject shop --sequence 1", 7, "").await;
+        both.run_servers(&[other]).await;
+        both.expect(other, "olga", "resume -m upgrade", 0, "").await;
+        for id in [proposal, change] {
+            both.expect(other, "ann", &format!("watch {id}"), 0, "MERGED").await;
+        }
+        both.assert_tag(&format!("v{number}"));
+        assert!(both.journey.file_on_main(&format!("access/db{number}/ann%40x.org.json")).is_some());
+    }
+    // Both servers run rounds and settle, and each command calls the server of the other version.
+    both.run_servers(&[Old, New]).await;
+    for (command, server, line) in [
+        (Old, New, "revoke ann@x.org db41 --wait"),
+        (New, Old, "revoke ann@x.org db42 --wait"),
+        (Old, New, "set SHOP tag=v43 --subject shop --sequence 43 --wait"),
+    ] {
+        let done = both.call(command, server, "ann", line).await;
+        assert!(done.code == Some(0) && done.out.contains("MERGED"), "{line}: {done:?}");
+    }
+    both.assert_tag("v43");
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn the_release_ignores_a_hold_until_the_fence_refuses_it() {
+    let mut both = Both::new().await;
+    both.expect(New, "ann", "set SHOP tag=v39 --hold --reason outage --wait", 0, "MERGED").await;
+    both.expect(New, "ann", "set SHOP tag=v41 --sequence 41", 8, "outage").await;
+    both.run_servers(&[Old]).await;
+    both.expect(Old, "ann", "set SHOP tag=v41 --sequence 41 --wait", 0, "MERGED").await;
+    both.assert_tag("v41");
+
+    both.run_servers(&[New]).await;
+    both.migrate("--fence-all").await;
+    both.expect(New, "ann", "release SHOP tag", 0, "Released").await;
+    both.expect(New, "olga", "pause -m incident", 0, "").await;
+    let before_hold = both.ask(New, "ann", "set SHOP tag=v42 --subject own --sequence 42").await;
+    let hold = both.ask(New, "ann", "set SHOP tag=v38 --hold --reason outage").await;
+    both.run_servers(&[Old]).await;
+    both.expect(Old, "olga", "resume -m over", 0, "").await;
+    both.expect_fenced("ann", "set SHOP tag=v43 --sequence 43").await;
+    both.expect_fenced("olga", "round").await;
+    both.run_servers(&[Old, New]).await;
+    both.expect(New, "ann", &format!("watch {before_hold}"), 8, "is held by").await;
+    both.expect(New, "ann", &format!("watch {hold}"), 0, "MERGED").await;
+    both.assert_tag("v38");
+
+    // A rollback.
+    both.migrate("--no-fence").await;
+    both.run_servers(&[Old]).await;
+    both.expect(Old, "ann", "set SHOP tag=v44 --sequence 44 --wait", 0, "MERGED").await;
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn the_release_ignores_a_split_until_the_fence_refuses_it() {
+    let mut both = Both::new().await;
+    both.expect(New, "olga", "partition split production --folder access/production/ -m review", 0, "").await;
+    both.expect(New, "olga", "pause production -m review", 0, "").await;
+    let paused = both.ask(New, "ann", "set SHOP tag=v41").await;
+    both.run_servers(&[Old]).await;
+    both.expect(Old, "ann", "grant ann@x.org db --wait", 0, "MERGED").await;
+    both.expect(Old, "olga", "resume production -m reviewed", 0, "").await;
+    both.expect(Old, "ann", &format!("watch {paused}"), 0, "MERGED").await;
+    // The release admits this change to `default`, so it lands in spite of the pause.
+    both.expect(Old, "olga", "pause production -m review", 0, "").await;
+    both.expect(Old, "ann", "set SHOP tag=v42 --wait", 0, "MERGED").await;
+    both.assert_tag("v42");
+
+    both.migrate("--fence-all").await;
+    both.expect_fenced("ann", "set SHOP tag=v43").await;
+    both.run_servers(&[Old, New]).await;
+    both.expect(New, "olga", "resume production -m reviewed", 0, "").await;
+    both.expect(New, "ann", "set SHOP tag=v44 --wait", 0, "MERGED").await;
+    both.assert_tag("v44");
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn the_release_ignores_a_lock_out_and_the_fence_refuses_all_but_orders() {
+    let mut both = Both::new().await;
+    both.migrate("--fence").await;
+    both.expect(Old, "olga", "rules on -m upgrade", 0, "").await;
+    let (first, second) = (both.ask(New, "ann", "grant ann@x.org db1").await, both.ask(Old, "ann", "grant ann@x.org db2").await);
+    both.expect(New, "olga", "offboard bob@x.org -m left", 0, "is locked out").await;
+    both.expect(New, "bob", &format!("approve {first} --yes"), 3, "locked out").await;
+    both.expect(Old, "bob", &format!("approve {first} --yes"), 0, "APPROVED").await;
+    both.expect(New, "ann", &format!("watch {first}"), 0, "MERGED").await;
+
+    both.migrate("--fence-all").await;
+    both.expect_fenced("bob", &format!("approve {second} --yes")).await;
+    both.expect_fenced("bob", &format!("deny {second} --yes")).await;
+    both.expect_fenced("bob", "grant bob@x.org db3").await;
+    both.expect_fenced("bob", "set SHOP tag=v41").await;
+    both.expect(New, "cy", &format!("approve {second} --yes"), 0, "APPROVED").await;
+    both.expect(New, "ann", &format!("watch {second}"), 0, "MERGED").await;
+    // So the upgrade must also stop all processes of the release.
+    both.expect(Old, "bob", "accesses", 0, "ann@x.org").await;
+    both.expect(Old, "bob", "pause -m still-here", 0, "").await;
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn after_a_rollback_a_new_edit_stops_the_rounds_until_it_is_withdrawn() {
+    let mut both = Both::new().await;
+    both.expect(New, "olga", "pause -m rollback", 0, "").await;
+    let new_edit = both.ask(New, "ann", "set SHOP tag=v41 worker.|tag=v2").await;
+    let grant = both.ask(New, "ann", "grant ann@x.org db").await;
+    both.run_servers(&[Old]).await;
+    both.expect(Old, "olga", "resume -m rollback", 0, "").await;
+    let round = both.call(Old, Old, "olga", "round").await;
+    assert_eq!(both.journey.world.count("merge_batch").await, 0, "{round:?}");
+    both.expect(Old, "ann", &format!("withdraw {new_edit}"), 0, "").await;
+    both.expect(Old, "ann", &format!("watch {grant}"), 0, "MERGED").await;
+    both.assert_tag("v40");
+    both.audit().await;
+}
