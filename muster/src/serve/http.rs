@@ -1,6 +1,5 @@
 //! HTTP: turns every call into the request that API Gateway would send to the function, and returns the answer.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 
 use adapters::problem::{PROBLEM_JSON, Problem, ProblemType};
@@ -9,13 +8,12 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
-use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Response, StatusCode};
 use axum::middleware::map_response_with_state;
+use axum::response::IntoResponse;
 use axum::routing::{any, get, post};
 use lambda_http::RequestExt;
 use shared::request::{BATCH_BYTES_MAX, BODY_BYTES_MAX};
-use shared::rules::Identity;
 use webhook::WebhookState;
 
 use super::background::Background;
@@ -37,12 +35,28 @@ pub struct Handlers {
 }
 
 type HttpAnswer = Response<Body>;
+type Answered = Result<HttpAnswer, Refused>;
+
+/// Lets `?` end a handler with a problem.
+struct Refused(Box<Problem>);
+
+impl From<Problem> for Refused {
+    fn from(problem: Problem) -> Self {
+        Self(Box::new(problem))
+    }
+}
+
+impl IntoResponse for Refused {
+    fn into_response(self) -> HttpAnswer {
+        refusal(&self.0)
+    }
+}
 
 /// All routes. Other paths go to `admit`, which has the routes of the API and explains what is wrong with an unknown path.
-pub fn router(handlers: Arc<Handlers>) -> Router {
+fn router(handlers: Arc<Handlers>) -> Router {
     Router::new()
         .route("/", get(page))
-        .route("/sign-in", get(ask_without_token))
+        .route("/sign-in", get(to_admit))
         .route("/openapi.json", get(pages::openapi))
         .route("/problems/{name}", get(pages::problem))
         .route("/webhooks/gitlab", any(deliver))
@@ -59,30 +73,20 @@ pub fn router(handlers: Arc<Handlers>) -> Router {
 
 /// Serves until `stopped` ends; calls under way are answered first.
 pub async fn serve(listener: tokio::net::TcpListener, handlers: Arc<Handlers>, stopped: impl Future<Output = ()> + Send + 'static) {
-    let service = router(handlers).into_make_service_with_connect_info::<SocketAddr>();
-    if let Err(error) = axum::serve(listener, service).with_graceful_shutdown(stopped).await {
+    if let Err(error) = axum::serve(listener, router(handlers)).with_graceful_shutdown(stopped).await {
         tracing::error!(event = "serve_ended", %error);
     }
 }
 
-async fn ask(State(handlers): State<Arc<Handlers>>, request: Request) -> HttpAnswer {
-    let (parts, body) = request.into_parts();
-    match handlers.sign_in.caller(&parts.headers).await {
-        Ok(caller) => to_admit(handlers, parts, body, Some(caller)).await,
-        Err(problem) => refusal(&problem),
-    }
+async fn ask(handlers: State<Arc<Handlers>>, mut request: Request) -> Answered {
+    let caller = handlers.sign_in.caller(request.headers()).await?;
+    request.extensions_mut().insert(Arc::new(caller));
+    to_admit(handlers, request).await
 }
 
-async fn ask_without_token(State(handlers): State<Arc<Handlers>>, request: Request) -> HttpAnswer {
-    let (parts, body) = request.into_parts();
-    to_admit(handlers, parts, body, None).await
-}
-
-async fn to_admit(handlers: Arc<Handlers>, parts: Parts, body: Body, caller: Option<Identity>) -> HttpAnswer {
-    match as_lambda(parts, body, caller).await {
-        Ok(request) => carried_through(async move { admit::handle(&handlers.admit, request).await }).await,
-        Err(problem) => refusal(&problem),
-    }
+async fn to_admit(State(handlers): State<Arc<Handlers>>, request: Request) -> Answered {
+    let request = as_lambda(request).await?;
+    Ok(carried_through(async move { admit::handle(&handlers.admit, request).await }).await)
 }
 
 /// The page for people. It contains no data, so it needs no sign-in.
@@ -90,28 +94,18 @@ async fn page(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
     from_lambda(admit::page::page(handlers.admit.sign_in.as_ref(), true))
 }
 
-async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> HttpAnswer {
-    let (parts, body) = request.into_parts();
-    match as_lambda(parts, body, None).await {
-        Ok(request) => carried_through(async move { webhook::handle(&handlers.webhook, request).await }).await,
-        Err(problem) => refusal(&problem),
-    }
+async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> Answered {
+    let request = as_lambda(request).await?;
+    Ok(carried_through(async move { webhook::handle(&handlers.webhook, request).await }).await)
 }
 
-async fn order(State(handlers): State<Arc<Handlers>>, request: Request) -> HttpAnswer {
-    let (parts, body) = request.into_parts();
-    let ordered = async {
-        let mut caller = handlers.sign_in.caller(&parts.headers).await?;
-        admit::standing::check(&handlers.admit.store, &mut caller).await?;
-        let bytes = read(parts.uri.path(), body).await?;
-        let (background, warnings) = (Arc::clone(&handlers.background), admit::identity::warnings(&caller, &handlers.admit.claim_names));
-        let ordered = tokio::spawn(async move { operate::order(&background, &caller, &warnings, &bytes).await }).await;
-        ordered.unwrap_or_else(|_| Err(panicked()))
-    };
-    match ordered.await {
-        Ok(answer) => json(StatusCode::OK, "application/json", answer.to_string()),
-        Err(problem) => refusal(&problem),
-    }
+async fn order(State(handlers): State<Arc<Handlers>>, request: Request) -> Answered {
+    let mut caller = handlers.sign_in.caller(request.headers()).await?;
+    admit::standing::check(&handlers.admit.store, &mut caller).await?;
+    let body = as_lambda(request).await?.into_body();
+    let warnings = admit::identity::warnings(&caller, &handlers.admit.claim_names);
+    let ordered = tokio::spawn(async move { operate::order(&handlers.background, &caller, &warnings, body.as_ref()).await }).await;
+    Ok(json(StatusCode::OK, "application/json", ordered.map_err(|_| panicked())??.to_string()))
 }
 
 /// For load balancers and supervisors: whether the API can answer.
@@ -126,11 +120,9 @@ async fn health(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
 }
 
 /// For Prometheus. It also answers during an outage of the database.
-async fn scrape(State(handlers): State<Arc<Handlers>>, headers: HeaderMap) -> HttpAnswer {
-    match handlers.sign_in.may_scrape(&handlers.admit.store, &headers).await {
-        Ok(()) => json(StatusCode::OK, PROMETHEUS_TEXT, handlers.background.metrics.render()),
-        Err(problem) => refusal(&problem),
-    }
+async fn scrape(State(handlers): State<Arc<Handlers>>, headers: HeaderMap) -> Answered {
+    handlers.sign_in.may_scrape(&handlers.admit.store, &headers).await?;
+    Ok(json(StatusCode::OK, PROMETHEUS_TEXT, handlers.background.metrics.render()))
 }
 
 async fn counted(State(handlers): State<Arc<Handlers>>, answer: HttpAnswer) -> HttpAnswer {
@@ -161,32 +153,21 @@ fn panicked() -> Problem {
     )
 }
 
-async fn as_lambda(parts: Parts, body: Body, caller: Option<Identity>) -> Result<lambda_http::Request, Problem> {
-    let bytes = read(parts.uri.path(), body).await?;
+async fn as_lambda(request: Request) -> Result<lambda_http::Request, Problem> {
+    let (parts, body) = request.into_parts();
     let path = parts.uri.path().to_owned();
-    let mut request = lambda_http::http::Request::new(lambda_http::Body::from(bytes));
-    *request.method_mut() = parts.method;
-    *request.uri_mut() = parts.uri;
-    *request.headers_mut() = parts.headers;
-    if let Some(caller) = caller {
-        request.extensions_mut().insert(Arc::new(caller));
-    }
-    Ok(request.with_raw_http_path(path))
-}
-
-async fn read(path: &str, body: Body) -> Result<Vec<u8>, Problem> {
-    let bytes_max = match path {
+    let bytes_max = match path.as_str() {
         "/requests" => BODY_BYTES_MAX,
         "/requests/batch" => BATCH_BYTES_MAX,
         _ => BODY_BYTES_READ,
     };
-    let bytes = to_bytes(body, BODY_BYTES_READ).await;
-    bytes.map(Vec::from).map_err(|_| {
+    let bytes = to_bytes(body, BODY_BYTES_READ).await.map_err(|_| {
         TOO_LARGE
             .because(format!("nothing was done, because the body is incomplete or has more than {bytes_max} bytes"))
             .with("bytes", BODY_BYTES_READ + 1)
             .with("bytes_max", bytes_max)
-    })
+    })?;
+    Ok(lambda_http::Request::from_parts(parts, Vec::from(bytes).into()).with_raw_http_path(path))
 }
 
 pub fn refusal(problem: &Problem) -> HttpAnswer {
@@ -202,9 +183,5 @@ pub fn refusal(problem: &Problem) -> HttpAnswer {
 }
 
 pub fn json(status: StatusCode, content_type: &'static str, body: String) -> HttpAnswer {
-    let mut answer = Response::new(Body::from(body));
-    *answer.status_mut() = status;
-    answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
-    answer.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    answer
+    (status, [(CONTENT_TYPE, content_type), (CACHE_CONTROL, "no-store")], body).into_response()
 }

@@ -3,10 +3,8 @@
 use std::sync::LazyLock;
 
 use adapters::problem::ProblemType;
-use axum::body::Body;
 use axum::extract::Path;
-use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS};
-use axum::http::{HeaderValue, Response};
+use axum::response::{IntoResponse, Response};
 
 use super::http::refusal;
 
@@ -18,35 +16,28 @@ static OPENAPI: LazyLock<String> = LazyLock::new(|| {
     read.map(|value| value.to_string()).unwrap_or_default()
 });
 
-pub async fn openapi() -> Response<Body> {
-    file("application/json", &OPENAPI, NOTHING)
+pub async fn openapi() -> Response {
+    file("application/json", &OPENAPI)
 }
 
 /// The page to which the `type` of a problem points.
-pub async fn problem(Path(name): Path<String>) -> Response<Body> {
+pub async fn problem(Path(name): Path<String>) -> Response {
     match crate::problems::page(&name) {
-        Some(text) => file("text/markdown; charset=utf-8", text, NOTHING),
+        Some(text) => file("text/markdown; charset=utf-8", text),
         None => refusal(&NOT_FOUND.because(format!("there is no problem with the name {name:?}; docs/problems lists all names"))),
     }
 }
 
-const NOTHING: &str = "default-src 'none'; frame-ancestors 'none'";
-
-fn file(content_type: &'static str, text: &'static str, policy: &'static str) -> Response<Body> {
-    let mut answer = Response::new(Body::from(text));
-    for (name, value) in [
-        (CONTENT_TYPE, content_type),
-        (CONTENT_SECURITY_POLICY, policy),
-        (CACHE_CONTROL, "no-cache"),
-        (X_CONTENT_TYPE_OPTIONS, "nosniff"),
-        (REFERRER_POLICY, "no-referrer"),
-        (HeaderName::from_static("cross-origin-opener-policy"), "same-origin"),
-    ] {
-        if let Ok(value) = HeaderValue::from_str(value) {
-            answer.headers_mut().insert(name, value);
-        }
-    }
-    answer
+fn file(content_type: &'static str, text: &'static str) -> Response {
+    let headers = [
+        ("content-type", content_type),
+        ("content-security-policy", "default-src 'none'; frame-ancestors 'none'"),
+        ("cache-control", "no-cache"),
+        ("x-content-type-options", "nosniff"),
+        ("referrer-policy", "no-referrer"),
+        ("cross-origin-opener-policy", "same-origin"),
+    ];
+    (headers, text).into_response()
 }
 
 #[cfg(test)]

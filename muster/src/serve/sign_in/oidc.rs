@@ -145,13 +145,8 @@ impl Verifier {
 
 fn pick(set: &JwkSet, name: Option<&str>) -> Option<Jwk> {
     let signs = |key: &&Jwk| !matches!(key.common.public_key_use, Some(PublicKeyUse::Encryption));
-    match name {
-        Some(name) => set.keys.iter().filter(signs).find(|key| key.common.key_id.as_deref() == Some(name)).cloned(),
-        None => {
-            let mut those = set.keys.iter().filter(signs);
-            those.next().filter(|_| those.next().is_none()).cloned()
-        }
-    }
+    let mut those = set.keys.iter().filter(signs).filter(|key| name.is_none() || key.common.key_id.as_deref() == name);
+    those.next().filter(|_| name.is_some() || those.next().is_none()).cloned()
 }
 
 #[cfg(test)]
