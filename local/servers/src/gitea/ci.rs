@@ -134,7 +134,7 @@ impl Drop for RunningCi {
     }
 }
 
-fn check(path: &str, content: &[u8]) -> Result<()> {
+pub(crate) fn check(path: &str, content: &[u8]) -> Result<()> {
     let documents: Vec<Value> = match Path::new(path).extension().and_then(|extension| extension.to_str()) {
         Some("json") => vec![serde_json::from_slice(content).context("invalid JSON")?],
         Some("yaml" | "yml") => {

@@ -5,7 +5,7 @@
 //! | `GET merge_requests` | |
 //! | `POST merge_requests/:iid/{close,reopen,merge,approve,delete_branch,lock,unlock,unstick}` | `{"by": user name}`, optional |
 //! | `POST merge_requests/:iid/{retitle,retarget}` | `{"by", "to": title or branch}` |
-//! | `GET`, `PUT pipeline`: the plan for the next pipelines | `{"kind": "pass", "fail", "hang", "none", "fail_if_path", "fail_if_content", "after_ms", "substring"}` |
+//! | `GET`, `PUT pipeline`: the plan for the next pipelines | `{"kind": "pass", "fail", "hang", "none", "fail_if_path", "fail_if_content", "check_files", "after_ms", "substring"}` |
 //! | `POST pipelines`: one of a branch; `PUT pipelines/:id` | `{"branch", "status", "source"}`; `{"status"}` |
 //! | `GET`, `PUT webhook` | `{"url", "secret"}` or `null` |
 //! | `GET deliveries`; `POST deliveries/:n/resend`: sends delivery n, counted from 0, again | |

@@ -42,6 +42,7 @@ fn place(path: &str, project: &str) -> Option<Place> {
         ["-", "merge_requests", iid] => Some(Place::MergeRequest(iid.parse().ok()?)),
         ["-", "merge_requests", iid, verb] => Some(Place::Button(iid.parse().ok()?, verb.to_owned())),
         ["-", "pipelines", id] => Some(Place::Pipeline(id.parse().ok()?)),
+        ["-", "jobs", id] => Some(Place::Pipeline(id.parse::<u64>().ok()? / 100)),
         _ => None,
     }
 }
@@ -171,6 +172,9 @@ fn pipeline(app: &App, id: u64) -> Option<String> {
     }
     for run in &found.failed_runs {
         let _ = write!(body, "<p>Job {} failed: {}.</p>", run.id, escaped(&run.reason));
+    }
+    if let Some(log) = found.log.as_ref().filter(|_| !found.failed_runs.is_empty()) {
+        let _ = write!(body, "<pre>{}</pre>", escaped(log));
     }
     Some(page(&format!("Pipeline {id}"), &body))
 }

@@ -35,6 +35,11 @@ pub enum PipelinePlan {
         #[serde(rename = "after_ms", with = "millis", default = "one_second")]
         after: Duration,
     },
+    /// Checks the changed files as the CI of the local Gitea does, and writes the problems into the job's log.
+    CheckFiles {
+        #[serde(rename = "after_ms", with = "millis", default = "one_second")]
+        after: Duration,
+    },
 }
 
 impl Default for PipelinePlan {
@@ -136,6 +141,8 @@ pub(crate) struct Pipeline {
     pub is_flaky: bool,
     /// Oldest first.
     pub failed_runs: Vec<FailedRun>,
+    /// `None`: the job has the log of the knob `job_log`.
+    pub log: Option<String>,
     /// Start of the current status.
     pub since: Instant,
     pub created_at: OffsetDateTime,
@@ -161,6 +168,7 @@ impl Pipeline {
             verdict,
             is_flaky: false,
             failed_runs: Vec::new(),
+            log: None,
             since: Instant::now(),
             created_at: now,
             updated_at: now,

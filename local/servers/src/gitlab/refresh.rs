@@ -176,6 +176,7 @@ impl App {
             world.plan.clone()
         };
         let is_planned_skip = plan == PipelinePlan::Skip;
+        let mut log = None;
         let verdict = match plan {
             PipelinePlan::None => return Ok(()),
             PipelinePlan::Hang | PipelinePlan::Skip => None,
@@ -188,12 +189,14 @@ impl App {
             PipelinePlan::FailIfContent { substring, after } => {
                 Some((verdict(self.repo.adds_content(&seen.target_head, &seen.head, &substring).await?), after))
             }
+            PipelinePlan::CheckFiles { after } => Some((verdict(!log.insert(self.problems_of(seen).await?).is_empty()), after)),
         };
         let message = self.repo.text(&["log", "-1", "--format=%B", &seen.head]).await?.to_lowercase();
         let skipped = is_planned_skip || message.contains("[skip ci]") || message.contains("[ci skip]");
         let mut world = self.world();
         let id = world.next_pipeline_id();
         let mut pipeline = Pipeline::new(id, RunsOn::MergeRequest(seen.iid), seen.head.clone(), verdict);
+        pipeline.log = log;
         pipeline.of_branch = world.knobs.branch_pipelines.then(|| seen.source_branch.clone());
         if take(&mut world.knobs.flaky_pipelines) {
             pipeline.is_flaky = true;
@@ -209,6 +212,19 @@ impl App {
         self.announce_pipeline(&mut world, id);
         self.wake.notify_one();
         Ok(())
+    }
+
+    /// One line for each changed file that has a problem.
+    async fn problems_of(&self, seen: &MergeRequest) -> Result<String> {
+        let mut problems = Vec::new();
+        for path in self.repo.changed_paths(&seen.target_head, &seen.head).await? {
+            // A deleted file has no content.
+            let content = self.repo.attempt(&["cat-file", "blob", &format!("{}:{path}", seen.head)], b"", &[]).await?;
+            if content.status.success() {
+                problems.extend(crate::gitea::check(&path, &content.stdout).err().map(|problem| format!("{path}: {problem:#}")));
+            }
+        }
+        Ok(problems.join("\n"))
     }
 
     /// Drops a merge request from its merge train: the train's pipeline fails, and auto-merge is cancelled.

@@ -119,9 +119,10 @@ pub(crate) async fn jobs(call: Call) -> ApiResult<Response> {
     Ok(paged(&call, &views))
 }
 
-/// `GET jobs/:job/trace`
-pub(crate) async fn trace(call: Call) -> String {
-    call.app.world().knobs.job_log.clone()
+/// `GET jobs/:job/trace`. The id of a job is that of its pipeline with two more digits.
+pub(crate) async fn trace(call: Call) -> ApiResult<String> {
+    let (world, pipeline) = (call.app.world(), call.id("job")? / 100);
+    Ok(world.pipelines.get(&pipeline).and_then(|found| found.log.clone()).unwrap_or_else(|| world.knobs.job_log.clone()))
 }
 
 /// `GET pipelines/:id/bridges?scope[]=`: the trigger job of a pipeline with a child.
