@@ -1,7 +1,10 @@
 """Tests the operators' views of the page in headless Chromium, with a user's clicks and keys.
 
-usage: page_test.py URL    The partition `default` must have the running batch 1 with a request for ann@example.com, and 10,000 waiting
-                           requests. muster/tests/commands/page.rs prepares this.
+usage: page_test.py BUSY SAMPLES EMPTY    The addresses of three servers, which muster/tests/commands/page.rs prepares:
+
+BUSY       The partition `default` has the running batch 1 with a request for ann@example.com, and 10,000 waiting requests.
+SAMPLES    `muster serve --demo --samples`
+EMPTY      It has no partition.
 """
 
 import re
@@ -17,12 +20,13 @@ HOSTILE = "<img src=x onerror=document.title='hacked'>"
 
 def main(arguments: list[str]) -> int:
     """Runs each step on a new page. The page must cause no script error and keep its content security policy."""
-    if len(arguments) != 1:
+    if len(arguments) != 3:
         sys.exit(__doc__)
+    busy, samples, empty = arguments
     with chromium.started() as browser:
-        for step in STEPS:
-            page, errors = chromium.new_page(browser, arguments[0])
-            page.goto(arguments[0])
+        for url, step in [*((busy, step) for step in STEPS), (samples, switches_between_persons), (empty, learns_what_to_do_first)]:
+            page, errors = chromium.new_page(browser, url)
+            page.goto(url)
             step(page)
             if errors:
                 sys.exit(f"{step.__name__}: the browser reports errors: {errors}")
@@ -146,6 +150,31 @@ def asks_without_rules_and_withdraws(page: Page) -> None:
     page.get_by_role("dialog").get_by_role("button", name="Withdraw").click()
     expect(heading).to_have_text("grant zoe@example.com on billing-db withdrawn")
     expect(page.get_by_role("button", name="Withdraw")).to_have_count(0)
+
+
+def switches_between_persons(page: Page) -> None:
+    """The operator sees the hold. The requester reads the error of the CI, and cannot decide her proposal. The approver can."""
+    expect(page.get_by_role("button", name="operator", pressed=True)).to_be_visible()
+    expect(page.get_by_role("region", name="Holds")).to_contain_text("apps/search.yaml image.tag")
+    look(page, "overview of the samples")
+    page.get_by_role("button", name="requester").click()
+    expect(page.locator("#account")).to_have_text("ann@example.com")
+    page.get_by_role("link", name="apps/reports.yaml").click()
+    expect(page.locator("main")).to_contain_text("apps/reports.yaml: the role superuser is forbidden")
+    look(page, "failed request")
+    page.go_back()
+    page.get_by_role("listitem").filter(has_text="waits for approval").get_by_role("link").click()
+    expect(page.locator("main")).to_contain_text("You cannot decide on your own request.")
+    page.get_by_role("button", name="approver").click()
+    page.get_by_role("button", name="Approve", exact=True).click()
+    expect(page.locator("ol.timeline")).to_contain_text("bob@example.com approved")
+
+
+def learns_what_to_do_first(page: Page) -> None:
+    expect(page.get_by_role("region", name="Partitions")).to_contain_text("muster partition set")
+    expect(page.get_by_role("region", name="Newest requests")).to_contain_text("They need a partition.")
+    expect(page.get_by_role("complementary", name="Demo")).to_have_count(0)
+    look(page, "overview without a partition")
 
 
 STEPS = (

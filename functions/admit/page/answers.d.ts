@@ -185,6 +185,16 @@ export interface Partition {
   closed_at: string | null;
 }
 
+export interface Hold {
+  operation_id: string;
+  partition: string;
+  path: string;
+  keys: string[];
+  holder: string;
+  reason: string | null;
+  created_at: string;
+}
+
 export interface Status {
   partitions: Partition[];
   outbox: { lag_s: number; given_up: number };
@@ -203,6 +213,7 @@ export interface Reads {
   me: Me;
   status: Status;
   history: History;
+  holds: { holds: Hold[] };
   accesses: Listed<"accesses", Access>;
   batches: Listed<"batches", Batch>;
   offers: Listed<"offers", Offer>;

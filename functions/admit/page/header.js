@@ -1,10 +1,10 @@
 // The caller, and the header that shows the caller's name and views.
 
 import { place } from "muster/address.js";
-import { signedInToken } from "muster/api.js";
+import { signedInToken, TOKEN } from "muster/api.js";
 import { element, linked } from "muster/elements.js";
 import { button } from "muster/forms.js";
-import { signOut } from "muster/sign_in.js";
+import { SETTINGS, signOut } from "muster/sign_in.js";
 import { sentence } from "muster/words.js";
 
 /** @import { Me } from "muster/answers.js" */
@@ -55,6 +55,19 @@ export function fill(selector, ...parts) {
   if (shown && shown.innerHTML !== made.innerHTML) shown.replaceChildren(...made.childNodes);
 }
 
+/** In a demo with samples, the reader chooses a person. The person's name is the token, and the first person needs none. */
+export function showPersons() {
+  const persons = SETTINGS.persons ?? [];
+  if (persons.length === 0) return;
+  const chosen = persons.find(({ sub }) => sub === signedInToken());
+  if (!chosen) sessionStorage.removeItem(TOKEN);
+  const buttons = persons.map((person) => button(person.part, { "aria-pressed": String(person === (chosen ?? persons[0])) }, () => {
+    sessionStorage.setItem(TOKEN, person.sub);
+    location.reload();
+  }));
+  document.querySelector("header")?.before(element("aside", { class: "persons buttons", "aria-label": "Demo" }, "View as", buttons));
+}
+
 export function showHeader() {
   const { kind } = place();
   fill("nav", me !== SIGNED_OUT && ownViews().map(([address, name, count]) =>
@@ -62,7 +75,7 @@ export function showHeader() {
       name, count ? [" ", element("span", { class: "count" }, count)] : null)));
   fill("#account", me !== SIGNED_OUT && [
     element("span", {}, me.person ?? me.name, me.is_operator && element("span", { class: "quiet" }, " (operator)")),
-    signedInToken() !== null && button("Sign out", {}, signOut),
+    signedInToken() !== null && !SETTINGS.persons?.length && button("Sign out", {}, signOut),
   ]);
   fill("#warnings", me.warnings.map((warning) => element("p", { class: "notice" }, linked(sentence(warning)))));
 }

@@ -6,7 +6,7 @@ import { kept, read, Refusal, signedInToken } from "muster/api.js";
 import { askView, offersView } from "muster/ask.js";
 import { element, link, screenOf } from "muster/elements.js";
 import { problem } from "muster/forms.js";
-import { fill, setMe, showHeader, SIGNED_OUT } from "muster/header.js";
+import { fill, setMe, showHeader, showPersons, SIGNED_OUT } from "muster/header.js";
 import { myRequestsView } from "muster/my_requests.js";
 import { overview } from "muster/overview.js";
 import { partitionView } from "muster/partitions.js";
@@ -137,4 +137,5 @@ addEventListener("hashchange", () => {
 });
 main.addEventListener("input", (event) => /** @type {Element} */ (event.target).closest("form")?.setAttribute("data-edited", ""));
 document.addEventListener("visibilitychange", () => !document.hidden && refresh());
+showPersons();
 comeBackFromSignIn().then(refresh, showSignIn);

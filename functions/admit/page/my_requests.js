@@ -56,7 +56,10 @@ export async function ownRequests(limit, query) {
     request: shown.filter((one) => !isProposal(one)).at(-1)?.operation_id ?? query.get("request"),
   };
   const hasMore = Boolean(all.length > limit || asked.next_cursor || admitted.next_cursor);
-  return { list: rows(entries, query.size > 0 ? "There are no older requests." : "You have no requests yet."), older: hasMore && cursors };
+  const none = query.size > 0
+    ? "There are no older requests."
+    : ["You have no requests yet. ", link("#/ask", "See what you may ask for"), "."];
+  return { list: rows(entries, none), older: hasMore && cursors };
 }
 
 /** @param {URLSearchParams} query */

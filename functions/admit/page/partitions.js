@@ -4,10 +4,11 @@ import { read, readSeldom, Refusal } from "muster/api.js";
 import { historyCharts } from "muster/charts.js";
 import { ago, duration, element, empty, link, linked, panel, row, rows, time } from "muster/elements.js";
 import { pauseOrResume } from "muster/orders.js";
+import { quoted } from "muster/proposals.js";
 import { batchTable, change, requestState } from "muster/requests.js";
 import { BATCH_STATES, mergeRequestLink, reasonOf, stepInWords } from "muster/words.js";
 
-/** @import { ActiveBatch, Batch, Partition, Status } from "muster/answers.js" */
+/** @import { ActiveBatch, Batch, Hold, Partition, Status } from "muster/answers.js" */
 
 /** @param {Partition} partition @returns {[string, string]} */
 function stateOf(partition) {
@@ -69,6 +70,14 @@ function batchMark(batch) {
   return element("li", {}, link(`#/batch/${batch.batch_id}`, mark, { class: colour, title: says, "aria-label": says }));
 }
 
+/** @param {Hold[]} holds */
+function heldPlaces(holds) {
+  const entries = holds.map((hold) => row(link(`#/request/${hold.operation_id}`, `${hold.path} ${hold.keys.join(", ")}`.trim()),
+    [`held by ${hold.holder}`, ago(hold.created_at), hold.reason && quoted(hold.reason)]));
+  return entries.length > 0
+    && panel("Holds", element("span", { class: "quiet" }, "To end one: ", element("code", {}, "muster release")), rows(entries));
+}
+
 /** @param {Status} status */
 function troubles(status) {
   const forges = status.forges.filter((forge) => forge.state !== "CLOSED");
@@ -87,30 +96,36 @@ function troubles(status) {
  * @param {number} few number of requests
  */
 export async function installation(few) {
-  const [status, { batches }, { requests }, history] = await Promise.all([
+  const [status, { batches }, { requests }, { holds }, history] = await Promise.all([
     read("status"), read("batches", { limit: "100" }), read("requests", { adopted: "false", limit: String(few) }),
-    readSeldom("history", {}),
+    read("holds"), readSeldom("history", {}),
   ]);
   const cards = status.partitions.map((partition) =>
     partitionCard(partition, batches.filter((batch) => batch.partition === partition.partition).slice(0, 12)));
   const newest = requests.map((one) => row(change(one), [ago(one.created_at), mergeRequestLink(one.merge_request)], requestState(one)));
-  const none = "There is no partition yet. An operator creates one with `muster partition set`.";
+  const noPartition = ["There is no partition yet, so Muster knows no repository. An operator creates one:",
+    element("code", {}, 'muster partition set default --project GROUP/NAME --branch main --allow FOLDER/ --reason "first partition"')];
+  const noRequest = cards.length === 0 ? "There are no requests yet. They need a partition." : [
+    "There are no requests yet. ", link("#/ask", "Ask for access"), ", or send one from a terminal:",
+    element("code", {}, "muster grant PERSON TARGET --wait"), element("code", {}, "muster set FILE KEY=VALUE --wait")];
   const now = element("div", {}, troubles(status),
     element("div", { class: "columns" },
-      panel("Partitions", null, cards.length > 0 ? element("div", { class: "cards" }, cards) : empty(none)),
-      panel("Newest requests", link("#/find", "Find requests"), rows(newest, "There are no requests yet."))));
+      element("div", {},
+        panel("Partitions", null, cards.length > 0 ? element("div", { class: "cards" }, cards) : empty(noPartition)), heldPlaces(holds)),
+      panel("Newest requests", link("#/find", "Find requests"), rows(newest, noRequest))));
   return { now, lastDays: requests.length > 0 && historyCharts(history) };
 }
 
 /** @param {string} key */
 export async function partitionView(key) {
-  const [status, { batches }, history] = await Promise.all([
-    read("status"), read("batches", { partition: key, limit: "50" }), readSeldom("history", { partition: key }),
+  const [status, { batches }, { holds }, history] = await Promise.all([
+    read("status"), read("batches", { partition: key, limit: "50" }), read("holds"), readSeldom("history", { partition: key }),
   ]);
   const partition = status.partitions.find((one) => one.partition === key);
   if (!partition) throw new Refusal(404, `There is no partition ${key}.`);
   return element("section", {}, element("h1", {}, `Partition ${key}`), troubles(status), partitionCard(partition, []),
     pauseOrResume(partition),
     element("p", {}, element("a", { href: "#/find?status=WAITING" }, "Requests that wait")),
+    heldPlaces(holds.filter((hold) => hold.partition === key)),
     historyCharts(history), element("h2", {}, "Last batches"), batchTable(batches));
 }

@@ -8,7 +8,9 @@ const PENDING = "muster-sign-in";
 
 /**
  * `orders`: this server takes operators' orders. `token`: which of the provider's tokens Muster accepts.
- * @type {{issuer?: string, client_id?: string, scope?: string, audience?: string | null, token?: "access" | "id", orders?: boolean}}
+ * `persons`: those of a demo with samples.
+ * @type {{issuer?: string, client_id?: string, scope?: string, audience?: string | null, token?: "access" | "id", orders?: boolean,
+ *   persons?: {sub: string, part: string}[]}}
  */
 export const SETTINGS = JSON.parse(document.querySelector('meta[name="muster-settings"]')?.getAttribute("content") || "{}");
 /** Google exchanges a code only with a client secret, which a page cannot keep. It returns the ID token in the address instead. */

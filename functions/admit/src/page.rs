@@ -12,7 +12,7 @@ use lambda_http::Body;
 use lambda_http::http::Response;
 use lambda_http::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue, REFERRER_POLICY};
 use rand::distr::{Alphanumeric, SampleString};
-use serde_json::{Map, json};
+use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
 const SHELL: &str = include_str!("../page/page.html");
@@ -45,7 +45,12 @@ static STYLE_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::d
 
 /// The page with its content security policy. `takes_orders`: the server also has `POST /ops`.
 pub fn page(sign_in: Option<&SignIn>, takes_orders: bool) -> Response<Body> {
-    let mut settings = json!({ "orders": takes_orders });
+    with_persons(sign_in, takes_orders, &[])
+}
+
+/// As [`page`], with a switch between the persons who have these claims.
+pub fn with_persons(sign_in: Option<&SignIn>, takes_orders: bool, persons: &[Map<String, Value>]) -> Response<Body> {
+    let mut settings = json!({ "orders": takes_orders, "persons": persons });
     if let Some(one) = sign_in {
         settings["issuer"] = json!(one.issuer);
         settings["client_id"] = json!(one.client_id);

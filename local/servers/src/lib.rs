@@ -10,4 +10,5 @@ pub mod gitlab;
 pub mod mysql;
 pub mod places;
 pub mod sample;
+pub mod samples;
 pub mod supervised;

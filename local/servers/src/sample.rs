@@ -1,5 +1,6 @@
 //! The sample project of the demos, and the forge that serves it.
 
+use std::collections::BTreeMap;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -109,6 +110,19 @@ impl SampleForge {
             Self::Gitea { repository, .. } => repository.add_webhook(&url, secret).await?,
         }
         Ok(())
+    }
+
+    /// Pushes these files to the target branch as a person. From now on, the stand-in checks files as Gitea's CI does.
+    pub async fn add_checked_files(&self, files: &BTreeMap<String, String>) -> Result<()> {
+        let files: Vec<_> = files.iter().map(|(path, content)| (path.as_str(), Some(content.as_str()))).collect();
+        let message = "Add teams, applications and rules";
+        match self {
+            Self::StandIn { stand_in, .. } => {
+                stand_in.set_pipeline(PipelinePlan::CheckFiles { after: Duration::from_secs(1) });
+                stand_in.push_as("olga", TARGET_BRANCH, &files, message).await.map(drop)
+            }
+            Self::Gitea { repository, .. } => repository.push(TARGET_BRANCH, message, &files).await.map(drop),
+        }
     }
 
     /// The output of a Git command that reads the project's repository.

@@ -10,9 +10,10 @@ use servers::gitea::{FORBIDDEN_ROLE, User};
 use servers::mysql;
 use servers::places;
 use servers::sample::{self, PROJECT, SampleForge, TARGET_BRANCH};
+use servers::samples::Story;
 
 use super::Server;
-use super::sign_in::LOCAL_CALLER;
+use super::sign_in::{Claims, LOCAL_CALLER};
 use crate::environment::variable;
 use crate::home;
 use crate::screen::tell;
@@ -21,16 +22,20 @@ const PIPELINE_TAKES: Duration = Duration::from_secs(2);
 const ROUND_EVERY_S: &str = "5";
 /// A demo takes only these variables. The others may name the database, the forge or the receivers of a real server.
 const FROM_ENVIRONMENT: [&str; 4] = ["ROUND_EVERY_S", "SWEEP_EVERY_S", "NOTIFY_FORM", "NOTIFY_EVENTS"];
+/// How the server reads the claims of the sample persons.
+const CLAIMS: [(&str, &str); 3] = [("PERSON_CLAIM", "sub"), ("OPERATOR_CLAIM", "part"), ("OPERATOR_VALUE", "operator")];
 
 pub struct Demo {
     database_url: String,
     database: Option<mysql::Server>,
     forge: SampleForge,
     webhook_token: String,
+    /// `None`: the demo has no samples.
+    story: Option<Story>,
 }
 
 /// Starts both servers. If a database is given, no MySQL is started.
-pub async fn start(database: Option<&str>, forge: ForgeKind, _samples: bool) -> Result<Demo> {
+pub async fn start(database: Option<&str>, forge: ForgeKind, samples: bool) -> Result<Demo> {
     places::keep_in(home::cache()?);
     let (database_url, server) = match database {
         Some(url) => (url.to_owned(), None),
@@ -42,13 +47,17 @@ pub async fn start(database: Option<&str>, forge: ForgeKind, _samples: bool) -> 
             (server.url.clone(), Some(server))
         }
     };
+    ensure!(
+        !samples || migrations::missing(&database_url, &[]).await? == migrations::versions(),
+        "the samples need a new database, but this one has Muster's tables; create another one, or leave out --database"
+    );
     migrations::apply(&database_url).await?;
-    // Rules need the fence. A given database does not get it, because an older version may use that database, too.
-    if server.is_some() {
+    // Rules need the fence. Only a new database gets it, because an older version may use any other one, too.
+    if server.is_some() || samples {
         migrations::set_fence(&database_url, &[], true).await?;
     }
     let forge = SampleForge::start(forge.key().parse()?, PIPELINE_TAKES).await.context("the demo cannot start its forge")?;
-    Ok(Demo { database_url, database: server, forge, webhook_token: sample::secret() })
+    Ok(Demo { database_url, database: server, forge, webhook_token: sample::secret(), story: samples.then(Story::read).transpose()? })
 }
 
 impl Demo {
@@ -57,6 +66,9 @@ impl Demo {
         let mut settings = BTreeMap::from([("LISTEN", "127.0.0.1:0".to_owned()), ("ROUND_EVERY_S", ROUND_EVERY_S.to_owned())]);
         settings.extend(FROM_ENVIRONMENT.into_iter().filter_map(|name| Some((name, variable(name)?))));
         settings.extend(given);
+        if self.story.is_some() {
+            settings.extend(CLAIMS.map(|(name, value)| (name, value.to_owned())));
+        }
         // The demo always uses its own forge.
         settings.remove("GITLAB_URL");
         settings.extend([
@@ -70,9 +82,32 @@ impl Demo {
         settings
     }
 
-    /// Creates the partition for requests, and prints commands to try.
+    /// The persons between whom a caller can switch. Nothing else gives a server such persons.
+    pub fn persons(&self) -> Vec<Claims> {
+        self.story.as_ref().map(|story| story.persons.clone()).unwrap_or_default()
+    }
+
+    /// Prepares the server for requests, and prints commands to try.
     pub async fn open(&self, server: &Server) -> Result<()> {
         self.forge.send_webhooks(&server.url, &self.webhook_token).await?;
+        let commands = if let Some(story) = &self.story {
+            story.play(&self.forge, &server.url).await.context("the demo cannot send its samples")?;
+            tell("  Open this address in a browser, and switch between an operator, a requester and an approver.");
+            tell("  Only this machine can call Muster. A command acts as the operator, unless MUSTER_TOKEN names another person.");
+            story.commands.join("\n  ")
+        } else {
+            Self::create_partition(server).await?;
+            "muster grant alice@example.com billing-db --role reader --wait\n  muster status".to_owned()
+        };
+        home::note_demo(&server.url)?;
+        let destination = self.destination();
+        tell(&format!(
+            "  Muster merges requests into {destination}\n\nTry in another terminal:\n  {commands}\n\nPress Ctrl-C to stop the demo."
+        ));
+        Ok(())
+    }
+
+    async fn create_partition(server: &Server) -> Result<()> {
         let partition = json!({
             "action": "set_partition",
             "actor": LOCAL_CALLER,
@@ -86,12 +121,6 @@ impl Demo {
         let answer = ops::handle(&server.background.relay, partition, Instant::now() + super::background::INVOCATION).await;
         let answer = answer.map_err(|error| anyhow::anyhow!("cannot create the demo's partition: {error}"))?;
         ensure!(answer["outcome"] == "done" || answer["outcome"] == "already", "the demo's partition was refused: {answer}");
-        home::note_demo(&server.url)?;
-        tell(&format!(
-            "  Muster merges requests into {}\n\nTry in another terminal:\n  muster grant alice@example.com billing-db --role reader --wait\n  \
-             muster status\n\nPress Ctrl-C to stop the demo.",
-            self.destination()
-        ));
         Ok(())
     }
 

@@ -91,7 +91,7 @@ async fn to_admit(State(handlers): State<Arc<Handlers>>, request: Request) -> An
 
 /// The page for people. It contains no data, so it needs no sign-in.
 async fn page(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
-    from_lambda(admit::page::page(handlers.admit.sign_in.as_ref(), true))
+    from_lambda(admit::page::with_persons(handlers.admit.sign_in.as_ref(), true, handlers.sign_in.persons()))
 }
 
 async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> Answered {

@@ -131,7 +131,8 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
         Some(demo) => Sources::only(demo.settings(given)),
         None => Sources::new(given, options.config.as_deref()).map_err(wrong)?,
     };
-    let server = Server::start(sources.settings().map_err(wrong)?, metrics).await?;
+    let persons = demo.as_ref().map(demo::Demo::persons).unwrap_or_default();
+    let server = Server::start(sources.settings().map_err(wrong)?, metrics, persons).await?;
     tell(&server.announcement());
     if let Some(demo) = &demo {
         demo.open(&server).await?;
@@ -162,11 +163,11 @@ struct Server {
 }
 
 impl Server {
-    async fn start(settings: Settings, metrics: Metrics) -> Result<Self> {
+    async fn start(settings: Settings, metrics: Metrics, persons: Vec<sign_in::Claims>) -> Result<Self> {
         schema(&settings).await?;
-        let sign_in = SignIn::new(&settings).context("cannot create the HTTP client for the token issuer")?;
-        let is_open = sign_in.is_open();
-        let listener = listen(&settings.listen, is_open).await?;
+        let sign_in = SignIn::new(&settings, persons).context("cannot create the HTTP client for the token issuer")?;
+        let is_open = sign_in.is_open() && sign_in.persons().is_empty();
+        let listener = listen(&settings.listen, sign_in.is_open()).await?;
         let url = format!("http://{}", listener.local_addr()?);
 
         let (hint, hints) = mpsc::channel(WITHIN_MAX);

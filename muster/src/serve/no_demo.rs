@@ -6,6 +6,7 @@ use adapters::forge::ForgeKind;
 use anyhow::{Result, bail};
 
 use super::Server;
+use super::sign_in::Claims;
 
 /// This type has no value, because no demo can start.
 pub enum Demo {}
@@ -19,6 +20,10 @@ pub async fn start(_database: Option<&str>, _forge: ForgeKind, _samples: bool) -
 
 impl Demo {
     pub fn settings(&self, _given: BTreeMap<&'static str, String>) -> BTreeMap<&'static str, String> {
+        match *self {}
+    }
+
+    pub fn persons(&self) -> Vec<Claims> {
         match *self {}
     }
 

@@ -27,6 +27,7 @@ mod proposing;
 mod releasing;
 mod rules_file;
 mod running;
+mod samples;
 mod signing_in;
 mod stopped;
 mod switching;

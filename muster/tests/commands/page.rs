@@ -11,6 +11,7 @@ use tokio::process::Command;
 
 use crate::issuer::Issuer;
 use crate::running::{Server, muster};
+use crate::samples::Demo;
 
 const WAITING: usize = 10_000;
 /// The number that one transaction admits.
@@ -34,9 +35,12 @@ async fn a_person_reads_searches_and_pauses() {
     }
     assert_eq!(journey.world.count("merge_batch_request WHERE batch_id IS NULL").await, WAITING as u64);
     let server = Server::start(&journey, &[]).await;
+    let (demo, empty) = (Demo::start(&journey.world).await, Journey::with_world(World::empty().await).await);
+    let empty_server = Server::start(&empty, &[]).await;
     let checkout = local::places::checkout();
     let mut clicks = Command::new(checkout.join(".muster/venv/bin/python"));
-    clicks.arg(checkout.join("local/python/page_test.py")).arg(&server.url).stdin(Stdio::null()).kill_on_drop(true);
+    clicks.arg(checkout.join("local/python/page_test.py")).args([&server.url, &demo.server.url, &empty_server.url]);
+    clicks.stdin(Stdio::null()).kill_on_drop(true);
     let ended = clicks.status().await.expect("`make page-test` installs Python's playwright");
     assert!(ended.success(), "the page does not do what a person expects: the reason is above");
     assert_eq!(server.end().await, Some(0));

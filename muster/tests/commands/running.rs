@@ -48,6 +48,13 @@ impl Server {
         let mut command = command_of(binary, &["serve", "--listen", "127.0.0.1:0"]);
         command.env("DATABASE_URL", journey.world.url()).env("GITLAB_URL", journey.forge.url()).env("GITLAB_TOKEN", TOKEN);
         command.env("WEBHOOK_TOKEN", SECRET).env("ROUND_EVERY_S", "1").env("SWEEP_EVERY_S", "1").envs(settings.iter().copied());
+        let server = Self::of(command).await;
+        journey.forge.set_webhook(Some(Webhook { url: format!("{}/webhooks/gitlab", server.url), secret: SECRET.into() }));
+        server
+    }
+
+    /// Starts this command, and waits until it serves.
+    pub async fn of(mut command: Command) -> Self {
         let mut process = command.stdout(Stdio::piped()).spawn().expect("the binary starts");
         let mut lines = BufReader::new(process.stdout.take().expect("a pipe")).lines();
         let url = timeout(LIMIT, async {
@@ -59,7 +66,6 @@ impl Server {
             panic!("the server ended instead of serving");
         });
         let url = url.await.expect("the server starts in time");
-        journey.forge.set_webhook(Some(Webhook { url: format!("{url}/webhooks/gitlab"), secret: SECRET.into() }));
         // If its output were not read, a full pipe would block the server.
         let (read, kept) = unbounded_channel();
         tokio::spawn(async move {

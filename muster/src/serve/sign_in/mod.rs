@@ -29,6 +29,8 @@ const RETRY_S: u32 = 5;
 /// Name of the caller if there is no sign-in.
 pub const LOCAL_CALLER: &str = "developer@localhost";
 
+pub type Claims = Map<String, Value>;
+
 /// Identifies callers. The default has no sign-in.
 #[derive(Default)]
 pub struct SignIn {
@@ -40,12 +42,14 @@ pub struct SignIn {
     operators: Option<OperatorRule>,
     /// The token that may read the metrics, and nothing else.
     scraper: Option<Token>,
+    /// The persons of a demo with samples. No setting gives them.
+    persons: Vec<Claims>,
 }
 
 impl SignIn {
     /// # Errors
     /// If no HTTP client can be created.
-    pub(super) fn new(settings: &Settings) -> reqwest::Result<Self> {
+    pub(super) fn new(settings: &Settings, persons: Vec<Claims>) -> reqwest::Result<Self> {
         let with_verifier = |entry: &JobIssuer| Ok((entry.clone(), Verifier::new(entry.issuer())?));
         Ok(Self {
             company: settings.issuer.clone().map(Verifier::new).transpose()?,
@@ -54,7 +58,12 @@ impl SignIn {
             claim_names: settings.admit.claim_names.clone(),
             operators: settings.admit.operators.clone(),
             scraper: settings.scraper.clone(),
+            persons,
         })
+    }
+
+    pub fn persons(&self) -> &[Claims] {
+        &self.persons
     }
 
     /// Every caller may read the metrics too, because `GET /status` shows more.
@@ -81,7 +90,7 @@ impl SignIn {
     pub async fn caller(&self, headers: &HeaderMap) -> Result<Identity, Problem> {
         if self.is_open() {
             refuse_foreign_pages(headers)?;
-            return named(LOCAL_CALLER, true);
+            return if self.persons.is_empty() { named(LOCAL_CALLER, true) } else { self.sample_person(bearer(headers)) };
         }
         let Some(token) = bearer(headers) else {
             return Err(not_signed_in("the header Authorization has no bearer token"));
@@ -95,12 +104,24 @@ impl SignIn {
         let Some(company) = &self.company else {
             return Err(not_signed_in("this server knows neither the token nor its issuer"));
         };
-        let identity = signed_in(verified(company, token).await?, &self.claim_names, self.operators.as_ref());
-        let identity = identity.map_err(|why| not_signed_in(&why))?;
+        let identity = self.person(verified(company, token).await?)?;
         if self.jobs.iter().any(|(entry, _)| entry.reserves(identity.principal.as_str())) {
             return Err(not_signed_in("the claim sub of the token is a name that is reserved for jobs"));
         }
         Ok(identity)
+    }
+
+    fn person(&self, claims: Claims) -> Result<Identity, Problem> {
+        signed_in(claims, &self.claim_names, self.operators.as_ref()).map_err(|why| not_signed_in(&why))
+    }
+
+    /// The token of a sample person is the person's name. A call without a token comes from the first person.
+    fn sample_person(&self, token: Option<&str>) -> Result<Identity, Problem> {
+        let all = self.persons.iter().map(|claims| self.person(claims.clone())).collect::<Result<Vec<_>, _>>()?;
+        all.iter().find(|one| token.is_none_or(|name| one.is(name))).cloned().ok_or_else(|| {
+            let names: Vec<&str> = all.iter().map(Identity::name).collect();
+            NO_PRINCIPAL.because(format!("nothing was done, because the tokens of this demo are {}", names.join(", ")))
+        })
     }
 
     /// `None`: the token does not claim to be a job's. Unverified claims only choose the entries whose keys verify the token.
@@ -146,7 +167,7 @@ pub fn named(name: &str, is_operator: bool) -> Result<Identity, Problem> {
     Ok(Identity::named(Principal::parse(name).map_err(|why| not_signed_in(&why.to_string()))?, is_operator))
 }
 
-async fn verified(verifier: &Verifier, token: &str) -> Result<Map<String, Value>, Problem> {
+async fn verified(verifier: &Verifier, token: &str) -> Result<Claims, Problem> {
     verifier.claims(token).await.map_err(|why| match why {
         oidc::Refusal::Token(why) => not_signed_in(&why),
         oidc::Refusal::Issuer(why) => UNAVAILABLE.because(format!("{why}; send the same request again")).retry_after(RETRY_S),
@@ -224,5 +245,14 @@ mod tests {
             assert_eq!(sign_in.caller(&with(wrong)).await.unwrap_err().kind.status, 401, "{wrong:?}");
         }
         assert_eq!(sign_in.caller(&headers(&[("host", "localhost")])).await.unwrap_err().kind.status, 401);
+    }
+
+    #[tokio::test]
+    async fn a_name_is_a_token_only_for_sample_persons_without_sign_in() {
+        let persons = vec![Claims::from_iter([("sub".to_owned(), Value::from("bob"))])];
+        let as_bob = headers(&[("host", "localhost"), ("authorization", "Bearer bob")]);
+        assert_eq!(SignIn::default().caller(&as_bob).await.unwrap().name(), LOCAL_CALLER);
+        let with_tokens = SignIn { persons, tokens: vec![Token::of("ci", "secret", false)], ..SignIn::default() };
+        assert_eq!(with_tokens.caller(&as_bob).await.unwrap_err().kind.status, 401);
     }
 }

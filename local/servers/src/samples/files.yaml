@@ -1,0 +1,97 @@
+# The files of the sample project, by their paths.
+
+README.md: |
+  # Access and deployments
+
+  `teams/` says who has which role. `apps/` has the values of each application. `muster-rules.yaml` says who may ask for a change.
+
+muster-rules.yaml: |
+  rules:
+    - name: operators
+      actions: [grant, revoke]
+      targets: ["*"]
+      callers: [operators]
+      subjects: ["*"]
+      roles: ["*"]
+    - name: databases
+      actions: [grant]
+      targets: [billing-db, warehouse]
+      callers: [everyone]
+      subjects: ["*"]
+      roles: [reader, writer]
+      longest: 8h
+      approvers: [bob@example.com]
+    - name: self-service
+      actions: [grant]
+      targets: [dashboards, wiki]
+      callers: [everyone]
+      roles: [reader, writer]
+      longest: 90d
+    - name: give-up
+      actions: [revoke]
+      targets: ["*"]
+      callers: [everyone]
+    - name: owners
+      actions: [revoke]
+      targets: ["*"]
+      callers: [owners]
+      subjects: ["*"]
+    - name: on-call
+      actions: [change]
+      targets: [default]
+      callers: [operators]
+      subjects: ["*"]
+      paths: [apps/]
+      hold: true
+    - name: deploy
+      actions: [change]
+      targets: [default]
+      callers: [everyone]
+      subjects: ["*"]
+      paths: [apps/]
+
+teams/billing-db.yaml: |
+  description: Invoices and payments
+  members:
+    bob@example.com: admin
+    dana@example.com: reader
+    hana@example.com: writer  # closes the books
+
+teams/dashboards.yaml: |
+  description: Charts of sales and operations
+  members:
+    bob@example.com: reader
+    chen@example.com: writer
+    olga@example.com: admin
+
+teams/warehouse.yaml: |
+  description: Data for reports
+  members:
+    ann@example.com: reader
+    bob@example.com: admin
+    emil@example.com: writer
+
+teams/wiki.yaml: |
+  description: The handbook
+  members:
+    ann@example.com: writer
+    bob@example.com: writer
+    olga@example.com: admin
+
+apps/reports.yaml: |
+  image:
+    repository: registry.example.com/reports
+    tag: v8
+  database:
+    role: reader
+
+apps/search.yaml: |
+  image:
+    repository: registry.example.com/search
+    tag: v17
+
+apps/shop.yaml: |
+  image:
+    repository: registry.example.com/shop
+    tag: v40  # set by the deploy job
+  replicas: 2

@@ -1,0 +1,59 @@
+//! The samples of `muster serve --demo --samples`: the files of a project, and what three persons send to Muster's API.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result, ensure};
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+use crate::sample::{SampleForge, secret};
+
+/// The content of `story.yaml`.
+#[derive(Deserialize)]
+pub struct Story {
+    pub persons: Vec<Map<String, Value>>,
+    pub commands: Vec<String>,
+    steps: Vec<Step>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Step {
+    by: String,
+    path: String,
+    bodies: Vec<Value>,
+    approved_by: Option<String>,
+}
+
+impl Story {
+    pub fn read() -> Result<Self> {
+        serde_yaml_ng::from_str(include_str!("story.yaml")).context("the story of the samples is not valid")
+    }
+
+    /// Pushes the files, and makes the calls to the Muster whose API has the root `api`. It waits for no merge.
+    pub async fn play(&self, forge: &SampleForge, api: &str) -> Result<()> {
+        let files: BTreeMap<String, String> = serde_yaml_ng::from_str(include_str!("files.yaml"))?;
+        forge.add_checked_files(&files).await?;
+        let http = reqwest::Client::builder().no_proxy().build()?;
+        for step in &self.steps {
+            for body in &step.bodies {
+                let post = http.post(format!("{api}/{}", step.path)).header("idempotency-key", secret()).json(body);
+                let answer = send(post, &step.by).await.with_context(|| format!("cannot send {body}"))?;
+                if let Some(approver) = &step.approved_by {
+                    let id = answer["proposal_id"].as_str().with_context(|| format!("{body} needs no approval"))?;
+                    let proposal = send(http.get(format!("{api}/proposals/{id}")), approver).await?;
+                    let approval = json!({ "verdict": "approve", "hash": proposal["hash"] });
+                    send(http.post(format!("{api}/proposals/{id}/decisions")).json(&approval), approver).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+async fn send(call: reqwest::RequestBuilder, person: &str) -> Result<Value> {
+    let reply = call.bearer_auth(person).send().await?;
+    let (status, answer) = (reply.status(), reply.json::<Value>().await?);
+    ensure!(status.is_success() && answer["outcome"] != "refused", "Muster answers {answer}");
+    Ok(answer)
+}

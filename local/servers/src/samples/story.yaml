@@ -1,0 +1,88 @@
+# What `muster serve --demo --samples` shows.
+
+# The claims of each person. A call without a token comes from the first one.
+persons:
+  - {iss: demo, sub: olga@example.com, part: operator}
+  - {iss: demo, sub: ann@example.com, part: requester}
+  - {iss: demo, sub: bob@example.com, part: approver}
+
+# The demo prints these.
+commands:
+  - muster grant alice@example.com billing-db --role reader --for 8h --wait
+  - muster set apps/shop.yaml image.tag=v42 --sequence 42 --wait
+  - MUSTER_TOKEN=bob@example.com muster inbox
+  - muster status
+
+# Calls of the API, in this order. The pause lets all requests of a partition wait for one round.
+steps:
+  - by: olga@example.com
+    path: ops
+    bodies:
+      - action: set_partition
+        reason: the files of the teams
+        partition: default
+        project: acme/access
+        target_branch: main
+        allowed_prefixes: [teams/]
+        places: [{path: "teams/{target_key}.yaml", at: [members, "{subject_id}"], value: "{role}"}]
+      - {action: set_partition, reason: deploy jobs, partition: apps, project: acme/access, target_branch: main, allowed_prefixes: [apps/]}
+      - {action: adopt, reason: the accesses that people gave by hand, partition: default}
+      - {action: set_rules, reason: owners approve grants, partition: default, "on": true}
+      - {action: pause, reason: the samples are being sent, partition: default}
+      - {action: pause, reason: the samples are being sent, partition: apps}
+
+  - by: olga@example.com
+    path: requests
+    bodies:
+      - {action: grant, subject_id: farid@example.com, target_key: billing-db, attributes: {role: admin}, approval_ref: CHG-1041}
+      - {action: grant, subject_id: greta@example.com, target_key: wiki, attributes: {role: writer}, approval_ref: CHG-1042}
+      - {action: grant, subject_id: greta@example.com, target_key: dashboards, attributes: {role: reader}, approval_ref: CHG-1042}
+      - {action: revoke, subject_id: emil@example.com, target_key: warehouse, approval_ref: CHG-1043, reason: Emil has changed his team}
+
+  - by: ann@example.com
+    path: requests
+    approved_by: bob@example.com
+    bodies:
+      - {action: grant, subject_id: chen@example.com, target_key: billing-db, attributes: {role: reader}, duration_s: 28800, reason: Chen checks a refund}
+      - {action: grant, subject_id: dana@example.com, target_key: warehouse, attributes: {role: writer}, duration_s: 14400, reason: Dana repairs an import}
+
+  - by: ann@example.com
+    path: requests
+    bodies:
+      - {action: grant, subject_id: ann@example.com, target_key: dashboards, attributes: {role: writer}, duration_s: 2592000}
+      # This one waits for Bob.
+      - action: grant
+        subject_id: ann@example.com
+        target_key: warehouse
+        attributes: {role: writer}
+        duration_s: 28800
+        temporary: true
+        reason: "I correct the sales figures of November: https://tickets.example.com/FIN-2041"
+
+  - by: olga@example.com
+    path: requests
+    bodies:
+      - action: change
+        subject_id: apps/search.yaml:image.tag
+        change: {edits: [{path: apps/search.yaml, at: [image, tag], set: v16}]}
+        hold: true
+        reason: "INCIDENT-7: v17 finds nothing"
+
+  - by: ann@example.com
+    path: requests
+    bodies:
+      # The CI refuses this one.
+      - action: change
+        subject_id: apps/reports.yaml:database.role
+        change: {edits: [{path: apps/reports.yaml, at: [database, role], set: superuser}]}
+      - action: change
+        subject_id: apps/shop.yaml:image.tag
+        change: {edits: [{path: apps/shop.yaml, at: [image, tag], set: v41}]}
+        sequence: 41
+        sequence_of_place: true
+
+  - by: olga@example.com
+    path: ops
+    bodies:
+      - {action: resume, reason: the samples are complete, partition: default}
+      - {action: resume, reason: the samples are complete, partition: apps}

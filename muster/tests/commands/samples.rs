@@ -1,0 +1,113 @@
+//! `muster serve --demo --samples` shows what the README promises.
+
+use std::time::Duration;
+
+use muster_tests::World;
+use muster_tests::deadline::until;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::running::{Server, muster, run};
+
+/// The samples take several seconds, and each look costs a call.
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+
+pub struct Demo {
+    pub server: Server,
+    /// What the demo has printed after its address.
+    printed: Vec<String>,
+    _cache: TempDir,
+}
+
+impl Demo {
+    /// Starts the demo on a new database beside that of the world.
+    pub async fn start(world: &World) -> Self {
+        let beside: String = world.scalar("SELECT CONCAT(DATABASE())", ()).await;
+        let name = format!("{beside}_samples");
+        world.sql(&format!("DROP DATABASE IF EXISTS {name}"), ()).await;
+        world.sql(&format!("CREATE DATABASE {name} CHARACTER SET utf8mb4"), ()).await;
+        let cache = TempDir::new().expect("a folder");
+        let mut command = muster(&["serve", "--demo", "--samples", "--database", &world.url().replace(&beside, &name)]);
+        command.env("MUSTER_CACHE", cache.path());
+        let (mut server, mut printed) = (Server::of(command).await, Vec::<String>::new());
+        while printed.last().is_none_or(|line| !line.starts_with("Press Ctrl-C")) {
+            printed.push(server.next_line().await);
+        }
+        Self { server, printed, _cache: cache }
+    }
+
+    async fn get(&self, person: &str, path: &str) -> Value {
+        let asked = reqwest::Client::new().get(format!("{}/{path}", self.server.url)).bearer_auth(format!("{person}@example.com"));
+        asked.send().await.expect("an answer").json().await.expect("JSON")
+    }
+
+    /// A file on the target branch.
+    async fn file(&self, path: &str) -> String {
+        let repository = self.printed.iter().find_map(|line| line.strip_prefix("  Muster merges requests into ")).expect("a folder");
+        let mut git = tokio::process::Command::new("git");
+        git.args(["--git-dir", repository, "show", &format!("main:{path}")]);
+        run(git).await.out
+    }
+}
+
+#[tokio::test]
+async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
+    let world = World::empty().await;
+    let demo = Demo::start(&world).await;
+    let requests = until("the end of all sample requests", async || {
+        tokio::time::sleep(LOOK_EVERY).await;
+        let all = demo.get("olga", "requests?adopted=false").await["requests"].as_array().expect("a list").clone();
+        all.iter().all(|one| one["settled_at"].is_string()).then_some(all)
+    })
+    .await;
+    let (merged, others): (Vec<_>, Vec<_>) = requests.iter().partition(|one| one["status"] == "MERGED");
+    assert_eq!((merged.len(), others.len()), (9, 1), "{others:#?}");
+
+    // The bad change has shared its first batch with two others, and its requester reads the error of the CI.
+    let bad = demo.get("ann", &format!("requests/{}", others[0]["operation_id"].as_str().expect("an id"))).await;
+    assert_eq!(bad["failed_job"]["lines"], json!(["apps/reports.yaml: the role superuser is forbidden"]), "{bad:#}");
+    let batches = demo.get("olga", "batches?partition=apps").await;
+    let first = batches["batches"].as_array().and_then(|all| all.last()).expect("a batch");
+    assert_eq!((&first["status"], &first["member_count"]), (&json!("FAILED"), &json!(3)), "{batches:#}");
+    assert!(demo.file("apps/shop.yaml").await.contains("tag: v41  # set by the deploy job"));
+    assert!(demo.file("apps/reports.yaml").await.contains("role: reader"));
+    assert_eq!(demo.get("olga", "holds").await["holds"][0]["path"], "apps/search.yaml");
+
+    let team = demo.file("teams/warehouse.yaml").await;
+    assert!(team.contains("dana@example.com: writer") && !team.contains("emil@"), "{team}");
+    let open = demo.get("bob", "proposals?view=inbox").await["proposals"].clone();
+    assert_eq!(open.as_array().map(Vec::len), Some(1), "{open:#}");
+    let path = format!("proposals/{}", open[0]["proposal_id"].as_str().expect("an id"));
+    assert_eq!(demo.get("bob", &path).await["current"]["attributes"], json!({ "role": "reader" }), "Ann's access is adopted");
+
+    for (person, is_operator, may_decide) in [("ann", false, false), ("bob", false, true), ("olga", true, false)] {
+        assert_eq!(demo.get(person, "me").await["is_operator"], is_operator, "{person}");
+        assert_eq!(demo.get(person, &path).await["may_decide"], may_decide, "{person}");
+    }
+    assert_eq!(demo.get("eve", "me").await["status"], 401);
+    let foreign = reqwest::Client::new().get(format!("{}/me", demo.server.url)).header("origin", "https://example.com");
+    assert_eq!(foreign.bearer_auth("bob@example.com").send().await.expect("an answer").status(), 403);
+
+    let commands: Vec<_> = demo.printed.iter().filter_map(|line| line.split_once(" muster ")).collect();
+    assert_eq!(commands.len(), 4, "{:#?}", demo.printed);
+    for (variable, words) in commands {
+        let mut command = muster(&[vec!["--url", demo.server.url.as_str()], words.split(' ').collect()].concat());
+        command.envs(variable.trim().split_once('=')).current_dir(local::places::checkout());
+        let done = run(command).await;
+        assert!(done.code == Some(0) && !done.out.is_empty(), "{words}: {done:?}");
+    }
+    assert!(demo.file("teams/billing-db.yaml").await.contains("alice@example.com: reader"));
+    assert!(demo.file("apps/shop.yaml").await.contains("tag: v42"));
+    assert_eq!(demo.server.end().await, Some(0));
+}
+
+#[tokio::test]
+async fn the_samples_need_the_demo_and_a_new_database() {
+    let without_demo = run(muster(&["serve", "--samples"])).await;
+    assert!(without_demo.code == Some(2) && without_demo.err.contains("--demo"), "{without_demo:?}");
+    let (world, cache) = (World::new().await, TempDir::new().expect("a folder"));
+    let mut command = muster(&["serve", "--demo", "--samples", "--database", world.url()]);
+    command.env("MUSTER_CACHE", cache.path());
+    let refused = run(command).await;
+    assert!(refused.code != Some(0) && refused.err.contains("need a new database"), "{refused:?}");
+}
