@@ -74,8 +74,9 @@ enum Performed {
     Untouched,
 }
 
+/// An error of work that calls both the database and the forge.
 #[derive(Debug, thiserror::Error)]
-enum EffectError {
+pub enum EffectError {
     #[error(transparent)]
     Store(#[from] StoreError),
     #[error(transparent)]

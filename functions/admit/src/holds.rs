@@ -9,7 +9,6 @@ use shared::ids::{SubjectId, TargetKey};
 use shared::read::marks;
 use shared::request::check_reason;
 use shared::rules::{Kind, Rule};
-use shared::state::Action;
 use shared::transactions::release_hold::ReleaseHold;
 
 use crate::caller::Caller;
@@ -20,8 +19,7 @@ use crate::{AdmitState, answer, problems};
 /// Whether the caller may change the file of a hold, by a rule that is `wanted`.
 fn may_change(sight: &Sight<'_>, hold: &Mark, wanted: impl Fn(&Rule) -> bool) -> bool {
     let Some(set) = sight.rule_set(hold.partition_key.as_str()) else { return sight.identity.kind != Kind::Job };
-    let has_path = |rule: &Rule| wanted(rule) && rule.paths.iter().any(|pattern| pattern.matches_path(&hold.path));
-    TargetKey::parse(hold.target_key.as_str()).is_ok_and(|target| set.rules.open_to(sight.identity, Action::Change, &target).any(has_path))
+    TargetKey::parse(hold.target_key.as_str()).is_ok_and(|target| set.rules.open_to_path(sight.identity, &target, &hold.path).any(wanted))
 }
 
 /// A caller may read the holds that can stop its changes.

@@ -3,14 +3,14 @@
 use std::time::{Duration, Instant};
 
 use pipeline::relay::{Relay, signature};
-use pipeline::settlement::{Held, PATIENCE, held_now, look};
+use pipeline::settlement::{Held, held_now, look};
 use shared::StoreError;
 use shared::decide::settlement::OnTarget;
 use shared::read::batch;
 use shared::transactions::succeed::{Missing, Succeed};
 
-use crate::answer::OpsAnswer;
-use crate::batches::{batch_command, explain, run, snapshot, unfinished};
+use crate::answer::{Answered, OpsAnswer};
+use crate::batches::{batch_command, drive, has_code, run, snapshot, unknown_batch};
 use crate::fields::Fields;
 
 /// Time for all calls to the forge together.
@@ -19,14 +19,11 @@ const FORGE_LIMIT: Duration = Duration::from_secs(20);
 /// Code of a batch whose members an operator accepted as they are on the branch.
 const ACCEPTED: &str = "accepted";
 
-pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
-    let (command, batch) = match batch_command(fields, "accept") {
-        Ok(understood) => understood,
-        Err(problems) => return Ok(OpsAnswer::malformed(problems)),
-    };
+pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Answered {
+    let (command, batch) = batch_command(fields, "accept")?;
     let state = snapshot(relay, batch).await?;
     let Some(stored) = batch::find(&relay.store, batch).await? else {
-        return Ok(OpsAnswer::refused(format!("there is no batch {batch}; status shows the active batches"), state));
+        return Ok(OpsAnswer::refused(unknown_batch(batch), state));
     };
     if !stored.status.is_active() {
         let is_accepted = state["code"] == ACCEPTED;
@@ -57,15 +54,8 @@ pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<O
     let missing = Missing { members: missing, is_accepted: true };
     let merge_sha = seen.commit.or(Some(head_sha));
     let transaction = Succeed { batch, by: signature("accept"), merge_sha, code: Some(ACCEPTED), missing };
-    let (outcome, state) = run(relay, transaction, batch, command).await?;
-    let answer = OpsAnswer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, |now| now.code() == Some(ACCEPTED)));
-    if !answer.is("done") {
-        return Ok(answer);
-    }
-    Ok(match relay.drive_batch(batch, PATIENCE, stop_at).await {
-        Ok(_) => answer,
-        Err(error) => answer.with("settlement", unfinished(&error)),
-    })
+    let answer = run(relay, transaction, batch, command, |now| has_code(now, ACCEPTED)).await?;
+    Ok(drive(relay, batch, answer, stop_at).await)
 }
 
 fn unknown(why: &str) -> String {

@@ -1,22 +1,51 @@
 //! The answers to an operator.
 
+use std::convert::Infallible;
+
 use serde_json::{Map, Value, json};
+use shared::StoreError;
 use shared::transactions::command::{Change, CommandOutcome};
 
 /// The answer to one event, without the name of its action.
 #[derive(Debug, Clone, PartialEq)]
 pub struct OpsAnswer(Map<String, Value>);
 
+/// Why an action ends early.
+#[derive(Debug)]
+pub enum Halt {
+    /// The operator gets this answer.
+    Refused(OpsAnswer),
+    Store(StoreError),
+}
+
+pub type Answered<T = OpsAnswer> = Result<T, Halt>;
+
+impl From<StoreError> for Halt {
+    fn from(error: StoreError) -> Self {
+        Self::Store(error)
+    }
+}
+
+impl Halt {
+    /// A refusal that shows no state.
+    pub fn refused(reason: impl std::fmt::Display) -> Self {
+        Self::Refused(OpsAnswer::refused(reason, Value::Null))
+    }
+
+    pub fn into_answer(self) -> Result<OpsAnswer, StoreError> {
+        match self {
+            Self::Refused(answer) => Ok(answer),
+            Self::Store(error) => Err(error),
+        }
+    }
+}
+
 const TRY_AGAIN: &str = "the state changed during each attempt; nothing was written; check the state and try again";
 
 impl OpsAnswer {
     fn of(outcome: &str, change: Change, audit_id: Option<String>) -> Self {
-        let mut answer = Map::new();
-        answer.insert("outcome".into(), outcome.into());
-        answer.insert("before".into(), change.before);
-        answer.insert("after".into(), change.after);
-        answer.insert("audit_id".into(), json!(audit_id));
-        Self(answer)
+        let answer = Self(Map::new()).with("outcome", outcome.into()).with("audit_id", json!(audit_id));
+        answer.with("before", change.before).with("after", change.after)
     }
 
     /// The state is already as ordered.
@@ -56,6 +85,11 @@ impl OpsAnswer {
         }
     }
 
+    /// The outcome of a command that cannot be refused.
+    pub fn of_record(outcome: CommandOutcome<Infallible>) -> Self {
+        Self::from_outcome(outcome, |never| match never {})
+    }
+
     pub fn with(mut self, name: &str, value: Value) -> Self {
         self.0.insert(name.into(), value);
         self
@@ -70,9 +104,7 @@ impl OpsAnswer {
     }
 
     pub fn into_value(self, action: Option<&str>) -> Value {
-        let mut answer = self.0;
-        answer.insert("action".into(), json!(action));
-        Value::Object(answer)
+        Value::Object(self.with("action", json!(action)).0)
     }
 }
 

@@ -22,7 +22,7 @@ use shared::transactions::command::{Change, Command, CommandOutcome, Concerns, R
 use shared::transactions::pause::{Pause, Rounds};
 use shared::transactions::record_command::RecordCommand;
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
 
 /// Time between the two looks: a transaction that was in flight has ended by then.
@@ -37,22 +37,16 @@ const IDS_MAX: usize = 100;
 /// Ids of breaches by the position of their invariant; invariants of the forge come after those of the database.
 type Breaches = BTreeMap<usize, BTreeSet<String>>;
 
-pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
+pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("audit");
     let before = fields.batch_named("before_batch");
-    let after = fields.text("after");
-    let cursor = after.as_deref().and_then(Cursor::parse);
+    let has_cursor = fields.has("after");
+    let cursor = fields.parsed("after", |text| Cursor::parse(text).ok_or("after must be the `next` of an earlier audit's answer"));
     let newest = fields.flag("newest").unwrap_or(false);
-    if newest && after.is_some() {
+    if newest && has_cursor {
         fields.wrong("newest and after cannot be used together; give one of them");
     }
-    if after.is_some() && cursor.is_none() {
-        fields.wrong("after must be the `next` of an earlier audit's answer");
-    }
-    let problems = fields.end(Vec::new());
-    let (Some(command), true) = (command, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
+    let command = fields.checked(command)?;
     let store = &relay.store;
     let window = if newest { Window::newest(store, ROWS).await? } else { Window::after(store, cursor.as_ref(), ROWS).await? };
     let next = if newest { None } else { window.next()?.map(|cursor| cursor.to_string()) };
@@ -92,15 +86,14 @@ pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
         return Ok(reported(OpsAnswer::already(after), &confirmed, &passing).with("paused", json!(stopped)));
     }
     let change = Change { before: Value::Null, after };
-    let outcome: CommandOutcome<std::convert::Infallible> =
-        store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?;
-    Ok(reported(OpsAnswer::from_outcome(outcome, |never| match never {}), &confirmed, &passing).with("paused", json!(stopped)))
+    let outcome = store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?;
+    Ok(reported(OpsAnswer::of_record(outcome), &confirmed, &passing).with("paused", json!(stopped)))
 }
 
 async fn look(store: &Store, window: &Window) -> Result<Breaches, StoreError> {
     let statements: Vec<String> = INVARIANTS.iter().map(|one| format!("{} LIMIT {}", window.of(one.sql), IDS_MAX + 1)).collect();
-    let found = store.snapshot::<(String,)>(&statements, LOOK_LIMIT).await?;
-    let by_invariant = found.into_iter().map(|rows| rows.into_iter().map(|(id,)| id).collect::<BTreeSet<String>>());
+    let found = store.snapshot::<String>(&statements, LOOK_LIMIT).await?;
+    let by_invariant = found.into_iter().map(BTreeSet::from_iter);
     Ok(by_invariant.enumerate().filter(|(_, ids)| !ids.is_empty()).collect())
 }
 

@@ -18,7 +18,7 @@ use shared::transactions::commanded::{Commanded, Subject};
 use shared::transactions::unblock::Unblock;
 use shared::{Guarded, StoreError};
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
 
 /// How an operator ends a batch, and the result for its members.
@@ -44,12 +44,9 @@ impl Ending {
 /// checked that the batch's change is not merged.
 const NOT_MERGED: &str = "confirm_not_merged";
 
-pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
+pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Instant) -> Answered {
     let is_confirmed = fields.flag(NOT_MERGED).unwrap_or(false);
-    let (command, batch) = match batch_command(fields, ending.action) {
-        Ok(understood) => understood,
-        Err(problems) => return Ok(OpsAnswer::malformed(problems)),
-    };
+    let (command, batch) = batch_command(fields, ending.action)?;
     if is_confirmed && let Some(answer) = confirmed::end(relay, batch, &command, ending, stop_at).await? {
         return Ok(answer);
     }
@@ -62,8 +59,7 @@ pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Ins
         message: ending.message(&command),
         findings: Findings::default(),
     };
-    let (outcome, state) = run(relay, transaction, batch, command).await?;
-    let answer = OpsAnswer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, |now| now.code() == Some(ending.code)));
+    let answer = run(relay, transaction, batch, command, |now| has_code(now, ending.code)).await?;
     if !answer.is("done") {
         return Ok(answer);
     }
@@ -79,105 +75,75 @@ pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Ins
     })
 }
 
-pub(crate) fn unfinished(error: &StoreError) -> Value {
+fn unfinished(error: &StoreError) -> Value {
     json!(format!("the sweep finishes this, because it could not be finished now: {error}"))
 }
 
-pub async fn unblock(relay: &Relay, fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
-    let (command, batch) = match batch_command(fields, "unblock") {
-        Ok(understood) => understood,
-        Err(problems) => return Ok(OpsAnswer::malformed(problems)),
-    };
-    let (outcome, state) = run(relay, Unblock { batch }, batch, command).await?;
-    let is_running = |now: &State<'_>| now.status() == Some(BatchStatus::Running.name()) && now.fail_code().is_none();
-    let answer = OpsAnswer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, is_running));
-    if !answer.is("done") {
-        return Ok(answer);
-    }
-    Ok(match relay.drive_batch(batch, PATIENCE, stop_at).await {
-        Ok(_) => answer,
-        Err(error) => answer.with("settlement", unfinished(&error)),
-    })
+pub async fn unblock(relay: &Relay, fields: Fields, stop_at: Instant) -> Answered {
+    let (command, batch) = batch_command(fields, "unblock")?;
+    let is_running = |now: &Value| now["status"] == BatchStatus::Running.name() && now["fail_code"].is_null();
+    let answer = run(relay, Unblock { batch }, batch, command, is_running).await?;
+    Ok(drive(relay, batch, answer, stop_at).await)
 }
 
-pub(crate) fn batch_command(mut fields: Fields, action: &'static str) -> Result<(Command, BatchId), Vec<String>> {
-    let command = fields.command(action);
-    let batch = fields.needed_batch();
-    let problems = fields.end(Vec::new());
-    match (command, batch) {
-        (Some(command), Some(batch)) if problems.is_empty() => Ok((command, batch)),
-        _ => Err(problems),
-    }
+pub(crate) fn batch_command(mut fields: Fields, action: &'static str) -> Answered<(Command, BatchId)> {
+    let needed = fields.command(action).zip(fields.needed_batch());
+    fields.checked(needed)
 }
 
-/// Runs the transaction; if it is refused, returns the state that caused the refusal.
+/// Runs the transaction. If it is refused, `is_so_already` says whether the batch's row is already as ordered.
 pub(crate) async fn run<G: Guarded<Outcome = SettleOutcome>>(
     relay: &Relay,
     transaction: G,
     batch: BatchId,
     command: Command,
-) -> Result<(CommandOutcome<SettleOutcome>, Value), StoreError> {
+    is_so_already: impl Fn(&Value) -> bool,
+) -> Answered {
     let outcome = relay.store.run(&Commanded { transaction, subject: Subject::Batch(batch), command }).await?;
-    let state = match &outcome {
-        CommandOutcome::Refused(_) => snapshot(relay, batch).await?,
-        _ => Value::Null,
-    };
-    Ok((outcome, state))
+    let now = if matches!(outcome, CommandOutcome::Refused(_)) { snapshot(relay, batch).await? } else { Value::Null };
+    Ok(OpsAnswer::from_outcome(outcome, |refusal| match refusal {
+        SettleOutcome::UnknownBatch => OpsAnswer::refused(unknown_batch(batch), Value::Null),
+        SettleOutcome::Settled | SettleOutcome::Preempted { .. } if is_so_already(&now) => OpsAnswer::already(now),
+        SettleOutcome::Settled | SettleOutcome::Preempted { .. } => OpsAnswer::refused(obstacle(batch, &now), now),
+    }))
 }
 
+/// Performs the effects of an order that is done.
+pub(crate) async fn drive(relay: &Relay, batch: BatchId, answer: OpsAnswer, stop_at: Instant) -> OpsAnswer {
+    if answer.is("done")
+        && let Err(error) = relay.drive_batch(batch, PATIENCE, stop_at).await
+    {
+        return answer.with("settlement", unfinished(&error));
+    }
+    answer
+}
+
+/// A batch's row as the answer shows it.
 pub(crate) async fn snapshot(relay: &Relay, batch: BatchId) -> Result<Value, StoreError> {
     Ok(ops_show::batch_row(&relay.store, batch).await?.unwrap_or_default())
 }
 
-/// A batch's row as the answer shows it.
-pub(crate) struct State<'v>(&'v Value);
-
-impl<'v> State<'v> {
-    fn text(&self, name: &str) -> Option<&'v str> {
-        self.0.get(name).and_then(Value::as_str)
-    }
-
-    fn status(&self) -> Option<&'v str> {
-        self.text("status")
-    }
-
-    fn fail_code(&self) -> Option<&'v str> {
-        self.text("fail_code")
-    }
-
-    /// Why it fails or has failed.
-    pub(crate) fn code(&self) -> Option<&'v str> {
-        self.fail_code().or_else(|| self.text("code"))
-    }
+/// Whether the batch of this row fails with this code, or has ended with it.
+pub(crate) fn has_code(row: &Value, code: &str) -> bool {
+    row["fail_code"].as_str().or(row["code"].as_str()) == Some(code)
 }
 
-pub(crate) fn explain(refusal: &SettleOutcome, batch: BatchId, state: &Value, is_so_already: impl Fn(&State<'_>) -> bool) -> OpsAnswer {
-    match refusal {
-        SettleOutcome::UnknownBatch => {
-            OpsAnswer::refused(format!("there is no batch {batch}; status shows the active batches"), Value::Null)
+pub(crate) fn unknown_batch(batch: BatchId) -> String {
+    format!("there is no batch {batch}; status shows the active batches")
+}
+
+/// Why the batch of this row has refused an order.
+fn obstacle(batch: BatchId, row: &Value) -> String {
+    let status = row["status"].as_str().unwrap_or("gone");
+    match (row["fail_code"].as_str(), BatchStatus::from_name(status)) {
+        (Some(code), Some(BatchStatus::Running | BatchStatus::Blocked)) => {
+            let why = shared::codes::sentence(Some(code)).map(|sentence| format!(": {sentence}")).unwrap_or_default();
+            format!(
+                "batch {batch} is already failing (code {code}){why}; wait until the sweep has ended it. If forge and Git contradict \
+                 each other (see why), check the target branch, then abort or requeue the batch with \"{NOT_MERGED}\": true"
+            )
         }
-        SettleOutcome::Settled | SettleOutcome::Preempted { .. } => {
-            let now = State(state);
-            if is_so_already(&now) {
-                return OpsAnswer::already(state.clone());
-            }
-            let status = now.status().unwrap_or("gone");
-            let reason = match now.fail_code() {
-                Some(code) if status == BatchStatus::Running.name() || status == BatchStatus::Blocked.name() => {
-                    let why = shared::codes::sentence(Some(code)).map(|sentence| format!(": {sentence}")).unwrap_or_default();
-                    format!(
-                        "batch {batch} is already failing (code {code}){why}; wait until the sweep has ended it. If forge and Git contradict \
-                         each other (see why), check the target branch, then abort or requeue the batch with \"{NOT_MERGED}\": true"
-                    )
-                }
-                _ if status == BatchStatus::Running.name() => {
-                    format!("batch {batch} is RUNNING and not BLOCKED; to end it, use abort or requeue")
-                }
-                _ => {
-                    format!("batch {batch} is {status}, but this action needs an active batch; show prints the states of its requests")
-                }
-            };
-            OpsAnswer::refused(reason, state.clone())
-        }
+        (None, Some(BatchStatus::Running)) => format!("batch {batch} is RUNNING and not BLOCKED; to end it, use abort or requeue"),
+        _ => format!("batch {batch} is {status}, but this action needs an active batch; show prints the states of its requests"),
     }
 }

@@ -6,15 +6,14 @@ use std::time::{Duration, Instant};
 
 use pipeline::forge::{Forge, ProjectRef};
 use pipeline::relay::Relay;
-use serde_json::{Value, json};
-use shared::StoreError;
+use serde_json::json;
 use shared::read::doctor::{self, Check};
 use shared::read::partitions::{Partition, partitions};
 use shared::read::rules::rule_sets;
 use shared::read::spellings::being_forgotten;
 use shared::read::{siblings, turns};
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
 use crate::split::DOES_NOT_PAY;
 use crate::stalls;
@@ -25,15 +24,11 @@ const QUEUE_LIMIT: Duration = Duration::from_secs(10);
 /// Persons that an answer names.
 const FORGOTTEN_MAX: u32 = 10;
 
-pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
-    fields.skip_signature();
+pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let has_sign_in = fields.flag("sign_in").unwrap_or(false);
     let notifies = fields.flag("notifies").unwrap_or(true);
     let gitea_groups = fields.texts("gitea_groups");
-    let problems = fields.end(Vec::new());
-    if !problems.is_empty() {
-        return Ok(OpsAnswer::malformed(problems));
-    }
+    fields.check()?;
     let mut checks = doctor::examine(&relay.store).await?;
     checks.extend(queues(relay).await);
     // If the table itself is missing or wrong, the answer reports only that.
@@ -65,20 +60,15 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Res
         }
     }
     let wrong = checks.iter().filter(|check| check.is_wrong()).count();
+    // Failed checks first, then those that could not be made, then warnings.
+    checks.sort_by_key(|check| (!check.is_wrong(), check.ok, check.problem.is_none()));
     let found = json!({
         "healthy": wrong == 0,
         "wrong": wrong,
         "unseen": checks.iter().filter(|check| check.ok.is_none()).count(),
-        "checks": sorted(&checks),
+        "checks": checks,
     });
     Ok(OpsAnswer::read("doctor", found))
-}
-
-/// Failed checks first, then those that could not be made, then warnings.
-fn sorted(checks: &[Check]) -> Vec<Value> {
-    let mut shown: Vec<&Check> = checks.iter().collect();
-    shown.sort_by_key(|check| (!check.is_wrong(), check.ok, check.problem.is_none()));
-    shown.into_iter().map(|check| json!(check)).collect()
 }
 
 /// A log may contain `problem`, but not `todo`. So the name is in `todo`.

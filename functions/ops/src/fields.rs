@@ -1,8 +1,11 @@
 //! Reads the fields of an event one by one, and reports all mistakes at once.
 
 use serde_json::{Map, Value};
-use shared::ids::{BatchId, InvalidId, Principal, SubjectId};
+use shared::ids::{BatchId, InvalidId, OperationId, Principal, SubjectId};
 use shared::transactions::command::{Command, REASON_MAX};
+use shared::transactions::commanded::Subject;
+
+use crate::answer::{Answered, Halt, OpsAnswer};
 
 /// The remaining fields of an event, and the mistakes in those read so far.
 #[derive(Debug)]
@@ -20,17 +23,17 @@ impl Fields {
         self.problems.push(problem.into());
     }
 
+    pub fn all_wrong(&mut self, problems: impl IntoIterator<Item = String>) {
+        self.problems.extend(problems);
+    }
+
     /// `null` means the same as a missing field.
     pub fn has(&self, name: &str) -> bool {
         self.left.get(name).is_some_and(|value| !value.is_null())
     }
 
-    fn take(&mut self, name: &str) -> Option<Value> {
-        self.left.remove(name).filter(|value| !value.is_null())
-    }
-
     fn taken<T>(&mut self, name: &str, form: &str, read: impl FnOnce(&Value) -> Option<T>) -> Option<T> {
-        let value = self.take(name)?;
+        let value = self.left.remove(name).filter(|value| !value.is_null())?;
         let read = read(&value);
         if read.is_none() {
             let shown: String = value.to_string().chars().take(80).collect();
@@ -57,13 +60,9 @@ impl Fields {
 
     /// Missing: `None`; `null`: `Some(None)`.
     pub fn number_or_null(&mut self, name: &str) -> Option<Option<u64>> {
-        match self.left.get(name)? {
-            Value::Null => {
-                self.left.remove(name);
-                Some(None)
-            }
-            _ => self.taken(name, "a whole number from 0 on, or null", Value::as_u64).map(Some),
-        }
+        let is_null = self.left.get(name)?.is_null();
+        let number = self.taken(name, "a whole number from 0 on, or null", Value::as_u64);
+        if is_null { Some(None) } else { number.map(Some) }
     }
 
     /// The value unchanged; `None` if the field is missing.
@@ -71,9 +70,13 @@ impl Fields {
         self.left.remove(name)
     }
 
+    /// A text in a certain form. The error of `parse` is the whole problem.
+    pub fn parsed<T, E: ToString>(&mut self, name: &str, parse: impl FnOnce(&str) -> Result<T, E>) -> Option<T> {
+        parse(&self.text(name)?).map_err(|why| self.wrong(why.to_string())).ok()
+    }
+
     pub fn id<T>(&mut self, name: &str, parse: impl FnOnce(String) -> Result<T, InvalidId>) -> Option<T> {
-        let parsed = parse(self.text(name)?);
-        parsed.map_err(|why| self.wrong(why.to_string())).ok()
+        self.parsed(name, |text| parse(text.to_owned()))
     }
 
     /// An id that the action requires.
@@ -101,6 +104,23 @@ impl Fields {
             self.wrong("batch_id is missing");
         }
         self.batch()
+    }
+
+    /// The batch or the request that an action shows.
+    pub fn subject(&mut self, action: &str) -> Option<Subject> {
+        if self.has("batch_id") == self.has("operation_id") {
+            self.wrong(format!("{action} needs either batch_id or operation_id"));
+        }
+        self.batch().map(Subject::Batch).or(self.id("operation_id", OperationId::parse).map(Subject::Operation))
+    }
+
+    /// The size of a page.
+    pub fn limit(&mut self, most: u32) -> u32 {
+        let limit = self.number("limit").unwrap_or(100);
+        if !(1..=u64::from(most)).contains(&limit) {
+            self.wrong(format!("limit {limit} is outside the range 1 to {most}"));
+        }
+        limit as u32
     }
 
     /// Actor, reason and `dry_run`, which every action that writes needs.
@@ -139,6 +159,17 @@ impl Fields {
         let unknown: Vec<String> = self.left.keys().map(|name| name.chars().take(80).collect()).collect();
         self.problems.extend(unknown.into_iter().map(|name| format!("the action has no field {name:?}")));
         self.problems
+    }
+
+    /// The fields that the action needs, if the whole event was understood. Otherwise the action ends with all mistakes.
+    pub fn checked<T>(self, needed: Option<T>) -> Answered<T> {
+        let problems = self.end(Vec::new());
+        needed.filter(|_| problems.is_empty()).ok_or_else(|| Halt::Refused(OpsAnswer::malformed(problems)))
+    }
+
+    /// As [`Self::checked`], for an action that needs no field.
+    pub fn check(self) -> Answered<()> {
+        self.checked(Some(()))
     }
 }
 

@@ -15,7 +15,7 @@ use shared::transactions::forget::rows::{ForgetRows, ForgetRowsOutcome, Place};
 use shared::transactions::forget::{EndForgetting, Forget, forgotten};
 use shared::transactions::proposals::{EndProposal, Ending};
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 use crate::rules;
 
@@ -38,14 +38,10 @@ impl Done {
     }
 }
 
-pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
+pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("forget");
     let subject = fields.needed_id("subject_id", SubjectId::parse);
-    let after = fields.text("after");
-    let place = after.as_deref().and_then(Place::parse);
-    if after.is_some() && place.is_none() {
-        fields.wrong("after must be the `next` of an earlier answer of forget");
-    }
+    let place = fields.parsed("after", |text| Place::parse(text).ok_or("after must be the `next` of an earlier answer of forget"));
     if let (Some(command), Some(subject)) = (&command, &subject) {
         let person = Forgotten::new(subject, "-", &[], &[]);
         if person.text(&command.reason).is_some() {
@@ -57,10 +53,7 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resu
             fields.wrong("actor is the person to forget, and stays in the audit; another operator must order it");
         }
     }
-    let problems = fields.end(Vec::new());
-    let (Some(command), Some(subject), true) = (command, subject, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
+    let (command, subject) = fields.checked(command.zip(subject))?;
     let store = &relay.store;
     let (dry_run, goes_on) = (command.dry_run, place.is_some());
     let place = place.unwrap_or_default();
@@ -79,10 +72,7 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resu
     let outcome = if goes_on && dry_run {
         CommandOutcome::WouldDo { change: Change { before: Value::Null, after: json!({ "pseudonym": begin.pseudonym() }) } }
     } else {
-        match store.run(&begin).await {
-            Ok(outcome) => outcome,
-            Err(error) => return missing_right(error),
-        }
+        store.run(&begin).await.map_err(missing_right)?
     };
     let pseudonym = match &outcome {
         CommandOutcome::Done { change, .. } | CommandOutcome::WouldDo { change } => change.after["pseudonym"].as_str().map(str::to_owned),
@@ -136,11 +126,10 @@ async fn walk(
     Ok(done)
 }
 
-fn missing_right(error: StoreError) -> Result<OpsAnswer, StoreError> {
-    let Some(right) = error.missing_right() else { return Err(error) };
-    let reason = format!(
+fn missing_right(error: StoreError) -> Halt {
+    let Some(right) = error.missing_right() else { return Halt::Store(error) };
+    Halt::refused(format!(
         "the database user of the function ops lacks a right that docs/sql/grants.sql grants ({right}); run the grants again as described \
          in docs/guides/INSTALL.md under \"Upgrade\""
-    );
-    Ok(OpsAnswer::refused(reason, Value::Null))
+    ))
 }

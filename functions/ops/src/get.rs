@@ -7,22 +7,20 @@ use pipeline::contents::base;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
-use shared::decide::route::NO_TARGET;
-use shared::ids::{OperationId, TargetKey};
+use shared::decide::route::{NO_TARGET, route};
+use shared::ids::{OperationId, PartitionKey, TargetKey};
+use shared::paths;
 use shared::read::partitions::{partition, unknown_partition};
 use shared::read::rules::{RuleSet, rule_sets};
 use shared::read::{siblings, spellings, targets};
 use shared::request::{Change, FileEdit};
 use shared::rules::Identity;
-use shared::state::Action;
-use shared::{StoreError, paths};
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
 
 /// `caller` is `None` for an operator.
-pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Result<OpsAnswer, StoreError> {
-    fields.skip_signature();
+pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Answered {
     let target = fields.needed_id("target_key", TargetKey::parse);
     let mut edit = json!({ "unset": true });
     for name in ["path", "at", "document", "format"] {
@@ -30,14 +28,16 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
     }
     let file = serde_json::from_value::<FileEdit>(edit).map_err(|why| why.to_string());
     let file = file.and_then(|file| paths::check_path(&file.path).map(|()| file));
-    let problems = fields.end(file.as_ref().err().cloned().into_iter().collect());
-    let (Some(target), Ok(file), true) = (target, file, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
+    let file = file.map_err(|why| fields.wrong(why)).ok();
+    let (target, file) = fields.checked(target.zip(file))?;
     let (store, path) = (&relay.store, &file.path);
     let target = spellings::target(store, &target).await?;
-    if target.as_str() != NO_TARGET && targets::target(store, &target).await?.is_none() {
-        return Ok(refused("not_found", format!("there is no target {target}")));
-    }
-    let key = match siblings::route(store, &target, &[path]).await? {
+    let home = match targets::target(store, &target).await? {
+        Some(stored) => stored.partition,
+        None if target.as_str() == NO_TARGET => PartitionKey::default_partition(),
+        None => return Ok(refused("not_found", format!("there is no target {target}"))),
+    };
+    let key = match route(&target, &home, &siblings::of_target(store, &target).await?, &[path]) {
         Ok(key) => key,
         Err(why) => return Ok(refused("forbidden", why)),
     };
@@ -68,8 +68,7 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
 }
 
 fn may_read(set: &RuleSet, caller: &Identity, target: &TargetKey, path: &str) -> bool {
-    let mut open = set.rules.open_to(caller, Action::Change, target).filter(|rule| !rule.break_glass);
-    let deciding = open.find(|rule| rule.paths.iter().any(|pattern| pattern.matches_path(path)));
+    let deciding = set.rules.open_to_path(caller, target, path).find(|rule| !rule.break_glass);
     !set.is_stale && (set.rules.is_reader(caller) || deciding.is_some_and(|rule| rule.needed() == 0))
 }
 

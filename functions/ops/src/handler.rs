@@ -41,7 +41,7 @@ use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
 
-use answer::OpsAnswer;
+use answer::{Answered, Halt, OpsAnswer};
 use fields::Fields;
 
 /// Whether an action changes anything.
@@ -59,14 +59,12 @@ macro_rules! actions {
         /// All actions.
         pub const ACTIONS: &[(&str, Kind)] = &[$(($name, Kind::$kind)),+];
 
-        async fn act(
-            $relay: &Relay,
-            action: &str,
-            $fields: Fields,
-            $stop_at: Instant,
-        ) -> Result<OpsAnswer, StoreError> {
+        async fn act($relay: &Relay, action: &str, mut $fields: Fields, $stop_at: Instant) -> Answered {
+            if ACTIONS.contains(&(action, Kind::Reads)) {
+                $fields.skip_signature();
+            }
             match action {
-                $($name => $call.await,)+
+                $($name => $call.await.map_err(Halt::from),)+
                 other => Ok(unknown(&shortened(other))),
             }
         }
@@ -133,7 +131,8 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
         }
         let relay = &relay.until(stop_at);
         // Boxed, because the states of all actions nest too deeply for the compiler to lay them out as one value.
-        let answer = relay.under_one_circuit(Box::pin(act(relay, &action, Fields::new(event), stop_at))).await?;
+        let acting = Box::pin(async { act(relay, &action, Fields::new(event), stop_at).await.or_else(Halt::into_answer) });
+        let answer = relay.under_one_circuit(acting).await?;
         if answer.is("done")
             && publishes_events(&action)
             && let Err(error) = relay.publish_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await
@@ -155,7 +154,9 @@ pub async fn get_for(
     mut event: serde_json::Map<String, Value>,
 ) -> Result<Value, StoreError> {
     event.remove("action");
-    Ok(Box::pin(get::value(relay, Fields::new(event), Some(caller))).await?.into_value(Some("get")))
+    let mut fields = Fields::new(event);
+    fields.skip_signature();
+    Ok(Box::pin(get::value(relay, fields, Some(caller))).await.or_else(Halt::into_answer)?.into_value(Some("get")))
 }
 
 /// Tells the action `doctor` that people sign in through the company's issuer. Only the deployment knows this.

@@ -2,16 +2,14 @@
 
 use pipeline::relay::Relay;
 use serde_json::json;
-use shared::StoreError;
 use shared::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use shared::moment::Moment;
 use shared::read::audit_log::{Cursor, Filter, PAGE_MAX, page};
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
 
-pub async fn list(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
-    fields.skip_signature();
+pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
     // `actor` and `action` belong to the event itself.
     let filter = Filter {
         since: parsed(&mut fields, "since", Moment::parse),
@@ -31,21 +29,14 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreE
         fields.wrong("since must be earlier than until");
     }
     let after = parsed(&mut fields, "after", |text| Cursor::parse(text).ok_or_else(|| "it is not a next_after of this action".to_owned()));
-    let limit = fields.number("limit").unwrap_or(100);
-    if !(1..=u64::from(PAGE_MAX)).contains(&limit) {
-        fields.wrong(format!("limit {limit} is outside the range 1 to {PAGE_MAX}"));
-    }
-    let problems = fields.end(Vec::new());
-    if !problems.is_empty() {
-        return Ok(OpsAnswer::malformed(problems));
-    }
-    let found = page(&relay.store, &filter, after, limit as u32).await?;
+    let limit = fields.limit(PAGE_MAX);
+    fields.check()?;
+    let found = page(&relay.store, &filter, after, limit).await?;
     Ok(OpsAnswer::read("records", found.records.into()).with("next_after", json!(found.next.map(|next| next.to_string()))))
 }
 
 fn parsed<T>(fields: &mut Fields, name: &str, parse: impl FnOnce(&str) -> Result<T, String>) -> Option<T> {
-    let text = fields.text(name)?;
-    parse(&text).map_err(|why| fields.wrong(format!("{name}: {why}"))).ok()
+    fields.parsed(name, |text| parse(text).map_err(|why| format!("{name}: {why}")))
 }
 
 fn action(text: &str) -> Result<String, String> {

@@ -1,32 +1,41 @@
-//! Withdraws a request by an operator's order.
+//! Runs an operator's order for one request, such as `withdraw`.
 
 use pipeline::relay::Relay;
 use serde_json::Value;
-use shared::StoreError;
 use shared::ids::OperationId;
 use shared::read::ops_show;
 use shared::state::OperationStatus;
-use shared::transactions::command::CommandOutcome;
+use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::commanded::{Commanded, Subject};
 use shared::transactions::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
+use shared::{Guarded, StoreError};
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
 
-pub async fn withdraw(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
+pub async fn withdraw(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("withdraw");
     let operation = fields.needed_id("operation_id", OperationId::parse);
-    let problems = fields.end(Vec::new());
-    let (Some(command), Some(operation), true) = (command, operation, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
+    let (command, operation) = fields.checked(command.zip(operation))?;
     let transaction = Withdraw { operation: operation.clone(), actor: command.actor.clone(), ending: WaitingEnd::Withdrawn };
+    run(relay, transaction, &operation, command, |refusal, now| explain(refusal, &operation, now)).await
+}
+
+/// Runs the transaction. `explain` makes the answer to a refusal, with the request's row.
+pub async fn run<G: Guarded>(
+    relay: &Relay,
+    transaction: G,
+    operation: &OperationId,
+    command: Command,
+    explain: impl FnOnce(G::Outcome, Value) -> OpsAnswer,
+) -> Answered {
     let outcome = relay.store.run(&Commanded { transaction, subject: Subject::Operation(operation.clone()), command }).await?;
-    let now = match &outcome {
-        CommandOutcome::Refused(_) => ops_show::operation_row(&relay.store, &operation).await?.unwrap_or_default(),
-        _ => Value::Null,
-    };
-    Ok(OpsAnswer::from_outcome(outcome, |refusal| explain(refusal, &operation, now)))
+    let now = if matches!(outcome, CommandOutcome::Refused(_)) { snapshot(relay, operation).await? } else { Value::Null };
+    Ok(OpsAnswer::from_outcome(outcome, |refusal| explain(refusal, now)))
+}
+
+pub async fn snapshot(relay: &Relay, operation: &OperationId) -> Result<Value, StoreError> {
+    Ok(ops_show::operation_row(&relay.store, operation).await?.unwrap_or_default())
 }
 
 fn explain(refusal: WithdrawOutcome, operation: &OperationId, now: Value) -> OpsAnswer {

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use pipeline::forge::{Forge, ForgeError, ProjectRef};
+use pipeline::forge::{Forge, ForgeError, Preflight, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
-use shared::StoreError;
 use shared::freeze::FreezeWish;
 use shared::ids::PartitionKey;
 use shared::layout::Listing;
@@ -18,7 +17,7 @@ use shared::transactions::command::CommandOutcome;
 use shared::transactions::pause::{Pause, Rounds};
 use shared::transactions::set_partition::{PartitionRefusal, SetPartition, moves};
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, OpsAnswer};
 use crate::audit::rewritten;
 use crate::fields::Fields;
 use crate::rules;
@@ -31,7 +30,7 @@ const NEW_TARGETS: &str = "a grant for an unknown target creates the target in t
 /// Time for all calls of one preflight together: a hanging forge must not use up the time of the order itself.
 const PREFLIGHT_LIMIT: Duration = Duration::from_secs(20);
 
-pub async fn set(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
+pub async fn set(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("set_partition");
     let key = fields.needed_id("partition", PartitionKey::parse);
     let mut wish = wish_from(&mut fields);
@@ -40,20 +39,22 @@ pub async fn set(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreEr
         Some(key) => partition(&relay.store, key).await?,
         None => None,
     };
-    let settings = wish.over(current.as_ref().map(|now| &now.settings));
-    let problems = fields.end(settings.as_ref().err().cloned().unwrap_or_default());
-    let (Some(command), Some(key), Ok(settings), true) = (command, key, settings, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
+    let settings = wish.over(current.as_ref().map(|now| &now.settings)).map_err(|problems| fields.all_wrong(problems)).ok();
+    let ((command, key), settings) = fields.checked(command.zip(key).zip(settings))?;
+    let now = json!(current.as_ref().map(|now| now.to_json()));
     let (mut warnings, mut is_strict) = (Vec::new(), false);
     if !settings.closed {
         match preflight(&*relay.forge, &settings).await {
-            Preflighted::Known { project_id, problems, must_be_up_to_date } => {
-                wish.project_id = Some(project_id);
-                (warnings, is_strict) = (problems, must_be_up_to_date);
+            Ok(found) => {
+                wish.project_id = Some(found.project_id);
+                (warnings, is_strict) = ([found.problems, found.warnings].concat(), found.must_be_up_to_date);
             }
-            Preflighted::Unknown { warning } => warnings.push(warning),
-            Preflighted::Refused { reason } => return Ok(OpsAnswer::refused(reason, json!(current.map(|now| now.to_json())))),
+            Err(Unchecked::NoAnswer(why)) => warnings.push(format!(
+                "the project could not be checked: {why}. The partition is set up, but it is unknown whether {} can merge its \
+                 batches; run set_partition again later",
+                relay.forge.words().name
+            )),
+            Err(Unchecked::Refused(reason)) => return Ok(OpsAnswer::refused(reason, now)),
         }
     }
     let takes_new_targets = key == PartitionKey::default_partition() && !settings.closed;
@@ -64,7 +65,6 @@ pub async fn set(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreEr
     }
     let is_shared = siblings::keys(&relay.store, &key).await?.len() > 1;
     warnings.extend((is_shared && is_strict).then(|| DOES_NOT_PAY.to_owned()));
-    let now = json!(current.map(|now| now.to_json()));
     let answer = OpsAnswer::from_outcome(outcome, |refusal| match refusal {
         PartitionRefusal::Invalid(problems) => OpsAnswer::malformed(problems),
         PartitionRefusal::Sibling(_) | PartitionRefusal::BatchActive { .. } | PartitionRefusal::StillInUse(_) => {
@@ -119,63 +119,37 @@ fn listing(fields: &mut Fields, name: &str, parse: fn(Value) -> Result<Listing, 
     if value.is_null() {
         return Some(None);
     }
-    parse(value).map_err(|problems| problems.into_iter().for_each(|problem| fields.wrong(problem))).ok().map(Some)
+    parse(value).map_err(|problems| fields.all_wrong(problems)).ok().map(Some)
 }
 
-/// The forge's answer about the project.
-enum Preflighted {
-    Known {
-        project_id: u64,
-        problems: Vec<String>,
-        must_be_up_to_date: bool,
-    },
-    /// The forge did not answer: the partition is stored without its project's number.
-    Unknown {
-        warning: String,
-    },
-    Refused {
-        reason: String,
-    },
+/// Why a project has not passed its preflight.
+enum Unchecked {
+    /// The partition is stored without its project's number.
+    NoAnswer(String),
+    Refused(String),
 }
 
-async fn preflight(forge: &dyn Forge, settings: &Settings) -> Preflighted {
+async fn preflight(forge: &dyn Forge, settings: &Settings) -> Result<Preflight, Unchecked> {
     let template = settings.message_template.as_deref().unwrap_or_default().to_lowercase();
     if let Some(mark) = forge.features().skip_marks.iter().find(|mark| template.contains(**mark)) {
-        return Preflighted::Refused { reason: format!("message_template contains {mark}, so no pipeline would check a batch") };
+        return Err(Unchecked::Refused(format!("message_template contains {mark}, so no pipeline would check a batch")));
     }
     // The project is found by its path, so that the number belongs to the named project.
     let project = ProjectRef { id: None, ..ProjectRef::of(settings) };
-    let Ok(answer) = tokio::time::timeout(PREFLIGHT_LIMIT, forge.preflight(&project)).await else {
-        return Preflighted::unchecked(forge.words().name, &format!("the forge did not answer within {} s", PREFLIGHT_LIMIT.as_secs()));
-    };
-    match answer {
-        Ok(found) if !found.refusals.is_empty() => Preflighted::Refused { reason: found.refusals.join(" ") },
-        Ok(found) => Preflighted::Known {
-            project_id: found.project_id,
-            must_be_up_to_date: found.must_be_up_to_date,
-            problems: [found.problems, found.warnings].concat(),
-        },
-        Err(error @ ForgeError::NotFound { .. }) => {
+    match tokio::time::timeout(PREFLIGHT_LIMIT, forge.preflight(&project)).await {
+        Ok(Ok(found)) if found.refusals.is_empty() => Ok(found),
+        Ok(Ok(found)) => Err(Unchecked::Refused(found.refusals.join(" "))),
+        Ok(Err(error @ ForgeError::NotFound { .. })) => {
             let asked = format!("Muster asked {} at {} (FORGE and FORGE_URL)", forge.words().name, forge.place());
-            Preflighted::Refused { reason: format!("{error}, and that the user of Muster's token is a member of the project. {asked}") }
+            Err(Unchecked::Refused(format!("{error}, and that the user of Muster's token is a member of the project. {asked}")))
         }
-        Err(error) => Preflighted::unchecked(forge.words().name, &error.to_string()),
+        Ok(Err(error)) => Err(Unchecked::NoAnswer(error.to_string())),
+        Err(_) => Err(Unchecked::NoAnswer(format!("the forge did not answer within {} s", PREFLIGHT_LIMIT.as_secs()))),
     }
 }
 
-impl Preflighted {
-    fn unchecked(forge: &str, why: &str) -> Self {
-        Self::Unknown {
-            warning: format!(
-                "the project could not be checked: {why}. The partition is set up, but it is unknown whether {forge} can merge its \
-                 batches; run set_partition again later"
-            ),
-        }
-    }
-}
-
-pub async fn pause(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
-    let until = fields.text("until").and_then(|text| Moment::parse(&text).map_err(|why| fields.wrong(format!("until {why}"))).ok());
+pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
+    let until = fields.parsed("until", |text| Moment::parse(text).map_err(|why| format!("until {why}")));
     let except = fields.text("except");
     if except.as_deref().is_some_and(|except| except != EXCEPT_REVOKES) {
         fields.wrong(format!("except can only be {EXCEPT_REVOKES:?}"));
@@ -183,17 +157,14 @@ pub async fn pause(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, Store
     set_rounds(relay, fields, "pause", Rounds::Paused { until, spares_revokes: except.is_some() }).await
 }
 
-pub async fn resume(relay: &Relay, fields: Fields) -> Result<OpsAnswer, StoreError> {
+pub async fn resume(relay: &Relay, fields: Fields) -> Answered {
     set_rounds(relay, fields, "resume", Rounds::Resumed).await
 }
 
-async fn set_rounds(relay: &Relay, mut fields: Fields, action: &'static str, rounds: Rounds) -> Result<OpsAnswer, StoreError> {
+async fn set_rounds(relay: &Relay, mut fields: Fields, action: &'static str, rounds: Rounds) -> Answered {
     let command = fields.command(action);
     let key = fields.needed_id("partition", PartitionKey::parse);
-    let problems = fields.end(Vec::new());
-    let (Some(command), Some(partition), true) = (command, key, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
+    let (command, partition) = fields.checked(command.zip(key))?;
     // This comes first, so that an audit between the two steps does not pause the partition again.
     let accepted = if rounds == Rounds::Resumed { rewritten::accept(relay, &command, &partition).await? } else { Vec::new() };
     let outcome = relay.store.run(&Pause { partition, rounds, command }).await?;
@@ -201,12 +172,8 @@ async fn set_rounds(relay: &Relay, mut fields: Fields, action: &'static str, rou
     Ok(if accepted.is_empty() { answer } else { answer.with("accepted_batches", json!(accepted)) })
 }
 
-pub async fn list(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
-    fields.skip_signature();
-    let problems = fields.end(Vec::new());
-    if !problems.is_empty() {
-        return Ok(OpsAnswer::malformed(problems));
-    }
+pub async fn list(relay: &Relay, fields: Fields) -> Answered {
+    fields.check()?;
     let found: Vec<Value> = partitions(&relay.store).await?.iter().map(|one| one.to_json()).collect();
     Ok(OpsAnswer::read("partitions", found.into()))
 }

@@ -9,7 +9,7 @@ use shared::transactions::bind::Bind;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::set_lockout::SetLockout;
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
 
 const OWN_LOCKOUT: &str = "the actor is this person, or is locked out; another operator must order it";
@@ -36,21 +36,20 @@ pub async fn lock_out(relay: &Relay, person: &SubjectId, order: &Command) -> Res
     Ok(Ok(json!({ "is_new": is_new, "sub": principal_of(&relay.store, person).await? })))
 }
 
-pub async fn unlock(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
+pub async fn unlock(relay: &Relay, mut fields: Fields) -> Answered {
     let (command, person) = (fields.command("unlock"), fields.needed_id("subject_id", SubjectId::parse));
-    let problems = fields.end(Vec::new());
-    let (Some(command), Some(person), true) = (command, person, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
+    let (command, person) = fields.checked(command.zip(person))?;
     let outcome = relay.store.run(&SetLockout { person, is_locked: false, command }).await?;
     Ok(OpsAnswer::from_outcome(outcome, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))
 }
 
-pub async fn bind(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
+pub async fn bind(relay: &Relay, mut fields: Fields) -> Answered {
     let (command, person) = (fields.command("bind"), fields.needed_id("subject_id", SubjectId::parse));
     let (issuer, sub) = (fields.text("issuer").filter(|issuer| issuer.contains("://")), fields.needed_id("sub", Principal::parse));
-    let problems = fields.end(issuer.is_none().then(|| "issuer must be the address in the claim iss".to_owned()).into_iter().collect());
-    let (Some(command), Some(person), Some(issuer), Some(sub), true) = (command, person, issuer, sub, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
+    if issuer.is_none() {
+        fields.wrong("issuer must be the address in the claim iss");
+    }
+    let ((command, person), (issuer, sub)) = fields.checked(command.zip(person).zip(issuer.zip(sub)))?;
     let outcome = relay.store.run(&Bind { person, account: Account::new(&issuer, sub), replaces: true, command }).await?;
     let locked_out = "this person, or the present person of this account, is locked out; run `muster unlock` first";
     Ok(OpsAnswer::from_outcome(outcome, |_| OpsAnswer::refused(locked_out, Value::Null)))

@@ -7,7 +7,6 @@ use pipeline::contents::first_rendering;
 use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
-use shared::StoreError;
 use shared::decide::claim_set::Candidate;
 use shared::decide::render::{Members, Rendered};
 use shared::decide::words::{asked, words};
@@ -17,20 +16,16 @@ use shared::read::partitions::unknown_partition;
 use shared::read::plan::{Plan, plan};
 use shared::request::Change;
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 
 /// Time for all calls to the forge together.
 const FORGE_LIMIT: Duration = Duration::from_secs(20);
 
-pub async fn show(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
-    fields.skip_signature();
+pub async fn show(relay: &Relay, mut fields: Fields) -> Answered {
     let key = fields.needed_id("partition", PartitionKey::parse);
-    let problems = fields.end(Vec::new());
-    let (Some(key), true) = (key, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
-    let Some(plan) = plan(&relay.store, &key).await? else {
-        return Ok(OpsAnswer::refused(unknown_partition(&key), Value::Null));
-    };
+    let key = fields.checked(key)?;
+    let plan = plan(&relay.store, &key).await?.ok_or_else(|| Halt::refused(unknown_partition(&key)))?;
     let chosen: Vec<&OperationId> = plan.seen.chosen.members.iter().map(|one| &one.operation).collect();
     let members = changes::changes(&relay.store, &chosen).await?;
     let changes = match tokio::time::timeout(FORGE_LIMIT, changes(&*relay.forge, &plan, &members)).await {

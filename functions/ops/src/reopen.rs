@@ -2,26 +2,22 @@
 
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
-use shared::StoreError;
 use shared::read::rejected::{self, Rejected};
 use shared::state::OperationStatus;
 use shared::transactions::command::{Change, Command, Concerns};
 use shared::transactions::record_command::RecordCommand;
 use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 
-pub async fn reopen(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
+pub async fn reopen(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("reopen");
     let batch = fields.needed_batch();
-    let problems = fields.end(Vec::new());
-    let (Some(command), Some(batch), true) = (command, batch, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
+    let (command, batch) = fields.checked(command.zip(batch))?;
     let rejected = rejected::of_batch(&relay.store, batch).await?;
     if rejected.is_empty() {
-        return Ok(OpsAnswer::refused(format!("batch {batch} has no rejected request; for FAILED requests, use recover"), Value::Null));
+        return Err(Halt::refused(format!("batch {batch} has no rejected request; for FAILED requests, use recover")));
     }
     let before: Value = rejected.iter().map(|one| json!({ "operation_id": one.operation, "status": one.status.name() })).collect();
     if command.dry_run {

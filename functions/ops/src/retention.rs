@@ -5,19 +5,16 @@ use std::time::Instant;
 use pipeline::relay::Relay;
 use serde_json::json;
 use shared::StoreError;
-use shared::transactions::command::{Change, CommandOutcome, Concerns};
+use shared::transactions::command::{Change, Concerns};
 use shared::transactions::purge::{PurgeContents, PurgeDated, Purged};
 use shared::transactions::record_command::RecordCommand;
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
 
-pub async fn purge(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
+pub async fn purge(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("purge");
-    let problems = fields.end(Vec::new());
-    let (Some(command), true) = (command, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
+    let command = fields.checked(command)?;
     let (purged, finished) = all(relay, command.dry_run, stop_at).await?;
     let after = json!({
         "removed": {
@@ -31,9 +28,8 @@ pub async fn purge(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
     }
     let change = Change { before: json!(null), after };
     // Each transaction is committed separately, and so is the record of all of them.
-    let outcome: CommandOutcome<std::convert::Infallible> =
-        relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?;
-    Ok(OpsAnswer::from_outcome(outcome, |never| match never {}))
+    let outcome = relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?;
+    Ok(OpsAnswer::of_record(outcome))
 }
 
 /// `true` if nothing is left to remove. A dry run counts at most one transaction of rows that are removed by their date.

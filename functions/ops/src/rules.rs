@@ -21,23 +21,20 @@ use shared::store::Store;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::store_rules::{NoteRules, ReadIsOld, Snapshot, StoreRules};
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 
 /// A sweep may confirm the rules while this action reads the file. The action then begins again.
 const ATTEMPTS: usize = 3;
 
-pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
+pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("set_rules");
     let key = fields.needed_id("partition", PartitionKey::parse);
     if !fields.has("on") {
         fields.wrong("on is missing; give true or false");
     }
     let on = fields.flag("on");
-    let problems = fields.end(Vec::new());
-    let (Some(command), Some(key), Some(on), true) = (command, key, on, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
+    let ((command, key), on) = fields.checked(command.zip(key).zip(on))?;
     let mut outcome = CommandOutcome::Preempted;
     for _ in 0..ATTEMPTS {
         if matches!(outcome, CommandOutcome::Preempted) {
@@ -111,17 +108,13 @@ async fn usable_file(relay: &Relay, partition: &Partition) -> Result<Result<Snap
     Ok(Err(obstacles))
 }
 
-pub async fn list(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
-    fields.skip_signature();
+pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
     let key = fields.id("partition", PartitionKey::parse);
-    let problems = fields.end(Vec::new());
-    if !problems.is_empty() {
-        return Ok(OpsAnswer::malformed(problems));
-    }
+    fields.check()?;
     if let Some(key) = &key
         && partition(&relay.store, key).await?.is_none()
     {
-        return Ok(OpsAnswer::refused(unknown_partition(key), Value::Null));
+        return Err(Halt::refused(unknown_partition(key)));
     }
     let sets = rule_sets(&relay.store).await?;
     let found = sets.iter().filter(|set| key.as_ref().is_none_or(|key| set.partition == *key)).map(shown).collect();

@@ -3,13 +3,12 @@
 use pipeline::forge::{Kind, PathQuery, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
-use shared::StoreError;
 use shared::ids::PartitionKey;
 use shared::paths::check_path;
 use shared::read::partitions::{partition, unknown_partition};
 use shared::transactions::set_partition::SplitPartition;
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 
 pub const DOES_NOT_PAY: &str = "the branch merges only what is up to date, so several partitions on it do not pay: each merge makes the \
@@ -18,24 +17,20 @@ pub const DOES_NOT_PAY: &str = "the branch merges only what is up to date, so se
 pub const NOT_TESTED_TOGETHER: &str = "batches of different partitions are not tested together; keep files that depend on each other in \
                                        one partition. If the branch must be up to date for a merge, several partitions are no faster than one";
 
-pub async fn split(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
+pub async fn split(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("split_partition");
     let key = fields.needed_id("partition", PartitionKey::parse);
     let from = fields.id("from", PartitionKey::parse).unwrap_or_else(PartitionKey::default_partition);
     let typed = fields.texts("folders").unwrap_or_default();
     let bare = |folder: &String| folder.trim().trim_start_matches("./").trim_end_matches('*').trim_matches('/').to_owned();
     let queries: Vec<PathQuery> = typed.iter().map(|folder| PathQuery { path: bare(folder), hash: false }).collect();
-    let wrong = queries.iter().filter_map(|query| check_path(&query.path).err()).map(|why| format!("folders: {why}"));
-    let problems =
-        fields.end(wrong.chain(typed.is_empty().then(|| "folders is missing; name one, such as apps/production/".into())).collect());
-    let (Some(command), Some(key), true) = (command, key, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
-    let Some(source) = partition(&relay.store, &from).await? else { return Ok(OpsAnswer::refused(unknown_partition(&from), Value::Null)) };
+    fields.all_wrong(queries.iter().filter_map(|query| check_path(&query.path).err()).map(|why| format!("folders: {why}")));
+    fields.all_wrong(typed.is_empty().then(|| "folders is missing; name one, such as apps/production/".into()));
+    let (command, key) = fields.checked(command.zip(key))?;
+    let source = partition(&relay.store, &from).await?.ok_or_else(|| Halt::refused(unknown_partition(&from)))?;
     let (forge, project) = (&relay.forge, ProjectRef::of(&source.settings));
     let asked = async { forge.existing_paths(&project, &forge.target_head(&project).await?, &queries).await };
-    let found = match asked.await {
-        Ok(found) => found,
-        Err(error) => return Ok(OpsAnswer::refused(format!("the folders could not be looked up; try again: {error}"), Value::Null)),
-    };
+    let found = asked.await.map_err(|error| Halt::refused(format!("the folders could not be looked up; try again: {error}")))?;
     let is_strict = forge.preflight(&project).await.is_ok_and(|found| found.must_be_up_to_date);
     let (mut folders, mut warnings) = (Vec::new(), Vec::from_iter(is_strict.then(|| DOES_NOT_PAY.to_owned())));
     for PathQuery { path, .. } in &queries {

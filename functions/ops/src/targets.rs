@@ -5,7 +5,6 @@ use std::time::Instant;
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
-use shared::StoreError;
 use shared::ids::{PartitionKey, TargetKey};
 use shared::read::obsolete_proposals::Obsolete;
 use shared::read::spellings;
@@ -13,13 +12,13 @@ use shared::read::targets::{PAGE_MAX, target, targets};
 use shared::transactions::command::CommandOutcome;
 use shared::transactions::set_target::SetTarget;
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
 
 /// Largest value of `capacity` and `used`: far above any real count, and far below the limit of the column.
 const CAPACITY_MAX: u64 = 1_000_000_000;
 
-pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
+pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("set_target");
     let key = fields.needed_id("target_key", TargetKey::parse);
     let partition = fields.id("partition", PartitionKey::parse);
@@ -28,10 +27,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
         fields.wrong(format!("capacity is more than {CAPACITY_MAX}; give null for no limit"));
     }
     let closed = fields.flag("closed");
-    let problems = fields.end(Vec::new());
-    let (Some(command), Some(key), true) = (command, key, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
+    let (command, key) = fields.checked(command.zip(key))?;
     let actor = command.actor.clone();
     let outcome = relay.store.run(&SetTarget { target: key.clone(), partition, capacity, closed, command }).await?;
     let now = match &outcome {
@@ -46,20 +42,13 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
     Ok(answer.with("ended_proposals", json!(end_obsolete(&relay.store, Obsolete::TargetClosed, &actor, stop_at).await?)))
 }
 
-pub async fn list(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
-    fields.skip_signature();
+pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
     let partition = fields.id("partition", PartitionKey::parse);
     let after = fields.id("after", TargetKey::parse);
-    let limit = fields.number("limit").unwrap_or(100);
-    if !(1..=u64::from(PAGE_MAX)).contains(&limit) {
-        fields.wrong(format!("limit {limit} is outside the range 1 to {PAGE_MAX}"));
-    }
-    let problems = fields.end(Vec::new());
-    if !problems.is_empty() {
-        return Ok(OpsAnswer::malformed(problems));
-    }
-    let found = targets(&relay.store, partition.as_ref(), after.as_ref(), limit as u32).await?;
-    let next = found.last().filter(|_| found.len() as u64 == limit).map(|last| last.key.clone());
+    let limit = fields.limit(PAGE_MAX);
+    fields.check()?;
+    let found = targets(&relay.store, partition.as_ref(), after.as_ref(), limit).await?;
+    let next = found.last().filter(|_| found.len() == limit as usize).map(|last| last.key.clone());
     let shown: Vec<Value> = found.iter().map(|one| one.to_json()).collect();
     Ok(OpsAnswer::read("targets", shown.into()).with("next_after", json!(next)))
 }

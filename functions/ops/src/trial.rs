@@ -5,18 +5,16 @@
 mod scratch;
 mod steps;
 
-use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
-use shared::StoreError;
 use shared::ids::{ClaimToken, PartitionKey};
 use shared::read::partitions::partition;
 use shared::transactions::command::{Change, CommandOutcome, Concerns};
 use shared::transactions::record_command::RecordCommand;
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 use scratch::{SCRATCH_ROOT, Trial};
 
@@ -33,7 +31,7 @@ fn confirmation(part: &str) -> Option<(u8, ClaimToken)> {
     Some((call.parse().ok()?, ClaimToken::from_hex(name)?))
 }
 
-pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
+pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("trial");
     let key = fields.needed_id("partition", PartitionKey::parse);
     let part = fields.text("part").unwrap_or_else(|| CLOSE.to_owned());
@@ -41,15 +39,13 @@ pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
     if continued.is_none() && ![CLOSE, MERGE].contains(&part.as_str()) {
         fields.wrong(format!("part can only be {CLOSE:?}, {MERGE:?} or the member next of the last answer"));
     }
-    let problems = fields.end(Vec::new());
-    let (Some(command), Some(key), true) = (command, key, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
-    let Some(found) = partition(&relay.store, &key).await? else {
-        return Ok(OpsAnswer::refused(format!("there is no partition {key}; create it with set_partition"), Value::Null));
-    };
+    let (command, key) = fields.checked(command.zip(key))?;
+    let found = partition(&relay.store, &key)
+        .await?
+        .ok_or_else(|| Halt::refused(format!("there is no partition {key}; create it with set_partition")))?;
     let mut after = json!({ "project": found.settings.project, "branches": format!("{SCRATCH_ROOT}*"), "part": part });
     if command.dry_run {
-        let outcome = CommandOutcome::<Infallible>::WouldDo { change: Change { before: Value::Null, after } };
-        return Ok(OpsAnswer::from_outcome(outcome, |never| match never {}));
+        return Ok(OpsAnswer::of_record(CommandOutcome::WouldDo { change: Change { before: Value::Null, after } }));
     }
     let (call, name) = continued.unwrap_or_else(|| (0, ClaimToken::random()));
     let mut trial = Trial::new(&*relay.forge, &found, &name.hex());
@@ -70,6 +66,5 @@ pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<
     after["unseen"] = json!(checks.iter().filter(|check| check.ok.is_none()).count());
     let concerns = Concerns { partition: Some(key), ..Concerns::default() };
     let outcome = relay.store.run(&RecordCommand { command, concerns, change: Change { before: Value::Null, after } }).await?;
-    let answer = OpsAnswer::from_outcome(outcome, |never| match never {});
-    Ok(answer.with("checks", json!(checks)).with("next", json!(next)))
+    Ok(OpsAnswer::of_record(outcome).with("checks", json!(checks)).with("next", json!(next)))
 }

@@ -11,11 +11,12 @@ use serde_json::Value;
 use shared::StoreError;
 use shared::answers::{Why, WhyAnswer};
 use shared::decide::waits::Wait;
-use shared::ids::{BatchId, OperationId};
+use shared::ids::BatchId;
 use shared::read;
 use shared::read::plan::asked;
+use shared::transactions::commanded::Subject;
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 
 /// Time for one call to the forge.
@@ -52,40 +53,27 @@ async fn awaited(relay: &Relay, batch: BatchId) -> Result<String, StoreError> {
     Ok(format!("; it is merged when {what}{who}"))
 }
 
-pub async fn why(relay: &Relay, mut fields: Fields) -> Result<OpsAnswer, StoreError> {
-    fields.skip_signature();
-    if fields.has("batch_id") == fields.has("operation_id") {
-        fields.wrong("why needs either batch_id or operation_id");
-    }
-    let batch = fields.batch();
-    let operation = fields.id("operation_id", OperationId::parse);
-    let problems = fields.end(Vec::new());
-    if !problems.is_empty() {
-        return Ok(OpsAnswer::malformed(problems));
-    }
-    let (mut found, unknown) = match (batch, operation) {
-        (Some(batch), _) => {
-            let mut found = batch::why(relay, batch).await?;
-            if let Some(found) = found.as_mut().filter(|found| found.code == Wait::People.operator_code()) {
-                found.reason += &awaited(relay, batch).await?;
+pub async fn why(relay: &Relay, mut fields: Fields) -> Answered {
+    let subject = fields.subject("why");
+    let (mut why, batch) = match fields.checked(subject)? {
+        Subject::Batch(batch) => {
+            let mut why = batch::why(relay, batch).await?.ok_or_else(|| Halt::refused(format!("there is no batch {batch}")))?;
+            if why.code == Wait::People.operator_code() {
+                why.reason += &awaited(relay, batch).await?;
             }
-            (found, format!("there is no batch {batch}"))
+            (why, Some(batch))
         }
-        (None, Some(operation)) => {
-            let mut found = request::why(relay, &operation).await?;
-            if let Some(found) = &mut found {
-                found.changes = asked(&relay.store, &operation).await?;
-            }
-            (found, format!("there is no request {operation}"))
+        Subject::Operation(id) => {
+            let why = request::why(relay, &id).await?.ok_or_else(|| Halt::refused(format!("there is no request {id}")))?;
+            let batch = serde_json::from_value(why.holder["batch_id"].clone()).ok();
+            (Why { changes: asked(&relay.store, &id).await?, ..why }, batch)
         }
-        (None, None) => return Ok(OpsAnswer::malformed(vec!["why needs either batch_id or operation_id".into()])),
     };
     // Muster itself waits for named checks, and only the forge has their names.
-    if let Some(found) = found.as_mut().filter(|found| found.code == Wait::Pipeline.operator_code() && !relay.forge.has_auto_merge())
-        && let Some(batch) = batch.or_else(|| serde_json::from_value(found.holder["batch_id"].clone()).ok())
+    if let Some(batch) = batch.filter(|_| why.code == Wait::Pipeline.operator_code() && !relay.forge.has_auto_merge())
         && let Some(note) = facts(relay, batch).await?.and_then(|facts| facts.pipeline_note)
     {
-        found.reason += &format!("; {note}");
+        why.reason += &format!("; {note}");
     }
-    Ok(found.map_or_else(|| OpsAnswer::refused(unknown, Value::Null), |why| OpsAnswer::done(&WhyAnswer { why })))
+    Ok(OpsAnswer::done(&WhyAnswer { why }))
 }

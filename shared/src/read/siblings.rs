@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 
-use crate::decide::route::{self, Sibling};
+use crate::decide::route::Sibling;
 use crate::error::StoreError;
 use crate::ids::{PartitionKey, TargetKey};
-use crate::read::targets;
 use crate::sql::sql;
 use crate::store::Store;
 
@@ -55,9 +54,7 @@ pub async fn keys(store: &Store, partition: &PartitionKey) -> Result<Vec<Partiti
     Ok(store.rows::<(PartitionKey,)>(READ_KEYS, (partition,)).await?.into_iter().map(|(key,)| key).collect())
 }
 
-/// The partition that would get a change of these paths, as [`route::route`] decides.
-pub async fn route(store: &Store, target: &TargetKey, paths: &[&str]) -> Result<Result<PartitionKey, String>, StoreError> {
-    let home = targets::target(store, target).await?.map_or_else(PartitionKey::default_partition, |found| found.partition);
-    let siblings = by_target(store.rows(READ_OF_TARGETS, (json!([target]).to_string(),)).await?)?.remove(target).unwrap_or_default();
-    Ok(route::route(target, &home, &siblings, paths))
+/// The partitions on the branch of this target.
+pub async fn of_target(store: &Store, target: &TargetKey) -> Result<Vec<Sibling>, StoreError> {
+    Ok(by_target(store.rows(READ_OF_TARGETS, (json!([target]).to_string(),)).await?)?.remove(target).unwrap_or_default())
 }

@@ -110,6 +110,10 @@ impl Rule {
         self.subjects.iter().any(|pattern| if pattern.as_str() == SELF { is_own } else { pattern.matches_name(subject.as_str()) })
     }
 
+    pub(super) fn has_path(&self, path: &str) -> bool {
+        self.paths.iter().any(|pattern| pattern.matches_path(path))
+    }
+
     fn wrong_urgency(&self, request: &Request) -> Option<String> {
         match (self.break_glass, request.is_break_glass) {
             (true, false) => Some("is only for break-glass requests".into()),
@@ -129,7 +133,7 @@ impl Rule {
             return Some("needs approval, so it allows no revoke with its own \"change\"".into());
         }
         let mut paths = change.files.iter().map(|file| &file.path).chain(change.edits.iter().map(|file| &file.path));
-        let outside = paths.find(|path| !self.paths.iter().any(|pattern| pattern.matches_path(path)))?;
+        let outside = paths.find(|path| !self.has_path(path))?;
         Some(format!("allows only the paths {}, and not {outside:?}", listed(&self.paths)))
     }
 

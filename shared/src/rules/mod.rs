@@ -142,6 +142,11 @@ impl Rules {
         self.rules.iter().filter(is_open).collect::<Vec<_>>().into_iter()
     }
 
+    /// The rules that let this caller change this file, if the request also meets their other conditions.
+    pub fn open_to_path<'r>(&'r self, identity: &Identity, target: &TargetKey, path: &'r str) -> impl Iterator<Item = &'r Rule> + use<'r> {
+        self.open_to(identity, Action::Change, target).filter(move |rule| rule.has_path(path))
+    }
+
     fn names(&self, rule: &Rule, identity: &Identity, target: &TargetKey) -> bool {
         rule.callers.iter().any(|callers| callers.include(identity, || self.is_owner(identity, target)))
     }

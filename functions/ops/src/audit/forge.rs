@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use pipeline::forge::{Containment, ForgeError, MrFacts, MrState, ProjectRef};
-use pipeline::relay::{Relay, project_of};
+use pipeline::relay::{EffectError, Relay, project_of};
 use pipeline::settlement::carried;
 use shared::StoreError;
 use shared::ids::{BatchId, PartitionKey, branch_prefix, parse_branch};
@@ -86,8 +86,8 @@ pub(super) async fn look(relay: &Relay, scope: &Scope, stop_at: Instant) -> Resu
         if !seen.has_time(stop_at, format!("the open {merge_request}s of {partition}")) {
             break;
         }
-        let asked = open_ones(relay, partition, &mut seen).await?;
-        seen.note(asked, format!("the open {merge_request}s of {partition}"));
+        let asked = open_ones(relay, partition, &mut seen).await;
+        seen.note(asked, format!("the open {merge_request}s of {partition}"))?;
     }
     for id in &scope.active {
         if !seen.has_time(stop_at, format!("batch {id}")) {
@@ -97,16 +97,16 @@ pub(super) async fn look(relay: &Relay, scope: &Scope, stop_at: Instant) -> Resu
         let Some(batch) = batch::find(&relay.store, *id).await?.filter(|batch| batch.status.is_active()) else { continue };
         let asked = recorded(relay, &batch, &mut seen).await.map(|_| ());
         seen.batches += u32::from(asked.is_ok());
-        seen.note(asked, format!("batch {id}"));
+        seen.note(asked, format!("batch {id}"))?;
     }
     for one in &scope.settled {
         if !seen.has_time(stop_at, format!("batch {} and the batches before it", one.batch)) {
             break;
         }
         let Some(batch) = batch::find(&relay.store, one.batch).await? else { continue };
-        let asked = settled(relay, &batch, one, &mut seen).await?;
+        let asked = settled(relay, &batch, one, &mut seen).await;
         seen.batches += u32::from(asked.is_ok());
-        seen.note(asked, format!("batch {}", one.batch));
+        seen.note(asked, format!("batch {}", one.batch))?;
         seen.before = Some(one.batch);
     }
     if scope.settled.len() < BATCHES_MAX as usize && seen.before == scope.settled.last().map(|one| one.batch) {
@@ -115,16 +115,13 @@ pub(super) async fn look(relay: &Relay, scope: &Scope, stop_at: Instant) -> Resu
     Ok(seen)
 }
 
-type Asked<T> = Result<T, ForgeError>;
+type Asked<T> = Result<T, EffectError>;
 
 /// Checks every open merge request on the partition's prefix. A list may be hours old, so a suspicious entry is read by itself.
-async fn open_ones(relay: &Relay, partition: &PartitionKey, seen: &mut Seen) -> Result<Asked<()>, StoreError> {
-    let Some((path, id, target_branch)) = batch::project(&relay.store, partition).await? else { return Ok(Ok(())) };
+async fn open_ones(relay: &Relay, partition: &PartitionKey, seen: &mut Seen) -> Asked<()> {
+    let Some((path, id, target_branch)) = batch::project(&relay.store, partition).await? else { return Ok(()) };
     let project = ProjectRef::new(path, id, target_branch);
-    let listed = match relay.forge.open_with_prefix(&project, &branch_prefix(partition)).await {
-        Ok(listed) => listed,
-        Err(error) => return Ok(Err(error)),
-    };
+    let listed = relay.forge.open_with_prefix(&project, &branch_prefix(partition)).await?;
     let mut by_branch: BTreeMap<String, Vec<u64>> = BTreeMap::new();
     for one in listed {
         by_branch.entry(one.branch).or_default().push(one.iid);
@@ -139,10 +136,8 @@ async fn open_ones(relay: &Relay, partition: &PartitionKey, seen: &mut Seen) -> 
         }
         let mut open = Vec::new();
         for iid in iids {
-            match relay.forge.observe(&project, &branch, Some(iid)).await {
-                Ok(facts) => open.extend(facts.filter(|facts| facts.state == MrState::Opened).map(|facts| facts.iid)),
-                Err(error) => return Ok(Err(error)),
-            }
+            let facts = relay.forge.observe(&project, &branch, Some(iid)).await?;
+            open.extend(facts.filter(|facts| facts.state == MrState::Opened).map(|facts| facts.iid));
         }
         if open.len() > usize::from(is_active) {
             for iid in open {
@@ -150,7 +145,7 @@ async fn open_ones(relay: &Relay, partition: &PartitionKey, seen: &mut Seen) -> 
             }
         }
     }
-    Ok(Ok(()))
+    Ok(())
 }
 
 /// The merge request that the batch's row names, as the forge shows it.
@@ -160,7 +155,7 @@ async fn recorded(relay: &Relay, batch: &Batch, seen: &mut Seen) -> Asked<Option
         Ok(facts) => facts,
         // The recorded merge request does not exist. The project exists, because it was found by its number.
         Err(ForgeError::NotFound { what }) if what.contains(relay.forge.words().merge_request) => None,
-        Err(error) => return Err(error),
+        Err(error) => return Err(error.into()),
     };
     if facts.as_ref().is_none_or(|facts| facts.source_branch != batch.branch()) {
         seen.found(Rule::Recorded, batch.id, format!("{} {}{iid}", batch.id, relay.forge.words().sign));
@@ -168,23 +163,17 @@ async fn recorded(relay: &Relay, batch: &Batch, seen: &mut Seen) -> Asked<Option
     Ok(facts)
 }
 
-async fn settled(relay: &Relay, batch: &Batch, one: &Landed, seen: &mut Seen) -> Result<Asked<()>, StoreError> {
-    let facts = match recorded(relay, batch, seen).await {
-        Ok(facts) => facts,
-        Err(error) => return Ok(Err(error)),
-    };
+async fn settled(relay: &Relay, batch: &Batch, one: &Landed, seen: &mut Seen) -> Asked<()> {
+    let facts = recorded(relay, batch, seen).await?;
     if facts.as_ref().is_some_and(|facts| facts.state == MrState::Opened) {
         seen.found(Rule::OneOpen, batch.id, format!("{} {}{}", batch.id, relay.forge.words().sign, batch.mr_iid.unwrap_or_default()));
     }
     if one.on_target && rewritten::is_accepted(&relay.store, batch.id).await? {
-        return Ok(Ok(()));
+        return Ok(());
     }
     // After retention has removed the contents, only the commit and its trailer are compared.
-    let Some(carried) = carried(&relay.store, batch, facts.as_ref()).await? else { return Ok(Ok(())) };
-    let on_target = match relay.forge.target_contains(&project_of(batch), &carried).await {
-        Ok(containment) => containment,
-        Err(error) => return Ok(Err(error)),
-    };
+    let Some(carried) = carried(&relay.store, batch, facts.as_ref()).await? else { return Ok(()) };
+    let on_target = relay.forge.target_contains(&project_of(batch), &carried).await?;
     match (one.on_target, on_target) {
         (true, Containment::Yes { .. }) | (false, Containment::No) => {}
         // The person who ended the batch has decided about the other content.
@@ -194,7 +183,7 @@ async fn settled(relay: &Relay, batch: &Batch, one: &Landed, seen: &mut Seen) ->
             seen.rewritten.extend(one.on_target.then(|| (batch.id, batch.partition.clone())));
         }
     }
-    Ok(Ok(()))
+    Ok(())
 }
 
 impl Seen {
@@ -211,9 +200,13 @@ impl Seen {
         has
     }
 
-    fn note(&mut self, asked: Asked<()>, what: String) {
-        if let Err(error) = asked {
-            self.unasked.push(format!("{what}: {error}"));
+    /// Only an error of the database ends the audit.
+    fn note(&mut self, asked: Asked<()>, what: String) -> Result<(), StoreError> {
+        match asked {
+            Ok(()) => {}
+            Err(EffectError::Forge(error)) => self.unasked.push(format!("{what}: {error}")),
+            Err(EffectError::Store(error)) => return Err(error),
         }
+        Ok(())
     }
 }

@@ -7,28 +7,21 @@ use std::time::{Duration, Instant};
 
 use pipeline::forge::ForgeError;
 use pipeline::relay::Relay;
-use pipeline::settlement::{Held, Look, PATIENCE, held_now, look};
-use shared::StoreError;
+use pipeline::settlement::{Held, Look, held_now, look};
 use shared::decide::settlement::{MergeRequestState, OnTarget};
 use shared::ids::BatchId;
 use shared::read::batch;
 use shared::transactions::command::Command;
 use shared::transactions::fail_as_ordered::FailAsOrdered;
 
-use super::{Ending, NOT_MERGED, explain, run, snapshot, unfinished};
-use crate::answer::OpsAnswer;
+use super::{Ending, NOT_MERGED, drive, has_code, run, snapshot};
+use crate::answer::{Answered, OpsAnswer};
 
 /// Time for all calls to the forge together. A forge that does not answer is a reason for this action.
 const FORGE_LIMIT: Duration = Duration::from_secs(20);
 
 /// `None` if there is no such batch or it has ended: the ordinary order reports that.
-pub(super) async fn end(
-    relay: &Relay,
-    batch: BatchId,
-    command: &Command,
-    ending: Ending,
-    stop_at: Instant,
-) -> Result<Option<OpsAnswer>, StoreError> {
+pub(super) async fn end(relay: &Relay, batch: BatchId, command: &Command, ending: Ending, stop_at: Instant) -> Answered<Option<OpsAnswer>> {
     let Some(stored) = batch::find(&relay.store, batch).await?.filter(|stored| stored.status.is_active()) else { return Ok(None) };
     let seen = match tokio::time::timeout(FORGE_LIMIT, look(relay, &stored)).await {
         Ok(seen) => seen?,
@@ -56,15 +49,8 @@ pub(super) async fn end(
         code: ending.code.to_owned(),
         message: ending.message(command),
     };
-    let (outcome, state) = run(relay, transaction, batch, command.clone()).await?;
-    let answer = OpsAnswer::from_outcome(outcome, |refusal| explain(&refusal, batch, &state, |now| now.code() == Some(ending.code)));
-    if !answer.is("done") {
-        return Ok(Some(answer));
-    }
-    Ok(Some(match relay.drive_batch(batch, PATIENCE, stop_at).await {
-        Ok(_) => answer,
-        Err(error) => answer.with("settlement", unfinished(&error)),
-    }))
+    let answer = run(relay, transaction, batch, command.clone(), |now| has_code(now, ending.code)).await?;
+    Ok(Some(drive(relay, batch, answer, stop_at).await))
 }
 
 /// Why the operator's confirmation does not count here.
