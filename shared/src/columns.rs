@@ -5,7 +5,9 @@ use mysql_async::{FromValueError, Value};
 
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal, ProposalId, RequestKey, SubjectId, TargetKey};
 use crate::outbox::LeaseToken;
-use crate::state::{AccessStatus, Action, BatchStatus, FailCause, OperationStatus, OwnerVerdict, ProposalStatus};
+use crate::state::{
+    AccessStatus, Action, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus, Trigger,
+};
 
 macro_rules! columns {
     ($($type:ident: $read:expr),+ $(,)?) => {$(
@@ -45,6 +47,9 @@ columns! {
     AccessStatus: |value| Self::from_code(read(value)?).ok(),
     BatchStatus: |value| Self::from_code(read(value)?).ok(),
     FailCause: |value| Self::from_code(read(value)?).ok(),
+    ForgeState: |value| Self::from_code(read(value)?).ok(),
+    MemberOutcome: |value| Self::from_code(read(value)?).ok(),
+    Trigger: |value| Self::from_code(read(value)?).ok(),
     Action: |value| Self::from_code(read(value)?).ok(),
 }
 

@@ -80,28 +80,17 @@ impl Window {
 
     /// The next `rows` rows after the cursor, or the first ones without a cursor.
     pub async fn after(store: &Store, cursor: Option<&Cursor>, rows: u32) -> Result<Self, StoreError> {
-        let offset = rows.saturating_sub(1);
-        let stretch = async |sql: &'static str, after: Option<String>| -> Result<Stretch, StoreError> {
-            let from = after.clone().unwrap_or_default();
-            let upto = store.first::<(String,)>(sql, (from, offset)).await?.map(|(id,)| id);
-            Ok(Stretch { after, upto })
-        };
-        let (operation, subject) = match cursor {
-            None => (Some(None), Some(None)),
-            Some(cursor) => {
-                (cursor.operation.as_ref().map(|id| Some(id.to_string())), cursor.subject.as_ref().map(|id| Some(id.to_string())))
+        let stretch = async |sql: &'static str, after: Option<String>| -> Result<Option<Stretch>, StoreError> {
+            // A cursor has no id for a part that is complete.
+            if cursor.is_some() && after.is_none() {
+                return Ok(None);
             }
+            let upto = store.first(sql, (after.clone().unwrap_or_default(), rows.saturating_sub(1))).await?;
+            Ok(Some(Stretch { after, upto }))
         };
-        Ok(Self {
-            operations: match operation {
-                Some(after) => Some(stretch(FIND_OPERATION, after).await?),
-                None => None,
-            },
-            subjects: match subject {
-                Some(after) => Some(stretch(FIND_SUBJECT, after).await?),
-                None => None,
-            },
-        })
+        let operation = cursor.and_then(|cursor| cursor.operation.as_ref()).map(ToString::to_string);
+        let subject = cursor.and_then(|cursor| cursor.subject.as_ref()).map(ToString::to_string);
+        Ok(Self { operations: stretch(FIND_OPERATION, operation).await?, subjects: stretch(FIND_SUBJECT, subject).await? })
     }
 
     /// The newest `rows` requests, and as many accesses around the subject of the newest request. Frequent audits check every request after
@@ -110,12 +99,9 @@ impl Window {
         let newest = store.first::<(String, String)>(FIND_NEWEST_OPERATION, (0,)).await?;
         let Some((_, subject)) = newest else { return Ok(Self::whole()) };
         let before = store.first::<(String, String)>(FIND_NEWEST_OPERATION, (rows,)).await?.map(|(id, _)| id);
-        let from = store.first::<(String,)>(FIND_SUBJECT_BEFORE, (subject, rows / 2)).await?.map(|(id,)| id);
-        let upto = store.first::<(String,)>(FIND_SUBJECT, (from.clone().unwrap_or_default(), rows.saturating_sub(1))).await?;
-        Ok(Self {
-            operations: Some(Stretch { after: before, upto: None }),
-            subjects: Some(Stretch { after: from, upto: upto.map(|(id,)| id) }),
-        })
+        let from = store.first::<String>(FIND_SUBJECT_BEFORE, (subject, rows / 2)).await?;
+        let upto = store.first(FIND_SUBJECT, (from.clone().unwrap_or_default(), rows.saturating_sub(1))).await?;
+        Ok(Self { operations: Some(Stretch { after: before, upto: None }), subjects: Some(Stretch { after: from, upto }) })
     }
 
     /// Start of the next window. `None` if this window reached the last request and the last access.

@@ -17,11 +17,20 @@ use crate::rules::FILE as RULES_FILE;
 /// The `path_template` of a partition that keeps no accesses. No file has such a path, and every release refuses to write one.
 pub const NO_ACCESSES: &str = ".git/no-accesses/{target_key}/{subject_id}";
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Deserialize)]
+#[serde(try_from = "(String, Option<String>)")]
 pub struct Layout {
     /// Template for the path of each access's own file. Not used if there is a listing.
     pub path_template: String,
     pub listing: Option<Listing>,
+}
+
+impl TryFrom<(String, Option<String>)> for Layout {
+    type Error = String;
+
+    fn try_from((path_template, entry_template): (String, Option<String>)) -> Result<Self, String> {
+        Self::stored(&path_template, entry_template.as_deref())
+    }
 }
 
 impl Layout {

@@ -19,7 +19,7 @@ use crate::moment::Moment;
 use crate::read::origin::Origin;
 use crate::read::scope::{self, Scope};
 use crate::read::spellings;
-use crate::read::view::{Listed, MergeRequestView, Page, binding_status, from_json, from_optional_json, truth};
+use crate::read::view::{Listed, MergeRequestView, Page, by_code, from_json, from_optional_json, truth};
 use crate::request::Change;
 use crate::state::AccessStatus;
 use crate::store::Store;
@@ -32,7 +32,7 @@ pub struct AccessView {
     pub subject_id: SubjectId,
     pub target_key: TargetKey,
     pub partition: String,
-    #[serde(deserialize_with = "binding_status")]
+    #[serde(deserialize_with = "by_code")]
     pub status: AccessStatus,
     /// Its role and other attributes. `None`: the grant's change contains no attributes, or is not stored any more.
     #[serde(skip_deserializing)]

@@ -176,6 +176,5 @@ pub async fn is_offboarded_since(
 
 /// Whether the access is still in force as it was read. A revoke or a change shows in the access before its file is changed.
 pub async fn is_active_still(store: &Store, access: &Access) -> Result<bool, StoreError> {
-    let row = store.first::<(i64,)>(READ_STILL_ACTIVE, (&access.subject, &access.target, &access.granted_by)).await?;
-    Ok(row.is_some())
+    Ok(store.first::<i64>(READ_STILL_ACTIVE, (&access.subject, &access.target, &access.granted_by)).await?.is_some())
 }

@@ -8,16 +8,16 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
 use crate::layout::Layout;
 use crate::read::changes::changes;
-use crate::read::partitions::stored_checks;
 use crate::read::siblings::shares_branch;
 use crate::sql::sql;
 use crate::state::BatchStatus;
 use crate::store::Store;
 
 /// A batch, the settings of its partition, and the time limit that has passed.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, FromRow)]
 pub struct Batch {
     pub id: BatchId,
+    #[mysql(rename = "partition_key")]
     pub partition: PartitionKey,
     pub token: ClaimToken,
     pub status: BatchStatus,
@@ -35,12 +35,15 @@ pub struct Batch {
     pub project: String,
     pub project_id: Option<u64>,
     pub target_branch: String,
+    #[mysql(json)]
     pub allowed_prefixes: Vec<String>,
+    #[mysql(json)]
     pub layout: Layout,
     pub members: usize,
     /// Template for the text of its commits; `None`: Muster's own text.
     pub message_template: Option<String>,
     /// As in [`Settings`](crate::settings::Settings).
+    #[mysql(json)]
     pub required_checks: Option<Vec<String>>,
     infra_attempts: u64,
     infra_attempts_max: u64,
@@ -52,7 +55,8 @@ pub struct Batch {
     pub lone_failures: u64,
     /// Most lines of a failed job that a requester reads.
     pub log_lines: usize,
-    overdue: Option<Overdue>,
+    /// Number of the limit that has passed; 0: none.
+    overdue: usize,
 }
 
 /// Step of a batch after an operator has unblocked it.
@@ -85,7 +89,7 @@ impl Batch {
             infra_attempts: self.infra_attempts,
             infra_attempts_max: self.infra_attempts_max,
             sibling_merged: self.sibling_merged,
-            overdue: self.overdue,
+            overdue: [Overdue::NotStarted, Overdue::NoProgress, Overdue::Total].into_iter().find(|limit| *limit as usize == self.overdue),
             merge_attempt_age_s: self.merge_attempt_age_s,
             members: self.members as u64,
             unblocked: self.is_unblocked(),
@@ -95,9 +99,10 @@ impl Batch {
     }
 }
 
+/// [`find`] reads `sibling_merged` separately, because only a batch with an open merge request needs it.
 const READ_BATCH: &str = sql!(
     "/* batch.read_batch */ \
-    SELECT b.partition_key, b.claim_token, b.status, b.fail_code, b.mr_iid, b.mr_url, b.start_sha, b.head_sha, b.step, \
+    SELECT b.id, b.partition_key, b.claim_token AS token, b.status, b.fail_code, b.mr_iid, b.mr_url, b.start_sha, b.head_sha, b.step, \
            CASE WHEN LEFT(b.step, 6) = 'waits_' THEN 0 \
                 WHEN b.mr_iid IS NULL AND b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.not_started_s SECOND \
                     THEN {Overdue::NotStarted} \
@@ -105,18 +110,17 @@ const READ_BATCH: &str = sql!(
                 WHEN b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.total_s SECOND \
                     THEN {Overdue::Total} ELSE 0 END AS overdue, b.version, \
            TIMESTAMPDIFF(SECOND, b.progress_at, CURRENT_TIMESTAMP(6)) AS step_age_s, \
-           TIMESTAMPDIFF(SECOND, b.merge_attempt_at, CURRENT_TIMESTAMP(6)) AS merge_attempt_age_s \
-    FROM merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?"
+           TIMESTAMPDIFF(SECOND, b.merge_attempt_at, CURRENT_TIMESTAMP(6)) AS merge_attempt_age_s, FALSE AS sibling_merged, \
+           p.project, p.project_id, p.target_branch, p.allowed_prefixes, JSON_ARRAY(p.path_template, p.entry_template) AS layout, \
+           p.message_template, COALESCE(p.required_checks, 'null') AS required_checks, p.infra_attempts AS infra_attempts_max, \
+           p.job_retries, p.convictions, p.log_lines, claimed.members, claimed.infra_attempts, claimed.lone_failures \
+    FROM (SELECT COUNT(*) AS members, CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED) AS infra_attempts, \
+        CAST(COALESCE(MAX(lone_failures), 0) AS UNSIGNED) AS lone_failures FROM merge_batch_request WHERE batch_id = ?) claimed \
+    CROSS JOIN merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?"
 );
 
-const READ_PROJECT: &str = "/* batch.read_project */ \
-    SELECT project, project_id, target_branch, allowed_prefixes, infra_attempts, job_retries, convictions, log_lines, message_template, \
-           path_template, entry_template, required_checks \
-    FROM merge_partition WHERE partition_key = ?";
-
-const COUNT_CLAIMED_ROWS: &str = "/* batch.count_claimed_rows */ \
-    SELECT COUNT(*), CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED), CAST(COALESCE(MAX(lone_failures), 0) AS UNSIGNED) \
-    FROM merge_batch_request WHERE batch_id = ?";
+const READ_PROJECT: &str =
+    "/* batch.read_project */ SELECT project, project_id, target_branch FROM merge_partition WHERE partition_key = ?";
 
 /// A running batch counts, because the forge may have merged it before Muster knows.
 const FIND_MERGE_OF_SIBLING: &str = sql!(
@@ -153,88 +157,15 @@ const NEXT_DUE_OF_BATCH: &str = "/* batch.next_due_of_batch */ \
 
 /// The place where the rounds of a partition are merged: path and number of the project, and the target branch.
 pub async fn project(store: &Store, partition: &PartitionKey) -> Result<Option<(String, Option<u64>, String)>, StoreError> {
-    let row = store.first::<ProjectRow>(READ_PROJECT, (partition,)).await?;
-    Ok(row.map(|row| (row.project, row.project_id, row.target_branch)))
-}
-
-#[derive(FromRow)]
-struct BatchRow {
-    partition_key: PartitionKey,
-    claim_token: ClaimToken,
-    status: BatchStatus,
-    fail_code: Option<String>,
-    mr_iid: Option<u64>,
-    mr_url: Option<String>,
-    start_sha: Option<String>,
-    head_sha: Option<String>,
-    step: String,
-    step_age_s: i64,
-    merge_attempt_age_s: Option<i64>,
-    /// Number of the limit that has passed; 0: none.
-    overdue: usize,
-    version: u64,
-}
-
-/// The settings of its partition.
-#[derive(FromRow)]
-struct ProjectRow {
-    project: String,
-    project_id: Option<u64>,
-    target_branch: String,
-    allowed_prefixes: String,
-    infra_attempts: u64,
-    job_retries: u64,
-    convictions: u64,
-    log_lines: usize,
-    message_template: Option<String>,
-    path_template: String,
-    entry_template: Option<String>,
-    required_checks: Option<String>,
+    store.first(READ_PROJECT, (partition,)).await
 }
 
 /// `None`: there is no such batch.
-pub async fn find(store: &Store, batch: BatchId) -> Result<Option<Batch>, StoreError> {
-    let Some(row) = store.first::<BatchRow>(READ_BATCH, (batch,)).await? else { return Ok(None) };
-    let partition = row.partition_key;
-    let missing = || StoreError::corrupt(format!("batch {batch} belongs to the partition {partition}, which does not exist"));
-    let settings = store.first::<ProjectRow>(READ_PROJECT, (&partition,)).await?.ok_or_else(missing)?;
-    let (members, infra_attempts, lone_failures) =
-        store.first::<(usize, u64, u64)>(COUNT_CLAIMED_ROWS, (batch,)).await?.unwrap_or_default();
-    let is_open = row.status.is_active() && row.mr_iid.is_some();
-    let sibling_merged = is_open && store.first::<(i64,)>(FIND_MERGE_OF_SIBLING, (&partition, batch)).await?.is_some();
-    Ok(Some(Batch {
-        id: batch,
-        token: row.claim_token,
-        status: row.status,
-        version: row.version,
-        fail_code: row.fail_code,
-        mr_iid: row.mr_iid,
-        mr_url: row.mr_url,
-        start_sha: row.start_sha,
-        head_sha: row.head_sha,
-        step: row.step,
-        step_age_s: row.step_age_s,
-        merge_attempt_age_s: row.merge_attempt_age_s,
-        project: settings.project,
-        project_id: settings.project_id,
-        target_branch: settings.target_branch,
-        allowed_prefixes: serde_json::from_str(&settings.allowed_prefixes)
-            .map_err(|why| StoreError::corrupt(format!("allowed prefixes of {partition}: {why}")))?,
-        layout: Layout::stored(&settings.path_template, settings.entry_template.as_deref())
-            .map_err(|why| StoreError::corrupt(format!("entry template of {partition}: {why}")))?,
-        required_checks: stored_checks(&partition, settings.required_checks.as_deref())?,
-        partition,
-        members,
-        message_template: settings.message_template,
-        infra_attempts,
-        infra_attempts_max: settings.infra_attempts,
-        sibling_merged,
-        job_retries: settings.job_retries,
-        convictions: settings.convictions,
-        lone_failures,
-        log_lines: settings.log_lines,
-        overdue: [Overdue::NotStarted, Overdue::NoProgress, Overdue::Total].into_iter().find(|limit| *limit as usize == row.overdue),
-    }))
+pub async fn find(store: &Store, id: BatchId) -> Result<Option<Batch>, StoreError> {
+    let Some(batch) = store.first::<Batch>(READ_BATCH, (id, id)).await? else { return Ok(None) };
+    let is_open = batch.status.is_active() && batch.mr_iid.is_some();
+    let sibling_merged = is_open && store.first::<i64>(FIND_MERGE_OF_SIBLING, (&batch.partition, id)).await?.is_some();
+    Ok(Some(Batch { sibling_merged, ..batch }))
 }
 
 pub async fn find_by_token(store: &Store, token: ClaimToken) -> Result<Option<BatchId>, StoreError> {
@@ -243,17 +174,17 @@ pub async fn find_by_token(store: &Store, token: ClaimToken) -> Result<Option<Ba
 
 /// The batch, and the forge's number of its project, if that is known.
 pub async fn find_with_project(store: &Store, token: ClaimToken) -> Result<Option<(BatchId, Option<u64>)>, StoreError> {
-    Ok(store.first::<(u64, Option<u64>)>(FIND_BY_TOKEN, (token,)).await?.map(|(id, project)| (BatchId(id), project)))
+    store.first(FIND_BY_TOKEN, (token,)).await
 }
 
 /// Finds a batch by its merge request. A project may have several partitions, but the number belongs to one batch.
 pub async fn find_by_merge_request(store: &Store, project_id: u64, iid: u64) -> Result<Option<BatchId>, StoreError> {
-    Ok(store.first::<(u64,)>(FIND_BY_MERGE_REQUEST, (iid, project_id)).await?.map(|(id,)| BatchId(id)))
+    store.first(FIND_BY_MERGE_REQUEST, (iid, project_id)).await
 }
 
 /// Every RUNNING and BLOCKED batch, the least recently changed first.
 pub async fn active_batches(store: &Store) -> Result<Vec<BatchId>, StoreError> {
-    Ok(store.rows::<(u64,)>(LIST_ACTIVE, ()).await?.into_iter().map(|(id,)| BatchId(id)).collect())
+    store.rows(LIST_ACTIVE, ()).await
 }
 
 /// The approvals that the requesters of a batch named, in their order in the batch.
@@ -280,8 +211,7 @@ pub async fn kept_contents(store: &Store, batch: BatchId) -> Result<Members, Sto
 
 /// The existing contents, and the id of one request without content, if there is one.
 async fn read_contents(store: &Store, batch: BatchId) -> Result<(Members, Option<OperationId>), StoreError> {
-    let ids: Vec<OperationId> =
-        store.rows::<(OperationId,)>(LIST_MEMBERS_NOT_EXPELLED, (batch,)).await?.into_iter().map(|(id,)| id).collect();
+    let ids: Vec<OperationId> = store.rows(LIST_MEMBERS_NOT_EXPELLED, (batch,)).await?;
     let all = changes(store, &ids.iter().collect::<Vec<_>>()).await?;
     // Both lists have the same order.
     let gone = ids.into_iter().enumerate().find(|(at, id)| all.get(*at).is_none_or(|(read, _)| read != id)).map(|(_, id)| id);

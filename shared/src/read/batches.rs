@@ -5,10 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::codes;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey, SubjectId, TargetKey};
-use crate::read::view::{
-    Listed, MergeRequestView, Page, action, batch_status, fail_cause_or_null, from_json, from_optional_json, member_outcome_or_null,
-    operation_status, trigger,
-};
+use crate::read::view::{Listed, MergeRequestView, Page, by_code, from_json, from_optional_json};
 use crate::state::{Action, BatchStatus, FailCause, MemberOutcome, OperationStatus, Trigger};
 use crate::store::Store;
 
@@ -17,9 +14,9 @@ use crate::store::Store;
 pub struct BatchView {
     pub batch_id: BatchId,
     pub partition: String,
-    #[serde(deserialize_with = "batch_status")]
+    #[serde(deserialize_with = "by_code")]
     pub status: BatchStatus,
-    #[serde(deserialize_with = "trigger")]
+    #[serde(deserialize_with = "by_code")]
     pub trigger: Trigger,
     pub requested_by: String,
     /// The branch that carries its commit.
@@ -31,7 +28,7 @@ pub struct BatchView {
     pub merge_sha: Option<String>,
     /// Set when it is decided that the batch fails, before it has failed.
     pub fail_code: Option<String>,
-    #[serde(deserialize_with = "fail_cause_or_null")]
+    #[serde(deserialize_with = "by_code")]
     pub fail_cause: Option<FailCause>,
     /// Why it ended or is BLOCKED.
     pub code: Option<String>,
@@ -58,13 +55,13 @@ pub struct MemberView {
     /// Its place in the round.
     pub position: u64,
     /// How this claim ended; `None` while the batch is active.
-    #[serde(deserialize_with = "member_outcome_or_null")]
+    #[serde(deserialize_with = "by_code")]
     pub outcome: Option<MemberOutcome>,
     pub evidence: Option<String>,
     /// State of the request now; it may be in a later batch.
-    #[serde(deserialize_with = "operation_status")]
+    #[serde(deserialize_with = "by_code")]
     pub status: OperationStatus,
-    #[serde(deserialize_with = "action")]
+    #[serde(deserialize_with = "by_code")]
     pub action: Action,
     pub subject_id: SubjectId,
     pub target_key: TargetKey,

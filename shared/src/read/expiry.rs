@@ -77,8 +77,7 @@ impl ExpiredAccess {
 
 /// Grants that expired before a round claimed them.
 pub async fn expired_waiting(store: &Store, page: Page) -> Result<Vec<OperationId>, StoreError> {
-    let rows = store.rows::<(OperationId,)>(LIST_EXPIRED_WAITING, (page.limit, page.skip)).await?;
-    Ok(rows.into_iter().map(|(id,)| id).collect())
+    store.rows(LIST_EXPIRED_WAITING, (page.limit, page.skip)).await
 }
 
 pub async fn expired_accesses(store: &Store, page: Page) -> Result<Vec<ExpiredAccess>, StoreError> {

@@ -30,8 +30,7 @@ const LIST_CARRIERS: &str = sql!(
 /// `None`: there is no such request.
 pub async fn carriers(store: &Store, operation: &OperationId) -> Result<Option<Carriers>, StoreError> {
     let Some((status, version)) = store.first(READ_STATE, (operation,)).await? else { return Ok(None) };
-    let batches = store.rows::<(BatchId,)>(LIST_CARRIERS, (operation, BATCHES_MAX)).await?;
-    Ok(Some(Carriers { status, version, batches: batches.into_iter().map(|(id,)| id).collect() }))
+    Ok(Some(Carriers { status, version, batches: store.rows(LIST_CARRIERS, (operation, BATCHES_MAX)).await? }))
 }
 
 /// The change that a request asks for; kept until the request has ended.

@@ -1,6 +1,5 @@
 //! The known state of each forge, which all processes share.
 
-use mysql_async::prelude::FromRow;
 use serde::{Deserialize, Serialize};
 
 pub use crate::answers::ForgeView;
@@ -63,29 +62,18 @@ const READ_FORGE: &str = sql!(
     FROM forge_circuit WHERE forge_key = ?"
 );
 
-#[derive(FromRow)]
-struct ForgeRow {
-    state: i64,
-    hold_s: u64,
-    detail: Option<String>,
-    budget: Option<u32>,
-    budget_left: Option<u32>,
-    noted_age_s: u64,
-}
-
 pub async fn forges(store: &Store) -> Result<Vec<ForgeView>, StoreError> {
     let view = |(forge, state, until, detail, noted_at, limit, left)| {
-        Ok(ForgeView { forge, state: ForgeState::from_code(state)?.to_string(), until, detail, budget: budget(limit, left), noted_at })
+        let (state, budget) = (ForgeState::name(state).to_owned(), budget(limit, left));
+        ForgeView { forge, state, until, detail, budget, noted_at }
     };
-    store.rows::<(_, _, _, _, _, _, _)>(LIST_FORGES, ()).await?.into_iter().map(view).collect()
+    Ok(store.rows(LIST_FORGES, ()).await?.into_iter().map(view).collect())
 }
 
 /// `None` until a process has stored something about it.
 pub async fn forge(store: &Store, key: &str) -> Result<Option<KnownForge>, StoreError> {
-    let Some(row) = store.first::<ForgeRow>(READ_FORGE, (key,)).await? else { return Ok(None) };
-    let budget = budget(row.budget, row.budget_left);
-    let condition = ForgeCondition { state: ForgeState::from_code(row.state)?, hold_s: row.hold_s, detail: row.detail, budget };
-    Ok(Some(KnownForge { condition, noted_age_s: row.noted_age_s }))
+    let Some((state, hold_s, detail, limit, left, noted_age_s)) = store.first(READ_FORGE, (key,)).await? else { return Ok(None) };
+    Ok(Some(KnownForge { condition: ForgeCondition { state, hold_s, detail, budget: budget(limit, left) }, noted_age_s }))
 }
 
 fn budget(limit: Option<u32>, left: Option<u32>) -> Option<Budget> {

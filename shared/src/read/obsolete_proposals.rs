@@ -54,11 +54,10 @@ const LIST_OF_PERSON: &str = sql!(
 
 /// The list has no pages, because it contains only ids, and each caller can have only a limited number of open proposals.
 pub async fn obsolete_proposals(store: &Store, obsolete: Obsolete<'_>) -> Result<Vec<ProposalId>, StoreError> {
-    let rows: Vec<(String,)> = match obsolete {
-        Obsolete::Late => store.rows(LIST_LATE, ()).await?,
-        Obsolete::TargetClosed => store.rows(LIST_OF_CLOSED_TARGETS, ()).await?,
-        Obsolete::RulesOff => store.rows(LIST_WITHOUT_RULES, ()).await?,
-        Obsolete::Offboarded(person) => store.rows(LIST_OF_PERSON, (person.folded(), person.folded())).await?,
-    };
-    rows.into_iter().map(|(id,)| Ok(ProposalId::parse(id)?)).collect()
+    match obsolete {
+        Obsolete::Late => store.rows(LIST_LATE, ()).await,
+        Obsolete::TargetClosed => store.rows(LIST_OF_CLOSED_TARGETS, ()).await,
+        Obsolete::RulesOff => store.rows(LIST_WITHOUT_RULES, ()).await,
+        Obsolete::Offboarded(person) => store.rows(LIST_OF_PERSON, (person.folded(), person.folded())).await,
+    }
 }

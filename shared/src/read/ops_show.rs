@@ -1,10 +1,10 @@
 //! All data about one batch or one request, for an operator.
 
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::decide::words::asked;
 use crate::error::StoreError;
-use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
+use crate::ids::{BatchId, OperationId, branch_name};
 use crate::read::{batch, plan};
 use crate::sql::sql;
 use crate::store::Store;
@@ -13,32 +13,17 @@ use crate::store::Store;
 const ROWS_MAX: u32 = 1_000;
 const EFFECTS_MAX: u32 = 200;
 
-macro_rules! time {
-    ($column:literal) => {
-        concat!("'", $column, "', DATE_FORMAT(", $column, ", '%Y-%m-%dT%H:%i:%s.%fZ')")
-    };
-}
-
-const READ_BATCH: &str = concat!(
-    "/* ops_show.read_batch */ SELECT JSON_OBJECT('batch_id', CAST(id AS CHAR), 'partition', partition_key, \
+const READ_BATCH: &str = "/* ops_show.read_batch */ SELECT JSON_OBJECT('batch_id', CAST(id AS CHAR), 'partition', partition_key, \
      'status', ELT(status, 'RUNNING', 'SUCCEEDED', 'FAILED', 'BLOCKED'), \
      'trigger', ELT(trigger_kind, 'scheduled', 'manual', 'follow_up'), 'requested_by', requested_by, \
      'mr_iid', CAST(mr_iid AS CHAR), 'mr_url', mr_url, 'start_sha', start_sha, 'head_sha', head_sha, 'merge_sha', merge_sha, \
      'fail_code', fail_code, 'fail_cause', ELT(fail_cause, 'content', 'infrastructure', 'rejected'), 'code', code, 'message', message, \
-     'step', step, 'suspect_of', CAST(suspect_of AS CHAR), 'settled_by', settled_by, 'version', version, ",
-    time!("created_at"),
-    ", ",
-    time!("updated_at"),
-    ", ",
-    time!("progress_at"),
-    ", ",
-    time!("fail_at"),
-    ", ",
-    time!("settled_at"),
-    ", ",
-    time!("late_merged_at"),
-    "), claim_token, partition_key FROM merge_batch WHERE id = ?"
-);
+     'step', step, 'suspect_of', CAST(suspect_of AS CHAR), 'settled_by', settled_by, 'version', version, \
+     'created_at', DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+     'updated_at', DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+     'progress_at', DATE_FORMAT(progress_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'fail_at', DATE_FORMAT(fail_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+     'settled_at', DATE_FORMAT(settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+     'late_merged_at', DATE_FORMAT(late_merged_at, '%Y-%m-%dT%H:%i:%s.%fZ')), claim_token, partition_key FROM merge_batch WHERE id = ?";
 
 const READ_MEMBERS: &str = "/* ops_show.read_members */ \
     SELECT JSON_OBJECT('operation_id', m.operation_id, 'position', m.position, \
@@ -52,17 +37,11 @@ macro_rules! select_effects {
         concat!(
             "/* ops_show.",
             $name,
-            " */ SELECT JSON_OBJECT('key', dedup_key, 'kind', kind, 'attempts', attempts, 'last_error', last_error, ",
-            time!("created_at"),
-            ", ",
-            time!("due_at"),
-            ", ",
-            time!("leased_until"),
-            ", ",
-            time!("delivered_at"),
-            ", ",
-            time!("given_up_at"),
-            "), payload FROM outbox ",
+            " */ SELECT JSON_OBJECT('key', dedup_key, 'kind', kind, 'attempts', attempts, 'last_error', last_error, \
+             'created_at', DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'due_at', DATE_FORMAT(due_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+             'leased_until', DATE_FORMAT(leased_until, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+             'delivered_at', DATE_FORMAT(delivered_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+             'given_up_at', DATE_FORMAT(given_up_at, '%Y-%m-%dT%H:%i:%s.%fZ')), payload FROM outbox ",
             $rest
         )
     };
@@ -89,9 +68,8 @@ macro_rules! select_audit {
         concat!(
             "/* ops_show.",
             $name,
-            " */ SELECT JSON_OBJECT('audit_id', dedup_key, 'action', action, 'actor', actor, 'reason', reason, ",
-            time!("at"),
-            "), before_state, after_state FROM audit_record ",
+            " */ SELECT JSON_OBJECT('audit_id', dedup_key, 'action', action, 'actor', actor, 'reason', reason, \
+             'at', DATE_FORMAT(at, '%Y-%m-%dT%H:%i:%s.%fZ')), before_state, after_state FROM audit_record ",
             $rest
         )
     };
@@ -103,59 +81,43 @@ const READ_AUDIT_OF_BATCH: &str =
 const READ_AUDIT_OF_OPERATION: &str =
     select_audit!("read_audit_of_operation", "FORCE INDEX (idx_operation) WHERE operation_id = ? ORDER BY at, dedup_key LIMIT ?");
 
-const READ_OPERATION: &str = concat!(
-    "/* ops_show.read_operation */ SELECT JSON_OBJECT('operation_id', operation_id, 'partition', partition_key, \
+const READ_OPERATION: &str = "/* ops_show.read_operation */ SELECT JSON_OBJECT('operation_id', operation_id, 'partition', partition_key, \
      'subject_id', subject_id, 'target_key', target_key, 'action', ELT(action, 'grant', 'revoke', 'change'), \
      'status', ELT(status, 'WAITING', 'IN_BATCH', 'MERGED', 'REJECTED', 'FAILED', 'WITHDRAWN', 'CLOSED'), \
      'requested_by', requested_by, 'approval_ref', approval_ref, 'priority', priority, 'batch_id', CAST(batch_id AS CHAR), \
-     'code', code, 'message', message, 'version', version, ",
-    time!("expires_at"),
-    ", ",
-    time!("withdraw_requested_at"),
-    ", ",
-    time!("created_at"),
-    ", ",
-    time!("updated_at"),
-    ", ",
-    time!("settled_at"),
-    "), subject_id, target_key FROM operation WHERE operation_id = ?"
-);
+     'code', code, 'message', message, 'version', version, \
+     'expires_at', DATE_FORMAT(expires_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+     'withdraw_requested_at', DATE_FORMAT(withdraw_requested_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+     'created_at', DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'updated_at', DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+     'settled_at', DATE_FORMAT(settled_at, '%Y-%m-%dT%H:%i:%s.%fZ')), subject_id, target_key FROM operation WHERE operation_id = ?";
 
 const READ_BINDING: &str = sql!(
     "/* ops_show.read_binding */ SELECT JSON_OBJECT('status', IF(status = {AccessStatus::Active} AND EXISTS (SELECT 1 FROM operation o \
              WHERE o.operation_id = binding.operation_id AND o.changes = 1 \
                  AND o.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch})), 'CHANGING', \
          ELT(status, 'APPLYING', 'ACTIVE', 'REVOKING', 'REJECTED', 'FAILED', 'CLOSED')), 'operation_id', operation_id, \
-     'granted_by_operation_id', granted_by_operation_id, 'expiry_rejections', expiry_rejections, 'version', version, ",
-    time!("expires_at"),
-    ", ",
-    time!("updated_at"),
-    ") FROM binding WHERE subject_id = ? AND target_key = ?"
+     'granted_by_operation_id', granted_by_operation_id, 'expiry_rejections', expiry_rejections, 'version', version, \
+     'expires_at', DATE_FORMAT(expires_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'updated_at', DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ')) \
+     FROM binding WHERE subject_id = ? AND target_key = ?"
 );
 
-const READ_WAITING_ROW: &str = concat!(
-    "/* ops_show.read_waiting_row */ SELECT JSON_OBJECT('id', CAST(id AS CHAR), 'batch_id', CAST(batch_id AS CHAR), 'bytes', bytes, \
+const READ_WAITING_ROW: &str = "/* ops_show.read_waiting_row */ \
+     SELECT JSON_OBJECT('id', CAST(id AS CHAR), 'batch_id', CAST(batch_id AS CHAR), 'bytes', bytes, \
      'content_attempts', content_attempts, 'infra_attempts', infra_attempts, 'suspect_of', CAST(suspect_of AS CHAR), \
-     'peer_limit', peer_limit, 'version', version, ",
-    time!("rank_at"),
-    ", ",
-    time!("expires_at"),
-    ") FROM merge_batch_request WHERE operation_id = ?"
-);
+     'peer_limit', peer_limit, 'version', version, \
+     'rank_at', DATE_FORMAT(rank_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'expires_at', DATE_FORMAT(expires_at, '%Y-%m-%dT%H:%i:%s.%fZ')) \
+     FROM merge_batch_request WHERE operation_id = ?";
 
 const READ_PATHS: &str = "/* ops_show.read_paths */ \
     SELECT JSON_OBJECT('path', CONVERT(path USING utf8mb4), 'deletes', deletes) FROM request_path \
     WHERE operation_id = ? AND path NOT LIKE '/%' AND path NOT LIKE '.git/%' ORDER BY path LIMIT ?";
 
 /// History of the access, which includes the time before and after this request.
-const READ_HISTORY: &str = concat!(
-    "/* ops_show.read_history */ SELECT JSON_OBJECT('operation_id', operation_id, \
+const READ_HISTORY: &str = "/* ops_show.read_history */ SELECT JSON_OBJECT('operation_id', operation_id, \
      'from', ELT(from_status, 'APPLYING', 'ACTIVE', 'REVOKING', 'REJECTED', 'FAILED', 'CLOSED', 'CHANGING'), \
      'to', ELT(to_status, 'APPLYING', 'ACTIVE', 'REVOKING', 'REJECTED', 'FAILED', 'CLOSED', 'CHANGING'), \
-     'batch_id', CAST(batch_id AS CHAR), 'actor', actor, ",
-    time!("at"),
-    ") FROM binding_history FORCE INDEX (idx_relationship) WHERE subject_id = ? AND target_key = ? ORDER BY id DESC LIMIT ?"
-);
+     'batch_id', CAST(batch_id AS CHAR), 'actor', actor, 'at', DATE_FORMAT(at, '%Y-%m-%dT%H:%i:%s.%fZ')) \
+     FROM binding_history FORCE INDEX (idx_relationship) WHERE subject_id = ? AND target_key = ? ORDER BY id DESC LIMIT ?";
 
 const READ_MEMBERSHIPS: &str = "/* ops_show.read_memberships */ \
     SELECT JSON_OBJECT('batch_id', CAST(m.batch_id AS CHAR), 'position', m.position, \
@@ -166,10 +128,7 @@ const READ_MEMBERSHIPS: &str = "/* ops_show.read_memberships */ \
 
 /// One batch: its row, and the name of its branch as `branch`; `None` if there is none.
 pub async fn batch_row(store: &Store, batch: BatchId) -> Result<Option<Value>, StoreError> {
-    let Some((row, token, partition)) = store.first::<(String, ClaimToken, PartitionKey)>(READ_BATCH, (batch,)).await? else {
-        return Ok(None);
-    };
-    let mut shown = parsed(&row)?;
+    let Some((mut shown, token, partition)) = store.first::<(Value, _, _)>(READ_BATCH, (batch,)).await? else { return Ok(None) };
     shown["branch"] = json!(branch_name(&partition, token));
     Ok(Some(shown))
 }
@@ -177,68 +136,51 @@ pub async fn batch_row(store: &Store, batch: BatchId) -> Result<Option<Value>, S
 /// One batch: its row, members in order, their changes, effects and audit.
 pub async fn batch(store: &Store, batch: BatchId) -> Result<Option<Value>, StoreError> {
     let Some(mut shown) = batch_row(store, batch).await? else { return Ok(None) };
-    shown["members"] = all_parsed(store.rows(READ_MEMBERS, (batch, ROWS_MAX)).await?)?;
+    shown["members"] = Value::Array(store.rows(READ_MEMBERS, (batch, ROWS_MAX)).await?);
     shown["changes"] = json!(asked(batch::kept_contents(store, batch).await?.iter().map(|(_, change)| change)));
-    shown["effects"] = effects(store.rows(READ_EFFECTS_OF_BATCH, (batch, EFFECTS_MAX)).await?)?;
-    shown["audit"] = audit(store.rows(READ_AUDIT_OF_BATCH, (batch, ROWS_MAX)).await?)?;
+    shown["effects"] = effects(store.rows(READ_EFFECTS_OF_BATCH, (batch, EFFECTS_MAX)).await?);
+    shown["audit"] = audit(store.rows(READ_AUDIT_OF_BATCH, (batch, ROWS_MAX)).await?);
     Ok(Some(shown))
 }
 
 /// One request's row; `None` if there is none.
 pub async fn operation_row(store: &Store, operation: &OperationId) -> Result<Option<Value>, StoreError> {
-    let row = store.first::<(String, String, String)>(READ_OPERATION, (operation,)).await?;
-    row.map(|(row, ..)| parsed(&row)).transpose()
+    Ok(store.first::<(Value, String, String)>(READ_OPERATION, (operation,)).await?.map(|(row, ..)| row))
 }
 
 /// One request: its row, its access with its history, its changes, files, waiting row, memberships, effects and audit.
 pub async fn operation(store: &Store, operation: &OperationId) -> Result<Option<Value>, StoreError> {
-    let Some((row, subject, target)) = store.first::<(String, String, String)>(READ_OPERATION, (operation,)).await? else {
-        return Ok(None);
-    };
-    let mut shown = parsed(&row)?;
+    let row = store.first::<(Value, String, String)>(READ_OPERATION, (operation,)).await?;
+    let Some((mut shown, subject, target)) = row else { return Ok(None) };
     // A change may have the subject and the target of an access, but has nothing to do with it.
     (shown["binding"], shown["history"]) = (Value::Null, json!([]));
     if shown["action"] != "change" {
-        shown["binding"] = first_parsed(store.first(READ_BINDING, (&subject, &target)).await?)?;
-        shown["history"] = all_parsed(store.rows(READ_HISTORY, (&subject, &target, EFFECTS_MAX)).await?)?;
+        shown["binding"] = store.first::<Value>(READ_BINDING, (&subject, &target)).await?.unwrap_or_default();
+        shown["history"] = Value::Array(store.rows(READ_HISTORY, (&subject, &target, EFFECTS_MAX)).await?);
     }
     shown["changes"] = json!(plan::asked(store, operation).await?);
-    shown["paths"] = all_parsed(store.rows(READ_PATHS, (operation, EFFECTS_MAX)).await?)?;
-    shown["waiting_row"] = first_parsed(store.first(READ_WAITING_ROW, (operation,)).await?)?;
-    shown["memberships"] = all_parsed(store.rows(READ_MEMBERSHIPS, (operation, ROWS_MAX)).await?)?;
+    shown["paths"] = Value::Array(store.rows(READ_PATHS, (operation, EFFECTS_MAX)).await?);
+    shown["waiting_row"] = store.first::<Value>(READ_WAITING_ROW, (operation,)).await?.unwrap_or_default();
+    shown["memberships"] = Value::Array(store.rows(READ_MEMBERSHIPS, (operation, ROWS_MAX)).await?);
     let [admitted, merged, rejected, failed, withdrawn, superseded] = REQUEST_EVENTS.map(|event| format!("{event}:{operation}:%"));
     let keys = (admitted, merged, rejected, failed, withdrawn, superseded, EFFECTS_MAX);
-    shown["effects"] = effects(store.rows(READ_EFFECTS_OF_OPERATION, keys).await?)?;
-    shown["audit"] = audit(store.rows(READ_AUDIT_OF_OPERATION, (operation, ROWS_MAX)).await?)?;
+    shown["effects"] = effects(store.rows(READ_EFFECTS_OF_OPERATION, keys).await?);
+    shown["audit"] = audit(store.rows(READ_AUDIT_OF_OPERATION, (operation, ROWS_MAX)).await?);
     Ok(Some(shown))
 }
 
-fn parsed(text: &str) -> Result<Value, StoreError> {
-    serde_json::from_str(text).map_err(|why| StoreError::corrupt(format!("a row that was to be shown: {why}")))
-}
-
-fn first_parsed(row: Option<(String,)>) -> Result<Value, StoreError> {
-    row.map_or(Ok(Value::Null), |(row,)| parsed(&row))
-}
-
-fn all_parsed(rows: Vec<(String,)>) -> Result<Value, StoreError> {
-    rows.iter().map(|(row,)| parsed(row)).collect()
-}
-
-fn effects(rows: Vec<(String, String)>) -> Result<Value, StoreError> {
-    rows.iter().map(|(row, payload)| Ok(with(parsed(row)?, [("payload", parsed(payload)?)]))).collect()
-}
-
-fn audit(rows: Vec<(String, Option<String>, Option<String>)>) -> Result<Value, StoreError> {
-    let state = |text: &Option<String>| text.as_deref().map_or(Ok(Value::Null), parsed);
-    rows.iter().map(|(row, before, after)| Ok(with(parsed(row)?, [("before", state(before)?), ("after", state(after)?)]))).collect()
-}
-
-fn with<const N: usize>(row: Value, more: [(&str, Value); N]) -> Value {
-    let mut row = match row {
-        Value::Object(row) => row,
-        _ => Map::new(),
+fn effects(rows: Vec<(Value, Value)>) -> Value {
+    let shown = |(mut row, payload): (Value, Value)| {
+        row["payload"] = payload;
+        row
     };
-    row.extend(more.map(|(name, value)| (name.to_owned(), value)));
-    Value::Object(row)
+    rows.into_iter().map(shown).collect()
+}
+
+fn audit(rows: Vec<(Value, Option<Value>, Option<Value>)>) -> Value {
+    let shown = |(mut row, before, after): (Value, Option<Value>, Option<Value>)| {
+        (row["before"], row["after"]) = (before.unwrap_or_default(), after.unwrap_or_default());
+        row
+    };
+    rows.into_iter().map(shown).collect()
 }

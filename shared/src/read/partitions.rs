@@ -90,12 +90,14 @@ pub(crate) struct Row {
     project_id: Option<u64>,
     path_template: String,
     entry_template: Option<String>,
-    allowed_prefixes: String,
+    #[mysql(json)]
+    allowed_prefixes: Vec<String>,
     message_template: Option<String>,
     required_checks: Option<String>,
     freeze_windows: Option<String>,
     freeze_time_zone: Option<String>,
-    limits: String,
+    #[mysql(json)]
+    limits: Limits,
     pause_reason: Option<String>,
     pause_by: Option<String>,
     pause_until: Option<String>,
@@ -123,17 +125,12 @@ pub async fn partitions(store: &Store) -> Result<Vec<Partition>, StoreError> {
     store.rows::<Row>(LIST_PARTITIONS, ()).await?.into_iter().map(partition_from).collect()
 }
 
-pub(super) fn stored_checks(partition: &PartitionKey, column: Option<&str>) -> Result<Option<Vec<String>>, StoreError> {
-    column.map(serde_json::from_str).transpose().map_err(|why| StoreError::corrupt(format!("required checks of {partition}: {why}")))
-}
-
 pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
     let corrupt =
         |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of the partition {}: {why}", row.partition_key));
-    let allowed_prefixes = serde_json::from_str(&row.allowed_prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
     let layout = Layout::stored(&row.path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
-    let required_checks = stored_checks(&row.partition_key, row.required_checks.as_deref())?;
-    let limits: Limits = serde_json::from_str(&row.limits).map_err(|why| corrupt("limits", &why))?;
+    let required_checks =
+        row.required_checks.as_deref().map(serde_json::from_str).transpose().map_err(|why| corrupt("required checks", &why))?;
     Ok(Partition {
         pause: row.pause_reason.zip(row.pause_by).map(|(reason, by)| Pause {
             reason,
@@ -148,11 +145,11 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             project_id: row.project_id,
             path_template: layout.path_template,
             listing: layout.listing,
-            allowed_prefixes,
+            allowed_prefixes: row.allowed_prefixes,
             message_template: row.message_template,
             required_checks,
             freeze: Freeze { windows: row.freeze_windows, time_zone: row.freeze_time_zone },
-            limits,
+            limits: row.limits,
             closed: row.closed_at.is_some(),
         },
         key: row.partition_key,

@@ -42,7 +42,7 @@ pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, Sto
     let Some(partition) = partition(store, key).await? else { return Ok(None) };
     let own = &partition.settings.limits;
     let limits = ClaimLimits { max_requests: own.max_requests as usize, max_bytes: own.max_bytes };
-    let holder = store.first::<(u64,)>(PROBE_SLOT, (key,)).await?.map(|(id,)| BatchId(id));
+    let holder = store.first(PROBE_SLOT, (key,)).await?;
     let frozen = frozen(store, key.as_str()).await?;
     let only_revokes_pass = frozen.is_some() || partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.spares_revokes);
     let revokes = if only_revokes_pass { Some(look(&mut &*store, key, BatchId(0), limits, Claimable::Revokes).await?) } else { None };

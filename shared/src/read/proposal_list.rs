@@ -72,14 +72,13 @@ pub async fn own(
 ) -> Result<Listed<ProposalId>, StoreError> {
     let statuses: Vec<i64> =
         ProposalStatus::ALL.iter().filter(|one| status.is_none_or(|only| only == **one)).map(|one| one.code()).collect();
-    let mut rows: Vec<(ProposalId,)> =
-        store.rows(LIST_OF_CALLER, (json!(statuses).to_string(), caller, before(page), page.limit + 1)).await?;
+    let mut rows: Vec<ProposalId> = store.rows(LIST_OF_CALLER, (json!(statuses).to_string(), caller, before(page), page.limit + 1)).await?;
     if let Some(person) = person {
-        rows.extend(store.rows::<(ProposalId,)>(LIST_OF_SUBJECT, (person.folded(), status, status, before(page), page.limit + 1)).await?);
+        rows.extend(store.rows::<ProposalId>(LIST_OF_SUBJECT, (person.folded(), status, status, before(page), page.limit + 1)).await?);
     }
     rows.sort_unstable_by(|a, b| b.cmp(a));
     rows.dedup();
-    Ok(cut(rows, page))
+    Ok(Listed::cut(rows, page.limit, ToString::to_string))
 }
 
 pub async fn to_decide(
@@ -88,7 +87,8 @@ pub async fn to_decide(
     person: &SubjectId,
     page: &Page<ProposalId>,
 ) -> Result<Listed<ProposalId>, StoreError> {
-    Ok(cut(store.rows(LIST_TO_DECIDE, (person.folded(), ProposalStatus::Open, caller, before(page), page.limit + 1)).await?, page))
+    let rows = store.rows(LIST_TO_DECIDE, (person.folded(), ProposalStatus::Open, caller, before(page), page.limit + 1)).await?;
+    Ok(Listed::cut(rows, page.limit, ProposalId::to_string))
 }
 
 pub async fn count_to_decide(store: &Store, caller: &Principal, person: &SubjectId) -> Result<u64, StoreError> {
@@ -113,8 +113,4 @@ pub async fn scan(
 
 fn before(page: &Page<ProposalId>) -> &str {
     page.after.as_ref().map_or(ABOVE_ALL, ProposalId::as_str)
-}
-
-fn cut(rows: Vec<(ProposalId,)>, page: &Page<ProposalId>) -> Listed<ProposalId> {
-    Listed::cut(rows.into_iter().map(|(id,)| id).collect(), page.limit, ToString::to_string)
 }

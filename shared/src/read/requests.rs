@@ -11,7 +11,7 @@ use crate::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
 use crate::read::origin::Origin;
 use crate::read::scope::{self, Scope};
 use crate::read::spellings;
-use crate::read::view::{Listed, MergeRequestView, Page, action, binding_status, from_json, from_optional_json, operation_status, truth};
+use crate::read::view::{Listed, MergeRequestView, Page, by_code, from_json, from_optional_json, truth};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::store::Store;
@@ -20,9 +20,9 @@ use crate::store::Store;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RequestView {
     pub operation_id: OperationId,
-    #[serde(deserialize_with = "operation_status")]
+    #[serde(deserialize_with = "by_code")]
     pub status: OperationStatus,
-    #[serde(deserialize_with = "action")]
+    #[serde(deserialize_with = "by_code")]
     pub action: Action,
     pub subject_id: SubjectId,
     pub target_key: TargetKey,
@@ -88,7 +88,7 @@ pub struct RequestView {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BindingView {
-    #[serde(deserialize_with = "binding_status")]
+    #[serde(deserialize_with = "by_code")]
     pub status: AccessStatus,
     /// The last request for it.
     pub operation_id: OperationId,

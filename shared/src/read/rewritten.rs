@@ -18,5 +18,5 @@ const LIST_UNACCEPTED_BATCHES: &str = "/* rewritten.list_unaccepted_batches */ \
 
 /// The batches of the partition that an audit has reported and no operator has accepted, oldest first.
 pub async fn unaccepted(store: &Store, partition: &PartitionKey) -> Result<Vec<BatchId>, StoreError> {
-    Ok(store.rows::<(u64,)>(LIST_UNACCEPTED_BATCHES, (partition,)).await?.into_iter().map(|(id,)| BatchId(id)).collect())
+    store.rows(LIST_UNACCEPTED_BATCHES, (partition,)).await
 }

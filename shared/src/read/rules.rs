@@ -1,6 +1,7 @@
 //! The stored rules of the partitions.
 
-use mysql_async::prelude::FromRow;
+use mysql_async::prelude::{FromRow, FromValue};
+use mysql_async::{Deserialized, FromValueError, Value};
 use serde_json::json;
 
 use crate::error::StoreError;
@@ -9,7 +10,7 @@ use crate::rules::{Clearance, Rules, UNCONFIRMED_MAX_S};
 use crate::sql::sql;
 use crate::store::Store;
 
-/// The columns of a [`RuleSetRow`], from the table `rule_set`.
+/// The columns of a [`RuleSet`], from the table `rule_set`.
 macro_rules! rule_set_columns {
     () => {
         concat!(
@@ -31,16 +32,18 @@ const READ_CLEARANCES: &str = sql!(
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = j.operation_id WHERE request.clearance IS NOT NULL"
 );
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, FromRow)]
 pub struct RuleSet {
+    #[mysql(rename = "partition_key")]
     pub partition: PartitionKey,
     pub commit_sha: String,
     pub blob_id: String,
+    #[mysql(rename = "content", json)]
     pub rules: Rules,
     /// RFC 3339.
     pub confirmed_at: String,
-    pub unconfirmed_s: i64,
     /// The rules were not confirmed for so long that Muster admits only revokes.
+    #[mysql(rename = "unconfirmed_s", deserialize_with = "is_too_long")]
     pub is_stale: bool,
     /// Why the present file on the target branch is not used.
     pub problem: Option<String>,
@@ -57,62 +60,17 @@ impl RuleSet {
     }
 }
 
-#[derive(FromRow)]
-pub(crate) struct RuleSetRow {
-    partition_key: PartitionKey,
-    commit_sha: String,
-    blob_id: String,
-    content: String,
-    problem: Option<String>,
-    version: u64,
-    confirmed_at: String,
-    unconfirmed_s: i64,
-    targets: Option<String>,
-    targets_source: Option<String>,
-}
-
-impl RuleSetRow {
-    pub(crate) fn parsed(self) -> Result<RuleSet, StoreError> {
-        let Self {
-            partition_key: partition,
-            commit_sha,
-            blob_id,
-            content,
-            problem,
-            version,
-            confirmed_at,
-            unconfirmed_s,
-            targets,
-            targets_source,
-        } = self;
-        let rules = serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("the stored rules of {partition}: {why}")))?;
-        let is_stale = unconfirmed_s > i64::from(UNCONFIRMED_MAX_S);
-        Ok(RuleSet {
-            partition,
-            commit_sha,
-            blob_id,
-            rules,
-            confirmed_at,
-            unconfirmed_s,
-            is_stale,
-            problem,
-            version,
-            targets,
-            targets_source,
-        })
-    }
+fn is_too_long(unconfirmed_s: Value) -> Result<bool, FromValueError> {
+    Ok(i64::from_value_opt(unconfirmed_s)? > i64::from(UNCONFIRMED_MAX_S))
 }
 
 /// One for each partition with rules.
 pub async fn rule_sets(store: &Store) -> Result<Vec<RuleSet>, StoreError> {
-    store.rows::<RuleSetRow>(READ_RULE_SETS, ()).await?.into_iter().map(RuleSetRow::parsed).collect()
+    store.rows(READ_RULE_SETS, ()).await
 }
 
 /// The clearances of those requests that a rule has allowed.
 pub async fn clearances(store: &Store, operations: &[&OperationId]) -> Result<Vec<(OperationId, Clearance)>, StoreError> {
-    let parsed = |(operation, text): (OperationId, String)| match serde_json::from_str(&text) {
-        Ok(clearance) => Ok((operation, clearance)),
-        Err(why) => Err(StoreError::corrupt(format!("the clearance of request {operation}: {why}"))),
-    };
-    store.rows(READ_CLEARANCES, (json!(operations).to_string(),)).await?.into_iter().map(parsed).collect()
+    let rows = store.rows(READ_CLEARANCES, (json!(operations).to_string(),)).await?;
+    Ok(rows.into_iter().map(|(operation, Deserialized(clearance))| (operation, clearance)).collect())
 }

@@ -51,7 +51,7 @@ pub(crate) fn by_target(rows: Vec<TargetRow>) -> Result<BTreeMap<TargetKey, Vec<
 
 /// The partitions on the branch of this one, including itself.
 pub async fn keys(store: &Store, partition: &PartitionKey) -> Result<Vec<PartitionKey>, StoreError> {
-    Ok(store.rows::<(PartitionKey,)>(READ_KEYS, (partition,)).await?.into_iter().map(|(key,)| key).collect())
+    store.rows(READ_KEYS, (partition,)).await
 }
 
 /// The partitions on the branch of this target.

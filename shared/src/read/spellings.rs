@@ -92,7 +92,7 @@ pub async fn twins(store: &Store, limit: u32) -> Result<Vec<Twins>, StoreError> 
 
 /// Persons whose names an action `forget` has begun to replace, and has not removed yet.
 pub async fn being_forgotten(store: &Store, limit: u32) -> Result<Vec<String>, StoreError> {
-    Ok(store.rows::<(String,)>(READ_FORGOTTEN, (limit,)).await?.into_iter().map(|(name,)| name).collect())
+    store.rows(READ_FORGOTTEN, (limit,)).await
 }
 
 /// The subject in its stored spelling: in exactly this one, if it is stored, else in the one that was stored first.
@@ -111,7 +111,7 @@ pub async fn subjects(store: &Store, subject: &SubjectId) -> Result<Vec<SubjectI
 }
 
 async fn stored_subjects(store: &Store, subject: &SubjectId) -> Result<Vec<SubjectId>, StoreError> {
-    Ok(store.rows::<(SubjectId,)>(READ_SUBJECTS, (subject.folded(),)).await?.into_iter().map(|(spelled,)| spelled).collect())
+    store.rows(READ_SUBJECTS, (subject.folded(),)).await
 }
 
 /// The same accesses, with the stored spellings of their names. If two accesses get the same names, the one that already had the stored

@@ -134,5 +134,5 @@ pub async fn standing(store: &Store, account: &Account, person: Option<&SubjectI
 
 /// The principal of the account that the person is bound to.
 pub async fn principal_of(store: &Store, person: &SubjectId) -> Result<Option<String>, StoreError> {
-    Ok(store.first::<(String,)>(READ_PRINCIPAL, (person.folded(),)).await?.map(|(principal,)| principal))
+    store.first(READ_PRINCIPAL, (person.folded(),)).await
 }

@@ -112,9 +112,9 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
 
 async fn open_revokes(store: &Store) -> Result<BTreeMap<String, Revokes>, StoreError> {
     let mut all: BTreeMap<String, Revokes> = BTreeMap::new();
-    for (partition, status, count, age_s) in store.rows::<(String, i64, u64, u64)>(COUNT_OPEN_REVOKES, ()).await? {
+    for (partition, status, count, age_s) in store.rows::<(String, OperationStatus, u64, u64)>(COUNT_OPEN_REVOKES, ()).await? {
         let of_partition = all.entry(partition).or_default();
-        if OperationStatus::from_code(status)? == OperationStatus::Waiting {
+        if status == OperationStatus::Waiting {
             (of_partition.waiting, of_partition.oldest_waiting_age_s) = (count, Some(age_s));
         } else {
             (of_partition.failed, of_partition.oldest_failed_age_s) = (count, Some(age_s));

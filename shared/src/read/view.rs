@@ -1,10 +1,10 @@
 //! Rows read as JSON objects: the database formats their times and names their members.
 
+use mysql_async::prelude::FromValue;
 use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::error::StoreError;
-use crate::state::{AccessStatus, Action, BatchStatus, FailCause, MemberOutcome, OperationStatus, Trigger};
 
 /// A merge request with the forge's number and address.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,38 +78,15 @@ pub(crate) fn truth<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, 
     Ok(matches!(Spelling::deserialize(deserializer)?, Spelling::Truth(true) | Spelling::Number(1..)))
 }
 
-macro_rules! by_code {
-    ($($name:ident: $state:ty),+ $(,)?) => {
-        $(pub(super) fn $name<'de, D: Deserializer<'de>>(deserializer: D) -> Result<$state, D::Error> {
-            <$state>::from_code(i64::deserialize(deserializer)?).map_err(D::Error::custom)
-        })+
-    };
-}
-
-macro_rules! by_code_or_null {
-    ($($name:ident: $state:ty),+ $(,)?) => {
-        $(pub(super) fn $name<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<$state>, D::Error> {
-            Option::<i64>::deserialize(deserializer)?.map(<$state>::from_code).transpose().map_err(D::Error::custom)
-        })+
-    };
-}
-
-by_code! {
-    action: Action,
-    batch_status: BatchStatus,
-    binding_status: AccessStatus,
-    operation_status: OperationStatus,
-    trigger: Trigger,
-}
-
-by_code_or_null! {
-    fail_cause_or_null: FailCause,
-    member_outcome_or_null: MemberOutcome,
+/// A state, or an optional one, by its number in the database.
+pub(super) fn by_code<'de, D: Deserializer<'de>, State: FromValue>(deserializer: D) -> Result<State, D::Error> {
+    State::from_value_opt(Option::<i64>::deserialize(deserializer)?.into()).map_err(D::Error::custom)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::state::{MemberOutcome, OperationStatus};
 
     #[test]
     fn a_page_has_a_cursor_only_if_another_page_follows() {
@@ -123,9 +100,9 @@ mod tests {
     fn an_unknown_state_in_a_row_is_an_error() {
         #[derive(Debug, Deserialize)]
         struct Row {
-            #[serde(deserialize_with = "operation_status")]
+            #[serde(deserialize_with = "by_code")]
             status: OperationStatus,
-            #[serde(deserialize_with = "member_outcome_or_null")]
+            #[serde(deserialize_with = "by_code")]
             outcome: Option<MemberOutcome>,
         }
         let row: Row = from_json("a test", r#"{"status":3,"outcome":null}"#).expect("valid");

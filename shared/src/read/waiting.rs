@@ -128,8 +128,7 @@ const LIST_OPEN_PARTITIONS: &str = "/* round.list_open_partitions */ \
 /// Partitions in which rounds may run, by key. They include a closed partition if a request still waits there, because it was admitted
 /// during the closing.
 pub async fn open_partitions(store: &Store) -> Result<Vec<PartitionKey>, StoreError> {
-    let rows = store.rows::<(PartitionKey,)>(LIST_OPEN_PARTITIONS, ()).await?;
-    Ok(rows.into_iter().map(|(key,)| key).collect())
+    store.rows(LIST_OPEN_PARTITIONS, ()).await
 }
 
 /// Partitions with a due effect that is not leased.
@@ -140,8 +139,7 @@ const LIST_PARTITIONS_WITH_DUE_EFFECTS: &str = "/* round.list_partitions_with_du
 
 /// Partitions in which the relay has effects to perform. Events do not count.
 pub async fn partitions_with_due_effects(store: &Store) -> Result<Vec<PartitionKey>, StoreError> {
-    let rows = store.rows::<(PartitionKey,)>(LIST_PARTITIONS_WITH_DUE_EFFECTS, ()).await?;
-    Ok(rows.into_iter().map(|(key,)| key).collect())
+    store.rows(LIST_PARTITIONS_WITH_DUE_EFFECTS, ()).await
 }
 
 /// A round that a request asked for and that has not begun.
@@ -197,8 +195,8 @@ pub async fn prospect(store: &Store, partition: &PartitionKey, max_requests: Opt
     if let Some(reason) = pause.clone().filter(|_| !spares_revokes) {
         return Ok(Prospect::Paused { reason });
     }
-    if let Some((id, others_wait)) = store.first::<(u64, bool)>(PROBE_SLOT, (partition,)).await? {
-        return Ok(Prospect::SlotOccupied { batch: BatchId(id), others_wait });
+    if let Some((batch, others_wait)) = store.first(PROBE_SLOT, (partition,)).await? {
+        return Ok(Prospect::SlotOccupied { batch, others_wait });
     }
     let limits = ClaimLimits { max_requests: own_max.min(max_requests.map_or(u64::MAX, u64::from)) as usize, max_bytes };
     let claimable = if pause.is_some() { Claimable::Revokes } else { Claimable::All };
@@ -263,7 +261,7 @@ pub(crate) async fn look<R: Rows + Send>(
     let (last_was_suspects, may_be_red, reduced) = earlier.unwrap_or_default();
     let limits = ClaimLimits { max_requests: limits.max_requests.min(reduced.unwrap_or(usize::MAX)), ..limits };
     let mut window = (limits.max_requests * WINDOW_FACTOR).min(WINDOW_MAX);
-    let mut touched = BTreeMap::new();
+    let mut touched: BTreeMap<OperationId, Vec<Touched>> = BTreeMap::new();
     loop {
         let mut read: Vec<Waiting> = rows.read(read_oldest, (partition, window as u64).into()).await?;
         let is_all = read.len() < window;
@@ -275,11 +273,12 @@ pub(crate) async fn look<R: Rows + Send>(
         let changes: BTreeSet<u64> = read.iter().filter(|row| row.is_change).map(|row| row.id).collect();
         let candidates: Vec<Candidate> = read.into_iter().map(Candidate::from).collect();
         let unread: Vec<&OperationId> = candidates.iter().map(|one| &one.operation).filter(|id| !touched.contains_key(*id)).collect();
-        let mut read = Vec::new();
         for chunk in unread.chunks(CHUNK) {
-            read.extend(rows.read::<PathColumns>(READ_PATHS_OF_WAITING, (json!(chunk).to_string(),).into()).await?);
+            for (operation, path, places) in rows.read(READ_PATHS_OF_WAITING, (json!(chunk).to_string(),).into()).await? {
+                let one = touched_of(&operation, path, places)?;
+                touched.entry(operation).or_default().push(one);
+            }
         }
-        add_touched(&mut touched, read)?;
         let chosen = choose(&candidates, &touched, limits, last_was_suspects);
         let sets_value = |one: &Candidate| changes.contains(&one.row) || touched.get(&one.operation).is_some_and(|all| has_edits(all));
         // No rank is later than its admission. So an older request for the same place may be unread only if this holds.
@@ -332,17 +331,6 @@ impl From<Waiting> for Candidate {
             caller,
         }
     }
-}
-
-/// Columns of [`READ_PATHS_OF_WAITING`].
-type PathColumns = (OperationId, Vec<u8>, Option<String>);
-
-fn add_touched(touched: &mut BTreeMap<OperationId, Vec<Touched>>, rows: Vec<PathColumns>) -> Result<(), StoreError> {
-    for (operation, path, places) in rows {
-        let one = touched_of(&operation, path, places)?;
-        touched.entry(operation).or_default().push(one);
-    }
-    Ok(())
 }
 
 /// From the columns of a row of `request_path`.

@@ -30,10 +30,10 @@ pub async fn pending(store: &Store, batch: BatchId) -> Result<Vec<PendingEffect>
 
 /// The time at which a waiting row has waited for this many seconds.
 pub async fn has_waited_at(store: &Store, row: u64, seconds: u64) -> Result<Option<String>, StoreError> {
-    Ok(store.first::<(Option<String>,)>(READ_LATEST_START, (seconds, row)).await?.and_then(|(at,)| at))
+    Ok(store.first::<Option<String>>(READ_LATEST_START, (seconds, row)).await?.flatten())
 }
 
 /// Start of the partition's latest pause.
 pub async fn paused_since(store: &Store, partition: &str) -> Result<Option<String>, StoreError> {
-    Ok(store.first::<(Option<String>,)>(READ_START_OF_PAUSE, (partition, partition)).await?.and_then(|(at,)| at))
+    Ok(store.first::<Option<String>>(READ_START_OF_PAUSE, (partition, partition)).await?.flatten())
 }

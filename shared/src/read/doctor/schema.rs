@@ -72,7 +72,7 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
     let invisible: Vec<(String, String)> = store.rows(READ_INVISIBLE_KEYS, ()).await?;
     let unenforced: Vec<(String, String)> = store.rows(READ_UNENFORCED_CHECKS, ()).await?;
     let version = match tables.contains_key(HISTORY_TABLE) {
-        true => store.first::<(Option<i64>,)>(READ_SCHEMA_VERSION, ()).await?.and_then(|(version,)| version),
+        true => store.first::<Option<i64>>(READ_SCHEMA_VERSION, ()).await?.flatten(),
         false => None,
     };
     let mut all = vec![judge_version(version)];

@@ -10,7 +10,7 @@ use super::of_list;
 use super::statements::READ_RULES;
 use crate::error::StoreError;
 use crate::packet::Statement;
-use crate::read::rules::RuleSetRow;
+use crate::read::rules::RuleSet;
 use crate::sql::sql;
 use crate::transactions::admit::Member;
 use crate::transactions::admit::proposing::{Keyed, key_of};
@@ -86,8 +86,7 @@ fn add(answers: Vec<Vec<Row>>, state: &mut StoredState) -> Result<(), StoreError
     for open in typed::<Heading>(READ_OPEN_PROPOSALS, next())? {
         state.proposals.open.insert(access_key(open.action, open.subject_id.as_str(), open.target_key.as_str()), open);
     }
-    for row in typed::<RuleSetRow>(READ_RULES, next())? {
-        let set = row.parsed()?;
+    for set in typed::<RuleSet>(READ_RULES, next())? {
         state.rules.insert(set.partition.clone(), set);
     }
     state.proposals.of_caller = typed(COUNT_OPEN_PROPOSALS, next())?.into_iter().collect();

@@ -5,7 +5,7 @@ use mysql_async::prelude::FromRow;
 use crate::error::StoreError;
 use crate::ids::{OperationId, Principal, ProposalId, RequestKey, SubjectId};
 use crate::moment::Moment;
-use crate::read::rules::{RuleSet, RuleSetRow, rule_set_columns};
+use crate::read::rules::{RuleSet, rule_set_columns};
 use crate::state::OwnerVerdict;
 use crate::transactions::proposals::end::READ_HEADING;
 use crate::transactions::proposals::{Content, Heading};
@@ -82,7 +82,7 @@ pub(super) async fn state(tx: &mut Tx<'_>, id: &ProposalId) -> Result<Option<Sta
     let Some((proposal, heading)) = proposal.zip(heading) else { return Ok(None) };
     let verdicts = typed(READ_VERDICTS, next())?;
     let subject_accounts = typed::<(Principal,)>(READ_SUBJECT_ACCOUNTS, next())?.into_iter().map(|(principal,)| principal).collect();
-    let rules = typed::<RuleSetRow>(READ_RULES, next())?.pop().map(RuleSetRow::parsed).transpose()?;
+    let rules = typed::<RuleSet>(READ_RULES, next())?.pop();
     let content =
         serde_json::from_str(&proposal.content).map_err(|why| StoreError::corrupt(format!("the content of proposal {id}: {why}")))?;
     let now = Moment::from_sql(&proposal.now).ok_or_else(|| StoreError::corrupt(format!("the server's time reads {:?}", proposal.now)))?;
