@@ -3,8 +3,6 @@
 use std::io;
 
 use edits::AsWritten;
-use serde::Serialize;
-use serde_json::Value;
 
 use super::Request;
 
@@ -21,23 +19,8 @@ pub(super) fn too_deep(what: &str) -> String {
 
 /// Bytes of [`Request::template_file`], counted without creating the text.
 pub(super) fn template_bytes(request: &Request) -> Result<usize, String> {
-    #[derive(Serialize)]
-    struct File<'r> {
-        subject_id: &'r str,
-        target_key: &'r str,
-        attributes: AsWritten<'r>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        expires_at: Option<String>,
-    }
-    let attributes = Value::Object(request.attributes.clone());
-    let file = File {
-        subject_id: request.subject.as_str(),
-        target_key: request.target.as_str(),
-        attributes: AsWritten(&attributes),
-        expires_at: request.expires_at.map(|at| at.to_rfc3339()),
-    };
     let mut counted = Counted(0);
-    let is_counted = serde_json::to_writer_pretty(&mut counted, &file).is_ok();
+    let is_counted = serde_json::to_writer_pretty(&mut counted, &AsWritten(&request.template_value())).is_ok();
     let line_end = 1;
     match counted.0 + line_end {
         bytes if is_counted && bytes <= WRITTEN_BYTES_MAX => Ok(bytes),
@@ -63,7 +46,7 @@ impl io::Write for Counted {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     fn parse(attributes: &Value) -> Result<Request, Vec<String>> {
         let body = json!({ "subject_id": "a", "target_key": "t", "action": "grant", "attributes": attributes });

@@ -321,16 +321,15 @@ impl Request {
 
     /// The file of a grant without `change`: pretty JSON that ends with a line break.
     pub fn template_file(&self) -> String {
-        let mut file = Map::new();
-        file.insert("subject_id".into(), self.subject.as_str().into());
-        file.insert("target_key".into(), self.target.as_str().into());
-        file.insert("attributes".into(), Value::Object(self.attributes.clone()));
+        serde_json::to_string_pretty(&edits::AsWritten(&self.template_value())).unwrap_or_default() + "\n"
+    }
+
+    fn template_value(&self) -> Value {
+        let mut file = serde_json::json!({ "subject_id": self.subject, "target_key": self.target, "attributes": self.attributes });
         if let Some(expires_at) = self.expires_at {
-            file.insert("expires_at".into(), expires_at.to_rfc3339().into());
+            file["expires_at"] = expires_at.to_rfc3339().into();
         }
-        let mut text = serde_json::to_string_pretty(&edits::AsWritten(&Value::Object(file))).unwrap_or_default();
-        text.push('\n');
-        text
+        file
     }
 }
 
