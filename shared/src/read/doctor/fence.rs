@@ -4,7 +4,7 @@ use crate::error::StoreError;
 use crate::store::Store;
 
 /// What an administrator does to add the fence.
-pub const ADD_FENCE: &str = "run `muster migrate --fence`, or call the function migrate with {\"fence\": true}";
+pub const ADD_FENCE: &str = "run `muster migrate --fence --database URL`, or call the function migrate with {\"fence\": true}";
 
 /// Returns the columns of [`Fence`].
 pub const READ_FENCE: &str = concat!(
