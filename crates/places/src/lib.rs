@@ -140,7 +140,7 @@ impl Places {
         self.places().map(|place| place.pattern.clone()).collect()
     }
 
-    /// For each place, and each record with a path: the start of the path before the first capture or wildcard.
+    /// For each place, and each record or list of leavers with a path: the start of the path before the first capture or wildcard.
     pub fn fixed_starts(&self) -> Vec<String> {
         self.all.iter().filter(|place| place.has_own_path).map(|place| place.path.fixed_start().to_owned()).collect()
     }

@@ -52,6 +52,15 @@ impl Places {
         })
     }
 
+    /// Like [`check_grant`](Self::check_grant), for a person who has the access. The entry keeps the attributes that the grant does not name.
+    pub fn check_change(&self, access: &Access, attributes: &Attributes) -> Result<(), String> {
+        let wanted = self.entry_attributes(access, attributes)?;
+        let unnamed = self.places().flat_map(Place::captures).filter(|capture| !capture.is_id && !attributes.contains_key(&capture.name));
+        let kept = unnamed.map(|capture| (capture.name.clone(), capture.choices.first().cloned().unwrap_or_default().into())).collect();
+        // Without a role, only the files show which form the entry has.
+        if attributes.contains_key(ROLE) { self.offers(access, &wanted, &kept).map(drop) } else { Ok(()) }
+    }
+
     /// The offers for a role that Muster has chosen. A place that takes every role does not get it.
     pub(crate) fn offers_as(&self, access: &Access, role: &str, wanted: &Attributes, kept: &Attributes) -> Result<Vec<Offer<'_>>, String> {
         let mut wanted = wanted.clone();
@@ -66,6 +75,9 @@ impl Places {
         let scopes = self.scopes_of(access);
         if scopes.is_empty() {
             return Err(format!("no place of this partition can have the target {:?}", access.target));
+        }
+        if !scopes.iter().any(|(place, _)| self.all[*place].is_person(&access.subject)) {
+            return Err(format!("{:?} is no person: the places have this name in \"not_persons\"", access.subject));
         }
         let mut wanted = Attributes::new();
         for (name, value) in attributes.iter().filter(|(_, value)| !value.is_null()) {

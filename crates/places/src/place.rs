@@ -29,6 +29,8 @@ pub(crate) struct Place {
     pub format: Option<Format>,
     /// Folded patterns.
     pub except: Vec<Text>,
+    /// Folded patterns of names.
+    pub not_persons: Vec<Text>,
     pub order: Option<Order>,
     pub requires: Option<Text>,
     /// The index of the list of leavers, and whether only the person's last access counts.
@@ -109,6 +111,10 @@ impl Way {
     }
 }
 
+fn fits_any(patterns: &[Text], name: &str) -> bool {
+    patterns.iter().any(|pattern| !pattern.matches(&folded(name), &Marks::new(), Mode::Key).is_empty())
+}
+
 impl Place {
     /// A place in which each file is an access.
     pub fn of_files(pattern: &str, path: Text) -> Self {
@@ -124,6 +130,7 @@ impl Place {
             role: None,
             format: None,
             except: Vec::new(),
+            not_persons: Vec::new(),
             order: None,
             requires: None,
             leavers: None,
@@ -206,7 +213,11 @@ impl Place {
     }
 
     pub fn is_excepted(&self, target: &str) -> bool {
-        self.except.iter().any(|pattern| !pattern.matches(&folded(target), &Marks::new(), Mode::Key).is_empty())
+        fits_any(&self.except, target)
+    }
+
+    pub fn is_person(&self, name: &str) -> bool {
+        !fits_any(&self.not_persons, name)
     }
 
     /// The values of the captures for which this place has the access. Empty: it cannot have this target.

@@ -7,6 +7,7 @@ use edits::{Action, Edit, Step, folded};
 use crate::offer::missing;
 use crate::place::{Place, Shape};
 use crate::scan::{Found, Node, location};
+use crate::sources::new_path;
 use crate::survey::Survey;
 use crate::text::Marks;
 use crate::{Access, Outcome, Wish};
@@ -91,6 +92,14 @@ pub(crate) fn removal_at(place: &Place, node: &Node, steps: usize) -> Edit {
 
 pub(crate) fn below(at: &[Step], key: &str) -> Vec<Step> {
     at.iter().cloned().chain([Step::Key(key.to_owned())]).collect()
+}
+
+/// The file and the document of leavers or records, for an entry at a node.
+pub(crate) fn file_beside(beside: &Place, node: &Node, marks: &Marks) -> Result<(String, Option<usize>), String> {
+    if !beside.has_own_path {
+        return Ok((node.path.to_string(), node.document));
+    }
+    new_path(beside, marks).map(|path| (path, None)).ok_or_else(|| format!("{} is no valid path", beside.path.show(marks)))
 }
 
 /// The `at` of leavers or records. The steps that it shares with its place are those of the node.

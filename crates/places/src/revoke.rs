@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use edits::{Action, Edit, Step, folded};
+use edits::{Action, Edit, Format, Step, folded};
 
 use crate::grant::REQUIRED_MAX;
 use crate::place::{Shape, YAML};
-use crate::plan::{PERSON, Plan, at_beside, container, hidden, removal_at};
+use crate::plan::{PERSON, Plan, at_beside, container, file_beside, hidden, removal_at};
 use crate::scan::{Found, Node};
 use crate::survey::Survey;
 use crate::text::{SUBJECT, agree};
@@ -49,7 +49,7 @@ impl Survey<'_> {
         }
         self.remove_all(&mut plan, &removed, earlier);
         let is_last = earlier.ended + plan.ended == self.count_accesses(&access.subject);
-        leaving.into_iter().try_for_each(|found| self.add_leaver(&mut plan, found, is_last))?;
+        leaving.into_iter().try_for_each(|found| self.add_leaver(&mut plan, found, is_last, wish))?;
         Ok(plan)
     }
 
@@ -129,14 +129,20 @@ impl Survey<'_> {
         }
     }
 
-    fn add_leaver(&self, plan: &mut Plan, found: &Found, is_last: bool) -> Result<(), String> {
+    fn add_leaver(&self, plan: &mut Plan, found: &Found, is_last: bool, wish: &Wish) -> Result<(), String> {
         let (place, node) = (self.place(found), &found.node);
         let Some((leavers, _)) = place.leavers.filter(|(_, only_last)| is_last || !only_last) else { return Ok(()) };
-        let at = at_beside(&self.places.all[leavers], place, node, &found.marks)?;
-        if !self.beside(leavers, &found.access.subject).iter().any(|leaver| leaver.node.path == node.path && leaver.node.at == at) {
-            let add = place.edit(node.document, at, Action::Add { value: found.access.subject.as_str().into(), by: None });
-            plan.push(&node.path, Edit { create: true, any_case: true, order: place.order, ..add });
+        let leavers = &self.places.all[leavers];
+        let ((path, document), at) = (file_beside(leavers, node, &found.marks)?, at_beside(leavers, place, node, &found.marks)?);
+        let is_there = self.beside(leavers.index, &found.access.subject).iter().any(|one| *one.node.path == *path && one.node.at == at);
+        if is_there || wish.skips_unreadable && self.cannot_parse(&path) {
+            return Ok(());
         }
+        // A line moves with all its columns.
+        let is_line = [place.format_of(&node.path), leavers.format_of(&path)] == [Some(Format::Lines); 2];
+        let value = if is_line { found.item.clone() } else { found.access.subject.as_str().into() };
+        let add = leavers.edit(document, at, Action::Add { value, by: None });
+        plan.push(&path, Edit { create: true, any_case: true, order: place.order, ..add });
         Ok(())
     }
 

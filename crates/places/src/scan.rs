@@ -138,7 +138,7 @@ impl Scan {
         self.problems.retain(|problem| !read.contains(&problem.location));
     }
 
-    /// Notes an entry with the numbers of its form and position. Returns it, unless its target is no access.
+    /// Notes an entry with the numbers of its form and position. Returns it, unless its target is no access or its name is no person.
     fn entry(
         &mut self,
         place: &Place,
@@ -148,7 +148,7 @@ impl Scan {
         key: Option<&str>,
         item: &Value,
     ) -> Option<&mut Found> {
-        let subject = marks.get(SUBJECT).and_then(scalar)?.into_owned();
+        let subject = marks.get(SUBJECT).and_then(scalar).filter(|name| place.is_person(name))?.into_owned();
         let target = place.target.fill(&marks).ok().filter(|target| !place.is_excepted(target))?;
         let (access, attributes, (form, position)) = (Access { subject, target }, place.attributes(&marks), at);
         let (key, item) = (key.map(str::to_owned), item.clone());

@@ -53,7 +53,14 @@ impl Places {
         self.places().flat_map(|place| place.marks_of(access).into_iter().map(|marks| (place.index, marks))).collect()
     }
 
+    /// The scopes of the entries, and of their leavers in other files.
     fn scopes(&self, wish: Option<&Wish>) -> Vec<Scope> {
+        let scopes = self.scopes_of_entries(wish);
+        let leavers = scopes.iter().filter_map(|(place, marks)| Some((self.all[*place].leavers?.0, marks.clone())));
+        scopes.iter().cloned().chain(leavers.filter(|(leavers, _)| self.all[*leavers].has_own_path)).collect()
+    }
+
+    fn scopes_of_entries(&self, wish: Option<&Wish>) -> Vec<Scope> {
         let Some(Wish { access, attributes, .. }) = wish else { return self.places().map(|place| (place.index, Marks::new())).collect() };
         if attributes.is_some() {
             let mut scopes = self.closure(access, |place, marks| self.of_target(access, place.requires.as_ref(), marks));

@@ -119,6 +119,10 @@ impl<'s> Survey<'s> {
         self.scans.get(path).map(|scan| scan.nodes.iter().map(|node| &**node))
     }
 
+    pub fn cannot_parse(&self, path: &str) -> bool {
+        self.scans.get(path).is_some_and(|scan| scan.problems.iter().any(|problem| problem.location.is_empty()))
+    }
+
     /// The files of a place that may have this access.
     pub fn files(&self, access: &Access, (place, marks): &Scope) -> impl Iterator<Item = &'s str> {
         near(&self.files, access).filter(move |(_, (of, known))| of == place && agree(known, marks)).map(|(path, _)| *path)

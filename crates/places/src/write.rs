@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use edits::{Edit, folded};
+use edits::{Cause, Edit, Refusal, folded};
 
 use crate::plan::Plan;
 use crate::revoke::Earlier;
@@ -145,6 +145,12 @@ impl Person {
     }
 }
 
+/// The editor's advice for an anchor is meant for the edits of callers.
+fn worded(refusal: &Refusal) -> String {
+    let advice = "a YAML anchor repeats this part in another place; give its place \"anchors\": \"edit\", or edit the file by hand";
+    if matches!(refusal.cause, Cause::Shared) { format!("{}: {}: {advice}", refusal.file, refusal.place) } else { refusal.to_string() }
+}
+
 /// The files that a wave changes.
 fn apply(files: &Files, texts: &Texts, wave: &Wave) -> Result<Texts, Refusals> {
     let mut by_path: BTreeMap<&String, (Vec<usize>, Vec<Vec<Edit>>)> = BTreeMap::new();
@@ -172,7 +178,7 @@ fn apply(files: &Files, texts: &Texts, wave: &Wave) -> Result<Texts, Refusals> {
         };
         let applied = edits::apply(path, text, &members);
         refusals
-            .extend(numbers.into_iter().zip(applied.outcomes).filter_map(|(number, outcome)| Some((number, outcome.err()?.to_string()))));
+            .extend(numbers.into_iter().zip(applied.outcomes).filter_map(|(number, outcome)| Some((number, worded(&outcome.err()?)))));
         changed.insert(path.clone(), applied.text);
     }
     if refusals.is_empty() { Ok(changed) } else { Err(refusals) }

@@ -3,10 +3,10 @@
 use edits::{Action, Edit, Format, Order, Step, folded};
 use serde_json::Value;
 
-use crate::form::Form;
+use crate::form::{Form, MERGE, has_alias};
 use crate::offer::{Offer, missing};
 use crate::place::{Place, Shape};
-use crate::plan::{PERSON, Plan, at_beside, below, shown};
+use crate::plan::{PERSON, Plan, at_beside, below, file_beside, shown};
 use crate::scan::{Found, Node};
 use crate::sources::new_path;
 use crate::survey::Survey;
@@ -42,7 +42,15 @@ impl<'s> Survey<'s> {
                 edits::place(&at)
             ));
         }
-        let value = item(place, form, &marks, &node.path, &node.neighbour)?;
+        // An entry that moves to the list of another role keeps the rest of its line, or its other keys.
+        let moved = self.entries(access).iter().find(|found| found.node.place == place.index && found.form == offer.form);
+        marks.extend(moved.iter().flat_map(|found| found.marks.clone()).filter(|(name, _)| name.starts_with('*')));
+        let mut value = item(place, form, &marks, &node.path, &node.neighbour)?;
+        if let (Some(new), Some(old)) = (value.as_object_mut(), moved.and_then(|found| found.item.as_object())) {
+            for (key, kept) in old.iter().filter(|(key, kept)| *key != MERGE && !has_alias(kept) && place.template.is_none()) {
+                new.entry(key).or_insert_with(|| kept.clone());
+            }
+        }
         let create = place.template.as_ref().map_or(!node.is_list, |template| template.create);
         // A new list is the same for all who plan it, but the person's own parent or file could get two spellings.
         if place.is_below_person() && !node.is_list {
@@ -52,10 +60,14 @@ impl<'s> Survey<'s> {
         plan.push(&node.path, Edit { create, ..addition(place, form, node.document, at, &marks, value)? });
         self.add_record(plan, place, &node, &marks, given)?;
         let leavers = place.leavers.iter().flat_map(|(leavers, _)| self.beside(*leavers, &access.subject));
-        for leaver in leavers.filter(|leaver| leaver.node.path == node.path && leaver.node.document == node.document) {
+        for leaver in leavers {
             let shared = self.place(leaver).at.iter().zip(&place.at).take_while(|(a, b)| a == b).count().min(node.ends.len());
             let start = |node: &Node| node.at[..shared.checked_sub(1).map_or(0, |last| node.ends[last])].to_vec();
-            if agree(&leaver.marks, &marks) && start(&leaver.node) == start(&node) {
+            let is_here = || leaver.node.path == node.path && leaver.node.document == node.document && start(&leaver.node) == start(&node);
+            // A line of leavers may have older attributes than the grant.
+            let mut ids = leaver.marks.clone();
+            ids.retain(|name, _| place.target.has(name) || leaver.node.marks.contains_key(name));
+            if agree(&ids, &marks) && (self.place(leaver).has_own_path || is_here()) {
                 plan.writes.insert(PERSON.to_owned());
                 plan.remove(self.place(leaver), leaver, true);
             }
@@ -146,9 +158,7 @@ impl<'s> Survey<'s> {
         all.extend(marks.clone());
         let lacks = |name: String| format!("attributes.{name} is missing; {subject:?} has no record in {} yet", records.show(&all));
         let value = form.fill(&all).map_err(lacks)?;
-        let (path, document) =
-            if records.has_own_path { (new_path(records, &all), None) } else { (Some(node.path.to_string()), node.document) };
-        let path = path.ok_or_else(|| format!("{} is no valid path for a record", records.path.show(&all)))?;
+        let (path, document) = file_beside(records, node, &all).map_err(|why| format!("{why} for a record"))?;
         let at = at_beside(records, place, node, &all)?;
         let edits = match (&records.shape, value) {
             (Shape::File, Value::Object(pairs)) => {

@@ -10,11 +10,10 @@ use serde_json::{Map, Value};
 
 use crate::Places;
 use crate::place::{Place, Shape, Way};
-use crate::text::{SUBJECT, TARGET};
+use crate::text::{SUBJECT, TARGET, Text};
 use syntax::Parser;
 
-const MEMBERS: [&str; 14] =
-    ["path", "at", "target", "entry", "value", "role", "format", "except", "order", "requires", "leavers", "record", "anchors", "empty"];
+const MEMBERS: &str = "path at target entry value role format except not_persons order requires leavers record anchors empty";
 
 /// Most places in one list. Each of them is tried on each file.
 const PLACES_MAX: usize = 100;
@@ -56,24 +55,21 @@ impl Places {
 
 impl Parser {
     fn place(&mut self, members: &Map<String, Value>) -> Place {
-        self.only(members, &MEMBERS, "a place");
+        self.only(members, MEMBERS, "a place");
         let target = self.string(members, "target").unwrap_or(TARGET);
         self.ids = self.text(target).captures().map(|capture| capture.name.clone()).collect();
         let pattern = self.string(members, "path").unwrap_or_default();
         let path = self.path(pattern);
         let mut at = self.at(members.get("at"));
         let shape = self.shape(members, &mut at);
-        let except = one_or_more(members.get("except"));
-        if !except.iter().all(Value::is_string) {
-            self.refuse("\"except\" must be a list of texts");
-        }
         Place {
             at,
             shape,
             target: self.text(target),
             role: self.string(members, "role").map(str::to_owned),
             format: self.word(members, "format", &["yaml", "json", "toml", "hcl", "lines", "csv"]).map(format),
-            except: except.iter().filter_map(Value::as_str).map(|pattern| self.text(&folded(pattern))).collect(),
+            except: self.patterns(members, "except"),
+            not_persons: self.patterns(members, "not_persons"),
             order: self
                 .word(members, "order", &["caseless", "bytes", "append"])
                 .and_then(|word| Order::deserialize(Value::from(word)).ok()),
@@ -82,6 +78,14 @@ impl Parser {
             removes_empty: self.word(members, "empty", &["remove", "keep"]) == Some("remove"),
             ..Place::of_files(pattern, path)
         }
+    }
+
+    fn patterns(&mut self, members: &Map<String, Value>, name: &str) -> Vec<Text> {
+        let patterns = one_or_more(members.get(name));
+        if !patterns.iter().all(Value::is_string) {
+            self.refuse(format!("{name:?} must be a list of texts"));
+        }
+        patterns.iter().filter_map(Value::as_str).map(|pattern| self.text(&folded(pattern))).collect()
     }
 
     fn shape(&mut self, members: &Map<String, Value>, at: &mut Vec<Way>) -> Shape {

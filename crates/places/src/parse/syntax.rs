@@ -26,9 +26,10 @@ impl Parser {
         }
     }
 
-    pub fn only(&mut self, members: &Map<String, Value>, known: &[&str], of: &str) {
-        for name in members.keys().filter(|name| !known.contains(&name.as_str())) {
-            self.refuse(format!("{name:?} is no member of {of}; the members are {}", known.join(", ")));
+    /// `known` has spaces between the names.
+    pub fn only(&mut self, members: &Map<String, Value>, known: &str, of: &str) {
+        for name in members.keys().filter(|name| !known.split(' ').any(|known| known == *name)) {
+            self.refuse(format!("{name:?} is no member of {of}; the members are {}", known.replace(' ', ", ")));
         }
     }
 

@@ -197,3 +197,68 @@ fn a_file_of_places_with_too_many_aliases_is_refused() {
     let refusal = edits::settings(&text, edits::Format::Yaml).map(drop).expect_err("it has 360,000 values");
     assert!(refusal.to_string().contains("300000 values"), "{refusal}");
 }
+
+#[test]
+fn leavers_in_another_file_get_the_name_and_give_it_back() {
+    let places = json!([
+        { "path": "{target_key}/members.yaml", "at": ["members"], "leavers": { "path": "former/{target_key}.json", "at": ["names"] } },
+        { "path": "{org}/teams/{team}.yaml", "at": ["members"], "target": "{org}/{team}", "requires": "{org}",
+          "leavers": { "path": "former/{org}/{team}.yaml", "at": ["names"] } },
+    ]);
+    let given = [
+        ("acme/members.yaml", "members: [ann, ben]\n"),
+        ("acme/teams/db.yaml", "members: [ann, ben]\n"),
+        ("former/acme.json", "{\"names\": [\"old\"]}\n"),
+        ("former/acme/db.yaml", "names: [old]\n"),
+    ];
+    let mut files = Repository::new(places, &given);
+    let before = files.files.clone();
+    files.does(revoke("ben", "acme"));
+    let after = ["members: [ann]\n", "members: [ann]\n", "{\"names\": [\"old\", \"ben\"]}\n", "names: [old, ben]\n"];
+    assert_eq!(Vec::from_iter(files.files.values()), after);
+    assert_eq!(files.accesses().len(), 2);
+    files.does(grant("ben", "acme/db", json!({})));
+    assert_eq!(files.files, before);
+    files.files.insert("former/acme/db.yaml".into(), "names: [old\n".into());
+    files.refuses(revoke("ben", "acme/db"), "former/acme/db.yaml");
+    files.does(places::Wish { skips_unreadable: true, ..revoke("ben", "acme/db") });
+}
+
+#[test]
+fn a_line_moves_to_the_leavers_with_its_columns() {
+    let mut place = json!({ "path": "teams/{target_key}.csv", "entry": "{subject_id},{email}", "leavers": { "path": "teams/former.csv" } });
+    assert!(places::Places::parse(&place).unwrap_err()[0].contains("a file that the place does not read"));
+    place["except"] = json!("former");
+    let mut files = Repository::new(place, &[("teams/core.csv", "login,email\nann,a@example.com\n"), ("teams/former.csv", "login,email\n")]);
+    files.does(revoke("ann", "core"));
+    assert_eq!(Vec::from_iter(files.files.values()), ["login,email\n", "login,email\nann,a@example.com\n"]);
+    files.does(grant("ann", "core", json!({ "email": "b@example.com" })));
+    assert_eq!(Vec::from_iter(files.files.values()), ["login,email\nann,b@example.com\n", "login,email\n"]);
+}
+
+#[test]
+fn a_name_that_is_no_person_is_neither_read_nor_granted() {
+    let places = json!([{ "path": "{target_key}.yaml", "at": ["members"], "not_persons": ["@*", "Leads"] }]);
+    let mut files = Repository::new(places, &[("db.yaml", "members: ['@web', leads, ann]\n")]);
+    assert_eq!((files.accesses().len(), files.unreadable()), (1, Vec::new()));
+    files.refuses(grant("@api", "db", json!({})), "is no person");
+}
+
+#[test]
+fn another_role_keeps_the_rest_of_the_entry() {
+    let places = json!([
+        { "path": "{target_key}.json", "at": ["{role:admins|members}"], "entry": { "login": "{subject_id}", "name": "{name}" } },
+        { "path": "{target_key}.csv", "entry": "{subject_id},{name},{role:read|write}" },
+    ]);
+    let web = r#"{"admins": [], "members": [{"login": "ann", "name": "Ann", "id": 7}]}"#;
+    let mut files = Repository::new(places, &[("web.json", web), ("db.csv", "ann,,read\n")]);
+    for (target, role) in [("web", "admins"), ("db", "write"), ("db", "wrong")] {
+        let wish = grant("ann", target, json!({ "role": role }));
+        let attributes = wish.attributes.clone().unwrap();
+        assert!(files.places.check_grant(&wish.access, &attributes).is_err());
+        assert_eq!(files.places.check_change(&wish.access, &attributes).is_ok(), role != "wrong");
+        assert_eq!(files.write(&[wish])[0].is_ok(), role != "wrong");
+    }
+    let moved = json!({ "admins": [{ "login": "ann", "name": "Ann", "id": 7 }], "members": [] });
+    assert_eq!((files.files["web.json"].parse().ok(), files.files["db.csv"].as_str()), (Some(moved), "ann,,write\n"));
+}
