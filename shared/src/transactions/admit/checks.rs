@@ -61,6 +61,10 @@ pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, strict_targets:
     let mut change = match &unfinished {
         // That grant has written nothing, unless it is merged later.
         Some(grant) if request.change.is_none() => removing(Change { behind: Some(grant.clone()), ..Change::default() }, &partition.layout),
+        _ if changed.is_some() && request.change.is_none() && partition.layout.listing.is_some() => {
+            partition.layout.places().check_change(&request.access(), &request.attributes).map_err(|why| refused(vec![why]))?;
+            Change::listed(request.attributes.clone())
+        }
         _ => wanted(request, &partition.layout, earlier).map_err(refused)?,
     };
     change.is_temporary |= request.is_temporary;

@@ -78,3 +78,18 @@ async fn the_second_third_of_the_cases_has_the_expected_accesses_and_bytes() {
 async fn the_last_third_of_the_cases_has_the_expected_accesses_and_bytes() {
     run_from(2).await;
 }
+
+#[tokio::test]
+async fn a_change_of_the_role_needs_no_other_attribute_and_leavers_have_their_own_file() {
+    let places = json!([{ "path": "teams/{target_key}.csv", "entry": "{subject_id},{email},{role}", "except": "former",
+        "leavers": { "path": "teams/former.csv" } }]);
+    let journey = with_places(places, &[("teams/db.csv", "ann,a@example.com,read\n"), ("teams/former.csv", "old,o@example.com,read\n")]).await;
+    adopt(&journey).await;
+    for role in ["write", "admin"] {
+        step(&journey, &json!({ "action": "grant", "subject": "ann", "target": "db", "role": role })).await;
+        assert_eq!(file(&journey, "teams/db.csv"), format!("ann,a@example.com,{role}\n"));
+    }
+    assert_agree(&journey).await;
+    step(&journey, &json!({ "action": "revoke", "subject": "ann", "target": "db" })).await;
+    assert_eq!(file(&journey, "teams/former.csv"), "old,o@example.com,read\nann,a@example.com,admin\n");
+}
