@@ -177,8 +177,7 @@ fn apply(files: &Files, texts: &Texts, wave: &Wave) -> Result<Texts, Refusals> {
             }
         };
         let applied = edits::apply(path, text, &members);
-        refusals
-            .extend(numbers.into_iter().zip(applied.outcomes).filter_map(|(number, outcome)| Some((number, worded(&outcome.err()?)))));
+        refusals.extend(numbers.into_iter().zip(applied.outcomes).filter_map(|(number, outcome)| Some((number, worded(&outcome.err()?)))));
         changed.insert(path.clone(), applied.text);
     }
     if refusals.is_empty() { Ok(changed) } else { Err(refusals) }

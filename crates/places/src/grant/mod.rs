@@ -97,7 +97,10 @@ impl<'s> Survey<'s> {
                 let entries = self.entries(access);
                 let mut kept = self.attributes(entries).unwrap_or_default();
                 // An empty cell of a line is no attribute, but the changed line needs it.
-                let cells = entries.iter().filter(|found| found.item.is_string()).flat_map(|found| self.place(found).forms()[found.form].captures());
+                let cells = entries
+                    .iter()
+                    .filter(|found| found.item.is_string())
+                    .flat_map(|found| self.place(found).forms()[found.form].captures());
                 for cell in cells.filter(|cell| !cell.is_id && cell.name != ROLE) {
                     kept.entry(&cell.name).or_insert_with(|| "".into());
                 }

@@ -229,7 +229,8 @@ fn a_line_moves_to_the_leavers_with_its_columns() {
     let mut place = json!({ "path": "teams/{target_key}.csv", "entry": "{subject_id},{email}", "leavers": { "path": "teams/former.csv" } });
     assert!(places::Places::parse(&place).unwrap_err()[0].contains("a file that the place does not read"));
     place["except"] = json!("former");
-    let mut files = Repository::new(place, &[("teams/core.csv", "login,email\nann,a@example.com\n"), ("teams/former.csv", "login,email\n")]);
+    let mut files =
+        Repository::new(place, &[("teams/core.csv", "login,email\nann,a@example.com\n"), ("teams/former.csv", "login,email\n")]);
     files.does(revoke("ann", "core"));
     assert_eq!(Vec::from_iter(files.files.values()), ["login,email\n", "login,email\nann,a@example.com\n"]);
     files.does(grant("ann", "core", json!({ "email": "b@example.com" })));

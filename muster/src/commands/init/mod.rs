@@ -19,7 +19,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use shared::ids::SubjectId;
 
-use super::look::text;
+use super::look::{given, text};
 use super::operate::is_confirmed;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
@@ -57,8 +57,7 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
     if (asks || init.yes) && !init.force && init.output.exists() {
         return Err(wrong(&init.output, "the file exists; name another one with --output, or replace it with --force".to_owned()));
     }
-    let checkout = Checkout::open(&init.folder).map_err(|why| wrong(&init.folder, why.to_string()))?;
-    let (found, left_out) = survey(&checkout);
+    let (checkout, found, left_out) = survey(&init.folder)?;
     let (mut accepted, mut has_required) = (Vec::new(), true);
     for (at, one) in found.iter().enumerate() {
         let requires = one.place.get("requires").is_some();
@@ -98,9 +97,27 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
     Ok(())
 }
 
+/// What `init --yes` would write.
+pub struct Proposal {
+    pub places: Vec<Value>,
+    /// The prefixes that the partition must allow. An empty one is the whole repository.
+    pub folders: Vec<String>,
+    /// What each place finds, and what is left out.
+    pub notes: Vec<String>,
+}
+
+/// Prints and writes nothing. `None`: the checkout has no accesses.
+pub fn propose(folder: &Path) -> Result<Option<Proposal>, Failure> {
+    let (_, found, left_out) = survey(folder)?;
+    let places: Vec<Value> = found.iter().map(|one| one.place.clone()).collect();
+    let notes = found.iter().map(described).chain(left_out.iter().map(|sentence| format!("left out: {sentence}"))).collect();
+    Ok((!places.is_empty()).then(|| Proposal { folders: prefixes(&places), places, notes }))
+}
+
 /// The places that match entries, and sentences about everything else that looks like accesses.
-fn survey(checkout: &Checkout) -> (Vec<Matches>, Vec<String>) {
-    let proposed = propose::places(checkout);
+fn survey(folder: &Path) -> Result<(Checkout, Vec<Matches>, Vec<String>), Failure> {
+    let checkout = Checkout::open(folder).map_err(|why| Failure::new(Kind::Usage, format!("{}: {why}", folder.display())))?;
+    let proposed = propose::places(&checkout);
     let (mut found, mut left_out) = (Vec::new(), checkout.unlisted.clone());
     for (why, paths) in &proposed.left_out {
         let more = if paths.len() > 1 { format!(" and {} more", paths.len() - 1) } else { String::new() };
@@ -110,7 +127,7 @@ fn survey(checkout: &Checkout) -> (Vec<Matches>, Vec<String>) {
     for place in proposed.places {
         let (name, requires) = (format!("{} at {}", text(&place["path"]), place["at"]), place.get("requires").is_some());
         let before = found.len();
-        match matches::of(checkout, place) {
+        match matches::of(&checkout, place) {
             _ if requires && !has_required => left_out.push(format!("{name}: it requires a place that is left out")),
             Ok(matches) if matches.entries > 0 => found.push(matches),
             Ok(matches) => left_out.extend(matches.removed().iter().chain(matches.unreadable.first()).map(|why| format!("{name}: {why}"))),
@@ -122,7 +139,7 @@ fn survey(checkout: &Checkout) -> (Vec<Matches>, Vec<String>) {
         let note = notes::requirement(&found, at);
         found[at].notes.extend(note);
     }
-    (found, left_out)
+    Ok((checkout, found, left_out))
 }
 
 fn described(found: &Matches) -> String {
@@ -145,15 +162,18 @@ fn yaml(place: &Value) -> String {
     format!("  - {}\n", members.join("\n    "))
 }
 
-fn commands(places: &[Value], output: &Path) -> Vec<String> {
-    let prefix = |place: &Value| {
-        let path = text(&place["path"]);
+fn prefixes(places: &[Value]) -> Vec<String> {
+    let prefix = |path: String| {
         path.find(['{', '*']).map_or(path.clone(), |at| path[..path[..at].rfind('/').map_or(0, |slash| slash + 1)].to_owned())
     };
-    let all: BTreeSet<String> = places.iter().map(prefix).collect();
+    let all: BTreeSet<String> =
+        places.iter().flat_map(|place| [&place["path"], &place["leavers"]["path"]]).filter_map(given).map(prefix).collect();
     let covers = |outer: &String, inner: &String| outer != inner && inner.starts_with(outer) && (outer.is_empty() || outer.ends_with('/'));
-    let needed = all.iter().filter(|inner| !all.iter().any(|outer| covers(outer, inner)));
-    let allowed: String = needed.map(|prefix| format!(" --allow {}", quoted(prefix))).collect();
+    all.iter().filter(|inner| !all.iter().any(|outer| covers(outer, inner))).cloned().collect()
+}
+
+fn commands(places: &[Value], output: &Path) -> Vec<String> {
+    let allowed: String = prefixes(places).iter().map(|prefix| format!(" --allow {}", quoted(prefix))).collect();
     let file = quoted(&output.display().to_string());
     vec![
         format!("muster partition set default --project OWNER/NAME --branch main --places {file}{allowed} --reason 'Set the places'"),

@@ -83,7 +83,8 @@ async fn the_last_third_of_the_cases_has_the_expected_accesses_and_bytes() {
 async fn a_change_of_the_role_needs_no_other_attribute_and_leavers_have_their_own_file() {
     let places = json!([{ "path": "teams/{target_key}.csv", "entry": "{subject_id},{email},{role}", "except": "former",
         "leavers": { "path": "teams/former.csv" } }]);
-    let journey = with_places(places, &[("teams/db.csv", "ann,a@example.com,read\n"), ("teams/former.csv", "old,o@example.com,read\n")]).await;
+    let journey =
+        with_places(places, &[("teams/db.csv", "ann,a@example.com,read\n"), ("teams/former.csv", "old,o@example.com,read\n")]).await;
     adopt(&journey).await;
     for role in ["write", "admin"] {
         step(&journey, &json!({ "action": "grant", "subject": "ann", "target": "db", "role": role })).await;
