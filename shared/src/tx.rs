@@ -1,5 +1,6 @@
 //! The operations of an open guarded transaction.
 
+mod outcome;
 mod packets;
 mod probe;
 
@@ -12,6 +13,8 @@ use crate::error::{Failure, StoreError, classify, code, duplicate_key_name};
 use crate::json_rows::without_nulls;
 pub use crate::packet::Statement;
 use crate::packet::{self, statement_name};
+pub use outcome::Outcome;
+pub(crate) use outcome::outcomes;
 pub use probe::{Point, Probe};
 
 pub(crate) const BEGIN: &str = "START TRANSACTION";
@@ -21,12 +24,14 @@ pub(crate) const COMMIT: &str = "COMMIT";
 pub trait Guarded: Sync {
     /// Name in logs, metrics and fault plans.
     const NAME: &'static str;
-    type Outcome: Send;
+    type Outcome: Outcome;
 
     fn apply(&self, tx: &mut Tx<'_>) -> impl Future<Output = Result<Decision<Self::Outcome>, StoreError>> + Send;
 
     /// The outcome's stable name, for logs, metrics and answers.
-    fn outcome_name(outcome: &Self::Outcome) -> &'static str;
+    fn outcome_name(outcome: &Self::Outcome) -> &'static str {
+        outcome.name()
+    }
 
     /// Whether the transaction writes by one statement, which the server commits by itself, without BEGIN and COMMIT. Only for a write that
     /// may be repeated: after a lost answer, it is unknown whether the write was committed.

@@ -122,10 +122,6 @@ impl Guarded for Admit {
             Decision::Rerun(all) => Decision::Rerun(one(all)),
         })
     }
-
-    fn outcome_name(outcome: &AdmitOutcome) -> &'static str {
-        outcome.name()
-    }
 }
 
 impl AdmitGroup {

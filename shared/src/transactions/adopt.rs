@@ -19,7 +19,7 @@ use crate::request::{Change, PathRow};
 use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
 use crate::transactions::admit::spelled::{Stored, first_of, spell_first};
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, typed};
+use crate::tx::{Decision, Ended, Guarded, Tx, commit, outcomes, refuse, typed};
 
 /// Accesses of one transaction, at most.
 pub const ACCESSES_MAX: usize = 500;
@@ -49,17 +49,14 @@ pub struct Adopt {
     pub reason: String,
 }
 
-#[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum AdoptOutcome {
-    Adopted,
-    /// An access or a target has changed since it was read.
-    Preempted,
-    /// The target belongs to another partition, so its accesses must be read with the layout of that partition.
-    OtherPartition {
-        target: TargetKey,
-        partition: PartitionKey,
-    },
+outcomes! {
+    pub enum AdoptOutcome {
+        Adopted = "adopted",
+        /// An access or a target has changed since it was read.
+        Preempted = "preempted",
+        /// The target belongs to another partition, so its accesses must be read with the layout of that partition.
+        OtherPartition { target: TargetKey, partition: PartitionKey } = "other_partition",
+    }
 }
 
 const READ_TARGET: &str = "/* adopt.read_target */ \
@@ -150,14 +147,6 @@ impl Guarded for Adopt {
         match tx.end(self.rows(&targets, &stored)?).await? {
             Ended::Committed => commit(AdoptOutcome::Adopted),
             Ended::Duplicate(_) | Ended::GuardLost => refuse(AdoptOutcome::Preempted),
-        }
-    }
-
-    fn outcome_name(outcome: &AdoptOutcome) -> &'static str {
-        match outcome {
-            AdoptOutcome::Adopted => "adopted",
-            AdoptOutcome::Preempted => "preempted",
-            AdoptOutcome::OtherPartition { .. } => "other_partition",
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::ids::{BatchId, ClaimToken, PartitionKey};
 use crate::outbox::CausingBatch;
 use crate::packet::{COUNT_CHANGED, Statement};
 use crate::state::{BatchStatus, FailCause};
-use crate::tx::{Tx, typed};
+use crate::tx::{Tx, outcomes, typed};
 
 /// The columns of a batch that a settling transaction needs.
 #[derive(Debug, Clone, FromRow)]
@@ -100,28 +100,18 @@ async fn lock_gate_and(
     Ok(Some((row, answers)))
 }
 
-/// Outcome of a transaction that ends or blocks a batch.
-#[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum SettleOutcome {
-    /// This call changed the state.
-    Settled,
-    /// Another process changed the state first, to this status.
-    Preempted {
-        status: BatchStatus,
-    },
-    UnknownBatch,
+outcomes! {
+    /// Outcome of a transaction that ends or blocks a batch.
+    pub enum SettleOutcome {
+        /// This call changed the state.
+        Settled = "settled",
+        /// Another process changed the state first, to this status.
+        Preempted { status: BatchStatus } = "preempted",
+        UnknownBatch = "unknown_batch",
+    }
 }
 
 impl SettleOutcome {
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::Settled => "settled",
-            Self::Preempted { .. } => "preempted",
-            Self::UnknownBatch => "unknown_batch",
-        }
-    }
-
     /// Outcome if the guard did not hold. A transaction that was resumed after an unanswered COMMIT may find its own signature: then its
     /// first attempt took effect.
     pub fn guard_lost(row: &BatchRow, resumed: bool, by: &str) -> Self {

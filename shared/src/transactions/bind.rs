@@ -61,8 +61,4 @@ impl Guarded for Bind {
         let before = if bound.is_empty() { Value::Null } else { json!({ "replaced": bound.iter().map(shown).collect::<Vec<_>>() }) };
         self.command.conclude(tx, &Concerns::default(), Change { before, after: shown(&wanted) }).await
     }
-
-    fn outcome_name(outcome: &Self::Outcome) -> &'static str {
-        outcome.name()
-    }
 }

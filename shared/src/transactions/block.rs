@@ -44,8 +44,4 @@ impl Guarded for Block {
             .await?;
         commit(SettleOutcome::Settled)
     }
-
-    fn outcome_name(outcome: &SettleOutcome) -> &'static str {
-        outcome.name()
-    }
 }

@@ -17,7 +17,7 @@ use crate::read::waiting::{Claimable, look};
 use crate::sql::sql;
 use crate::state::{BatchStatus, Trigger};
 use crate::transactions::members::CHUNK;
-use crate::tx::{Decision, Ended, Guarded, Inserted, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Ended, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct Claim {
@@ -30,32 +30,22 @@ pub struct Claim {
     pub requested_by: Principal,
 }
 
-#[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ClaimOutcome {
-    Claimed {
-        batch: BatchId,
-        members: Vec<OperationId>,
-    },
-    /// The batch of this token exists: an earlier COMMIT without an answer took effect.
-    AlreadyClaimed {
-        batch: BatchId,
-        members: Vec<OperationId>,
-    },
-    SlotOccupied {
-        batch: BatchId,
-    },
-    NothingToClaim,
-    /// Fewer than min_requests wait, and none of them longer than max_wait_s.
-    HeldBack,
-    /// The partition is paused or frozen.
-    Paused {
-        reason: String,
-    },
-    /// Another claim or settlement holds the gate.
-    Contended,
-    UnknownPartition,
-    Preempted,
+outcomes! {
+    pub enum ClaimOutcome {
+        Claimed { batch: BatchId, members: Vec<OperationId> } = "claimed",
+        /// The batch of this token exists: an earlier COMMIT without an answer took effect.
+        AlreadyClaimed { batch: BatchId, members: Vec<OperationId> } = "already_claimed",
+        SlotOccupied { batch: BatchId } = "slot_occupied",
+        NothingToClaim = "nothing_to_claim",
+        /// Fewer than min_requests wait, and none of them longer than max_wait_s.
+        HeldBack = "held_back",
+        /// The partition is paused or frozen.
+        Paused { reason: String } = "paused",
+        /// Another claim or settlement holds the gate.
+        Contended = "contended",
+        UnknownPartition = "unknown_partition",
+        Preempted = "preempted",
+    }
 }
 
 const LOCK_FREE_GATE: &str = "/* claim.lock_free_gate */ \
@@ -180,10 +170,6 @@ impl Guarded for Claim {
             Ended::Duplicate(_) | Ended::GuardLost => rerun(ClaimOutcome::Preempted),
         }
     }
-
-    fn outcome_name(outcome: &ClaimOutcome) -> &'static str {
-        outcome.name()
-    }
 }
 
 /// The conditions under which a round of new requests waits for more requests.
@@ -198,22 +184,6 @@ struct Early {
 impl Early {
     fn is(self, members: &[Candidate]) -> bool {
         self.binds && (members.len() as u64) < self.min_requests && members.iter().all(|one| one.waited_s < self.max_wait_s)
-    }
-}
-
-impl ClaimOutcome {
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::Claimed { .. } => "claimed",
-            Self::AlreadyClaimed { .. } => "already_claimed",
-            Self::SlotOccupied { .. } => "slot_occupied",
-            Self::NothingToClaim => "nothing_to_claim",
-            Self::HeldBack => "held_back",
-            Self::Paused { .. } => "paused",
-            Self::Contended => "contended",
-            Self::UnknownPartition => "unknown_partition",
-            Self::Preempted => "preempted",
-        }
     }
 }
 

@@ -13,7 +13,7 @@ use crate::outbox::{Effect, PublishedRequest};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct CloseFailed {
@@ -21,12 +21,13 @@ pub struct CloseFailed {
     pub actor: Principal,
 }
 
-#[must_use]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum CloseFailedOutcome {
-    Closed,
-    /// The request is not FAILED, or its requester has not withdrawn it.
-    Preempted,
+outcomes! {
+    #[derive(Copy)]
+    pub enum CloseFailedOutcome {
+        Closed = "closed",
+        /// The request is not FAILED, or its requester has not withdrawn it.
+        Preempted = "preempted",
+    }
 }
 
 const READ_FAILED_REQUEST: &str = sql!(
@@ -127,13 +128,6 @@ impl Guarded for CloseFailed {
         };
         tx.emit(&[Effect::publish_request("request.withdrawn", &request)]).await?;
         if seats::end(tx, Vec::new(), &change).await? { commit(CloseFailedOutcome::Closed) } else { rerun(CloseFailedOutcome::Preempted) }
-    }
-
-    fn outcome_name(outcome: &CloseFailedOutcome) -> &'static str {
-        match outcome {
-            CloseFailedOutcome::Closed => "closed",
-            CloseFailedOutcome::Preempted => "preempted",
-        }
     }
 }
 

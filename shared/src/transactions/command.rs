@@ -8,7 +8,7 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId};
 use crate::read::standing::{Party, is_any_locked_at_commit};
 use crate::store::Store;
-use crate::tx::{Decision, Inserted, Tx, commit, refuse};
+use crate::tx::{Decision, Inserted, Tx, commit, outcomes, refuse};
 
 /// Longest reason an operator may give, in characters.
 pub const REASON_MAX: usize = 255;
@@ -30,7 +30,7 @@ pub struct Command {
 }
 
 /// The state before and after a command; `null` where there was none.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
     pub before: Value,
     pub after: Value,
@@ -44,36 +44,17 @@ pub struct Concerns {
     pub batch: Option<BatchId>,
 }
 
-/// Outcome of a command; `R` says why it was refused.
-#[must_use]
-#[derive(Debug, Clone, PartialEq)]
-pub enum CommandOutcome<R> {
-    Done {
-        change: Change,
-        audit_id: String,
-    },
-    /// What the command would have done; nothing was written.
-    WouldDo {
-        change: Change,
-    },
-    /// The state was already as ordered; nothing was written.
-    Already {
-        state: Value,
-    },
-    Refused(R),
-    /// Other transactions changed the state at each attempt.
-    Preempted,
-}
-
-impl<R> CommandOutcome<R> {
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::Done { .. } => "done",
-            Self::WouldDo { .. } => "dry_run",
-            Self::Already { .. } => "already",
-            Self::Refused(_) => "refused",
-            Self::Preempted => "preempted",
-        }
+outcomes! {
+    /// Outcome of a command; `R` says why it was refused.
+    pub enum CommandOutcome<R> {
+        Done { change: Change, audit_id: String } = "done",
+        /// What the command would have done; nothing was written.
+        WouldDo { change: Change } = "dry_run",
+        /// The state was already as ordered; nothing was written.
+        Already { state: Value } = "already",
+        Refused(R) = "refused",
+        /// Other transactions changed the state at each attempt.
+        Preempted = "preempted",
     }
 }
 

@@ -63,10 +63,6 @@ impl Guarded for Fail {
         let reason = Reason { cause, code: row.fail_code.clone(), evidence: row.message.clone() };
         end_members(tx, settling, &self.by, &reason, Vec::new()).await
     }
-
-    fn outcome_name(outcome: &SettleOutcome) -> &'static str {
-        outcome.name()
-    }
 }
 
 /// Codes of a batch that no longer fits its target branch.

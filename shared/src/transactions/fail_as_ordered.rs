@@ -61,8 +61,4 @@ impl Guarded for FailAsOrdered {
         let withdraw = Effect::withdraw_merge_request(&settling.row.after_write(), settling.row.mr_iid);
         end_members(tx, settling, &self.by, &reason, vec![withdraw]).await
     }
-
-    fn outcome_name(outcome: &SettleOutcome) -> &'static str {
-        outcome.name()
-    }
 }

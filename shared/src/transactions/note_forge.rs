@@ -7,7 +7,7 @@ use crate::error::StoreError;
 pub use crate::read::forge::{Budget, ForgeCondition};
 use crate::sql::sql;
 use crate::state::ForgeState;
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
 
 /// Characters of a detail that are kept.
 const DETAIL_MAX: usize = 1_000;
@@ -19,12 +19,13 @@ pub struct NoteForge {
     pub condition: ForgeCondition,
 }
 
-#[must_use]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NoteForgeOutcome {
-    Noted,
-    /// The stored hold is longer, or has not ended.
-    Unchanged,
+outcomes! {
+    #[derive(Copy)]
+    pub enum NoteForgeOutcome {
+        Noted = "noted",
+        /// The stored hold is longer, or has not ended.
+        Unchanged = "unchanged",
+    }
 }
 
 const FIND_FORGE: &str = "/* note_forge.find */ SELECT 1 FROM forge_circuit WHERE forge_key = ?";
@@ -68,12 +69,5 @@ impl Guarded for NoteForge {
             }
         };
         if changed == 0 { refuse(NoteForgeOutcome::Unchanged) } else { commit(NoteForgeOutcome::Noted) }
-    }
-
-    fn outcome_name(outcome: &NoteForgeOutcome) -> &'static str {
-        match outcome {
-            NoteForgeOutcome::Noted => "noted",
-            NoteForgeOutcome::Unchanged => "unchanged",
-        }
     }
 }

@@ -11,7 +11,7 @@ use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::LeaseToken;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Attempt {
@@ -28,11 +28,12 @@ pub struct NoteMergeAttempt {
     pub attempt: Attempt,
 }
 
-#[must_use]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NoteMergeAttemptOutcome {
-    Noted,
-    NotAllowed,
+outcomes! {
+    #[derive(Copy)]
+    pub enum NoteMergeAttemptOutcome {
+        Noted = "noted",
+        NotAllowed = "not_allowed",
+    }
 }
 
 const BEGIN_ONLY_ATTEMPT: &str = sql!(
@@ -70,12 +71,5 @@ impl Guarded for NoteMergeAttempt {
             }
         }
         refuse(NoteMergeAttemptOutcome::NotAllowed)
-    }
-
-    fn outcome_name(outcome: &NoteMergeAttemptOutcome) -> &'static str {
-        match outcome {
-            NoteMergeAttemptOutcome::Noted => "noted",
-            NoteMergeAttemptOutcome::NotAllowed => "not_allowed",
-        }
     }
 }

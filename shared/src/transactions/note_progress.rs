@@ -5,7 +5,7 @@
 use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse};
 
 #[derive(Debug, Clone)]
 pub struct NoteProgress {
@@ -14,11 +14,12 @@ pub struct NoteProgress {
     pub step: &'static str,
 }
 
-#[must_use]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NoteProgressOutcome {
-    Moved,
-    Unchanged,
+outcomes! {
+    #[derive(Copy)]
+    pub enum NoteProgressOutcome {
+        Moved = "moved",
+        Unchanged = "unchanged",
+    }
 }
 
 /// In a step `waits_…` the batch waits for people or for the target branch. The limits start again after such a step.
@@ -36,13 +37,6 @@ impl Guarded for NoteProgress {
         match tx.write(NOTE_NEW_STEP, (self.step, self.batch, self.step)).await? {
             0 => refuse(NoteProgressOutcome::Unchanged),
             _ => commit(NoteProgressOutcome::Moved),
-        }
-    }
-
-    fn outcome_name(outcome: &NoteProgressOutcome) -> &'static str {
-        match outcome {
-            NoteProgressOutcome::Moved => "moved",
-            NoteProgressOutcome::Unchanged => "unchanged",
         }
     }
 }

@@ -102,10 +102,6 @@ impl Guarded for Pause {
         let concerns = Concerns { partition: Some(self.partition.clone()), ..Concerns::default() };
         self.command.conclude(tx, &concerns, change).await
     }
-
-    fn outcome_name(outcome: &PauseOutcome) -> &'static str {
-        outcome.name()
-    }
 }
 
 impl Pause {

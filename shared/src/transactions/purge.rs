@@ -13,7 +13,7 @@ use crate::compat;
 use crate::error::StoreError;
 use crate::ids::OperationId;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Decision, Guarded, Outcome, Tx, commit, refuse};
 
 /// Rows of one kind in one transaction; a transaction removes at most 500 rows, and more only for one request with many files.
 const DATED_MAX: u32 = 150;
@@ -72,6 +72,12 @@ impl Purged {
         self.intents += other.intents;
         self.proposals += other.proposals;
         self.next.clone_from(&other.next);
+    }
+}
+
+impl Outcome for Purged {
+    fn name(&self) -> &'static str {
+        if self.total() == 0 { "nothing_to_purge" } else { "purged" }
     }
 }
 
@@ -157,10 +163,6 @@ impl Guarded for Purge {
         purged.next = kept;
         decide(purged, false)
     }
-
-    fn outcome_name(outcome: &Purged) -> &'static str {
-        name(outcome)
-    }
 }
 
 impl Guarded for PurgeDated {
@@ -169,10 +171,6 @@ impl Guarded for PurgeDated {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Purged>, StoreError> {
         decide(dated(tx).await?, self.dry_run)
-    }
-
-    fn outcome_name(outcome: &Purged) -> &'static str {
-        name(outcome)
     }
 }
 
@@ -184,18 +182,10 @@ impl Guarded for PurgeContents {
         let after = self.after.as_ref().map_or("", OperationId::as_str);
         decide(contents_after(tx, after).await?, self.dry_run)
     }
-
-    fn outcome_name(outcome: &Purged) -> &'static str {
-        name(outcome)
-    }
 }
 
 fn decide(purged: Purged, dry_run: bool) -> Result<Decision<Purged>, StoreError> {
     if dry_run || purged.total() == 0 { refuse(purged) } else { commit(purged) }
-}
-
-fn name(purged: &Purged) -> &'static str {
-    if purged.total() == 0 { "nothing_to_purge" } else { "purged" }
 }
 
 async fn dated(tx: &mut Tx<'_>) -> Result<Purged, StoreError> {

@@ -9,7 +9,7 @@ use crate::ids::BatchId;
 use crate::outbox::{Effect, kind};
 use crate::sql::sql;
 use crate::transactions::batch_row::lock_gate_of;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse};
 
 /// The effect to repeat. Each belongs to one state of the batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,11 +28,12 @@ pub struct Rearm {
     pub effect: RepeatedEffect,
 }
 
-#[must_use]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RearmOutcome {
-    Rearmed,
-    NotNeeded,
+outcomes! {
+    #[derive(Copy)]
+    pub enum RearmOutcome {
+        Rearmed = "rearmed",
+        NotNeeded = "not_needed",
+    }
 }
 
 const READ_PENDING_EFFECT: &str = "/* rearm.read_pending_effect */ \
@@ -79,12 +80,5 @@ impl Guarded for Rearm {
         }])
         .await?;
         commit(RearmOutcome::Rearmed)
-    }
-
-    fn outcome_name(outcome: &RearmOutcome) -> &'static str {
-        match outcome {
-            RearmOutcome::Rearmed => "rearmed",
-            RearmOutcome::NotNeeded => "not_needed",
-        }
     }
 }

@@ -18,7 +18,7 @@ use crate::state::{AccessStatus, Action, BatchStatus, OperationStatus};
 use crate::transactions::batch_row::lock_gate_of;
 use crate::transactions::members::{CHUNK, record_history, renew};
 use crate::transactions::seats;
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct ReconcileLateMerge {
@@ -28,20 +28,16 @@ pub struct ReconcileLateMerge {
     pub merge_sha: String,
 }
 
-#[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ReconcileLateMergeOutcome {
-    /// This many members became MERGED.
-    Reconciled {
-        members: usize,
-    },
-    /// It was reconciled before.
-    Known,
-    NotFailed {
-        status: BatchStatus,
-    },
-    UnknownBatch,
-    Preempted,
+outcomes! {
+    pub enum ReconcileLateMergeOutcome {
+        /// This many members became MERGED.
+        Reconciled { members: usize } = "reconciled",
+        /// It was reconciled before.
+        Known = "known",
+        NotFailed { status: BatchStatus } = "not_failed",
+        UnknownBatch = "unknown_batch",
+        Preempted = "preempted",
+    }
 }
 
 const MARK_FAILED_BATCH_MERGED: &str = sql!(
@@ -161,16 +157,6 @@ impl Guarded for ReconcileLateMerge {
             commit(ReconcileLateMergeOutcome::Reconciled { members: members.len() })
         } else {
             rerun(ReconcileLateMergeOutcome::Preempted)
-        }
-    }
-
-    fn outcome_name(outcome: &ReconcileLateMergeOutcome) -> &'static str {
-        match outcome {
-            ReconcileLateMergeOutcome::Reconciled { .. } => "reconciled",
-            ReconcileLateMergeOutcome::Known => "known",
-            ReconcileLateMergeOutcome::NotFailed { .. } => "not_failed",
-            ReconcileLateMergeOutcome::UnknownBatch => "unknown_batch",
-            ReconcileLateMergeOutcome::Preempted => "preempted",
         }
     }
 }

@@ -22,8 +22,4 @@ impl Guarded for RecordCommand {
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
         self.command.conclude_unguarded(tx, &self.concerns, self.change.clone()).await
     }
-
-    fn outcome_name(outcome: &Self::Outcome) -> &'static str {
-        outcome.name()
-    }
 }

@@ -11,7 +11,7 @@ use crate::sql::sql;
 use crate::state::BatchStatus;
 use crate::transactions::batch_row::{Written, lock_and_write};
 use crate::transactions::deliveries::{DELIVER_LEASED_ROW, LeaseToken};
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse};
 
 #[derive(Debug, Clone)]
 pub struct RecordMergeRequest {
@@ -23,15 +23,16 @@ pub struct RecordMergeRequest {
     pub delivery: (String, LeaseToken),
 }
 
-#[must_use]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RecordMergeRequestOutcome {
-    Recorded,
-    /// It was stored before; this call repeats it.
-    AlreadyRecorded,
-    /// The batch has failed, ended or got another merge request; this one is being withdrawn.
-    Preempted,
-    UnknownBatch,
+outcomes! {
+    #[derive(Copy)]
+    pub enum RecordMergeRequestOutcome {
+        Recorded = "recorded",
+        /// It was stored before; this call repeats it.
+        AlreadyRecorded = "already_recorded",
+        /// The batch has failed, ended or got another merge request; this one is being withdrawn.
+        Preempted = "preempted",
+        UnknownBatch = "unknown_batch",
+    }
 }
 
 const STORE_FIRST_MERGE_REQUEST: &str = sql!(
@@ -77,14 +78,5 @@ impl Guarded for RecordMergeRequest {
         last.push((DELIVER_LEASED_ROW, (key, *lease).into()));
         tx.commit_with(last).await?;
         commit(outcome)
-    }
-
-    fn outcome_name(outcome: &RecordMergeRequestOutcome) -> &'static str {
-        match outcome {
-            RecordMergeRequestOutcome::Recorded => "recorded",
-            RecordMergeRequestOutcome::AlreadyRecorded => "already_recorded",
-            RecordMergeRequestOutcome::Preempted => "preempted",
-            RecordMergeRequestOutcome::UnknownBatch => "unknown_batch",
-        }
     }
 }

@@ -16,7 +16,7 @@ use crate::sql::sql;
 use crate::state::{BatchStatus, MemberOutcome};
 use crate::transactions::batch_row::lock_and_write;
 use crate::transactions::members::{self, MemberEnd, OfBatch};
-use crate::tx::{Decision, Guarded, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse, rerun};
 
 /// Code of a batch whose members were all expelled.
 pub const EMPTY: &str = "empty";
@@ -33,17 +33,15 @@ pub struct RecordRender {
     pub learnt: Members,
 }
 
-#[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum RecordRenderOutcome {
-    /// The start is stored; this many members are left.
-    Recorded {
-        left: usize,
-    },
-    /// No member was left: the batch ended as FAILED with code `empty`.
-    Emptied,
-    Preempted,
-    UnknownBatch,
+outcomes! {
+    pub enum RecordRenderOutcome {
+        /// The start is stored; this many members are left.
+        Recorded { left: usize } = "recorded",
+        /// No member was left: the batch ended as FAILED with code `empty`.
+        Emptied = "emptied",
+        Preempted = "preempted",
+        UnknownBatch = "unknown_batch",
+    }
 }
 
 const STORE_START_OF_UNRENDERED_BATCH: &str = sql!(
@@ -113,15 +111,6 @@ impl Guarded for RecordRender {
             false => rerun(RecordRenderOutcome::Preempted),
             true if left == 0 => commit(RecordRenderOutcome::Emptied),
             true => commit(RecordRenderOutcome::Recorded { left }),
-        }
-    }
-
-    fn outcome_name(outcome: &RecordRenderOutcome) -> &'static str {
-        match outcome {
-            RecordRenderOutcome::Recorded { .. } => "recorded",
-            RecordRenderOutcome::Emptied => "emptied",
-            RecordRenderOutcome::Preempted => "preempted",
-            RecordRenderOutcome::UnknownBatch => "unknown_batch",
         }
     }
 }

@@ -19,7 +19,7 @@ use crate::outbox::{Effect, PublishedRequest, request_event};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse, rerun};
 
 /// Code of an operation that an operator found merged.
 pub const RECOVERED: &str = "recovered";
@@ -72,32 +72,26 @@ pub struct Recover {
     pub actor: Principal,
 }
 
-#[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum RecoverOutcome {
-    Recovered,
-    Unknown,
-    NotFailed {
-        status: OperationStatus,
-    },
-    /// Its requester has withdrawn it, so it cannot wait again.
-    WithdrawalWanted,
-    /// No request can wait in a closed partition.
-    PartitionClosed {
-        partition: PartitionKey,
-    },
-    /// The request was REJECTED. Since then it has expired, or its content was deleted. Or it sets values, and failed 29 days ago.
-    TooLate,
-    /// This newer request for one of its places is merged or in a batch.
-    Outdated {
-        by: OperationId,
-    },
-    /// It was REJECTED, and another request has changed its access since.
-    RelationshipTaken,
-    /// It was REJECTED, and its target is closed or has no free seat.
-    NoSeat,
-    /// It changed since Git was asked.
-    Preempted,
+outcomes! {
+    pub enum RecoverOutcome {
+        Recovered = "recovered",
+        Unknown = "unknown",
+        NotFailed { status: OperationStatus } = "not_failed",
+        /// Its requester has withdrawn it, so it cannot wait again.
+        WithdrawalWanted = "withdrawal_wanted",
+        /// No request can wait in a closed partition.
+        PartitionClosed { partition: PartitionKey } = "partition_closed",
+        /// The request was REJECTED. Since then it has expired, or its content was deleted. Or it sets values, and failed 29 days ago.
+        TooLate = "too_late",
+        /// This newer request for one of its places is merged or in a batch.
+        Outdated { by: OperationId } = "outdated",
+        /// It was REJECTED, and another request has changed its access since.
+        RelationshipTaken = "relationship_taken",
+        /// It was REJECTED, and its target is closed or has no free seat.
+        NoSeat = "no_seat",
+        /// It changed since Git was asked.
+        Preempted = "preempted",
+    }
 }
 
 const READ_OPERATION: &str = "/* recover.read_operation */ \
@@ -191,21 +185,6 @@ impl Guarded for Recover {
             }
         }
         if is_rejected { rejected::reopen(self, tx, &known).await } else { self.move_all(tx, &known).await }
-    }
-
-    fn outcome_name(outcome: &RecoverOutcome) -> &'static str {
-        match outcome {
-            RecoverOutcome::Recovered => "recovered",
-            RecoverOutcome::Unknown => "unknown",
-            RecoverOutcome::NotFailed { .. } => "not_failed",
-            RecoverOutcome::WithdrawalWanted => "withdrawal_wanted",
-            RecoverOutcome::PartitionClosed { .. } => "partition_closed",
-            RecoverOutcome::TooLate => "too_late",
-            RecoverOutcome::Outdated { .. } => "outdated",
-            RecoverOutcome::RelationshipTaken => "relationship_taken",
-            RecoverOutcome::NoSeat => "no_seat",
-            RecoverOutcome::Preempted => "preempted",
-        }
     }
 }
 

@@ -75,8 +75,4 @@ impl Guarded for SetLockout {
         }
         self.command.conclude_unguarded(tx, &Concerns::default(), change).await
     }
-
-    fn outcome_name(outcome: &Self::Outcome) -> &'static str {
-        outcome.name()
-    }
 }

@@ -135,10 +135,6 @@ impl Guarded for SetTarget {
         let concerns = Concerns { partition: Some(partition), ..Concerns::default() };
         self.command.conclude(tx, &concerns, change).await
     }
-
-    fn outcome_name(outcome: &SetTargetOutcome) -> &'static str {
-        outcome.name()
-    }
 }
 
 impl SetTarget {

@@ -107,10 +107,6 @@ impl Guarded for StoreRules {
         let concerns = Concerns { partition: Some(self.partition.clone()), ..Concerns::default() };
         self.command.conclude(tx, &concerns, Change { before, after }).await
     }
-
-    fn outcome_name(outcome: &StoreRulesOutcome) -> &'static str {
-        outcome.name()
-    }
 }
 
 impl StoreRules {

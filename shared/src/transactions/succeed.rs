@@ -91,10 +91,6 @@ impl Guarded for Succeed {
             rerun(SettleOutcome::Preempted { status: row.status })
         }
     }
-
-    fn outcome_name(outcome: &SettleOutcome) -> &'static str {
-        outcome.name()
-    }
 }
 
 impl Succeed {

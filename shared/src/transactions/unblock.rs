@@ -48,8 +48,4 @@ impl Guarded for Unblock {
         tx.emit(&[Effect::on_batch(kind::OPEN_MERGE_REQUEST, &batch), Effect::on_batch(kind::ARM_MERGE, &batch)]).await?;
         commit(SettleOutcome::Settled)
     }
-
-    fn outcome_name(outcome: &SettleOutcome) -> &'static str {
-        outcome.name()
-    }
 }

@@ -13,7 +13,7 @@ use crate::outbox::{Effect, PublishedRequest};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct Withdraw {
@@ -30,21 +30,18 @@ pub enum WaitingEnd {
     Expired,
 }
 
-#[must_use]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum WithdrawOutcome {
-    Withdrawn,
-    /// The request is in a batch or FAILED. It ends when the batch fails, or after the sweep has asked Git about the FAILED request.
-    Noted {
-        status: OperationStatus,
-    },
-    /// The request has ended already.
-    Ended {
-        status: OperationStatus,
-    },
-    Unknown,
-    /// The request has changed since it was read.
-    Preempted,
+outcomes! {
+    #[derive(Copy)]
+    pub enum WithdrawOutcome {
+        Withdrawn = "withdrawn",
+        /// The request is in a batch or FAILED. It ends when the batch fails, or after the sweep has asked Git about the FAILED request.
+        Noted { status: OperationStatus } = "noted",
+        /// The request has ended already.
+        Ended { status: OperationStatus } = "ended",
+        Unknown = "unknown",
+        /// The request has changed since it was read.
+        Preempted = "preempted",
+    }
 }
 
 const READ_OPERATION: &str = "/* withdraw.read_operation */ \
@@ -129,16 +126,6 @@ impl Guarded for Withdraw {
             }
             (OperationStatus::InBatch | OperationStatus::Failed, _) => self.note(tx, &operation).await,
             (status, _) => refuse(WithdrawOutcome::Ended { status }),
-        }
-    }
-
-    fn outcome_name(outcome: &WithdrawOutcome) -> &'static str {
-        match outcome {
-            WithdrawOutcome::Withdrawn => "withdrawn",
-            WithdrawOutcome::Noted { .. } => "noted",
-            WithdrawOutcome::Ended { .. } => "ended",
-            WithdrawOutcome::Unknown => "unknown",
-            WithdrawOutcome::Preempted => "preempted",
         }
     }
 }

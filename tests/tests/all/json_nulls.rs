@@ -18,16 +18,13 @@ struct EachWay;
 
 impl Guarded for EachWay {
     const NAME: &'static str = "each_way";
-    type Outcome = (Rows, Rows, u64);
+    type Outcome = Vec<Rows>;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
         let in_packet = tx.look(vec![(READ, (LIST,).into())]).await?.into_iter().flatten().map(from_row).collect();
         let prepared = tx.rows(READ, (LIST,)).await?;
-        refuse((in_packet, prepared, tx.write(WRITE, (LIST,)).await?))
-    }
-
-    fn outcome_name(_: &Self::Outcome) -> &'static str {
-        "read"
+        tx.write_exactly(1, WRITE, (LIST,)).await?;
+        refuse(vec![in_packet, prepared])
     }
 }
 
@@ -36,7 +33,7 @@ async fn a_null_is_removed_on_each_way_to_the_server() {
     let world = World::empty().await;
     let wanted: Rows = vec![(None, 0), (Some("null".to_owned()), 1), (None, 0)];
     assert_eq!(world.store().rows::<(Option<String>, u8)>(READ, (LIST,)).await.expect("rows"), wanted);
-    assert_eq!(world.run(&EachWay).await, (wanted.clone(), wanted, 1));
+    assert_eq!(world.run(&EachWay).await, [wanted.clone(), wanted]);
 }
 
 /// The store finds a list by the text before its placeholder, and removes only the members of its rows.

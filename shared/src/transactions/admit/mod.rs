@@ -40,7 +40,7 @@ use crate::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
 use crate::request::Request;
 use crate::rules::Identity;
 use crate::state::{AccessStatus, OperationStatus, ProposalStatus};
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Ended, Guarded, Tx, commit, outcomes, refuse, rerun};
 
 pub use admissions::{Admissions, MemberAnswer, admit_all, admit_one};
 pub(crate) use approved::Approved;
@@ -115,87 +115,61 @@ pub struct Proposed {
     pub deadline: String,
 }
 
-#[must_use]
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum AdmitOutcome {
-    Admitted(Admission),
-    /// The key was used before, with the same command.
-    Replayed(Admission),
-    /// The key was used before, with another command.
-    KeyReused {
-        operation: OperationId,
-    },
-    /// The request needs approval, and is not admitted yet.
-    Proposed(Proposed),
-    /// The key was used before, with the same command. Its proposal has ended without an approval.
-    ProposalEnded {
-        proposal: ProposalId,
-        status: ProposalStatus,
-    },
-    /// The key was used before, with another command that needed approval.
-    KeyOfProposal {
-        proposal: ProposalId,
-    },
-    /// The access has an open proposal. Only its requester and its subject get its id.
-    ProposalOpen {
-        proposal: Option<ProposalId>,
-    },
-    /// A revoke found no access, and ended the open proposal for it.
-    RevokedProposal {
-        proposal: ProposalId,
-    },
-    TooManyProposals {
-        open_max: u64,
-    },
-    NotAllowed {
-        reason: String,
-    },
-    /// The rules were not confirmed for too long.
-    RulesStale,
-    /// The status of the access does not allow this action; `None`: there is no access.
-    BindingHeld {
-        status: Option<AccessStatus>,
-        operation: Option<OperationId>,
-    },
-    SeatsExhausted {
-        capacity: u64,
-        used: u64,
-    },
-    /// An earlier change of the same place, or of the same subject and target, had this higher sequence.
-    StaleSequence {
-        sequence: u64,
-        operation: OperationId,
-        /// `false`: that change can still fail, and give its number back.
-        is_merged: bool,
-    },
-    /// This request holds a place of the change.
-    PlaceHeld {
-        operation: OperationId,
-        /// The place, its holder and the reason, in words.
-        hold: String,
-    },
-    /// The caller has reached the limit of waiting grants in the partition.
-    TooManyWaiting {
-        waiting_max: u64,
-    },
-    TargetClosed,
-    UnknownTarget,
-    /// The request needs approval, but no file of the partition has its target.
-    TargetInNoFile,
-    PartitionNotConfigured,
-    PartitionClosed {
-        partition: PartitionKey,
-    },
-    /// `expires_at` has passed, by the database's clock.
-    ExpiresInThePast,
-    PathRefused {
-        problems: Vec<String>,
-    },
-    /// Other transactions changed the state at each attempt.
-    Preempted,
-    /// An earlier COMMIT has no answer and may still take effect: send the same key again later to find out.
-    Unknown,
+outcomes! {
+    #[derive(Serialize, Deserialize)]
+    #[serde(rename_all = "snake_case")]
+    pub enum AdmitOutcome {
+        Admitted(Admission) = "admitted",
+        /// The key was used before, with the same command.
+        Replayed(Admission) = "replayed",
+        /// The key was used before, with another command.
+        KeyReused { operation: OperationId } = "key_reused",
+        /// The request needs approval, and is not admitted yet.
+        Proposed(Proposed) = "proposed",
+        /// The key was used before, with the same command. Its proposal has ended without an approval.
+        ProposalEnded { proposal: ProposalId, status: ProposalStatus } = "proposal_ended",
+        /// The key was used before, with another command that needed approval.
+        KeyOfProposal { proposal: ProposalId } = "key_of_proposal",
+        /// The access has an open proposal. Only its requester and its subject get its id.
+        ProposalOpen { proposal: Option<ProposalId> } = "proposal_open",
+        /// A revoke found no access, and ended the open proposal for it.
+        RevokedProposal { proposal: ProposalId } = "revoked_proposal",
+        TooManyProposals { open_max: u64 } = "too_many_proposals",
+        NotAllowed { reason: String } = "not_allowed",
+        /// The rules were not confirmed for too long.
+        RulesStale = "rules_stale",
+        /// The status of the access does not allow this action; `None`: there is no access.
+        BindingHeld { status: Option<AccessStatus>, operation: Option<OperationId> } = "binding_held",
+        SeatsExhausted { capacity: u64, used: u64 } = "seats_exhausted",
+        /// An earlier change of the same place, or of the same subject and target, had this higher sequence.
+        StaleSequence {
+            sequence: u64,
+            operation: OperationId,
+            /// `false`: that change can still fail, and give its number back.
+            is_merged: bool,
+        } = "stale_sequence",
+        /// This request holds a place of the change.
+        PlaceHeld {
+            operation: OperationId,
+            /// The place, its holder and the reason, in words.
+            hold: String,
+        } = "place_held",
+        /// The caller has reached the limit of waiting grants in the partition.
+        TooManyWaiting { waiting_max: u64 } = "too_many_waiting",
+        TargetClosed = "target_closed",
+        UnknownTarget = "unknown_target",
+        /// The request needs approval, but no file of the partition has its target.
+        TargetInNoFile = "target_in_no_file",
+        PartitionNotConfigured = "partition_not_configured",
+        PartitionClosed { partition: PartitionKey } = "partition_closed",
+        /// `expires_at` has passed, by the database's clock.
+        ExpiresInThePast = "expires_in_the_past",
+        PathRefused { problems: Vec<String> } = "path_refused",
+        /// Other transactions changed the state at each attempt.
+        Preempted = "preempted",
+        /// An earlier COMMIT has no answer and may still take effect: send the same key again later to find out.
+        Unknown = "unknown",
+    }
 }
 
 impl Guarded for Admit<'_> {
@@ -247,35 +221,5 @@ impl AdmitOutcome {
         let is_of_proposal =
             matches!(self, Self::Proposed(_) | Self::ProposalEnded { .. } | Self::KeyOfProposal { .. } | Self::RevokedProposal { .. });
         is_of_proposal || matches!(self, Self::Admitted(_) | Self::Replayed(_) | Self::KeyReused { .. })
-    }
-
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::Admitted(_) => "admitted",
-            Self::Replayed(_) => "replayed",
-            Self::KeyReused { .. } => "key_reused",
-            Self::Proposed(_) => "proposed",
-            Self::ProposalEnded { .. } => "proposal_ended",
-            Self::KeyOfProposal { .. } => "key_of_proposal",
-            Self::ProposalOpen { .. } => "proposal_open",
-            Self::RevokedProposal { .. } => "revoked_proposal",
-            Self::TooManyProposals { .. } => "too_many_proposals",
-            Self::NotAllowed { .. } => "not_allowed",
-            Self::RulesStale => "rules_stale",
-            Self::BindingHeld { .. } => "binding_held",
-            Self::SeatsExhausted { .. } => "seats_exhausted",
-            Self::StaleSequence { .. } => "stale_sequence",
-            Self::PlaceHeld { .. } => "place_held",
-            Self::TooManyWaiting { .. } => "too_many_waiting",
-            Self::TargetClosed => "target_closed",
-            Self::UnknownTarget => "unknown_target",
-            Self::TargetInNoFile => "target_in_no_file",
-            Self::PartitionNotConfigured => "partition_not_configured",
-            Self::PartitionClosed { .. } => "partition_closed",
-            Self::ExpiresInThePast => "expires_in_the_past",
-            Self::PathRefused { .. } => "path_refused",
-            Self::Preempted => "preempted",
-            Self::Unknown => "unknown",
-        }
     }
 }

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::{LeaseToken, clip};
 use crate::error::StoreError;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse};
 
 pub(crate) const DELIVER_LEASED_ROW: &str = "/* deliveries.deliver_leased_row */ \
     UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6), lease_token = NULL, leased_until = NULL, last_error = NULL, version = version + 1 \
@@ -73,15 +73,16 @@ pub struct RecordDeliveries {
     pub outcomes: Vec<(String, DeliveryOutcome)>,
 }
 
-#[must_use]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RecordDeliveriesOutcome {
-    Recorded {
-        /// Rows that another process has leased or delivered meanwhile.
-        lost: usize,
-    },
-    /// The lease of every row was lost.
-    LeaseLost,
+outcomes! {
+    #[derive(Copy)]
+    pub enum RecordDeliveriesOutcome {
+        Recorded {
+            /// Rows that another process has leased or delivered meanwhile.
+            lost: usize,
+        } = "recorded",
+        /// The lease of every row was lost.
+        LeaseLost = "lease_lost",
+    }
 }
 
 impl Guarded for RecordDeliveries {
@@ -110,13 +111,6 @@ impl Guarded for RecordDeliveries {
     /// finds no lease and changes nothing.
     fn is_one_statement(&self) -> bool {
         RECORDS.iter().filter(|(_, is_meant)| self.outcomes.iter().any(|(_, outcome)| is_meant(outcome))).count() == 1
-    }
-
-    fn outcome_name(outcome: &RecordDeliveriesOutcome) -> &'static str {
-        match outcome {
-            RecordDeliveriesOutcome::Recorded { .. } => "recorded",
-            RecordDeliveriesOutcome::LeaseLost => "lease_lost",
-        }
     }
 }
 

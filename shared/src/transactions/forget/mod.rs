@@ -27,7 +27,7 @@ use crate::sql::sql;
 use crate::state::AccessStatus;
 use crate::store::Store;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
 
 /// Most accesses, requests or effects that a refusal names.
 const NAMED_MAX: u32 = 10;
@@ -188,10 +188,6 @@ impl Guarded for Forget {
         }
         self.command.conclude(tx, &Concerns::default(), begun(&pseudonym)).await
     }
-
-    fn outcome_name(outcome: &ForgetOutcome) -> &'static str {
-        outcome.name()
-    }
 }
 
 fn begun(pseudonym: &str) -> Change {
@@ -240,12 +236,13 @@ pub struct EndForgetting {
     pub pseudonym: String,
 }
 
-#[must_use]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum EndForgettingOutcome {
-    Ended,
-    /// Another call has removed the name.
-    Over,
+outcomes! {
+    #[derive(Copy)]
+    pub enum EndForgettingOutcome {
+        Ended = "ended",
+        /// Another call has removed the name.
+        Over = "over",
+    }
 }
 
 impl Guarded for EndForgetting {
@@ -261,12 +258,5 @@ impl Guarded for EndForgetting {
         tx.write(DELETE_NAME, (&name,)).await?;
         accounts::forget(tx, &self.subject, &self.pseudonym).await?;
         commit(EndForgettingOutcome::Ended)
-    }
-
-    fn outcome_name(outcome: &EndForgettingOutcome) -> &'static str {
-        match outcome {
-            EndForgettingOutcome::Ended => "ended",
-            EndForgettingOutcome::Over => "over",
-        }
     }
 }

@@ -16,7 +16,7 @@ use crate::error::StoreError;
 use crate::ids::{OperationId, ProposalId};
 use crate::packet::Statement;
 use crate::sql::{require, sql};
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Ended, Guarded, Tx, commit, outcomes, refuse, rerun};
 
 /// Parts before those of [`TABLES`], in their order. Proposals come first, so that no approval adds a request after its table is done.
 const PARTS: [&str; 4] = ["proposal", "binding", "idempotency_record", "operation_content"];
@@ -67,14 +67,14 @@ pub struct ForgetRows {
     pub dry_run: bool,
 }
 
-#[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ForgetRowsOutcome {
-    Done(Part),
-    /// The name is not marked, because another call has ended the forgetting.
-    Over,
-    /// Other transactions changed the rows at each attempt.
-    Preempted,
+outcomes! {
+    pub enum ForgetRowsOutcome {
+        Done(Part) = "done",
+        /// The name is not marked, because another call has ended the forgetting.
+        Over = "over",
+        /// Other transactions changed the rows at each attempt.
+        Preempted = "preempted",
+    }
 }
 
 /// The result of one part.
@@ -149,9 +149,7 @@ impl Guarded for ForgetRows {
     fn outcome_name(outcome: &ForgetRowsOutcome) -> &'static str {
         match outcome {
             ForgetRowsOutcome::Done(part) if part.rows.is_empty() => "nothing_found",
-            ForgetRowsOutcome::Done(_) => "done",
-            ForgetRowsOutcome::Over => "over",
-            ForgetRowsOutcome::Preempted => "preempted",
+            other => other.name(),
         }
     }
 }

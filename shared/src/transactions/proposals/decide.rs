@@ -19,7 +19,7 @@ use crate::rules::{JudgedRequest, Rule};
 use crate::sql::{require, sql};
 use crate::state::{OperationStatus, OwnerVerdict, ProposalStatus};
 use crate::transactions::admit::{Admission, Approved, EXPECT_READ_PARTITION, Member, Terms};
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun};
+use crate::tx::{Decision, Ended, Guarded, Tx, commit, outcomes, refuse, rerun};
 
 const TAKE_READ_PROPOSAL: &str = "/* decide.take_read_proposal */ \
     UPDATE proposal SET needed = ?, version = version + 1 \
@@ -64,35 +64,27 @@ pub struct Decide {
     pub terms: Terms,
 }
 
-#[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum DecideOutcome {
-    /// The proposal needs more approvals.
-    Counted {
-        given: u8,
-        needed: u8,
-    },
-    Approved(Admission),
-    Denied,
-    /// This was the last approval, but the request cannot be admitted. The proposal is REFUSED.
-    Refused {
-        code: String,
-        message: String,
-    },
-    /// An open proposal after its deadline counts as EXPIRED.
-    Ended {
-        status: ProposalStatus,
-    },
-    AlreadyDecided,
-    OwnRequest,
-    NotAnOwner,
-    /// The person is locked out. An approval also gets this if the requester or the subject is.
-    LockedOut,
-    OtherContent,
-    RulesStale,
-    Unknown,
-    /// Other transactions changed the state at each attempt.
-    Preempted,
+outcomes! {
+    pub enum DecideOutcome {
+        /// The proposal needs more approvals.
+        Counted { given: u8, needed: u8 } = "counted",
+        Approved(Admission) = "approved",
+        Denied = "denied",
+        /// This was the last approval, but the request cannot be admitted. The proposal is REFUSED.
+        Refused { code: String, message: String } = "refused",
+        /// An open proposal after its deadline counts as EXPIRED.
+        Ended { status: ProposalStatus } = "ended",
+        AlreadyDecided = "already_decided",
+        OwnRequest = "own_request",
+        NotAnOwner = "not_an_owner",
+        /// The person is locked out. An approval also gets this if the requester or the subject is.
+        LockedOut = "locked_out",
+        OtherContent = "other_content",
+        RulesStale = "rules_stale",
+        Unknown = "unknown",
+        /// Other transactions changed the state at each attempt.
+        Preempted = "preempted",
+    }
 }
 
 /// An outcome, the writes of the proposal's row, and the writes after them.
@@ -154,24 +146,6 @@ impl Guarded for Decide {
         match tx.end(rows).await? {
             Ended::Committed => commit(outcome),
             Ended::Duplicate(_) | Ended::GuardLost => rerun(DecideOutcome::Preempted),
-        }
-    }
-
-    fn outcome_name(outcome: &DecideOutcome) -> &'static str {
-        match outcome {
-            DecideOutcome::Counted { .. } => "counted",
-            DecideOutcome::Approved(_) => "approved",
-            DecideOutcome::Denied => "denied",
-            DecideOutcome::Refused { .. } => "refused",
-            DecideOutcome::Ended { .. } => "ended",
-            DecideOutcome::AlreadyDecided => "already_decided",
-            DecideOutcome::OwnRequest => "own_request",
-            DecideOutcome::NotAnOwner => "not_an_owner",
-            DecideOutcome::LockedOut => "locked_out",
-            DecideOutcome::OtherContent => "other_content",
-            DecideOutcome::RulesStale => "rules_stale",
-            DecideOutcome::Unknown => "unknown",
-            DecideOutcome::Preempted => "preempted",
         }
     }
 }

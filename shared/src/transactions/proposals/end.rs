@@ -9,7 +9,7 @@ use crate::error::StoreError;
 use crate::ids::{Principal, ProposalId};
 use crate::packet::{EXPECT_CHANGED, Statement};
 use crate::state::ProposalStatus;
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun, typed};
+use crate::tx::{Decision, Ended, Guarded, Tx, commit, outcomes, refuse, rerun, typed};
 
 pub(super) const READ_HEADING: &str =
     concat!("/* proposals.read_heading */ SELECT ", proposal_heading_columns!(), " FROM proposal WHERE proposal_id = ?");
@@ -96,13 +96,13 @@ pub struct EndProposal {
     pub ending: Ending,
 }
 
-#[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum EndOutcome {
-    Ended,
-    AlreadyEnded { status: ProposalStatus },
-    NotLate,
-    Unknown,
+outcomes! {
+    pub enum EndOutcome {
+        Ended = "ended",
+        AlreadyEnded { status: ProposalStatus } = "already_ended",
+        NotLate = "not_late",
+        Unknown = "unknown",
+    }
 }
 
 impl Guarded for EndProposal {
@@ -129,15 +129,6 @@ impl Guarded for EndProposal {
             // An ended proposal stays so. The next attempt reads how it ended.
             Ended::GuardLost => rerun(EndOutcome::Unknown),
             Ended::Duplicate(key) => Err(StoreError::corrupt(format!("the open proposal {} has its end in {key}", self.proposal))),
-        }
-    }
-
-    fn outcome_name(outcome: &EndOutcome) -> &'static str {
-        match outcome {
-            EndOutcome::Ended => "ended",
-            EndOutcome::AlreadyEnded { .. } => "already_ended",
-            EndOutcome::NotLate => "not_late",
-            EndOutcome::Unknown => "unknown",
         }
     }
 }

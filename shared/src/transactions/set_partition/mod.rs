@@ -180,10 +180,6 @@ impl Guarded for SetPartition {
         let concerns = Concerns { partition: Some(self.partition.clone()), ..Concerns::default() };
         self.command.conclude(tx, &concerns, change).await
     }
-
-    fn outcome_name(outcome: &SetPartitionOutcome) -> &'static str {
-        outcome.name()
-    }
 }
 
 /// Whether the partition gets another project or another branch.

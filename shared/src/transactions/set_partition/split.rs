@@ -74,10 +74,6 @@ impl Guarded for SplitPartition {
         let change = Change { before: json!({ "prefixes_of_source": parent.settings.allowed_prefixes }), after };
         self.command.conclude(tx, &Concerns { partition: Some(key.clone()), ..Concerns::default() }, change).await
     }
-
-    fn outcome_name(outcome: &Self::Outcome) -> &'static str {
-        outcome.name()
-    }
 }
 
 impl SplitPartition {
