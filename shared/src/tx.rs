@@ -4,8 +4,6 @@ mod outcome;
 mod packets;
 mod probe;
 
-use std::future::Future;
-
 use mysql_async::prelude::{FromRow, Queryable};
 use mysql_async::{Conn, Error as MysqlError, Params, Row};
 
@@ -24,26 +22,32 @@ pub(crate) const COMMIT: &str = "COMMIT";
 pub trait Guarded: Sync {
     /// Name in logs, metrics and fault plans.
     const NAME: &'static str;
+    const BEGIN: Begin = Begin::Before;
     type Outcome: Outcome;
 
-    fn apply(&self, tx: &mut Tx<'_>) -> impl Future<Output = Result<Decision<Self::Outcome>, StoreError>> + Send;
+    fn apply(&self, tx: &mut Tx<'_>) -> impl Future<Output = TxResult<Self::Outcome>> + Send;
 
     /// The outcome's stable name, for logs, metrics and answers.
     fn outcome_name(outcome: &Self::Outcome) -> &'static str {
         outcome.name()
     }
 
-    /// Whether the transaction writes by one statement, which the server commits by itself, without BEGIN and COMMIT. Only for a write that
-    /// may be repeated: after a lost answer, it is unknown whether the write was committed.
-    fn is_one_statement(&self) -> bool {
-        false
+    /// Replaces [`Guarded::BEGIN`] if the choice depends on the transaction's input.
+    fn begin(&self) -> Begin {
+        Self::BEGIN
     }
+}
 
-    /// Whether BEGIN is sent together with the first statement, which saves a round trip before the first lock. It must be safe to repeat
-    /// that statement.
-    fn begins_with_first(&self) -> bool {
-        false
-    }
+/// When the runner sends BEGIN.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Begin {
+    /// Before the transaction is applied.
+    Before,
+    /// Together with the first statement, which saves a round trip before the first lock. It must be safe to repeat that statement.
+    WithFirst,
+    /// The transaction writes by one statement, which the server commits by itself. Only for a write that may be repeated: after a lost
+    /// answer, it is unknown whether the write was committed.
+    Never,
 }
 
 /// Decides about the transaction's writes.
@@ -57,15 +61,18 @@ pub enum Decision<T> {
     Rerun(T),
 }
 
-pub fn commit<T>(outcome: T) -> Result<Decision<T>, StoreError> {
+/// A transaction's decision with its outcome, or why it has none.
+pub type TxResult<T> = Result<Decision<T>, StoreError>;
+
+pub fn commit<T>(outcome: T) -> TxResult<T> {
     Ok(Decision::Commit(outcome))
 }
 
-pub fn refuse<T>(outcome: T) -> Result<Decision<T>, StoreError> {
+pub fn refuse<T>(outcome: T) -> TxResult<T> {
     Ok(Decision::Refuse(outcome))
 }
 
-pub fn rerun<T>(outcome: T) -> Result<Decision<T>, StoreError> {
+pub fn rerun<T>(outcome: T) -> TxResult<T> {
     Ok(Decision::Rerun(outcome))
 }
 
@@ -126,16 +133,13 @@ pub struct Tx<'c> {
 }
 
 impl<'c> Tx<'c> {
-    pub(crate) fn new(conn: &'c mut Conn, transaction: &'static str, resumed: bool, probe: Option<&'c dyn Probe>) -> Self {
-        Self { conn, transaction, resumed, phase: Phase::Open, commits: Commits::AtEnd, statements: 0, probe }
-    }
-
-    pub(crate) fn not_begun(self) -> Self {
-        Self { phase: Phase::NotBegun, ..self }
-    }
-
-    pub(crate) fn of_one_statement(self) -> Self {
-        Self { commits: Commits::ByItself, phase: Phase::Committing, ..self }
+    pub(crate) fn new(conn: &'c mut Conn, transaction: &'static str, begin: Begin, resumed: bool, probe: Option<&'c dyn Probe>) -> Self {
+        let (phase, commits) = match begin {
+            Begin::Before => (Phase::Open, Commits::AtEnd),
+            Begin::WithFirst => (Phase::NotBegun, Commits::AtEnd),
+            Begin::Never => (Phase::Committing, Commits::ByItself),
+        };
+        Self { conn, transaction, resumed, phase, commits, statements: 0, probe }
     }
 
     /// An earlier COMMIT of this transaction was not answered: its own rows may already exist.

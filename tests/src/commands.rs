@@ -18,6 +18,7 @@ use shared::transactions::record_merge_request::RecordMergeRequest;
 use shared::transactions::record_render::RecordRender;
 use shared::transactions::succeed::{Missing, Succeed};
 use shared::transactions::withdraw::{WaitingEnd, Withdraw};
+use shared::tx::Begin;
 use shared::{Decision, Guarded, StoreError, Tx};
 
 pub const REQUESTER: &str = "requester@example.com";
@@ -107,11 +108,8 @@ impl Admit {
 
 impl Guarded for Admit {
     const NAME: &'static str = admit::Admit::NAME;
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = AdmitOutcome;
-
-    fn begins_with_first(&self) -> bool {
-        true
-    }
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<AdmitOutcome>, StoreError> {
         let group = AdmitGroup { members: vec![self.clone().member()], strict_targets: self.strict_targets };
@@ -132,11 +130,8 @@ impl AdmitGroup {
 
 impl Guarded for AdmitGroup {
     const NAME: &'static str = admit::Admit::NAME;
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = Vec<AdmitOutcome>;
-
-    fn begins_with_first(&self) -> bool {
-        true
-    }
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Vec<AdmitOutcome>>, StoreError> {
         admit::Admit { members: &self.members, terms: self.terms(), has_seen_rules: &false.into() }.apply(tx).await

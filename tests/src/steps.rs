@@ -1,6 +1,6 @@
 //! A transaction of single statements, for tests of the runner.
 
-use shared::tx::{Ended, Inserted};
+use shared::tx::{Begin, Ended, Inserted};
 use shared::{Decision, Guarded, StoreError, Tx, commit, refuse};
 
 /// One statement of a [`Steps`] transaction.
@@ -29,12 +29,13 @@ impl Guarded for Steps {
     const NAME: &'static str = "steps";
     type Outcome = Vec<String>;
 
-    fn begins_with_first(&self) -> bool {
-        self.0.iter().any(|step| matches!(step, Step::End(_)))
-    }
-
-    fn is_one_statement(&self) -> bool {
-        self.0.iter().any(|step| matches!(step, Step::Alone(_)))
+    fn begin(&self) -> Begin {
+        let begin = |step: &Step| match step {
+            Step::Alone(_) => Some(Begin::Never),
+            Step::End(_) => Some(Begin::WithFirst),
+            _ => None,
+        };
+        self.0.iter().find_map(begin).unwrap_or(Begin::Before)
     }
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Vec<String>>, StoreError> {

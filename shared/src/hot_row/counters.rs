@@ -19,7 +19,7 @@ use crate::ids::{CounterKey, OperationId};
 use crate::packet::{EXPECT_CHANGED, Statement, insert};
 use crate::sql::{require, sql};
 use crate::store::Store;
-use crate::tx::{Decision, Ended, Guarded, Inserted, Tx, commit, refuse};
+use crate::tx::{Ended, Guarded, Inserted, Tx, TxResult, commit, refuse};
 
 const LOCK_COUNTER: &str = "/* counters.lock_counter */ \
     SELECT value, low, high, sequence FROM hot_counter FORCE INDEX (PRIMARY) WHERE counter_key = ? FOR UPDATE";
@@ -273,7 +273,7 @@ impl Guarded for CreateCounter<'_> {
     const NAME: &'static str = "create_counter";
     type Outcome = bool;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<bool>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<bool> {
         let Counter { value, low, high, .. } = self.from;
         match tx.insert_new(INSERT_ABSENT_COUNTER, (self.counter, value, low, high)).await? {
             Inserted::New(_) => commit(true),

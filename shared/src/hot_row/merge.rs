@@ -10,7 +10,7 @@ use super::groups::Drawn;
 use super::merger::Lane;
 use crate::error::StoreError;
 use crate::packet::Statement;
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun};
+use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, refuse, rerun};
 
 /// A row that many callers change at once, and the effect of an operation on it.
 pub trait HotRow: Clone + Send + Sync + 'static {
@@ -109,14 +109,11 @@ pub(super) struct Merge<'g, R: HotRow> {
 
 impl<R: HotRow> Guarded for Merge<'_, R> {
     const NAME: &'static str = R::UNIT;
+    const BEGIN: Begin = Begin::WithFirst;
     /// `None`: the transaction lost races until its reruns were used up.
     type Outcome = Option<Vec<R::Verdict>>;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Self::Outcome> {
         let looks_first = tx.is_resumed() || self.looks_first.load(Ordering::Relaxed);
         if !looks_first && let Some(operation) = self.only() {
             if let Some(verdict) = self.row.apply_alone(tx, operation).await? {
@@ -172,7 +169,7 @@ impl<R: HotRow> Merge<'_, R> {
         }
     }
 
-    fn again(&self) -> Result<Decision<Option<Vec<R::Verdict>>>, StoreError> {
+    fn again(&self) -> TxResult<Option<Vec<R::Verdict>>> {
         self.looks_first.store(true, Ordering::Relaxed);
         rerun(None)
     }

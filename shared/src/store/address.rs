@@ -1,12 +1,11 @@
 //! The database's address, its users, and the certificates that are accepted from its server.
 
-use std::future::Future;
-use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use mysql_async::{Error as MysqlError, Opts, OptsBuilder};
 
+use crate::BoxFuture;
 use crate::error::code;
 
 /// After the server refused a password, the secret is not read again for this time. Otherwise a wrong password would cause many logins.
@@ -23,7 +22,7 @@ pub enum Tls {
     Always { authorities: Vec<u8> },
 }
 
-pub type Looking<'a> = Pin<Box<dyn Future<Output = Result<String, String>> + Send + 'a>>;
+pub type Looking<'a> = BoxFuture<'a, Result<String, String>>;
 
 /// Source of a new address after the server refused the current password.
 pub trait AddressSource: Send + Sync {

@@ -1,7 +1,5 @@
 //! The one runner of guarded transactions.
 
-use std::future::Future;
-use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -9,8 +7,9 @@ use mysql_async::Error as MysqlError;
 use tokio::time::timeout_at;
 
 use super::{Store, close};
+use crate::BoxFuture;
 use crate::error::{Failure, StoreError, classify, code};
-use crate::tx::{Decision, Guarded, Point, Tx};
+use crate::tx::{Begin, Decision, Guarded, Point, Tx, TxResult};
 
 /// Most reruns of a transaction that the database undid.
 const UNDONE_RERUNS: u32 = 5;
@@ -24,15 +23,12 @@ const BACK_OFF: Duration = Duration::from_millis(8);
 /// A transaction without the type of its outcome, so that the runner is compiled only once.
 trait Transaction: Sync {
     fn name(&self) -> &'static str;
-    fn is_one_statement(&self) -> bool;
-    fn begins_with_first(&self) -> bool;
+    fn begin(&self) -> Begin;
     /// Stores the outcome, and decides about the writes.
-    fn apply<'a, 'c: 'a>(&'a self, tx: &'a mut Tx<'c>) -> Applying<'a>;
+    fn apply<'a, 'c: 'a>(&'a self, tx: &'a mut Tx<'c>) -> BoxFuture<'a, TxResult<()>>;
     /// Name of the last stored outcome.
     fn outcome_name(&self) -> &'static str;
 }
-
-type Applying<'a> = Pin<Box<dyn Future<Output = Result<Decision<()>, StoreError>> + Send + 'a>>;
 
 struct Running<'u, G: Guarded> {
     transaction: &'u G,
@@ -44,15 +40,11 @@ impl<G: Guarded> Transaction for Running<'_, G> {
         G::NAME
     }
 
-    fn is_one_statement(&self) -> bool {
-        self.transaction.is_one_statement()
+    fn begin(&self) -> Begin {
+        self.transaction.begin()
     }
 
-    fn begins_with_first(&self) -> bool {
-        self.transaction.begins_with_first()
-    }
-
-    fn apply<'a, 'c: 'a>(&'a self, tx: &'a mut Tx<'c>) -> Applying<'a> {
+    fn apply<'a, 'c: 'a>(&'a self, tx: &'a mut Tx<'c>) -> BoxFuture<'a, TxResult<()>> {
         Box::pin(async {
             let (outcome, decision) = match self.transaction.apply(tx).await? {
                 Decision::Commit(outcome) => (outcome, Decision::Commit(())),
@@ -156,15 +148,10 @@ impl Store {
     /// A time-out cancels only the wait, not the connection: the connection is closed here, before the answer.
     async fn attempt(&self, transaction: &dyn Transaction, resumed: bool, until: Instant) -> Result<Attempt, StoreError> {
         let late = |_| StoreError::TimeLimit { transaction: transaction.name(), limit_ms: self.inner.transaction_limit.as_millis() as u64 };
-        let begins_later = transaction.is_one_statement() || transaction.begins_with_first();
-        let opened = async { if begins_later { self.checkout().await } else { self.begin().await } };
+        let begin = transaction.begin();
+        let opened = async { if begin == Begin::Before { self.begin().await } else { self.checkout().await } };
         let mut held = timeout_at(until.into(), opened).await.map_err(late)??;
-        let mut tx = Tx::new(&mut held.conn, transaction.name(), resumed, self.inner.probe.as_deref());
-        if transaction.is_one_statement() {
-            tx = tx.of_one_statement();
-        } else if begins_later {
-            tx = tx.not_begun();
-        }
+        let mut tx = Tx::new(&mut held.conn, transaction.name(), begin, resumed, self.inner.probe.as_deref());
         let ended = async {
             let decision = transaction.apply(&mut tx).await?;
             if matches!(decision, Decision::Commit(())) {

@@ -19,7 +19,7 @@ use crate::request::{Change, PathRow};
 use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
 use crate::transactions::admit::spelled::{Stored, first_of, spell_first};
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, outcomes, refuse, typed};
+use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, typed};
 
 /// Accesses of one transaction, at most.
 pub const ACCESSES_MAX: usize = 500;
@@ -117,13 +117,10 @@ type Targets = BTreeMap<TargetKey, bool>;
 
 impl Guarded for Adopt {
     const NAME: &'static str = "adopt";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = AdoptOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<AdoptOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<AdoptOutcome> {
         if let Some(first) = self.accesses.first().filter(|_| tx.is_resumed())
             && tx.look(vec![(READ_OWN_REQUEST, (&first.operation,).into())]).await?.iter().any(|rows| !rows.is_empty())
         {

@@ -3,11 +3,10 @@
 //! Guard: the key of the event is new. It is made from the access and its end, so each end is announced once. The outbox keeps the key
 //! for longer than the days of notice. Outcome: the number of events. Locks: outbox.
 
-use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey};
 use crate::outbox::{self, Effect};
 use crate::sql::sql;
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, refuse, rerun};
+use crate::tx::{Ended, Guarded, Tx, TxResult, commit, refuse, rerun};
 
 /// Events of one transaction, at most.
 const EVENTS_MAX: u32 = 500;
@@ -34,7 +33,7 @@ impl Guarded for AnnounceEnds {
     const NAME: &'static str = "announce_ends";
     type Outcome = usize;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<usize>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<usize> {
         let mut found = tx.rows::<(String, PartitionKey, OperationId, String)>(FIND_UNANNOUNCED, (EVENTS_MAX,)).await?;
         if found.is_empty() {
             return refuse(0);

@@ -6,13 +6,12 @@
 use serde_json::json;
 
 use crate::decide::job_output::Findings;
-use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::Effect;
 use crate::sql::sql;
 use crate::state::FailCause;
 use crate::transactions::batch_row::{SettleOutcome, lock_gate_of};
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, refuse};
+use crate::tx::{Begin, Guarded, Inserted, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone)]
 pub struct BeginFail {
@@ -39,13 +38,10 @@ const RECORD_AUDIT: &str = "/* audit.record */ \
 
 impl Guarded for BeginFail {
     const NAME: &'static str = "begin_fail";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = SettleOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SettleOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SettleOutcome> {
         let Some(row) = lock_gate_of(tx, self.batch).await? else { return refuse(SettleOutcome::UnknownBatch) };
         let key = format!("begin_fail:{}:{}", row.token.hex(), self.by);
         let Findings { named, job } = &self.findings;

@@ -5,11 +5,10 @@
 
 use serde_json::{Value, json};
 
-use crate::error::StoreError;
 use crate::ids::SubjectId;
 use crate::read::standing::{Account, Party, is_any_locked_at_commit};
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Decision, Guarded, Inserted, Tx, refuse, rerun};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, refuse, rerun};
 
 const READ_BOUND: &str = "/* bind.read_bound */ \
     SELECT person, issuer, principal FROM sign_in_account WHERE person = ? AND is_current = 1 \
@@ -38,7 +37,7 @@ impl Guarded for Bind {
     const NAME: &'static str = "bind";
     type Outcome = CommandOutcome<PersonLockedOut>;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Self::Outcome> {
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
         }

@@ -3,13 +3,12 @@
 //! Guard: the batch is RUNNING and it is not failing. Refusals: `Preempted`, `UnknownBatch`.
 //! Locks: gate, batch, outbox.
 
-use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{Effect, kind};
 use crate::sql::sql;
 use crate::state::BatchStatus;
 use crate::transactions::batch_row::{SettleOutcome, lock_gate_of};
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Begin, Guarded, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone)]
 pub struct Block {
@@ -28,13 +27,10 @@ const BLOCK_RUNNING_BATCH: &str = sql!(
 
 impl Guarded for Block {
     const NAME: &'static str = "block";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = SettleOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SettleOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SettleOutcome> {
         let Some(row) = lock_gate_of(tx, self.batch).await? else { return refuse(SettleOutcome::UnknownBatch) };
         if tx.write(BLOCK_RUNNING_BATCH, (&self.code, &self.message, self.batch)).await? == 0 {
             return refuse(SettleOutcome::Preempted { status: row.status });

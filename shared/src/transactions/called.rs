@@ -2,10 +2,9 @@
 //!
 //! Guard: the caller was not locked out meanwhile. Locks: those of the inner transaction, then the lock-out gate (shared).
 
-use crate::error::StoreError;
 use crate::read::standing::{Party, is_any_locked_at_commit};
 use crate::rules::Identity;
-use crate::tx::{Commits, Decision, Guarded, Tx, commit, refuse, rerun};
+use crate::tx::{Commits, Decision, Guarded, Tx, TxResult, commit, refuse, rerun};
 
 #[derive(Debug)]
 pub struct Called<'c, G> {
@@ -18,7 +17,7 @@ impl<G: Guarded> Guarded for Called<'_, G> {
     /// `None`: the caller is locked out.
     type Outcome = Option<G::Outcome>;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Self::Outcome> {
         tx.commits = Commits::Later;
         let decision = self.transaction.apply(tx).await?;
         tx.commits = Commits::AtEnd;

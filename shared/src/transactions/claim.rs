@@ -17,7 +17,7 @@ use crate::read::waiting::{Claimable, look};
 use crate::sql::sql;
 use crate::state::{BatchStatus, Trigger};
 use crate::transactions::members::CHUNK;
-use crate::tx::{Decision, Ended, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Begin, Ended, Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct Claim {
@@ -112,13 +112,10 @@ const RECORD_MEMBERS: &str = "/* claim.record_members */ \
 
 impl Guarded for Claim {
     const NAME: &'static str = "claim";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = ClaimOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<ClaimOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<ClaimOutcome> {
         let gate = if tx.is_resumed() { LOCK_GATE } else { LOCK_FREE_GATE };
         let Some(Gate {
             max_requests,

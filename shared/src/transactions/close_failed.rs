@@ -13,7 +13,7 @@ use crate::outbox::{Effect, PublishedRequest};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct CloseFailed {
@@ -92,7 +92,7 @@ impl Guarded for CloseFailed {
     const NAME: &'static str = "close_failed";
     type Outcome = CloseFailedOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<CloseFailedOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<CloseFailedOutcome> {
         if tx.is_resumed() && tx.first::<(i64,)>(WAS_OURS, (audit_key(&self.operation), &self.actor)).await?.is_some() {
             return refuse(CloseFailedOutcome::Closed);
         }

@@ -8,7 +8,7 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId};
 use crate::read::standing::{Party, is_any_locked_at_commit};
 use crate::store::Store;
-use crate::tx::{Decision, Inserted, Tx, commit, outcomes, refuse};
+use crate::tx::{Inserted, Tx, TxResult, commit, outcomes, refuse};
 
 /// Longest reason an operator may give, in characters.
 pub const REASON_MAX: usize = 255;
@@ -107,24 +107,14 @@ impl Command {
 
     /// Ends a transaction after its writes: a rehearsal is rolled back, any other command is recorded in the audit and committed. Guard:
     /// the actor was not locked out meanwhile.
-    pub async fn conclude<R>(
-        &self,
-        tx: &mut Tx<'_>,
-        concerns: &Concerns,
-        change: Change,
-    ) -> Result<Decision<CommandOutcome<R>>, StoreError> {
+    pub async fn conclude<R>(&self, tx: &mut Tx<'_>, concerns: &Concerns, change: Change) -> TxResult<CommandOutcome<R>> {
         if self.actor != Principal::muster() && is_any_locked_at_commit(tx, &Party::of_caller(&self.actor, None)).await? {
             return refuse(CommandOutcome::Preempted);
         }
         self.conclude_unguarded(tx, concerns, change).await
     }
 
-    pub(crate) async fn conclude_unguarded<R>(
-        &self,
-        tx: &mut Tx<'_>,
-        concerns: &Concerns,
-        change: Change,
-    ) -> Result<Decision<CommandOutcome<R>>, StoreError> {
+    pub(crate) async fn conclude_unguarded<R>(&self, tx: &mut Tx<'_>, concerns: &Concerns, change: Change) -> TxResult<CommandOutcome<R>> {
         if self.dry_run {
             return refuse(CommandOutcome::WouldDo { change });
         }

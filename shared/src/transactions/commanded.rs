@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Commits, Decision, Guarded, Tx, refuse, rerun};
+use crate::tx::{Commits, Decision, Guarded, Tx, TxResult, refuse, rerun};
 
 /// The rows that the transaction changes, which the audit record refers to.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -40,7 +40,7 @@ impl<G: Guarded> Guarded for Commanded<G> {
     /// A refusal is the outcome of the inner transaction.
     type Outcome = CommandOutcome<G::Outcome>;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Self::Outcome> {
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
         }

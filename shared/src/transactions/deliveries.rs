@@ -9,13 +9,12 @@ use mysql_async::Value;
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
-use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey};
 use crate::outbox::LEASE_S;
 pub use crate::outbox::LeaseToken;
 use crate::packet::EXPECT_KEPT;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse, typed};
+use crate::tx::{Begin, Guarded, Tx, TxResult, commit, refuse, typed};
 
 pub(crate) use record::DELIVER_LEASED_ROW;
 pub use record::{DeliveryOutcome, RecordDeliveries, RecordDeliveriesOutcome};
@@ -119,9 +118,11 @@ const LEASE_LOCKED_ROWS: &str = sql!(
 
 impl Guarded for LeaseDeliveries {
     const NAME: &'static str = "lease_deliveries";
+    /// Most passes find no due effect. They end after one read, without BEGIN and ROLLBACK.
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = Vec<Delivery>;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Vec<Delivery>>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Vec<Delivery>> {
         if tx.is_resumed() {
             let mine = tx.rows(READ_LEASED_ROWS, (self.token,)).await?;
             if !mine.is_empty() {
@@ -150,11 +151,6 @@ impl Guarded for LeaseDeliveries {
         let keys = json!(leased.iter().map(|one| &one.key).collect::<Vec<_>>()).to_string();
         tx.commit_with(vec![(LEASE_LOCKED_ROWS, (keys, self.token, LEASE_S).into()), (EXPECT_KEPT, (leased.len(),).into())]).await?;
         commit(leased)
-    }
-
-    /// Most passes find no due effect. They end after one read, without BEGIN and ROLLBACK.
-    fn begins_with_first(&self) -> bool {
-        true
     }
 
     fn outcome_name(outcome: &Vec<Delivery>) -> &'static str {

@@ -17,7 +17,7 @@ use crate::transactions::batch_row::SettleOutcome;
 use crate::transactions::marks::{CLEAR_CLAIMED_ROWS, COUNT_LONE_FAILURE, NOTE_RED_TARGET, mark};
 use crate::transactions::members::{self, Member, MemberEnd, OfBatch};
 use crate::transactions::settling::{self, Partition, Settling};
-use crate::tx::{Decision, Guarded, Tx, commit, refuse, rerun};
+use crate::tx::{Begin, Guarded, Tx, TxResult, commit, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct Fail {
@@ -46,13 +46,10 @@ const REDUCE_BATCHES: &str = "/* fail.reduce_batches */ \
 
 impl Guarded for Fail {
     const NAME: &'static str = "fail";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = SettleOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SettleOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SettleOutcome> {
         let write = (FAIL_FAILING_BATCH, (&self.by, self.batch, MERGE_UNCERTAIN_S).into());
         let settling = match settling::begin(tx, self.batch, write, &self.by).await? {
             Ok(settling) => settling,
@@ -90,7 +87,7 @@ pub(super) async fn end_members(
     by: &str,
     reason: &Reason,
     mut effects: Vec<Effect>,
-) -> Result<Decision<SettleOutcome>, StoreError> {
+) -> TxResult<SettleOutcome> {
     let batch = row.after_write();
     let revokes = members.iter().filter(|member| member.action == Action::Revoke).count();
     let named = serde_json::from_str(row.named_requests.as_deref().unwrap_or("[]"));

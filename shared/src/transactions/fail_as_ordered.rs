@@ -8,7 +8,6 @@
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
 use crate::decide::settlement::MERGE_UNCERTAIN_S;
-use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::Effect;
 use crate::sql::sql;
@@ -16,7 +15,7 @@ use crate::state::FailCause;
 use crate::transactions::batch_row::SettleOutcome;
 use crate::transactions::fail::{Reason, end_members};
 use crate::transactions::settling;
-use crate::tx::{Decision, Guarded, Tx, refuse};
+use crate::tx::{Begin, Guarded, Tx, TxResult, refuse};
 
 #[derive(Debug, Clone)]
 pub struct FailAsOrdered {
@@ -44,13 +43,10 @@ const FAIL_ACTIVE_BATCH_OF_VERSION: &str = sql!(
 
 impl Guarded for FailAsOrdered {
     const NAME: &'static str = "fail_as_ordered";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = SettleOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SettleOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SettleOutcome> {
         let columns = (&self.code, &self.code, self.cause, &self.message, &self.by, self.batch, self.version, MERGE_UNCERTAIN_S);
         let settling = match settling::begin(tx, self.batch, (FAIL_ACTIVE_BATCH_OF_VERSION, columns.into()), &self.by).await? {
             Ok(settling) => settling,

@@ -3,11 +3,10 @@
 //! Guards: a hold is only lengthened, and an answer ends an existing hold. Refusal: `Unchanged`.
 //! Lock: the forge's one row, which no other transaction touches.
 
-use crate::error::StoreError;
 pub use crate::read::forge::{Budget, ForgeCondition};
 use crate::sql::sql;
 use crate::state::ForgeState;
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 /// Characters of a detail that are kept.
 const DETAIL_MAX: usize = 1_000;
@@ -51,7 +50,7 @@ impl Guarded for NoteForge {
     const NAME: &'static str = "note_forge";
     type Outcome = NoteForgeOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<NoteForgeOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<NoteForgeOutcome> {
         let ForgeCondition { state, hold_s, detail, budget } = &self.condition;
         let detail = detail.as_deref().map(|text| text.chars().take(DETAIL_MAX).collect::<String>());
         let (limit, left) = (budget.map(|budget| budget.limit), budget.map(|budget| budget.left));

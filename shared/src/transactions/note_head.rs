@@ -6,10 +6,9 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use crate::error::StoreError;
 use crate::ids::OperationId;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone)]
 pub struct NoteHead {
@@ -28,7 +27,7 @@ impl Guarded for NoteHead {
     const NAME: &'static str = "note_head";
     type Outcome = ();
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<()>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<()> {
         let noted = tx.write(NOTE_FIRST_HEAD, (json!(self.operations).to_string(), &self.head_sha)).await?;
         if noted == 0 { refuse(()) } else { commit(()) }
     }

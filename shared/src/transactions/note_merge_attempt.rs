@@ -7,11 +7,10 @@
 //! Refusal: `NotAllowed`. Lock: batch.
 
 use crate::decide::settlement::MERGE_UNCERTAIN_S;
-use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::LeaseToken;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse};
+use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Attempt {
@@ -55,7 +54,7 @@ impl Guarded for NoteMergeAttempt {
     const NAME: &'static str = "note_merge_attempt";
     type Outcome = NoteMergeAttemptOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<NoteMergeAttemptOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<NoteMergeAttemptOutcome> {
         let changed = match self.attempt {
             Attempt::Begins => tx.write(BEGIN_ONLY_ATTEMPT, (self.token, self.batch, MERGE_UNCERTAIN_S)).await?,
             Attempt::Refused => tx.write(CLEAR_OWN_ATTEMPT, (self.batch, self.token)).await?,

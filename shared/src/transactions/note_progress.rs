@@ -2,10 +2,9 @@
 //!
 //! Guard: the batch is RUNNING and its step differs. Refusal: `Unchanged`. Lock: batch.
 
-use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse};
+use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse};
 
 #[derive(Debug, Clone)]
 pub struct NoteProgress {
@@ -33,7 +32,7 @@ impl Guarded for NoteProgress {
     const NAME: &'static str = "note_progress";
     type Outcome = NoteProgressOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<NoteProgressOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<NoteProgressOutcome> {
         match tx.write(NOTE_NEW_STEP, (self.step, self.batch, self.step)).await? {
             0 => refuse(NoteProgressOutcome::Unchanged),
             _ => commit(NoteProgressOutcome::Moved),

@@ -2,9 +2,8 @@
 //!
 //! Guard: the rules are in the version read. Outcome: whether they were. Locks: rules.
 
-use crate::error::StoreError;
 use crate::ids::PartitionKey;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone)]
 pub struct NoteTargets {
@@ -23,7 +22,7 @@ impl Guarded for NoteTargets {
     const NAME: &'static str = "note_targets";
     type Outcome = bool;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<bool>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<bool> {
         let noted = tx.write(NOTE_TARGETS_OF_READ_RULES, (&self.targets, &self.source, &self.partition, self.read_version)).await?;
         if noted == 1 { commit(true) } else { refuse(false) }
     }

@@ -10,7 +10,7 @@ use crate::ids::PartitionKey;
 use crate::moment::Moment;
 use crate::read::partitions::{self, Partition, partition_from, select_partition, unknown_partition};
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Decision, Guarded, Tx, refuse};
+use crate::tx::{Guarded, Tx, TxResult, refuse};
 
 /// The wanted state of a partition's rounds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,7 +72,7 @@ impl Guarded for Pause {
     const NAME: &'static str = "pause";
     type Outcome = PauseOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<PauseOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<PauseOutcome> {
         let Some(now) = tx.first::<partitions::Row>(LOCK_PARTITION, (&self.partition,)).await?.map(partition_from).transpose()? else {
             return refuse(CommandOutcome::Refused(PauseRefusal::UnknownPartition { partition: self.partition.clone() }));
         };

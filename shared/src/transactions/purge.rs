@@ -13,7 +13,7 @@ use crate::compat;
 use crate::error::StoreError;
 use crate::ids::OperationId;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Outcome, Tx, commit, refuse};
+use crate::tx::{Guarded, Outcome, Tx, TxResult, commit, refuse};
 
 /// Rows of one kind in one transaction; a transaction removes at most 500 rows, and more only for one request with many files.
 const DATED_MAX: u32 = 150;
@@ -156,7 +156,7 @@ impl Guarded for Purge {
     const NAME: &'static str = "purge";
     type Outcome = Purged;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Purged>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Purged> {
         let mut purged = contents_anywhere(tx).await?;
         let kept = purged.next.clone();
         purged.add(&dated(tx).await?);
@@ -169,7 +169,7 @@ impl Guarded for PurgeDated {
     const NAME: &'static str = "purge_dated";
     type Outcome = Purged;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Purged>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Purged> {
         decide(dated(tx).await?, self.dry_run)
     }
 }
@@ -178,13 +178,13 @@ impl Guarded for PurgeContents {
     const NAME: &'static str = "purge_contents";
     type Outcome = Purged;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Purged>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Purged> {
         let after = self.after.as_ref().map_or("", OperationId::as_str);
         decide(contents_after(tx, after).await?, self.dry_run)
     }
 }
 
-fn decide(purged: Purged, dry_run: bool) -> Result<Decision<Purged>, StoreError> {
+fn decide(purged: Purged, dry_run: bool) -> TxResult<Purged> {
     if dry_run || purged.total() == 0 { refuse(purged) } else { commit(purged) }
 }
 

@@ -4,12 +4,11 @@
 //! Guard: the state of the batch needs this effect, and no effect of this kind is pending.
 //! Refusal: `NotNeeded`. Locks: gate, batch, outbox.
 
-use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{Effect, kind};
 use crate::sql::sql;
 use crate::transactions::batch_row::lock_gate_of;
-use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse};
+use crate::tx::{Begin, Guarded, Tx, TxResult, commit, outcomes, refuse};
 
 /// The effect to repeat. Each belongs to one state of the batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,13 +56,10 @@ const RAISE_FAILING_BATCH: &str = sql!(
 
 impl Guarded for Rearm {
     const NAME: &'static str = "rearm";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = RearmOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<RearmOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<RearmOutcome> {
         let (effect, raise) = match self.effect {
             RepeatedEffect::Arm => (kind::ARM_MERGE, RAISE_RUNNING_BATCH),
             RepeatedEffect::Disarm => (kind::DISARM_MERGE, RAISE_BLOCKED_BATCH),

@@ -18,7 +18,7 @@ use crate::state::{AccessStatus, Action, BatchStatus, OperationStatus};
 use crate::transactions::batch_row::lock_gate_of;
 use crate::transactions::members::{CHUNK, record_history, renew};
 use crate::transactions::seats;
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Begin, Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct ReconcileLateMerge {
@@ -123,13 +123,10 @@ impl GoneMember {
 
 impl Guarded for ReconcileLateMerge {
     const NAME: &'static str = "reconcile_late_merge";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = ReconcileLateMergeOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<ReconcileLateMergeOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<ReconcileLateMergeOutcome> {
         let Some(row) = lock_gate_of(tx, self.batch).await? else { return refuse(ReconcileLateMergeOutcome::UnknownBatch) };
         if tx.write(MARK_FAILED_BATCH_MERGED, (&self.merge_sha, self.batch)).await? == 0 {
             return refuse(match row.status {

@@ -4,9 +4,8 @@
 
 use std::convert::Infallible;
 
-use crate::error::StoreError;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Decision, Guarded, Tx};
+use crate::tx::{Guarded, Tx, TxResult};
 
 #[derive(Debug, Clone)]
 pub struct RecordCommand {
@@ -19,7 +18,7 @@ impl Guarded for RecordCommand {
     const NAME: &'static str = "record_command";
     type Outcome = CommandOutcome<Infallible>;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Self::Outcome> {
         self.command.conclude_unguarded(tx, &self.concerns, self.change.clone()).await
     }
 }

@@ -4,14 +4,13 @@
 //! If the guard does not hold, the merge request is withdrawn, and stored if the batch has none.
 //! Locks, in house order: gate, batch, outbox.
 
-use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{self, Effect, kind};
 use crate::sql::sql;
 use crate::state::BatchStatus;
 use crate::transactions::batch_row::{Written, lock_and_write};
 use crate::transactions::deliveries::{DELIVER_LEASED_ROW, LeaseToken};
-use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse};
+use crate::tx::{Begin, Guarded, Tx, TxResult, commit, outcomes, refuse};
 
 #[derive(Debug, Clone)]
 pub struct RecordMergeRequest {
@@ -49,13 +48,10 @@ const STORE_LATE_MERGE_REQUEST: &str = "/* record_merge_request.store_late_of_an
 
 impl Guarded for RecordMergeRequest {
     const NAME: &'static str = "record_merge_request";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = RecordMergeRequestOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<RecordMergeRequestOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<RecordMergeRequestOutcome> {
         let columns = (self.iid, &self.url, &self.head_sha, self.batch);
         let write = (STORE_FIRST_MERGE_REQUEST, columns.into());
         let Some(Written { row, is_changed, .. }) = lock_and_write(tx, self.batch, write, Vec::new()).await? else {

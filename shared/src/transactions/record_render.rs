@@ -16,7 +16,7 @@ use crate::sql::sql;
 use crate::state::{BatchStatus, MemberOutcome};
 use crate::transactions::batch_row::lock_and_write;
 use crate::transactions::members::{self, MemberEnd, OfBatch};
-use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Begin, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 /// Code of a batch whose members were all expelled.
 pub const EMPTY: &str = "empty";
@@ -71,13 +71,10 @@ const READ_START: &str = "/* record_render.read_start */ SELECT start_sha FROM m
 
 impl Guarded for RecordRender {
     const NAME: &'static str = "record_render";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = RecordRenderOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<RecordRenderOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<RecordRenderOutcome> {
         let write = (STORE_START_OF_UNRENDERED_BATCH, (&self.start_sha, self.batch).into());
         let Some(mut written) = lock_and_write(tx, self.batch, write, vec![members::read(self.batch)]).await? else {
             return refuse(RecordRenderOutcome::UnknownBatch);

@@ -19,7 +19,7 @@ use crate::outbox::{Effect, PublishedRequest, request_event};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
-use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 /// Code of an operation that an operator found merged.
 pub const RECOVERED: &str = "recovered";
@@ -158,7 +158,7 @@ impl Guarded for Recover {
     const NAME: &'static str = "recover";
     type Outcome = RecoverOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<RecoverOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<RecoverOutcome> {
         let Some(known) = tx.first::<Known>(READ_OPERATION, (&self.operation,)).await? else { return refuse(RecoverOutcome::Unknown) };
         let is_rejected = known.status == OperationStatus::Rejected && self.to == RecoverTo::Waiting;
         if known.status != OperationStatus::Failed && !is_rejected {
@@ -189,7 +189,7 @@ impl Guarded for Recover {
 }
 
 impl Recover {
-    async fn move_all(&self, tx: &mut Tx<'_>, failed: &Known) -> Result<Decision<RecoverOutcome>, StoreError> {
+    async fn move_all(&self, tx: &mut Tx<'_>, failed: &Known) -> TxResult<RecoverOutcome> {
         let (status, access) = (self.to.status(), self.to.access_status(failed.action));
         if !self.leave_row(tx).await? || !self.move_operation(tx, failed.version).await? {
             return rerun(RecoverOutcome::Preempted); // The sweep closed it, or another operator recovered it first.

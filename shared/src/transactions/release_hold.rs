@@ -2,9 +2,8 @@
 //!
 //! Guard: the change still holds its places. Locks, in house order: marks, audit.
 
-use crate::error::StoreError;
 use crate::ids::{OperationId, Principal};
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone)]
 pub struct ReleaseHold {
@@ -25,7 +24,7 @@ impl Guarded for ReleaseHold {
     /// The hold has ended, by this transaction or an earlier one.
     type Outcome = ();
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<()>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<()> {
         if tx.write(RELEASE_HELD_MARKS, (&self.operation,)).await? == 0 {
             return refuse(());
         }

@@ -7,12 +7,11 @@
 
 use serde_json::json;
 
-use crate::error::StoreError;
 use crate::ids::SubjectId;
 use crate::read::standing::{Party, is_any_locked};
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Decision, Guarded, Inserted, Tx, refuse};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, refuse};
 
 const TAKE_GATE: &str =
     "/* set_lockout.take_gate */ INSERT INTO lockout_gate (id) VALUES (1) ON DUPLICATE KEY UPDATE version = version + 1";
@@ -47,7 +46,7 @@ impl Guarded for SetLockout {
     const NAME: &'static str = "set_lockout";
     type Outcome = CommandOutcome<ActorLockedOut>;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Self::Outcome> {
         tx.write(TAKE_GATE, ()).await?;
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);

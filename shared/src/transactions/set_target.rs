@@ -13,7 +13,7 @@ use crate::read::spellings::READ_TARGET;
 use crate::read::targets::{Target, select_target};
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Decision, Guarded, Inserted, Tx, refuse, rerun};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct SetTarget {
@@ -92,7 +92,7 @@ impl Guarded for SetTarget {
     const NAME: &'static str = "set_target";
     type Outcome = SetTargetOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SetTargetOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SetTargetOutcome> {
         let read = tx.first::<(TargetKey, bool)>(READ_TARGET, (&self.target, &self.target, self.target.folded())).await?;
         let (target, is_spelled) = read.ok_or_else(|| StoreError::corrupt("a target without a spelling"))?;
         let target = &target;

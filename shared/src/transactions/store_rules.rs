@@ -12,7 +12,7 @@ use crate::rules::Rules;
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::transactions::set_partition::lock_branch;
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
 
 /// Width of `rule_set.problem`, in characters.
 const PROBLEM_MAX: usize = 1024;
@@ -75,7 +75,7 @@ impl Guarded for StoreRules {
     const NAME: &'static str = "store_rules";
     type Outcome = StoreRulesOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<StoreRulesOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<StoreRulesOutcome> {
         let branch = lock_branch(tx, &self.partition).await?;
         let gate = branch.iter().find(|one| one.key == self.partition).map(|own| (own.version,));
         if let Some(done) = self.command.done_before(tx).await? {
@@ -160,7 +160,7 @@ impl Guarded for NoteRules {
     const NAME: &'static str = "note_rules";
     type Outcome = bool;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<bool>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<bool> {
         let noted = match &self.problem {
             None => tx.write(CONFIRM_READ_RULES, (&self.partition, self.read_version)).await?,
             Some(problem) => {

@@ -17,7 +17,7 @@ use crate::transactions::batch_row::SettleOutcome;
 use crate::transactions::members::{self, CHUNK, Member, MemberEnd, OfBatch};
 use crate::transactions::record_render::Expelled;
 use crate::transactions::settling::{self, Settling};
-use crate::tx::{Decision, Guarded, Tx, commit, refuse, rerun};
+use crate::tx::{Begin, Guarded, Tx, TxResult, commit, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct Succeed {
@@ -63,13 +63,10 @@ async fn halve_rest(tx: &mut Tx<'_>, partition: &PartitionKey, suspect_of: u64) 
 
 impl Guarded for Succeed {
     const NAME: &'static str = "succeed";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = SettleOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SettleOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SettleOutcome> {
         let write = (SUCCEED_ACTIVE_BATCH, (&self.merge_sha, self.code, &self.by, self.batch).into());
         let Settling { row, members, partition } = match settling::begin(tx, self.batch, write, &self.by).await? {
             Ok(settling) => settling,

@@ -3,12 +3,11 @@
 //! Guard: the batch is BLOCKED and it is not failing. Refusals: `Preempted`, `UnknownBatch`.
 //! Locks: gate, batch, waiting rows, outbox.
 
-use crate::error::StoreError;
 use crate::ids::BatchId;
 use crate::outbox::{Effect, kind};
 use crate::sql::sql;
 use crate::transactions::batch_row::{SettleOutcome, lock_gate_of};
-use crate::tx::{Decision, Guarded, Tx, commit, refuse};
+use crate::tx::{Begin, Guarded, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone)]
 pub struct Unblock {
@@ -31,13 +30,10 @@ const FORGIVE_CLAIMED_ROWS: &str = "/* unblock.forgive_claimed_rows */ \
 
 impl Guarded for Unblock {
     const NAME: &'static str = "unblock";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = SettleOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SettleOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SettleOutcome> {
         let Some(row) = lock_gate_of(tx, self.batch).await? else { return refuse(SettleOutcome::UnknownBatch) };
         if tx.write(UNBLOCK_BLOCKED_BATCH, (self.batch,)).await? == 0 {
             return refuse(SettleOutcome::Preempted { status: row.status });

@@ -13,7 +13,7 @@ use crate::outbox::{Effect, PublishedRequest};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct Withdraw {
@@ -109,7 +109,7 @@ impl Guarded for Withdraw {
     const NAME: &'static str = "withdraw";
     type Outcome = WithdrawOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<WithdrawOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<WithdrawOutcome> {
         let Some(operation) = tx.first::<Operation>(READ_OPERATION, (&self.operation,)).await? else {
             return refuse(WithdrawOutcome::Unknown);
         };
@@ -131,7 +131,7 @@ impl Guarded for Withdraw {
 }
 
 impl Withdraw {
-    async fn note(&self, tx: &mut Tx<'_>, operation: &Operation) -> Result<Decision<WithdrawOutcome>, StoreError> {
+    async fn note(&self, tx: &mut Tx<'_>, operation: &Operation) -> TxResult<WithdrawOutcome> {
         if tx.write(NOTE_WISH, (&self.operation, operation.status, operation.version)).await? == 0 {
             return rerun(WithdrawOutcome::Preempted);
         }
@@ -139,7 +139,7 @@ impl Withdraw {
         commit(WithdrawOutcome::Noted { status: operation.status })
     }
 
-    async fn end_waiting(&self, tx: &mut Tx<'_>, operation: &Operation) -> Result<Decision<WithdrawOutcome>, StoreError> {
+    async fn end_waiting(&self, tx: &mut Tx<'_>, operation: &Operation) -> TxResult<WithdrawOutcome> {
         let (to, code, grant_to, action) = match self.ending {
             WaitingEnd::Withdrawn => (OperationStatus::Withdrawn, None, AccessStatus::Closed, "withdraw"),
             WaitingEnd::Expired => (OperationStatus::Rejected, Some("expired"), AccessStatus::Rejected, "expire"),

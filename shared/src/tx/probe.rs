@@ -1,8 +1,6 @@
 //! Points at which tests watch a transaction or interfere with it.
 
-use std::future::Future;
-use std::pin::Pin;
-
+use crate::BoxFuture;
 use crate::error::StoreError;
 
 /// Point that a transaction has reached.
@@ -26,7 +24,7 @@ pub enum Point<'a> {
 
 /// Watches transactions statement by statement. Tests pause or fail a transaction, or end the process, at a chosen point.
 pub trait Probe: Send + Sync {
-    fn reached<'a>(&'a self, point: Point<'a>) -> Pin<Box<dyn Future<Output = Result<(), StoreError>> + Send + 'a>>;
+    fn reached<'a>(&'a self, point: Point<'a>) -> BoxFuture<'a, Result<(), StoreError>>;
 
     /// The text to run instead of this statement: tests remove a guard and see which tests fail.
     fn text(&self, sql: &'static str) -> &'static str {

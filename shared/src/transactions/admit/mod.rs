@@ -40,7 +40,7 @@ use crate::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
 use crate::request::Request;
 use crate::rules::Identity;
 use crate::state::{AccessStatus, OperationStatus, ProposalStatus};
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 pub use admissions::{Admissions, MemberAnswer, admit_all, admit_one};
 pub(crate) use approved::Approved;
@@ -174,14 +174,11 @@ outcomes! {
 
 impl Guarded for Admit<'_> {
     const NAME: &'static str = "admit";
+    const BEGIN: Begin = Begin::WithFirst;
     /// One for each member, in their order.
     type Outcome = Vec<AdmitOutcome>;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Vec<AdmitOutcome>>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Vec<AdmitOutcome>> {
         let mut state = read::stored_state(tx, self.members, self.has_seen_rules).await?;
         let members = completed(self.members, &state)?;
         let decide::Decided { mut answers, admitted } = decide::decide(&members, &mut state, self.terms)?;

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::{LeaseToken, clip};
 use crate::error::StoreError;
 use crate::sql::sql;
-use crate::tx::{Decision, Guarded, Tx, commit, outcomes, refuse};
+use crate::tx::{Begin, Guarded, Tx, TxResult, commit, outcomes, refuse};
 
 pub(crate) const DELIVER_LEASED_ROW: &str = "/* deliveries.deliver_leased_row */ \
     UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6), lease_token = NULL, leased_until = NULL, last_error = NULL, version = version + 1 \
@@ -89,7 +89,7 @@ impl Guarded for RecordDeliveries {
     const NAME: &'static str = "record_deliveries";
     type Outcome = RecordDeliveriesOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<RecordDeliveriesOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<RecordDeliveriesOutcome> {
         let mut changed = 0;
         for (sql, is_meant) in RECORDS {
             let mut rows: Vec<&(String, DeliveryOutcome)> = self.outcomes.iter().filter(|(_, outcome)| is_meant(outcome)).collect();
@@ -107,10 +107,11 @@ impl Guarded for RecordDeliveries {
         }
     }
 
-    /// True if all results are of one kind, so that one statement stores them. If a lost answer causes a repetition, the repeated statement
-    /// finds no lease and changes nothing.
-    fn is_one_statement(&self) -> bool {
-        RECORDS.iter().filter(|(_, is_meant)| self.outcomes.iter().any(|(_, outcome)| is_meant(outcome))).count() == 1
+    /// If all results are of one kind, one statement stores them. If a lost answer causes a repetition, the repeated statement finds no
+    /// lease and changes nothing.
+    fn begin(&self) -> Begin {
+        let kinds = RECORDS.iter().filter(|(_, is_meant)| self.outcomes.iter().any(|(_, outcome)| is_meant(outcome))).count();
+        if kinds == 1 { Begin::Never } else { Begin::Before }
     }
 }
 

@@ -27,7 +27,7 @@ use crate::sql::sql;
 use crate::state::AccessStatus;
 use crate::store::Store;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Decision, Guarded, Inserted, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 /// Most accesses, requests or effects that a refusal names.
 const NAMED_MAX: u32 = 10;
@@ -161,7 +161,7 @@ impl Guarded for Forget {
     const NAME: &'static str = "forget";
     type Outcome = ForgetOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<ForgetOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<ForgetOutcome> {
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
         }
@@ -249,7 +249,7 @@ impl Guarded for EndForgetting {
     const NAME: &'static str = "end_forgetting";
     type Outcome = EndForgettingOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<EndForgettingOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<EndForgettingOutcome> {
         let name = self.subject.folded();
         match tx.first::<(Option<String>,)>(LOCK_NAME, (&name,)).await? {
             Some((Some(pseudonym),)) if pseudonym == self.pseudonym => {}

@@ -12,11 +12,10 @@ use std::sync::Arc;
 use super::tables::TABLES;
 use super::{accesses, contents, keys, proposals, tables};
 use crate::decide::forgotten::Forgotten;
-use crate::error::StoreError;
 use crate::ids::{OperationId, ProposalId};
 use crate::packet::Statement;
 use crate::sql::{require, sql};
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 /// Parts before those of [`TABLES`], in their order. Proposals come first, so that no approval adds a request after its table is done.
 const PARTS: [&str; 4] = ["proposal", "binding", "idempotency_record", "operation_content"];
@@ -115,13 +114,10 @@ const EXPECT_MARK: &str = sql!(
 
 impl Guarded for ForgetRows {
     const NAME: &'static str = "forget_rows";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = ForgetRowsOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<ForgetRowsOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<ForgetRowsOutcome> {
         let mark = (self.person.name(), self.person.pseudonym());
         if !self.dry_run && tx.look(vec![(READ_MARK, mark.into())]).await?.iter().all(Vec::is_empty) {
             return refuse(ForgetRowsOutcome::Over);

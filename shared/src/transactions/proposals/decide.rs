@@ -19,7 +19,7 @@ use crate::rules::{JudgedRequest, Rule};
 use crate::sql::{require, sql};
 use crate::state::{OperationStatus, OwnerVerdict, ProposalStatus};
 use crate::transactions::admit::{Admission, Approved, EXPECT_READ_PARTITION, Member, Terms};
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, outcomes, refuse, rerun};
+use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 const TAKE_READ_PROPOSAL: &str = "/* decide.take_read_proposal */ \
     UPDATE proposal SET needed = ?, version = version + 1 \
@@ -92,13 +92,10 @@ type Step = (DecideOutcome, Vec<Statement>, Vec<Statement>);
 
 impl Guarded for Decide {
     const NAME: &'static str = "decide";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = DecideOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<DecideOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<DecideOutcome> {
         let Some(state) = read::state(tx, &self.proposal).await? else { return refuse(DecideOutcome::Unknown) };
         let (rules, rule) = match self.check(&state, tx.is_resumed()) {
             Ok(found) => found,

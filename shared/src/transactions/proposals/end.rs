@@ -9,7 +9,7 @@ use crate::error::StoreError;
 use crate::ids::{Principal, ProposalId};
 use crate::packet::{EXPECT_CHANGED, Statement};
 use crate::state::ProposalStatus;
-use crate::tx::{Decision, Ended, Guarded, Tx, commit, outcomes, refuse, rerun, typed};
+use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun, typed};
 
 pub(super) const READ_HEADING: &str =
     concat!("/* proposals.read_heading */ SELECT ", proposal_heading_columns!(), " FROM proposal WHERE proposal_id = ?");
@@ -107,13 +107,10 @@ outcomes! {
 
 impl Guarded for EndProposal {
     const NAME: &'static str = "end_proposal";
+    const BEGIN: Begin = Begin::WithFirst;
     type Outcome = EndOutcome;
 
-    fn begins_with_first(&self) -> bool {
-        true
-    }
-
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<EndOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<EndOutcome> {
         let rows = tx.look(vec![(READ_HEADING, (&self.proposal,).into())]).await?.pop().unwrap_or_default();
         let Some(proposal) = typed::<Heading>(READ_HEADING, rows)?.pop() else { return refuse(EndOutcome::Unknown) };
         match proposal.status {

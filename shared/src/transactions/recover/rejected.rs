@@ -9,7 +9,7 @@ use crate::ids::folded;
 use crate::request::Change;
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action};
-use crate::tx::{Decision, Inserted, Tx, commit, refuse, rerun};
+use crate::tx::{Inserted, Tx, TxResult, commit, refuse, rerun};
 
 /// Contents are purged 30 days after the rejection. A request can wait again until the day before, so that no running
 /// purge deletes its content.
@@ -63,7 +63,7 @@ const TAKE_FREE_SEAT: &str = "/* recover.take_free_seat */ \
 const FIND_OPEN_PARTITION: &str =
     "/* recover.find_open_partition */ SELECT 1 FROM merge_partition WHERE partition_key = ? AND closed_at IS NULL";
 
-pub(super) async fn reopen(transaction: &Recover, tx: &mut Tx<'_>, known: &Known) -> Result<Decision<RecoverOutcome>, StoreError> {
+pub(super) async fn reopen(transaction: &Recover, tx: &mut Tx<'_>, known: &Known) -> TxResult<RecoverOutcome> {
     let operation = &transaction.operation;
     let Some((content,)) = tx.first::<(String,)>(READ_KEPT_CONTENT, (operation,)).await? else { return refuse(RecoverOutcome::TooLate) };
     let change: Change =

@@ -27,7 +27,7 @@ use crate::settings::{PartitionWish, Settings};
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::transactions::members::CHUNK;
-use crate::tx::{Decision, Guarded, Inserted, Tx, refuse, rerun};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct SetPartition {
@@ -133,7 +133,7 @@ impl Guarded for SetPartition {
     const NAME: &'static str = "set_partition";
     type Outcome = SetPartitionOutcome;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<SetPartitionOutcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SetPartitionOutcome> {
         lock_branch(tx, &self.partition).await?;
         let current = tx.first::<partitions::Row>(LOCK_PARTITION, (&self.partition,)).await?.map(partition_from).transpose()?;
         if let Some(done) = self.command.done_before(tx).await? {

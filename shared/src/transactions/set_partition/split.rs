@@ -7,13 +7,12 @@
 use serde_json::json;
 
 use super::{Position, READ_PARTITION, copy_rules, folders, hold_targets, lock_branch, write, written};
-use crate::error::StoreError;
 use crate::ids::PartitionKey;
 use crate::paths;
 use crate::read::partitions::{Row, partition_from, unknown_partition};
 use crate::settings::{PartitionWish, Settings};
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Decision, Guarded, Tx, refuse, rerun};
+use crate::tx::{Guarded, Tx, TxResult, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct SplitPartition {
@@ -35,7 +34,7 @@ impl Guarded for SplitPartition {
     /// A refusal says what prevents the split, and what to do.
     type Outcome = CommandOutcome<String>;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Self::Outcome> {
         let (key, from, refused) = (&self.partition, &self.from, |why: String| refuse(CommandOutcome::Refused(why)));
         let branch = lock_branch(tx, from).await?;
         if let Some(done) = self.command.done_before(tx).await? {
