@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use crate::dialect::statement_limit;
 use crate::error::{Failure, StoreError, classify};
 use crate::json_rows::without_nulls;
-use crate::tx::{BEGIN, Probe};
+use crate::tx::Probe;
 
 use address::Address;
 pub use address::{AddressSource, Looking, Tls};
@@ -96,17 +96,16 @@ impl Store {
         self.inner.fleet
     }
 
-    /// BEGIN is harmless to repeat, so a dead idle connection is found and replaced here.
-    async fn begin(&self) -> Result<Held<'_>, StoreError> {
+    /// Takes a connection, and runs a statement that is harmless to repeat. So a dead idle connection is found and replaced here.
+    async fn checkout_with(&self, sql: &'static str) -> Result<Held<'_>, StoreError> {
         let mut held = self.checkout().await?;
-        if let Err(error) = held.conn.query_drop(BEGIN).await {
+        if let Err(error) = held.conn.query_drop(sql).await {
             if !held.reused {
                 return Err(StoreError::Unreachable(error));
             }
             close(held.conn).await;
-            drop(held.permit);
-            held = self.connect().await?;
-            held.conn.query_drop(BEGIN).await.map_err(StoreError::Unreachable)?;
+            held = self.connect(held.permit).await?;
+            held.conn.query_drop(sql).await.map_err(StoreError::Unreachable)?;
         }
         Ok(held)
     }
@@ -136,12 +135,8 @@ impl Store {
         }
     }
 
-    async fn permit(&self) -> Result<SemaphorePermit<'_>, StoreError> {
-        self.inner.permits.acquire().await.map_err(|_| StoreError::corrupt("the store was closed while in use"))
-    }
-
     async fn checkout(&self) -> Result<Held<'_>, StoreError> {
-        let permit = self.permit().await?;
+        let permit = self.inner.permits.acquire().await.map_err(|_| StoreError::corrupt("the store was closed while in use"))?;
         let (fresh_enough, stale) = {
             let mut idle = self.inner.idle.lock().unwrap_or_else(PoisonError::into_inner);
             let fresh = idle.iter().position(|(_, since)| since.elapsed() < IDLE_LIMIT).unwrap_or(idle.len());
@@ -153,16 +148,11 @@ impl Store {
         }
         match fresh_enough {
             Some((conn, _)) => Ok(Held { conn, reused: true, permit }),
-            None => self.connect_with(permit).await,
+            None => self.connect(permit).await,
         }
     }
 
-    async fn connect(&self) -> Result<Held<'_>, StoreError> {
-        let permit = self.permit().await?;
-        self.connect_with(permit).await
-    }
-
-    async fn connect_with<'s>(&'s self, permit: SemaphorePermit<'s>) -> Result<Held<'s>, StoreError> {
+    async fn connect<'s>(&'s self, permit: SemaphorePermit<'s>) -> Result<Held<'s>, StoreError> {
         let opts = self.inner.address.now();
         let conn = match self.dial(opts.clone()).await {
             Err(error) => match self.inner.address.after_refusal(&opts, &error).await {
@@ -195,17 +185,12 @@ impl Store {
             let mut answer = held.conn.exec(sql, params.clone()).await;
             if answer.as_ref().is_err_and(|error| held.reused && classify(error) == Failure::Connection) {
                 close(held.conn).await;
-                drop(held.permit);
-                held = self.connect().await?;
+                held = self.connect(held.permit).await?;
                 answer = held.conn.exec(sql, params).await;
             }
-            match answer {
-                Ok(rows) => {
-                    self.keep(held);
-                    Ok(rows)
-                }
-                Err(error) => Err(crate::tx::statement_error("read", sql, error)),
-            }
+            let rows = answer.map_err(|error| crate::tx::statement_error("read", sql, error))?;
+            self.keep(held);
+            Ok(rows)
         };
         let limit = self.inner.transaction_limit;
         let timed_out = |_| Err(StoreError::TimeLimit { transaction: "read", limit_ms: limit.as_millis() as u64 });

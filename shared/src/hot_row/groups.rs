@@ -137,24 +137,14 @@ impl<W: Work + ?Sized> Drawn<W> {
     /// get an answer.
     fn answer(&self, result: Option<Result<Vec<W::Verdict>, W::Error>>) {
         let answers = std::mem::take(&mut *locked(&self.members().1));
-        // Errors are ignored, because a caller may have stopped waiting. The database contains the verdict.
-        match result {
-            Some(Ok(verdicts)) if verdicts.len() == answers.len() => {
-                for (answer, verdict) in answers.into_iter().zip(verdicts) {
-                    let _ = answer.send(Ok(verdict));
-                }
-            }
-            Some(Err(error)) => {
-                let error = Arc::new(error);
-                for answer in answers {
-                    let _ = answer.send(Err(Unanswered::Failed(Arc::clone(&error))));
-                }
-            }
-            Some(Ok(_)) | None => {
-                for answer in answers {
-                    let _ = answer.send(Err(Unanswered::Unknown));
-                }
-            }
+        let results: Vec<Answer<W>> = match result {
+            Some(Ok(verdicts)) if verdicts.len() == answers.len() => verdicts.into_iter().map(Ok).collect(),
+            Some(Err(error)) => std::iter::repeat_n(Arc::new(error), answers.len()).map(Unanswered::Failed).map(Err).collect(),
+            Some(Ok(_)) | None => answers.iter().map(|_| Err(Unanswered::Unknown)).collect(),
+        };
+        for (answer, result) in answers.into_iter().zip(results) {
+            // An error is ignored, because a caller may have stopped waiting. The database contains the verdict.
+            let _ = answer.send(result);
         }
     }
 }

@@ -9,7 +9,7 @@ use tokio::time::timeout_at;
 use super::{Store, close};
 use crate::BoxFuture;
 use crate::error::{Failure, StoreError, classify, code};
-use crate::tx::{Begin, Decision, Guarded, Point, Tx, TxResult};
+use crate::tx::{BEGIN, Begin, Decision, Guarded, Point, Tx, TxResult};
 
 /// Most reruns of a transaction that the database undid.
 const UNDONE_RERUNS: u32 = 5;
@@ -149,7 +149,7 @@ impl Store {
     async fn attempt(&self, transaction: &dyn Transaction, resumed: bool, until: Instant) -> Result<Attempt, StoreError> {
         let late = |_| StoreError::TimeLimit { transaction: transaction.name(), limit_ms: self.inner.transaction_limit.as_millis() as u64 };
         let begin = transaction.begin();
-        let opened = async { if begin == Begin::Before { self.begin().await } else { self.checkout().await } };
+        let opened = async { if begin == Begin::Before { self.checkout_with(BEGIN).await } else { self.checkout().await } };
         let mut held = timeout_at(until.into(), opened).await.map_err(late)??;
         let mut tx = Tx::new(&mut held.conn, transaction.name(), begin, resumed, self.inner.probe.as_deref());
         let ended = async {

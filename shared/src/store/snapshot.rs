@@ -19,13 +19,7 @@ impl Store {
     pub async fn snapshot<T: FromRow + Send + 'static>(&self, statements: &[String], limit: Duration) -> Result<Vec<Vec<T>>, StoreError> {
         let begun = Instant::now();
         let reading = async {
-            let mut held = self.checkout().await?;
-            // This is harmless to repeat, so a dead idle connection is found and replaced here.
-            if held.conn.query_drop(SNAPSHOT_ISOLATION).await.is_err() && held.reused {
-                drop(held);
-                held = self.connect().await?;
-                held.conn.query_drop(SNAPSHOT_ISOLATION).await.map_err(StoreError::Unreachable)?;
-            }
+            let mut held = self.checkout_with(SNAPSHOT_ISOLATION).await?;
             held.conn.query_drop(BEGIN_SNAPSHOT).await.map_err(StoreError::Unreachable)?;
             let mut answers = Vec::with_capacity(statements.len());
             for sql in statements {

@@ -29,6 +29,7 @@ impl Packet {
 
 /// The server's answer to one of several statements.
 type Refusal = (&'static str, MysqlError);
+type Sent = Result<Vec<StatementResult>, Refusal>;
 
 impl Tx<'_> {
     /// Sends plain reads in one round trip, before BEGIN, and returns the rows of each. Each read sees the commits before it, so the reads
@@ -39,24 +40,20 @@ impl Tx<'_> {
 
     /// Runs statements in one trip, with BEGIN if the transaction has not begun. Returns the rows of each.
     pub(crate) async fn together(&mut self, first: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
-        let mut packet = Packet::default();
-        if !self.open() {
-            return self.answers(packet, first).await;
-        }
-        packet.push(BEGIN.to_owned(), BEGIN);
-        let mut rows = self.answers(packet, first).await?;
-        rows.remove(0);
-        Ok(rows)
+        let packet = self.open_packet();
+        let of_begin = packet.texts.len();
+        Ok(self.answers(packet, first).await?.split_off(of_begin))
     }
 
-    async fn answers(&mut self, mut packet: Packet, statements: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
-        let rows = match self.send(statements, &mut packet).await? {
-            Ok(mut answers) => {
-                self.flush(&mut packet, &mut answers).await.map(|()| answers.into_iter().map(|answer| answer.rows).collect())
-            }
-            Err(refusal) => Err(refusal),
-        };
-        rows.map_err(|(sql, error)| self.fail(sql, error))
+    /// Opens the transaction. The packet starts with BEGIN if the transaction has not begun.
+    fn open_packet(&mut self) -> Packet {
+        if self.open() { Packet { texts: vec![BEGIN.to_owned()], of: vec![BEGIN] } } else { Packet::default() }
+    }
+
+    async fn answers(&mut self, packet: Packet, statements: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
+        let sent = self.send(packet, statements, false).await?;
+        let answers = sent.map_err(|(sql, error)| self.fail(sql, error))?;
+        Ok(answers.into_iter().map(|answer| answer.rows).collect())
     }
 
     /// Sends the transaction's last statements and its COMMIT as one packet, with BEGIN if it has not begun. This needs one round trip, so
@@ -69,23 +66,11 @@ impl Tx<'_> {
 
     /// As [`Tx::end`], with the answer to each statement of the packet.
     pub(crate) async fn end_with_answers(&mut self, last: Vec<Statement>) -> Result<(Ended, Vec<StatementResult>), StoreError> {
-        let mut packet = Packet::default();
-        if self.open() {
-            packet.push(BEGIN.to_owned(), BEGIN);
-        }
-        let sent = self.send(last, &mut packet).await?;
-        let ended = match sent {
-            Ok(mut answers) => {
-                if self.commits != Commits::Later {
-                    self.add_commit(&mut packet).await?;
-                }
-                self.flush(&mut packet, &mut answers).await.map(|()| answers)
-            }
-            Err(refusal) => Err(refusal),
-        };
+        let (packet, commits) = (self.open_packet(), self.commits != Commits::Later);
+        let ended = self.send(packet, last, commits).await?;
         match ended {
             Ok(answers) => {
-                self.phase = if self.commits == Commits::Later { Phase::Open } else { Phase::Committed };
+                self.phase = if commits { Phase::Committed } else { Phase::Open };
                 Ok((Ended::Committed, answers))
             }
             Err((_, MysqlError::Server(server))) if server.code == code::DUPLICATE_KEY => {
@@ -115,8 +100,9 @@ impl Tx<'_> {
         Ok(())
     }
 
-    /// Fills the packet, and sends it whenever it is full, or after each statement if a test watches them.
-    async fn send(&mut self, statements: Vec<Statement>, packet: &mut Packet) -> Result<Result<Vec<StatementResult>, Refusal>, StoreError> {
+    /// Sends the packet with these statements, and with COMMIT if `commits`. A part is sent earlier whenever the packet is full, or after each
+    /// statement if a test watches them.
+    async fn send(&mut self, mut packet: Packet, statements: Vec<Statement>, commits: bool) -> Result<Sent, StoreError> {
         self.check_open()?;
         let is_stepwise = self.probe.is_some_and(|probe| probe.is_stepwise());
         let (mut answers, mut write) = (Vec::new(), "");
@@ -126,17 +112,21 @@ impl Tx<'_> {
             let named = if sql == packet::EXPECT_KEPT { write } else { sql };
             let text = packet::text((sql, params)).inspect_err(|_| self.phase = Phase::Failed)?;
             if packet.bytes() + text.len() > BYTES_MAX
-                && let Err(refusal) = self.flush(packet, &mut answers).await
+                && let Err(refusal) = self.flush(&mut packet, &mut answers).await
             {
                 return Ok(Err(refusal));
             }
             packet.push(text, named);
             write = sql;
-            if is_stepwise && let Err(refusal) = self.flush(packet, &mut answers).await {
+            if is_stepwise && let Err(refusal) = self.flush(&mut packet, &mut answers).await {
                 return Ok(Err(refusal));
             }
         }
-        Ok(Ok(answers))
+        if commits {
+            self.add_commit(&mut packet).await?;
+        }
+        let flushed = self.flush(&mut packet, &mut answers).await;
+        Ok(flushed.map(|()| answers))
     }
 
     /// Sends the packet, and adds the answer to each of its statements.
