@@ -238,6 +238,11 @@ impl<'c> Tx<'c> {
         Ok(self.rows(sql, params).await?.into_iter().next())
     }
 
+    /// Whether the read finds a row.
+    pub(crate) async fn exists(&mut self, sql: &'static str, params: impl Into<Params> + Send) -> Result<bool, StoreError> {
+        Ok(!self.read(sql, params.into()).await?.is_empty())
+    }
+
     /// A guarded write. Returns the number of rows that the guard allowed to change. Every such statement raises `version`, so every row
     /// that matches is changed.
     pub async fn write(&mut self, sql: &'static str, params: impl Into<Params> + Send) -> Result<u64, StoreError> {

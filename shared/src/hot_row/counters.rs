@@ -102,7 +102,7 @@ impl Counters {
     /// # Errors
     /// The errors of any read.
     pub async fn read(&self, counter: &CounterKey) -> Result<Option<Counter>, StoreError> {
-        Ok(self.store.first::<Columns>(READ_COUNTER, (counter,)).await?.map(counter_from))
+        self.store.first(READ_COUNTER, (counter,)).await
     }
 
     /// Adds `delta` if the sum stays between the bounds. An operation that is sent again with the same id gets the same verdict.
@@ -120,12 +120,6 @@ impl Counters {
     }
 }
 
-type Columns = (i64, i64, i64, u64);
-
-fn counter_from((value, low, high, sequence): Columns) -> Counter {
-    Counter { value, low, high, sequence }
-}
-
 impl HotRow for CounterRow {
     type Operation = Addition;
     type Verdict = Verdict;
@@ -138,8 +132,8 @@ impl HotRow for CounterRow {
     }
 
     async fn lock(&self, tx: &mut Tx<'_>, _: Patience) -> Result<Locked<Self>, StoreError> {
-        let counter = tx.first::<Columns>(LOCK_COUNTER, (&self.0,)).await?;
-        Ok(counter.map_or(Locked::Refused(Verdict::NoCounter), |columns| Locked::Held(counter_from(columns))))
+        let counter = tx.first::<Counter>(LOCK_COUNTER, (&self.0,)).await?;
+        Ok(counter.map_or(Locked::Refused(Verdict::NoCounter), Locked::Held))
     }
 
     async fn apply(

@@ -1,9 +1,10 @@
 //! The verdicts on a counter's operations: a pure function of the row and their order.
 
+use mysql_async::prelude::FromRow;
 use serde::{Deserialize, Serialize};
 
 /// The row as read under its lock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, FromRow)]
 pub struct Counter {
     pub value: i64,
     pub low: i64,

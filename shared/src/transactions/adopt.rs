@@ -122,7 +122,7 @@ impl Guarded for Adopt {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<AdoptOutcome> {
         if let Some(first) = self.accesses.first().filter(|_| tx.is_resumed())
-            && tx.look(vec![(READ_OWN_REQUEST, (&first.operation,).into())]).await?.iter().any(|rows| !rows.is_empty())
+            && !tx.look_one::<u8>(READ_OWN_REQUEST, (&first.operation,)).await?.is_empty()
         {
             // The COMMIT without an answer took effect.
             return refuse(AdoptOutcome::Adopted);

@@ -92,7 +92,7 @@ async fn lock_gate_and(
     let gate = answers.next().unwrap_or_default();
     let Some(row) = typed::<BatchRow>(LOCK_BATCH, answers.next().unwrap_or_default())?.pop() else { return Ok(None) };
     if gate.is_empty() {
-        if tx.first::<(i64,)>(FIND_PARTITION, (&row.partition,)).await?.is_some() {
+        if tx.exists(FIND_PARTITION, (&row.partition,)).await? {
             return Ok(None); // The claim of the batch was committed after the gate was looked for.
         }
         return Err(StoreError::corrupt(format!("batch {batch} belongs to the partition {}, which does not exist", row.partition)));

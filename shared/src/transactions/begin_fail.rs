@@ -36,6 +36,8 @@ const RECORD_AUDIT: &str = "/* audit.record */ \
     INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, batch_id, before_state, after_state) \
     VALUES (?, ?, ?, ?, ?, ?, ?, ?)";
 
+const WAS_OURS: &str = "/* begin_fail.was_ours */ SELECT 1 FROM audit_record WHERE dedup_key = ?";
+
 impl Guarded for BeginFail {
     const NAME: &'static str = "begin_fail";
     const BEGIN: Begin = Begin::WithFirst;
@@ -47,9 +49,7 @@ impl Guarded for BeginFail {
         let Findings { named, job } = &self.findings;
         let (named, job) = ((!named.is_empty()).then(|| json!(named).to_string()), job.as_ref().map(|job| json!(job).to_string()));
         if tx.write(BEGIN_FAIL_OF_ACTIVE_BATCH, (&self.code, self.cause, &self.message, named, job, self.batch)).await? == 0 {
-            if tx.is_resumed()
-                && tx.first::<(i64,)>("/* begin_fail.was_ours */ SELECT 1 FROM audit_record WHERE dedup_key = ?", (&key,)).await?.is_some()
-            {
+            if tx.is_resumed() && tx.exists(WAS_OURS, (&key,)).await? {
                 return refuse(SettleOutcome::Settled);
             }
             return refuse(SettleOutcome::Preempted { status: row.status });

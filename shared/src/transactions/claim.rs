@@ -116,20 +116,9 @@ impl Guarded for Claim {
     type Outcome = ClaimOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<ClaimOutcome> {
-        let gate = if tx.is_resumed() { LOCK_GATE } else { LOCK_FREE_GATE };
-        let Some(Gate {
-            max_requests,
-            max_bytes,
-            min_requests,
-            max_wait_s,
-            freeze_windows,
-            freeze_time_zone,
-            now_s,
-            pause,
-            spares_revokes,
-        }) = tx.first(gate, (&self.partition,)).await?
-        else {
-            let exists = tx.first::<(i64,)>(READ_PARTITION, (&self.partition,)).await?.is_some();
+        let lock = if tx.is_resumed() { LOCK_GATE } else { LOCK_FREE_GATE };
+        let Some(gate) = tx.first::<Gate>(lock, (&self.partition,)).await? else {
+            let exists = tx.exists(READ_PARTITION, (&self.partition,)).await?;
             return refuse(if exists { ClaimOutcome::Contended } else { ClaimOutcome::UnknownPartition });
         };
         if tx.is_resumed()
@@ -137,30 +126,29 @@ impl Guarded for Claim {
         {
             return refuse(mine);
         }
-        if let Some(reason) = pause.clone().filter(|_| !spares_revokes) {
+        if let Some(reason) = gate.pause.clone().filter(|_| !gate.spares_revokes) {
             return refuse(ClaimOutcome::Paused { reason });
         }
         // From here on, a freeze is a pause that excepts revokes.
-        let frozen = Freeze { windows: freeze_windows, time_zone: freeze_time_zone }.at(now_s)?;
-        let pause = pause.or(frozen.map(|frozen| frozen.reason()));
+        let frozen = Freeze { windows: gate.freeze_windows.clone(), time_zone: gate.freeze_time_zone.clone() }.at(gate.now_s)?;
+        let pause = gate.pause.clone().or(frozen.map(|frozen| frozen.reason()));
         let batch = match tx.insert_new(TAKE_FREE_SLOT, (&self.partition, self.token, self.trigger, &self.requested_by)).await? {
             Inserted::New(id) => BatchId(id),
             // Looks for the token first, because the batch may be ours, from a COMMIT without an answer.
             Inserted::Duplicate(_) => return refuse(self.mine_or_occupied(tx).await?),
         };
-        let limits = ClaimLimits { max_requests: max_requests.min(self.max_requests.map_or(u64::MAX, u64::from)) as usize, max_bytes };
-        let early = Early { min_requests, max_wait_s, binds: self.trigger != Trigger::Manual };
         let claimable = if pause.is_some() { Claimable::Revokes } else { Claimable::All };
-        let Chosen { members, suspect_of, .. } = self.choose_waiting(tx, batch, limits, early, claimable).await?;
-        if members.is_empty() {
+        let chosen = self.choose_waiting(tx, &gate, batch, claimable).await?;
+        if chosen.members.is_empty() {
             if let Some(reason) = pause {
                 return refuse(ClaimOutcome::Paused { reason });
             }
             return refuse(ClaimOutcome::NothingToClaim); // The rollback also frees the slot.
         }
-        if suspect_of.is_none() && early.is(&members) {
+        if self.is_held_back(&gate, &chosen) {
             return refuse(ClaimOutcome::HeldBack);
         }
+        let Chosen { members, suspect_of, .. } = chosen;
         match tx.end(self.writes(batch, suspect_of, &members)).await? {
             Ended::Committed => commit(ClaimOutcome::Claimed { batch, members: members.into_iter().map(|one| one.operation).collect() }),
             // A row was claimed or withdrawn since it was read.
@@ -169,26 +157,10 @@ impl Guarded for Claim {
     }
 }
 
-/// The conditions under which a round of new requests waits for more requests.
-#[derive(Debug, Clone, Copy)]
-struct Early {
-    min_requests: u64,
-    max_wait_s: i64,
-    /// `false` if a person started the round.
-    binds: bool,
-}
-
-impl Early {
-    fn is(self, members: &[Candidate]) -> bool {
-        self.binds && (members.len() as u64) < self.min_requests && members.iter().all(|one| one.waited_s < self.max_wait_s)
-    }
-}
-
 impl Claim {
     async fn already_claimed(&self, tx: &mut Tx<'_>) -> Result<Option<ClaimOutcome>, StoreError> {
-        let Some((id,)) = tx.first::<(u64,)>(READ_MY_BATCH, (self.token,)).await? else { return Ok(None) };
-        let members = tx.rows::<(OperationId,)>(READ_MY_MEMBERS, (id,)).await?.into_iter().map(|(id,)| id).collect();
-        Ok(Some(ClaimOutcome::AlreadyClaimed { batch: BatchId(id), members }))
+        let Some(batch) = tx.first::<BatchId>(READ_MY_BATCH, (self.token,)).await? else { return Ok(None) };
+        Ok(Some(ClaimOutcome::AlreadyClaimed { batch, members: tx.rows(READ_MY_MEMBERS, (batch,)).await? }))
     }
 
     async fn mine_or_occupied(&self, tx: &mut Tx<'_>) -> Result<ClaimOutcome, StoreError> {
@@ -196,20 +168,20 @@ impl Claim {
             return Ok(mine);
         }
         // The batch in the slot may have ended between our INSERT and this read. Then the slot is free again.
-        let holder = tx.first::<(u64,)>(READ_SLOT_HOLDER, (&self.partition,)).await?;
-        Ok(holder.map_or(ClaimOutcome::Contended, |(id,)| ClaimOutcome::SlotOccupied { batch: BatchId(id) }))
+        let holder = tx.first::<BatchId>(READ_SLOT_HOLDER, (&self.partition,)).await?;
+        Ok(holder.map_or(ClaimOutcome::Contended, |batch| ClaimOutcome::SlotOccupied { batch }))
     }
 
-    async fn choose_waiting(
-        &self,
-        tx: &mut Tx<'_>,
-        batch: BatchId,
-        limits: ClaimLimits,
-        early: Early,
-        claimable: Claimable,
-    ) -> Result<Chosen, StoreError> {
-        let seen = look(tx, &self.partition, batch, limits, claimable).await?;
-        if seen.chosen.suspect_of.is_none() && early.is(&seen.chosen.members) {
+    /// Whether a round of new requests waits for more requests. A round that a person started does not.
+    fn is_held_back(&self, gate: &Gate, Chosen { members, suspect_of, .. }: &Chosen) -> bool {
+        let is_early = (members.len() as u64) < gate.min_requests && members.iter().all(|one| one.waited_s < gate.max_wait_s);
+        is_early && suspect_of.is_none() && self.trigger != Trigger::Manual
+    }
+
+    async fn choose_waiting(&self, tx: &mut Tx<'_>, gate: &Gate, batch: BatchId, claimable: Claimable) -> Result<Chosen, StoreError> {
+        let max_requests = gate.max_requests.min(self.max_requests.map_or(u64::MAX, u64::from)) as usize;
+        let seen = look(tx, &self.partition, batch, ClaimLimits { max_requests, max_bytes: gate.max_bytes }, claimable).await?;
+        if self.is_held_back(gate, &seen.chosen) {
             // It is the turn of the new requests, but they are held back. A bisection does not wait for them.
             return Ok(choose(&seen.candidates, &seen.touched, seen.limits, false));
         }

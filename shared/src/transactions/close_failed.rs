@@ -93,7 +93,7 @@ impl Guarded for CloseFailed {
     type Outcome = CloseFailedOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<CloseFailedOutcome> {
-        if tx.is_resumed() && tx.first::<(i64,)>(WAS_OURS, (audit_key(&self.operation), &self.actor)).await?.is_some() {
+        if tx.is_resumed() && tx.exists(WAS_OURS, (audit_key(&self.operation), &self.actor)).await? {
             return refuse(CloseFailedOutcome::Closed);
         }
         let Some(failed) = tx.first::<FailedRequest>(READ_FAILED_REQUEST, (&self.operation,)).await? else {

@@ -5,8 +5,8 @@
 
 mod record;
 
-use mysql_async::Value;
 use mysql_async::prelude::FromRow;
+use mysql_async::{Params, Value};
 use serde_json::json;
 
 use crate::ids::{BatchId, OperationId, PartitionKey};
@@ -129,18 +129,18 @@ impl Guarded for LeaseDeliveries {
                 return refuse(mine);
             }
         }
-        let (find, params) = match &self.scope {
+        let (find, params): (_, Params) = match &self.scope {
             Scope::Batch(batch) => (FIND_DUE_EFFECTS_OF_BATCH, (*batch, *batch, self.most).into()),
             Scope::Partition(partition) => (FIND_DUE_EFFECTS, (partition, self.most).into()),
             Scope::Events => (FIND_DUE_EVENTS, (self.most,).into()),
         };
-        let mut due: Vec<(String,)> = typed(find, tx.look(vec![(find, params)]).await?.pop().unwrap_or_default())?;
+        let mut due: Vec<String> = tx.look_one(find, params).await?;
         if due.is_empty() {
             return refuse(Vec::new());
         }
         due.sort_unstable();
         let locks = due.chunks(LOCKED_AT_ONCE).map(|chunk| {
-            let keys: Vec<Value> = (0..LOCKED_AT_ONCE).map(|at| chunk[at.min(chunk.len() - 1)].0.as_str().into()).collect();
+            let keys: Vec<Value> = (0..LOCKED_AT_ONCE).map(|at| chunk[at.min(chunk.len() - 1)].as_str().into()).collect();
             (LOCK_FREE_DUE_ROWS, keys.into())
         });
         let locked = tx.together(locks.collect()).await?;

@@ -64,7 +64,7 @@ impl Guarded for NoteMergeAttempt {
         }
         if tx.is_resumed() {
             // A COMMIT without an answer may have taken effect.
-            let is_stored = tx.first::<(i64,)>(FIND_OWN_ATTEMPT, (self.batch, self.token)).await?.is_some();
+            let is_stored = tx.exists(FIND_OWN_ATTEMPT, (self.batch, self.token)).await?;
             if is_stored == (self.attempt == Attempt::Begins) {
                 return refuse(NoteMergeAttemptOutcome::Noted);
             }

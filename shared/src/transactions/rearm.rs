@@ -66,7 +66,7 @@ impl Guarded for Rearm {
             RepeatedEffect::Withdraw { .. } => (kind::WITHDRAW_MERGE_REQUEST, RAISE_FAILING_BATCH),
         };
         let Some(row) = lock_gate_of(tx, self.batch).await? else { return refuse(RearmOutcome::NotNeeded) };
-        if tx.first::<(i64,)>(READ_PENDING_EFFECT, (self.batch, effect)).await?.is_some() || tx.write(raise, (self.batch,)).await? == 0 {
+        if tx.exists(READ_PENDING_EFFECT, (self.batch, effect)).await? || tx.write(raise, (self.batch,)).await? == 0 {
             return refuse(RearmOutcome::NotNeeded);
         }
         let batch = row.after_write();

@@ -39,7 +39,7 @@ impl Guarded for Unblock {
             return refuse(SettleOutcome::Preempted { status: row.status });
         }
         let batch = row.after_write();
-        let rows: Vec<u64> = tx.rows::<(u64,)>(READ_CLAIMED_ROWS, (self.batch,)).await?.into_iter().map(|(id,)| id).collect();
+        let rows = tx.rows::<u64>(READ_CLAIMED_ROWS, (self.batch,)).await?;
         tx.write_exactly(rows.len(), FORGIVE_CLAIMED_ROWS, (serde_json::json!(rows).to_string(), self.batch)).await?;
         tx.emit(&[Effect::on_batch(kind::OPEN_MERGE_REQUEST, &batch), Effect::on_batch(kind::ARM_MERGE, &batch)]).await?;
         commit(SettleOutcome::Settled)

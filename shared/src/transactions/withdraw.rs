@@ -206,6 +206,6 @@ impl Withdraw {
 }
 
 async fn overtaken_change(tx: &mut Tx<'_>, (subject, target): (&String, &String)) -> Result<Option<String>, StoreError> {
-    let Some((change,)) = tx.first::<(String,)>(FIND_OVERTAKEN_CHANGE, (subject, target)).await? else { return Ok(None) };
-    Ok(tx.first::<(String,)>(HOLD_OVERTAKEN_CHANGE, (change,)).await?.map(|(change,)| change))
+    let Some(change) = tx.first::<String>(FIND_OVERTAKEN_CHANGE, (subject, target)).await? else { return Ok(None) };
+    tx.first(HOLD_OVERTAKEN_CHANGE, (change,)).await
 }

@@ -1,8 +1,9 @@
 //! Statements of a transaction that travel together: its reads, and its last writes.
 
-use mysql_async::{Error as MysqlError, Row};
+use mysql_async::prelude::FromRow;
+use mysql_async::{Error as MysqlError, Params, Row};
 
-use super::{BEGIN, COMMIT, Commits, Ended, Phase, Point, Statement, Tx};
+use super::{BEGIN, COMMIT, Commits, Ended, Phase, Point, Statement, Tx, typed};
 use crate::error::{StoreError, code, duplicate_key_name};
 use crate::packet::{self, StatementResult, statement_name};
 
@@ -36,6 +37,12 @@ impl Tx<'_> {
     /// may see different states.
     pub async fn look(&mut self, reads: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
         self.answers(Packet::default(), reads).await
+    }
+
+    /// As [`Tx::look`], for a single read.
+    pub(crate) async fn look_one<T: FromRow>(&mut self, sql: &'static str, params: impl Into<Params> + Send) -> Result<Vec<T>, StoreError> {
+        let reads = vec![(sql, params.into())];
+        typed(sql, self.look(reads).await?.pop().unwrap_or_default())
     }
 
     /// Runs statements in one trip, with BEGIN if the transaction has not begun. Returns the rows of each.

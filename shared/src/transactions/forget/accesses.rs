@@ -61,8 +61,7 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let (number, target) = after.and_then(|after| after.split_once(' ')).unwrap_or(("0", ""));
     let number: usize = number.parse().unwrap_or_default();
     let Some((name, pseudonym)) = person.spelled().get(number) else { return Ok(Found::default()) };
-    let accesses = (FIND_ACCESSES, (name, target, name, target, ACCESSES).into());
-    let targets = typed::<(String, bool)>(FIND_ACCESSES, tx.look(vec![accesses]).await?.pop().unwrap_or_default())?;
+    let targets = tx.look_one::<(String, bool)>(FIND_ACCESSES, (name, target, name, target, ACCESSES)).await?;
     let more = (number + 1 < person.spelled().len()).then(|| format!("{} ", number + 1));
     let Some((last, _)) = targets.last() else { return Ok(Found { after: more, ..Found::default() }) };
     let reads = vec![(FIND_REQUESTS, (name, target, last).into()), (FIND_HISTORY, (name, target, last).into())];
@@ -89,11 +88,6 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
         ("operation_content", requests.iter().map(|request| request.2).sum()),
         ("request_path", requests.iter().map(|request| request.3).sum()),
     ];
-    let is_last = targets.len() < ACCESSES as usize;
-    Ok(Found {
-        rows: counts.into_iter().filter(|(_, count)| *count > 0).collect(),
-        writes,
-        after: if is_last { more } else { Some(format!("{number} {last}")) },
-        ..Found::default()
-    })
+    let after = if targets.len() < ACCESSES as usize { more } else { Some(format!("{number} {last}")) };
+    Ok(Found { rows: counts.into(), writes, after, ..Found::default() })
 }

@@ -6,13 +6,13 @@ use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use super::rows::Found;
-use super::tables::{next_window, window};
+use super::tables::next_window;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::OperationId;
 use crate::sql::sql;
 use crate::transactions::purge::{DELETE_CONTENTS, DELETE_KEPT_ROWS, DELETE_PATHS};
-use crate::tx::{Tx, typed};
+use crate::tx::Tx;
 
 /// Few rows at a time, because one content can have 1 MB.
 const WINDOW_OF_CONTENTS: &str = "/* forget.window_of_contents */ \
@@ -52,13 +52,10 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let after = after.unwrap_or_default();
     let Some(last) = next_window(tx, WINDOW_OF_CONTENTS, after).await? else { return Ok(Found::default()) };
     let [first, second, third] = person.patterns();
-    let rows = window(tx, FIND_CONTENTS, (after, &last, first, second, third).into()).await?;
+    let rows = tx.look_one::<ContentRow>(FIND_CONTENTS, (after, &last, first, second, third)).await?;
     let (mut ended, mut waiting, mut paths) = (Vec::new(), Vec::new(), 0);
     let mut found = Found { after: Some(last), ..Found::default() };
-    for row in typed::<ContentRow>(FIND_CONTENTS, rows)? {
-        if !person.is_in(&row.content) {
-            continue;
-        }
+    for row in rows.into_iter().filter(|row| person.is_in(&row.content)) {
         if row.has_ended {
             ended.push(row.operation_id);
             waiting.extend(row.waiting_row);
@@ -72,7 +69,7 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     }
     waiting.sort_unstable();
     let counts = [("operation_content", ended.len() as u64), ("request_path", paths), ("merge_batch_request", waiting.len() as u64)];
-    found.rows = counts.into_iter().filter(|(_, count)| *count > 0).collect();
+    found.rows = counts.into();
     let ended = json!(ended).to_string();
     found.writes.push((DELETE_KEPT_ROWS, (json!(waiting).to_string(),).into()));
     found.writes.extend([DELETE_CONTENTS, DELETE_PATHS].map(|sql| (sql, (&ended,).into())));

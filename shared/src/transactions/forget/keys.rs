@@ -5,11 +5,11 @@ use mysql_async::Value;
 use mysql_async::prelude::FromRow;
 
 use super::rows::Found;
-use super::tables::{next_window, window};
+use super::tables::next_window;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::packet::{EXPECT_CHANGED, Statement};
-use crate::tx::{Tx, typed};
+use crate::tx::Tx;
 
 /// Earlier than every stored time.
 const FIRST: &str = "1000-01-01";
@@ -50,9 +50,9 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let Some(last) = next_window(tx, WINDOW_OF_KEYS, after).await? else { return Ok(Found::default()) };
     let [first, second, third] = person.patterns();
     let renamed = format!("{}%", person.pseudonym());
-    let rows = window(tx, FIND_KEYS, (after, &last, renamed, first, second, third).into()).await?;
+    let rows = tx.look_one::<KeyRow>(FIND_KEYS, (after, &last, renamed, first, second, third)).await?;
     let (mut requesters, mut keys): (Vec<(String, [Statement; 2])>, Vec<Statement>) = (Vec::new(), Vec::new());
-    for row in typed::<KeyRow>(FIND_KEYS, rows)? {
+    for row in rows {
         let KeyRow { principal, request_key: key, operation_id: operation, subject_id: subject, payload_hash: hash } = row;
         let is_about = subject.starts_with(person.pseudonym()) || person.id(&subject).is_some();
         let renamed = person.id(&principal);
@@ -72,10 +72,6 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     }
     requesters.sort_by(|(one, _), (other, _)| one.cmp(other));
     let counts = [("operation", requesters.len() as u64), ("idempotency_record", keys.len() as u64 / 2)];
-    Ok(Found {
-        rows: counts.into_iter().filter(|(_, count)| *count > 0).collect(),
-        writes: requesters.into_iter().flat_map(|(_, rename)| rename).chain(keys).collect(),
-        after: Some(last),
-        ..Found::default()
-    })
+    let writes = requesters.into_iter().flat_map(|(_, rename)| rename).chain(keys).collect();
+    Ok(Found { rows: counts.into(), writes, after: Some(last), ..Found::default() })
 }

@@ -201,19 +201,16 @@ impl Forget {
     }
 
     async fn held(&self, tx: &mut Tx<'_>, name: &str) -> Result<Held, StoreError> {
-        let accesses = tx.rows::<(String, i64)>(FIND_LIVE_ACCESSES, (name, NAMED_MAX)).await?;
+        let accesses = tx.rows(FIND_LIVE_ACCESSES, (name, NAMED_MAX)).await?;
         let person = Forgotten::new(&self.subject, "-", &[], &[]);
         let [pattern, ..] = person.patterns();
         let open = tx.rows::<(String, String, Option<String>)>(FIND_OPEN_REQUESTS, (&pattern, &pattern)).await?;
         let is_own = |principal: &String, requester: &Option<String>| requester.iter().chain([principal]).any(|id| person.id(id).is_some());
         let open = open.into_iter().filter(|(_, principal, requester)| is_own(principal, requester)).map(|(operation, ..)| operation);
-        let changes = tx.rows::<(String,)>(FIND_OPEN_CHANGES, (name, NAMED_MAX)).await?;
-        let open: std::collections::BTreeSet<String> = open.chain(changes.into_iter().map(|(operation,)| operation)).collect();
+        let changes = tx.rows::<String>(FIND_OPEN_CHANGES, (name, NAMED_MAX)).await?;
+        let open: std::collections::BTreeSet<String> = open.chain(changes).collect();
         Ok(Held {
-            accesses: accesses
-                .into_iter()
-                .map(|(target, status)| Ok((target, AccessStatus::from_code(status)?)))
-                .collect::<Result<_, StoreError>>()?,
+            accesses,
             requests: open.into_iter().take(NAMED_MAX as usize).collect(),
             undelivered: tx.rows(FIND_UNDELIVERED, (name, NAMED_MAX)).await?,
         })
@@ -223,9 +220,8 @@ impl Forget {
 /// The person with all stored spellings of the name and this pseudonym, and whether any spelling is stored.
 pub async fn forgotten(store: &Store, subject: &SubjectId, pseudonym: &str) -> Result<(Forgotten, bool), StoreError> {
     let name = subject.folded();
-    let texts = |rows: Vec<(String,)>| rows.into_iter().map(|(text,)| text).collect::<Vec<String>>();
-    let stored = texts(store.rows(READ_NAMES, (&name,)).await?);
-    let longer = texts(store.rows(READ_LONGER_NAMES, (&name, &name)).await?);
+    let stored = store.rows::<String>(READ_NAMES, (&name,)).await?;
+    let longer = store.rows::<String>(READ_LONGER_NAMES, (&name, &name)).await?;
     Ok((Forgotten::new(subject, pseudonym, &stored, &longer), !stored.is_empty()))
 }
 

@@ -7,13 +7,13 @@ use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use super::rows::Found;
-use super::tables::{next_window, window};
+use super::tables::next_window;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::ProposalId;
 use crate::sql::sql;
 use crate::transactions::purge::proposals::{DELETE_DECISIONS, DELETE_PROPOSALS};
-use crate::tx::{Tx, typed};
+use crate::tx::Tx;
 
 /// Few rows at a time, because each is read with its content, which can have 1 MB.
 const WINDOW_OF_PROPOSALS: &str = "/* forget.window_of_proposals */ \
@@ -59,8 +59,8 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let after = after.unwrap_or_default();
     let Some(last) = next_window(tx, WINDOW_OF_PROPOSALS, after).await? else { return Ok(Found::default()) };
     // The proposals are read first: one that has ended by then gets no more decisions.
-    let proposals = typed::<ProposalRow>(READ_PROPOSALS, window(tx, READ_PROPOSALS, (after, &last).into()).await?)?;
-    let decisions = typed::<DecisionRow>(READ_DECISIONS, window(tx, READ_DECISIONS, (after, &last).into()).await?)?;
+    let proposals = tx.look_one::<ProposalRow>(READ_PROPOSALS, (after, &last)).await?;
+    let decisions = tx.look_one::<DecisionRow>(READ_DECISIONS, (after, &last)).await?;
     let naming = decisions.iter().filter(|(_, decider, comment, account, of_subject)| {
         account.iter().chain(of_subject).chain([decider]).any(|id| person.id(id).is_some()) || person.text(comment).is_some()
     });
@@ -68,9 +68,9 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let named: Vec<&ProposalRow> =
         proposals.iter().filter(|row| named_by_decision.contains(&row.proposal_id) || row.names(person)).collect();
     let ids: BTreeSet<&String> = named.iter().map(|row| &row.proposal_id).collect();
-    let counts = [("proposal", ids.len()), ("decision", decisions.iter().filter(|(proposal, ..)| ids.contains(proposal)).count())];
+    let decided = decisions.iter().filter(|(proposal, ..)| ids.contains(proposal)).count();
     let mut found = Found {
-        rows: counts.into_iter().filter(|(_, count)| *count > 0).map(|(table, count)| (table, count as u64)).collect(),
+        rows: [("proposal", ids.len() as u64), ("decision", decided as u64)].into(),
         open_proposals: named.iter().filter(|row| row.is_open).map(|row| ProposalId::parse(&row.proposal_id)).collect::<Result<_, _>>()?,
         after: Some(last),
         ..Found::default()

@@ -119,17 +119,18 @@ impl Guarded for ForgetRows {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<ForgetRowsOutcome> {
         let mark = (self.person.name(), self.person.pseudonym());
-        if !self.dry_run && tx.look(vec![(READ_MARK, mark.into())]).await?.iter().all(Vec::is_empty) {
+        if !self.dry_run && tx.look_one::<u8>(READ_MARK, mark).await?.is_empty() {
             return refuse(ForgetRowsOutcome::Over);
         }
         let after = self.place.after.as_deref();
-        let found = match self.place.part {
+        let mut found = match self.place.part {
             0 => proposals::find(tx, &self.person, after).await?,
             1 => accesses::find(tx, &self.person, after).await?,
             2 => keys::find(tx, &self.person, after).await?,
             3 => contents::find(tx, &self.person, after).await?,
             part => tables::find(tx, &self.person, &TABLES[part - PARTS.len()], after).await?,
         };
+        found.rows.retain(|_, count| *count > 0);
         let next = self.place.next(found.after);
         let done = ForgetRowsOutcome::Done(Part { rows: found.rows, kept: found.kept, open_proposals: found.open_proposals, next });
         if self.dry_run || found.writes.is_empty() {

@@ -7,7 +7,7 @@ use super::rows::Found;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::packet::{EXPECT_CHANGED, Statement};
-use crate::tx::{Tx, typed};
+use crate::tx::Tx;
 
 /// The kind of text in a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -217,26 +217,20 @@ pub(super) const TABLES: [Table; 9] = [
 
 /// The last key of the next window; `None`: there is no row after the key `after`.
 pub(super) async fn next_window(tx: &mut Tx<'_>, sql: &'static str, after: &str) -> Result<Option<String>, StoreError> {
-    let found = typed::<(Option<String>,)>(sql, window(tx, sql, (after,).into()).await?)?;
-    Ok(found.into_iter().next().and_then(|(last,)| last))
-}
-
-pub(super) async fn window(tx: &mut Tx<'_>, sql: &'static str, params: Params) -> Result<Vec<Row>, StoreError> {
-    Ok(tx.look(vec![(sql, params)]).await?.pop().unwrap_or_default())
+    Ok(tx.look_one::<Option<String>>(sql, (after,)).await?.pop().flatten())
 }
 
 pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, table: &Table, after: Option<&str>) -> Result<Found, StoreError> {
     let after = after.unwrap_or(table.first);
     let Some(last) = next_window(tx, table.window, after).await? else { return Ok(Found::default()) };
     let [first, second, third] = person.patterns();
-    let rows = window(tx, table.find, (after, &last, first, second, third).into()).await?;
+    let rows = tx.look_one::<Row>(table.find, (after, &last, first, second, third)).await?;
     let writes: Vec<Statement> = rows
         .into_iter()
         .filter_map(|row| rewritten(person, table, row.unwrap()))
         .flat_map(|values| [(table.rewrite, Params::Positional(values)), (EXPECT_CHANGED, (1,).into())])
         .collect();
-    let count = writes.len() as u64 / 2;
-    let rows = (count > 0).then_some((table.name, count)).into_iter().collect();
+    let rows = [(table.name, writes.len() as u64 / 2)].into();
     Ok(Found { rows, writes, after: Some(last), ..Found::default() })
 }
 

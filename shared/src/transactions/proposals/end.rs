@@ -9,7 +9,7 @@ use crate::error::StoreError;
 use crate::ids::{Principal, ProposalId};
 use crate::packet::{EXPECT_CHANGED, Statement};
 use crate::state::ProposalStatus;
-use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun, typed};
+use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 pub(super) const READ_HEADING: &str =
     concat!("/* proposals.read_heading */ SELECT ", proposal_heading_columns!(), " FROM proposal WHERE proposal_id = ?");
@@ -111,8 +111,9 @@ impl Guarded for EndProposal {
     type Outcome = EndOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<EndOutcome> {
-        let rows = tx.look(vec![(READ_HEADING, (&self.proposal,).into())]).await?.pop().unwrap_or_default();
-        let Some(proposal) = typed::<Heading>(READ_HEADING, rows)?.pop() else { return refuse(EndOutcome::Unknown) };
+        let Some(proposal) = tx.look_one::<Heading>(READ_HEADING, (&self.proposal,)).await?.pop() else {
+            return refuse(EndOutcome::Unknown);
+        };
         match proposal.status {
             ProposalStatus::Open if self.ending == Ending::Expired && !proposal.is_late => return refuse(EndOutcome::NotLate),
             ProposalStatus::Open => {}

@@ -75,7 +75,7 @@ pub(super) async fn reopen(transaction: &Recover, tx: &mut Tx<'_>, known: &Known
     if tx.write(MOVE_REJECTED_OPERATION, (operation, known.version)).await? == 0 {
         return rerun(RecoverOutcome::Preempted);
     }
-    if tx.first::<(i64,)>(HOLD_REMEMBERED_SUBJECT, (folded(&known.subject_id),)).await?.is_none() {
+    if !tx.exists(HOLD_REMEMBERED_SUBJECT, (folded(&known.subject_id),)).await? {
         return refuse(RecoverOutcome::TooLate);
     }
     let access = match known.action {
@@ -98,13 +98,13 @@ pub(super) async fn reopen(transaction: &Recover, tx: &mut Tx<'_>, known: &Known
     if known.action != Action::Revoke {
         // A grant that changes an access has a seat already, and a change needs none.
         let is_open = match known.changes || known.action == Action::Change {
-            true => tx.first::<(i64,)>(FIND_OPEN_TARGET, (&known.target_key,)).await?.is_some(),
+            true => tx.exists(FIND_OPEN_TARGET, (&known.target_key,)).await?,
             false => tx.write(TAKE_FREE_SEAT, (&known.target_key,)).await? == 1,
         };
         if !is_open {
             return refuse(RecoverOutcome::NoSeat);
         }
-        if tx.first::<(i64,)>(FIND_OPEN_PARTITION, (&known.partition,)).await?.is_none() {
+        if !tx.exists(FIND_OPEN_PARTITION, (&known.partition,)).await? {
             return refuse(RecoverOutcome::PartitionClosed { partition: known.partition.clone() });
         }
     }

@@ -1,6 +1,6 @@
 //! The partitions of one branch: their gates are locked together, their folders do not overlap, and all of them have rules or none.
 
-use super::{FIND_RULES, LOCK_PARTITION};
+use super::LOCK_PARTITION;
 use crate::error::StoreError;
 use crate::ids::PartitionKey;
 use crate::read::partitions::{Partition, Row, partition_from};
@@ -44,10 +44,6 @@ pub(super) async fn lock_siblings(tx: &mut Tx<'_>, key: &PartitionKey, settings:
         locked = lock_branch(tx, &found).await?;
     }
     Ok(Vec::new())
-}
-
-pub(super) async fn has_rules(tx: &mut Tx<'_>, key: &PartitionKey) -> Result<bool, StoreError> {
-    Ok(tx.first::<(i64,)>(FIND_RULES, (key,)).await?.is_some())
 }
 
 /// `to` has no rules yet. If `from` has none either, nothing is written.

@@ -16,7 +16,7 @@ use mysql_async::Value as Column;
 use serde_json::{Value, json};
 
 pub(crate) use self::branch::lock_branch;
-use self::branch::{copy_rules, has_rules, lock_siblings};
+use self::branch::{copy_rules, lock_siblings};
 pub use self::split::SplitPartition;
 use crate::error::StoreError;
 use crate::ids::{BatchId, PartitionKey};
@@ -163,7 +163,7 @@ impl Guarded for SetPartition {
             return rerun(CommandOutcome::Preempted);
         }
         if let Some(sibling) = siblings.first()
-            && !has_rules(tx, &self.partition).await?
+            && !tx.exists(FIND_RULES, (&self.partition,)).await?
         {
             copy_rules(tx, &sibling.key, &self.partition).await?;
         }
@@ -209,8 +209,8 @@ impl SetPartition {
                 ))));
             }
         }
-        let own_rules = has_rules(tx, &self.partition).await?;
-        let branch_rules = if let Some(sibling) = siblings.first() { has_rules(tx, &sibling.key).await? } else { own_rules };
+        let own_rules = tx.exists(FIND_RULES, (&self.partition,)).await?;
+        let branch_rules = if let Some(sibling) = siblings.first() { tx.exists(FIND_RULES, (&sibling.key,)).await? } else { own_rules };
         if let Some(conflict) = settings.layout().conflict_with_rules().filter(|_| own_rules || branch_rules) {
             return Ok(Some(PartitionRefusal::Invalid(vec![conflict])));
         }
@@ -232,9 +232,8 @@ impl SetPartition {
 
     /// There is no active batch, and none can start while the gate is locked.
     async fn forget_numbers(&self, tx: &mut Tx<'_>) -> Result<(), StoreError> {
-        let numbered = tx.rows::<(u64,)>(READ_NUMBERED_BATCHES, (&self.partition,)).await?;
-        for chunk in numbered.chunks(CHUNK) {
-            let ids: Vec<u64> = chunk.iter().map(|(id,)| *id).collect();
+        let numbered = tx.rows::<u64>(READ_NUMBERED_BATCHES, (&self.partition,)).await?;
+        for ids in numbered.chunks(CHUNK) {
             tx.write_exactly(ids.len(), FORGET_NUMBERS, (json!(ids).to_string(),)).await?;
         }
         Ok(())
@@ -246,14 +245,12 @@ impl SetPartition {
         let Some((waiting, batch, live)) = tx.first::<(u64, Option<u64>, u64)>(COUNT_USES, (key, key, key)).await? else {
             return Err(StoreError::corrupt("a count without a row"));
         };
-        let holders: Vec<String> = [
+        let holders = [
             (waiting > 0).then(|| format!("{waiting} requests wait in it")),
             batch.map(|id| format!("batch {id} runs in it")),
             (live > 0).then(|| format!("its targets have {live} accesses")),
-        ]
-        .into_iter()
-        .flatten()
-        .collect();
+        ];
+        let holders: Vec<String> = holders.into_iter().flatten().collect();
         Ok((!holders.is_empty()).then_some(holders))
     }
 }
@@ -298,7 +295,7 @@ async fn written(tx: &mut Tx<'_>, key: &PartitionKey, settings: &Settings) -> Re
 async fn hold_targets(tx: &mut Tx<'_>, partitions: Vec<&PartitionKey>) -> Result<(), StoreError> {
     let mut targets = BTreeSet::new();
     for key in partitions {
-        targets.extend(tx.rows::<(String,)>(READ_TARGETS, (key,)).await?.into_iter().map(|(target,)| target));
+        targets.extend(tx.rows::<String>(READ_TARGETS, (key,)).await?);
     }
     for chunk in Vec::from_iter(targets).chunks(CHUNK) {
         tx.write(HOLD_READ_TARGETS, (json!(chunk).to_string(),)).await?;
