@@ -118,6 +118,18 @@ impl Effect {
         }
     }
 
+    /// The event of a request's new state, if that state has one.
+    pub fn publish_status(request: &PublishedRequest<'_>) -> Option<Self> {
+        let event = match request.status {
+            OperationStatus::Merged => "request.merged",
+            OperationStatus::Rejected => "request.rejected",
+            OperationStatus::Failed => "request.failed",
+            OperationStatus::Withdrawn | OperationStatus::Closed => "request.withdrawn",
+            OperationStatus::Waiting | OperationStatus::InBatch => return None,
+        };
+        Some(Self::publish_request(event, request))
+    }
+
     /// Domain event `request.superseded`.
     pub fn publish_superseded(request: &PublishedRequest<'_>, by: &OperationId) -> Self {
         let mut event = Self::publish_request("request.superseded", request);
@@ -179,17 +191,6 @@ pub struct PublishedRequest<'a> {
     pub target_key: &'a str,
     pub action: Action,
     pub status: OperationStatus,
-}
-
-/// The event of a request's new state, if there is one.
-pub fn request_event(status: OperationStatus) -> Option<&'static str> {
-    match status {
-        OperationStatus::Merged => Some("request.merged"),
-        OperationStatus::Rejected => Some("request.rejected"),
-        OperationStatus::Failed => Some("request.failed"),
-        OperationStatus::Withdrawn | OperationStatus::Closed => Some("request.withdrawn"),
-        OperationStatus::Waiting | OperationStatus::InBatch => None,
-    }
 }
 
 const INSERT_NEW_EFFECTS: &str = "/* outbox.insert_new_effects */ \

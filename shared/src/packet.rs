@@ -5,6 +5,8 @@
 
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Error as MysqlError, Params, Row, Value};
+use serde::Serialize;
+use serde_json::json;
 
 use crate::error::StoreError;
 use crate::json_rows::without_nulls;
@@ -60,6 +62,32 @@ pub(crate) async fn run(conn: &mut Conn, statements: &[String]) -> Result<Vec<St
         answers.push(StatementResult { rows: result.collect::<Row>().await.map_err(|error| (at, error))?, changed, insert_id });
     }
     Ok(answers)
+}
+
+/// A write that must change exactly one row, with its guard.
+pub(crate) fn guarded(sql: &'static str, params: impl Into<Params>) -> [Statement; 2] {
+    [(sql, params.into()), (EXPECT_CHANGED, (1,).into())]
+}
+
+/// A write that must change one row for each item of its list, with its guard. An empty list needs no statement.
+pub(crate) fn guarded_list(sql: &'static str, items: &[impl Serialize]) -> Vec<Statement> {
+    if items.is_empty() { Vec::new() } else { vec![(sql, (json!(items).to_string(),).into()), (EXPECT_CHANGED, (items.len(),).into())] }
+}
+
+/// One write for each [`CHUNK`] of the items. `params` makes its parameters from the JSON list. `guard`, which is [`EXPECT_CHANGED`] or
+/// [`EXPECT_KEPT`], follows each write and expects one row for each item.
+pub(crate) fn in_chunks<P: Into<Params>>(
+    sql: &'static str,
+    items: impl IntoIterator<Item: Serialize>,
+    params: impl Fn(String) -> P,
+    guard: Option<&'static str>,
+) -> Vec<Statement> {
+    let mut writes: Vec<Statement> = Vec::new();
+    for chunk in Vec::from_iter(items).chunks(CHUNK) {
+        writes.push((sql, params(json!(chunk).to_string()).into()));
+        writes.extend(guard.map(|guard| (guard, (chunk.len(),).into())));
+    }
+    writes
 }
 
 /// The INSERT of these rows, in as few statements as their size allows. Its text ends with one row: `VALUES (?, ?)`.

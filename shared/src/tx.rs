@@ -6,6 +6,8 @@ mod probe;
 
 use mysql_async::prelude::{FromRow, Queryable};
 use mysql_async::{Conn, Error as MysqlError, Params, Row};
+use serde::Serialize;
+use serde_json::json;
 
 use crate::error::{Failure, StoreError, classify, code, duplicate_key_name};
 use crate::json_rows::without_nulls;
@@ -94,6 +96,13 @@ pub enum Ended {
     Duplicate(String),
     /// A row was not as the transaction had read it. The statements after it did not run, as after a duplicate.
     GuardLost,
+}
+
+impl Ended {
+    /// Commits with `done`. If another transaction was first, this one runs again, and returns `preempted` after its last rerun.
+    pub(crate) fn commit_or_rerun<T>(self, done: T, preempted: T) -> TxResult<T> {
+        if self == Self::Committed { commit(done) } else { rerun(preempted) }
+    }
 }
 
 /// How far a transaction has come.
@@ -266,6 +275,16 @@ impl<'c> Tx<'c> {
             return Ok(());
         }
         Err(StoreError::corrupt(format!("{} of {} changed {changed} rows instead of {expected}", statement_name(sql), self.transaction)))
+    }
+
+    /// A write whose only parameter is this list. An empty list needs no statement.
+    pub(crate) async fn write_list(&mut self, sql: &'static str, items: &[impl Serialize + Sync]) -> Result<u64, StoreError> {
+        if items.is_empty() { Ok(0) } else { self.write(sql, (json!(items).to_string(),)).await }
+    }
+
+    /// Inserts an audit record. A duplicate key means that it is recorded already.
+    pub(crate) async fn record_once(&mut self, sql: &'static str, params: impl Into<Params> + Send) -> Result<(), StoreError> {
+        self.insert_new(sql, params).await.map(drop)
     }
 
     /// An INSERT for which a duplicate key is an answer. The transaction continues after it.

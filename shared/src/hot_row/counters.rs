@@ -16,7 +16,7 @@ use super::merge::{Applied, HotRow, Locked, Patience};
 use super::merger::{Merger, Merging};
 use crate::error::StoreError;
 use crate::ids::{CounterKey, OperationId};
-use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::packet::{Statement, guarded, insert};
 use crate::sql::{require, sql};
 use crate::store::Store;
 use crate::tx::{Ended, Guarded, Inserted, Tx, TxResult, commit, refuse};
@@ -149,7 +149,7 @@ impl HotRow for CounterRow {
         let mut writes = Vec::new();
         if after.sequence != counter.sequence {
             let set = (after.value, after.sequence, &self.0, counter.value, counter.sequence);
-            writes.extend([(SET_READ_COUNTER, set.into()), (EXPECT_CHANGED, (1,).into())]);
+            writes.extend(guarded(SET_READ_COUNTER, set));
         }
         writes.extend(self.log(additions, &verdicts, &known));
         Ok(if writes.is_empty() { Applied::Nothing(verdicts) } else { Applied::Written(verdicts, writes) })

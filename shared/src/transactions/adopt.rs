@@ -12,7 +12,7 @@ use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::moment::Moment;
 use crate::outbox::{self, Effect, PublishedRequest};
-use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::packet::{Statement, guarded, insert};
 pub use crate::read::accesses::AccessState;
 use crate::read::spellings::{READ_STORED, names};
 use crate::request::{Change, PathRow};
@@ -176,7 +176,7 @@ impl Adopt {
         for one in &accesses {
             let Some(from) = &one.from else { continue };
             let columns = (&one.operation, &one.operation, expires_at(one), &one.subject, &one.target, from.version);
-            rows.extend([(TAKE_ENDED_BINDING, columns.into()), (EXPECT_CHANGED, (1,).into())]);
+            rows.extend(guarded(TAKE_ENDED_BINDING, columns));
         }
         let from = |one: &Present| one.from.as_ref().map(|from| from.status);
         let history = |one: &&Present| (&one.subject, &one.target, &one.operation, from(one), actor).into();
@@ -215,7 +215,7 @@ impl Adopt {
                 None => rows.push((INSERT_TARGETS, (target, &self.partition).into())),
                 Some(false) => rows.push((PIN_UNCOUNTED_TARGET, (&self.partition, target).into())),
                 Some(true) => {
-                    rows.extend([(TAKE_SEATS, (seats, target, &self.partition).into()), (EXPECT_CHANGED, (1,).into())]);
+                    rows.extend(guarded(TAKE_SEATS, (seats, target, &self.partition)));
                 }
             }
         }

@@ -6,7 +6,7 @@
 use crate::ids::{OperationId, PartitionKey};
 use crate::outbox::{self, Effect};
 use crate::sql::sql;
-use crate::tx::{Ended, Guarded, Tx, TxResult, commit, refuse, rerun};
+use crate::tx::{Guarded, Tx, TxResult, refuse};
 
 /// Events of one transaction, at most.
 const EVENTS_MAX: u32 = 500;
@@ -43,10 +43,7 @@ impl Guarded for AnnounceEnds {
         for (key, partition, grant, payload) in found {
             events.push(Effect::publish_access(key, partition, grant, serde_json::from_str(&payload)?));
         }
-        match tx.end(outbox::insert(&events)).await? {
-            Ended::Committed => commit(events.len()),
-            Ended::Duplicate(_) | Ended::GuardLost => rerun(0),
-        }
+        tx.end(outbox::insert(&events)).await?.commit_or_rerun(events.len(), 0)
     }
 
     fn outcome_name(count: &usize) -> &'static str {

@@ -11,7 +11,7 @@ use crate::outbox::Effect;
 use crate::sql::sql;
 use crate::state::FailCause;
 use crate::transactions::batch_row::{SettleOutcome, lock_gate_of};
-use crate::tx::{Begin, Guarded, Inserted, Tx, TxResult, commit, refuse};
+use crate::tx::{Begin, Guarded, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone)]
 pub struct BeginFail {
@@ -58,9 +58,7 @@ impl Guarded for BeginFail {
         let before = json!({ "status": row.status.name(), "version": row.version }).to_string();
         let after = json!({ "fail_code": self.code, "fail_cause": self.cause.name(), "version": batch.version }).to_string();
         let audit = (&key, "begin_fail", &self.by, &self.message, &batch.partition, batch.id, before, after);
-        match tx.insert_new(RECORD_AUDIT, audit).await? {
-            Inserted::New(_) | Inserted::Duplicate(_) => {} // A duplicate: already recorded.
-        }
+        tx.record_once(RECORD_AUDIT, audit).await?;
         tx.emit(&[Effect::withdraw_merge_request(&batch, row.mr_iid)]).await?;
         commit(SettleOutcome::Settled)
     }

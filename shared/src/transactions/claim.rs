@@ -12,11 +12,10 @@ use crate::error::StoreError;
 use crate::freeze::Freeze;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
 use crate::outbox::{self, CausingBatch, Effect, kind};
-use crate::packet::{EXPECT_CHANGED, Statement};
+use crate::packet::{EXPECT_CHANGED, Statement, guarded, in_chunks};
 use crate::read::waiting::{Claimable, look};
 use crate::sql::sql;
 use crate::state::{BatchStatus, Trigger};
-use crate::transactions::members::CHUNK;
 use crate::tx::{Begin, Ended, Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
@@ -193,21 +192,17 @@ impl Claim {
         let mut causing = CausingBatch { id: batch, partition: self.partition.clone(), token: self.token, version: 1 };
         let mut writes: Vec<Statement> = Vec::new();
         if let Some(suspect_of) = suspect_of {
-            writes.extend([(MARK_SUSPECTS, (suspect_of, batch).into()), (EXPECT_CHANGED, (1,).into())]);
+            writes.extend(guarded(MARK_SUSPECTS, (suspect_of, batch)));
             causing.version += 1;
         }
         let mut rows: Vec<u64> = members.iter().map(|one| one.row).collect();
         rows.sort_unstable();
-        for chunk in rows.chunks(CHUNK) {
-            writes.extend([(CLAIM_WAITING_ROWS, (json!(chunk).to_string(), batch).into()), (EXPECT_CHANGED, (chunk.len(),).into())]);
-        }
+        writes.extend(in_chunks(CLAIM_WAITING_ROWS, rows, |rows| (rows, batch), Some(EXPECT_CHANGED)));
         let mut operations: Vec<&OperationId> = members.iter().map(|one| &one.operation).collect();
         operations.sort_unstable();
-        for chunk in operations.chunks(CHUNK) {
-            writes.extend([(MOVE_WAITING_OPERATIONS, (json!(chunk).to_string(), batch).into()), (EXPECT_CHANGED, (chunk.len(),).into())]);
-        }
-        let history: Vec<_> = members.iter().enumerate().map(|(at, one)| json!({ "o": one.operation, "p": at })).collect();
-        writes.extend(history.chunks(CHUNK).map(|chunk| (RECORD_MEMBERS, (batch, json!(chunk).to_string()).into())));
+        writes.extend(in_chunks(MOVE_WAITING_OPERATIONS, operations, |rows| (rows, batch), Some(EXPECT_CHANGED)));
+        let history = members.iter().enumerate().map(|(at, one)| json!({ "o": one.operation, "p": at }));
+        writes.extend(in_chunks(RECORD_MEMBERS, history, |rows| (batch, rows), None));
         let effects =
             [Effect::on_batch(kind::OPEN_MERGE_REQUEST, &causing), Effect::publish_batch("batch.claimed", &causing, BatchStatus::Running)];
         writes.extend(outbox::insert(&effects));

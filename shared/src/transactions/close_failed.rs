@@ -7,13 +7,12 @@
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
-use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::outbox::{Effect, PublishedRequest};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
-use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
+use crate::tx::{Guarded, Tx, TxResult, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct CloseFailed {
@@ -78,11 +77,11 @@ struct FailedRequest {
 }
 
 impl FailedRequest {
-    /// State of the access afterwards. `None`: the request has no access.
-    fn access_status(&self) -> Option<AccessStatus> {
+    /// `None`: the request has no access.
+    fn access_transition(&self) -> Option<seats::Transition<'_>> {
         match self.action {
-            Action::Grant => Some(AccessStatus::Closed),
-            Action::Revoke => Some(AccessStatus::Active),
+            Action::Grant => Some((self.target_key.as_str(), AccessStatus::Failed, AccessStatus::Closed)),
+            Action::Revoke => Some((self.target_key.as_str(), AccessStatus::Failed, AccessStatus::Active)),
             Action::Change => None,
         }
     }
@@ -107,15 +106,17 @@ impl Guarded for CloseFailed {
         {
             return rerun(CloseFailedOutcome::Preempted); // An operator recovered it first.
         }
-        let mut change = seats::Change::default();
-        if let Some(to) = failed.access_status() {
+        let transition = failed.access_transition();
+        if let Some((_, from, to)) = transition {
             // The access belongs to the FAILED operation until that ends, so a lost guard here is corruption, not a race.
             tx.write_exactly(1, CLOSE_FAILED_BINDING, (to, &failed.subject_id, &failed.target_key, &self.operation)).await?;
-            let history = (&failed.subject_id, &failed.target_key, &self.operation, AccessStatus::Failed, to, failed.batch, &self.actor);
+            let history = (&failed.subject_id, &failed.target_key, &self.operation, from, to, failed.batch, &self.actor);
             tx.write_exactly(1, INSERT_BINDING_HISTORY, history).await?;
-            change.note(&failed.target_key, AccessStatus::Failed, to);
         }
-        self.record(tx, &failed).await?;
+        let before = json!({ "status": OperationStatus::Failed.name(), "version": failed.version }).to_string();
+        let after = json!({ "status": OperationStatus::Closed.name(), "version": failed.version + 1 }).to_string();
+        let audit = (audit_key(&self.operation), &self.actor, &failed.partition, &self.operation, failed.batch, before, after);
+        tx.record_once(INSERT_AUDIT, audit).await?;
         let request = PublishedRequest {
             operation: &self.operation,
             version: failed.version + 1,
@@ -127,17 +128,7 @@ impl Guarded for CloseFailed {
             status: OperationStatus::Closed,
         };
         tx.emit(&[Effect::publish_request("request.withdrawn", &request)]).await?;
-        if seats::end(tx, Vec::new(), &change).await? { commit(CloseFailedOutcome::Closed) } else { rerun(CloseFailedOutcome::Preempted) }
-    }
-}
-
-impl CloseFailed {
-    async fn record(&self, tx: &mut Tx<'_>, failed: &FailedRequest) -> Result<(), StoreError> {
-        let before = json!({ "status": OperationStatus::Failed.name(), "version": failed.version }).to_string();
-        let after = json!({ "status": OperationStatus::Closed.name(), "version": failed.version + 1 }).to_string();
-        let audit = (audit_key(&self.operation), &self.actor, &failed.partition, &self.operation, failed.batch, before, after);
-        match tx.insert_new(INSERT_AUDIT, audit).await? {
-            Inserted::New(_) | Inserted::Duplicate(_) => Ok(()), // A duplicate: already recorded.
-        }
+        let ended = seats::end(tx, Vec::new(), transition.as_slice()).await?;
+        ended.commit_or_rerun(CloseFailedOutcome::Closed, CloseFailedOutcome::Preempted)
     }
 }

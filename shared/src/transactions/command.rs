@@ -8,7 +8,7 @@ use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId};
 use crate::read::standing::{Party, is_any_locked_at_commit};
 use crate::store::Store;
-use crate::tx::{Inserted, Tx, TxResult, commit, outcomes, refuse};
+use crate::tx::{Tx, TxResult, commit, outcomes, refuse};
 
 /// Longest reason an operator may give, in characters.
 pub const REASON_MAX: usize = 255;
@@ -97,12 +97,9 @@ impl Command {
             return Ok(None);
         }
         let recorded = tx.first::<(Option<String>, Option<String>)>(READ_RECORDED_COMMAND, (self.audit_id(),)).await?;
-        recorded
-            .map(|(before, after)| {
-                let change = Change { before: json_from(before)?, after: json_from(after)? };
-                Ok(CommandOutcome::Done { change, audit_id: self.audit_id() })
-            })
-            .transpose()
+        let Some((before, after)) = recorded else { return Ok(None) };
+        let change = Change { before: json_from(before)?, after: json_from(after)? };
+        Ok(Some(CommandOutcome::Done { change, audit_id: self.audit_id() }))
     }
 
     /// Ends a transaction after its writes: a rehearsal is rolled back, any other command is recorded in the audit and committed. Guard:
@@ -118,27 +115,11 @@ impl Command {
         if self.dry_run {
             return refuse(CommandOutcome::WouldDo { change });
         }
-        self.record(tx, concerns, &change).await?;
+        let Concerns { partition, operation, batch } = concerns;
+        let [before, after] = [&change.before, &change.after].map(|state| (!state.is_null()).then(|| state.to_string()));
+        let row = (self.audit_id(), self.action, &self.actor, &self.reason, partition, operation, *batch, before, after, &self.person);
+        tx.record_once(RECORD_COMMAND, row).await?;
         commit(CommandOutcome::Done { change, audit_id: self.audit_id() })
-    }
-
-    async fn record(&self, tx: &mut Tx<'_>, concerns: &Concerns, change: &Change) -> Result<(), StoreError> {
-        let text = |state: &Value| (!state.is_null()).then(|| state.to_string());
-        let row = (
-            self.audit_id(),
-            self.action,
-            &self.actor,
-            &self.reason,
-            &concerns.partition,
-            &concerns.operation,
-            concerns.batch,
-            text(&change.before),
-            text(&change.after),
-            &self.person,
-        );
-        match tx.insert_new(RECORD_COMMAND, row).await? {
-            Inserted::New(_) | Inserted::Duplicate(_) => Ok(()), // A duplicate: already recorded.
-        }
     }
 }
 

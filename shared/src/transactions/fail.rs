@@ -10,14 +10,14 @@ use crate::decide::settlement::{FAILED_ALONE, MERGE_UNCERTAIN_S, SIBLING_MERGED,
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::outbox::{Effect, kind};
-use crate::packet::Statement;
+use crate::packet::{EXPECT_CHANGED, Statement, in_chunks};
 use crate::sql::sql;
 use crate::state::{Action, BatchStatus, FailCause, MemberOutcome};
 use crate::transactions::batch_row::SettleOutcome;
-use crate::transactions::marks::{CLEAR_CLAIMED_ROWS, COUNT_LONE_FAILURE, NOTE_RED_TARGET, mark};
+use crate::transactions::marks::{CLEAR_CLAIMED_ROWS, COUNT_LONE_FAILURE, NOTE_RED_TARGET};
 use crate::transactions::members::{self, Member, MemberEnd, OfBatch};
 use crate::transactions::settling::{self, Partition, Settling};
-use crate::tx::{Begin, Guarded, Tx, TxResult, commit, refuse, rerun};
+use crate::tx::{Begin, Guarded, Tx, TxResult, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct Fail {
@@ -107,11 +107,8 @@ pub(super) async fn end_members(
         // The waiting requests do not wait for the schedule, nor does a change that is to be rendered on the branch's new head.
         effects.push(Effect::on_batch(kind::START_ROUND, &batch));
     }
-    if members::end(tx, &batch, by, ends, OfBatch { writes, effects, ..OfBatch::default() }).await? {
-        commit(SettleOutcome::Settled)
-    } else {
-        rerun(SettleOutcome::Preempted { status: row.status })
-    }
+    let ended = members::end(tx, &batch, by, ends, OfBatch { writes, effects, ..OfBatch::default() }).await?;
+    ended.commit_or_rerun(SettleOutcome::Settled, SettleOutcome::Preempted { status: row.status })
 }
 
 fn leaves_suspect(end: &MemberEnd) -> bool {
@@ -162,15 +159,14 @@ impl Verdict<'_> {
     }
 
     fn marks(&self, batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
-        let rows = |is_marked: &dyn Fn(&MemberEnd) -> bool| -> Vec<u64> {
-            ends.iter().filter(|end| end.outcome == MemberOutcome::Requeued && is_marked(end)).map(|end| end.member.waiting_row).collect()
+        let mark = |sql: &'static str, is_marked: &dyn Fn(&MemberEnd) -> bool| {
+            let rows = ends.iter().filter(|end| end.outcome == MemberOutcome::Requeued && is_marked(end)).map(|end| end.member.waiting_row);
+            in_chunks(sql, rows, |rows| (rows, batch), Some(EXPECT_CHANGED))
         };
         match (self.reason.cause, self.reason.code.as_deref()) {
-            (FailCause::Content, _) => mark(CLEAR_CLAIMED_ROWS, batch, &rows(&|end| end.peer_limit.is_none())),
-            (_, Some(FAILED_ALONE)) => mark(COUNT_LONE_FAILURE, batch, &rows(&|_| true)),
-            (_, Some(TARGET_RED)) => {
-                mark(NOTE_RED_TARGET, batch, &rows(&|end| self.named.is_empty() || self.named.contains(&end.member.operation)))
-            }
+            (FailCause::Content, _) => mark(CLEAR_CLAIMED_ROWS, &|end| end.peer_limit.is_none()),
+            (_, Some(FAILED_ALONE)) => mark(COUNT_LONE_FAILURE, &|_| true),
+            (_, Some(TARGET_RED)) => mark(NOTE_RED_TARGET, &|end| self.named.is_empty() || self.named.contains(&end.member.operation)),
             _ => Vec::new(),
         }
     }

@@ -1,10 +1,5 @@
 //! Notes on the waiting rows of a failed batch how its members are tried next. Guard: each row is still claimed by the batch.
 
-use serde_json::json;
-
-use crate::ids::BatchId;
-use crate::packet::{CHUNK, EXPECT_CHANGED, Statement};
-
 macro_rules! mark_claimed_rows {
     ($name:literal, $set:literal) => {
         concat!(
@@ -23,9 +18,3 @@ pub(super) const CLEAR_CLAIMED_ROWS: &str =
     mark_claimed_rows!("marks.clear_claimed_rows", "r.suspect_of = NULL, r.peer_limit = NULL, r.content_attempts = r.content_attempts + 1");
 pub(super) const COUNT_LONE_FAILURE: &str = mark_claimed_rows!("marks.count_lone_failure", "r.lone_failures = r.lone_failures + 1");
 pub(super) const NOTE_RED_TARGET: &str = mark_claimed_rows!("marks.note_red_target", "r.failed_on_red = 1");
-
-/// `rows` are in ascending order.
-pub(super) fn mark(sql: &'static str, batch: BatchId, rows: &[u64]) -> Vec<Statement> {
-    let of_chunk = |chunk: &[u64]| [(sql, (json!(chunk).to_string(), batch).into()), (EXPECT_CHANGED, (chunk.len(),).into())];
-    rows.chunks(CHUNK).flat_map(of_chunk).collect()
-}

@@ -17,15 +17,14 @@ use crate::decide::render::Idle;
 use crate::decide::settlement::{PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED};
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, Principal};
-use crate::outbox::{self, CausingBatch, Effect, PublishedRequest, request_event};
-pub use crate::packet::CHUNK;
-use crate::packet::{EXPECT_CHANGED, EXPECT_KEPT, Statement};
+use crate::outbox::{self, CausingBatch, Effect, PublishedRequest};
+use crate::packet::{EXPECT_CHANGED, EXPECT_KEPT, Statement, in_chunks};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, MemberOutcome, OperationStatus};
 use crate::transactions::deliveries::clip;
 use crate::transactions::fail::{COMMIT_TOO_SLOW, TARGET_MOVED};
 use crate::transactions::seats;
-use crate::tx::{Tx, typed};
+use crate::tx::{Ended, Tx, typed};
 use bindings::move_bindings;
 pub(super) use bindings::{record_history, renew};
 
@@ -190,15 +189,15 @@ pub struct OfBatch<'i> {
     pub effects: Vec<Effect>,
 }
 
-/// Ends the claims of the given members, and with them the transaction. `batch` is the batch after its own guarded write. Returns `false`
-/// if a member has changed since it was read. Then the transaction must run again.
+/// Ends the claims of the given members, and with them the transaction. `batch` is the batch after its own guarded write. A guard is
+/// lost if a member has changed since it was read.
 pub async fn end(
     tx: &mut Tx<'_>,
     batch: &CausingBatch,
     actor: &str,
     ends: Vec<MemberEnd>,
     OfBatch { mut writes, idle, mut effects }: OfBatch<'_>,
-) -> Result<bool, StoreError> {
+) -> Result<Ended, StoreError> {
     // An expelled member was never in the commit. Its membership keeps that outcome, also if the request is merged later.
     let expelled: BTreeSet<OperationId> =
         ends.iter().filter(|end| end.outcome == MemberOutcome::Expelled).map(|end| end.member.operation.clone()).collect();
@@ -206,30 +205,24 @@ pub async fn end(
     writes.extend(leave_rows(batch.id, &ends));
     // Within a table in ascending order of the key: operations first, then bindings.
     ends.sort_by(|a, b| a.member.operation.cmp(&b.member.operation));
-    for chunk in ends.chunks(CHUNK) {
-        let rows = json_rows(chunk, |end| {
-            let (to, _) = transition(&end.member, end.outcome);
-            let message = end.evidence.as_deref().map(clip);
-            Some(json!({ "o": end.member.operation, "v": end.member.version, "s": to.code(), "c": end.code, "m": message }))
-        });
-        writes.extend([(MOVE_BATCHED_OPERATIONS, (rows, batch.id).into()), (EXPECT_CHANGED, (chunk.len(),).into())]);
-    }
+    writes.extend(in_chunks(MOVE_BATCHED_OPERATIONS, ends.iter().map(operation_row), |rows| (rows, batch.id), Some(EXPECT_CHANGED)));
     writes.extend(move_bindings(batch, actor, &ends));
-    for chunk in ends.chunks(CHUNK) {
-        let rows = json_rows(chunk, |end| {
-            let outcome = if expelled.contains(&end.member.operation) { MemberOutcome::Expelled } else { end.outcome };
-            Some(json!({ "o": end.member.operation, "x": outcome.code(), "m": end.evidence.as_deref().map(clip) }))
-        });
-        writes.extend([(RECORD_OPEN_OUTCOMES, (rows, batch.id).into()), (EXPECT_KEPT, (chunk.len(),).into())]);
-    }
-    for chunk in idle.chunks(CHUNK) {
-        let evidence = |one: &Idle| clip(format!("idle {}", one.looked_at).trim_end());
-        let rows = json_rows(chunk, |one| Some(json!({ "o": one.operation, "m": evidence(one) })));
-        writes.extend([(NOTE_IDLE_OPEN_MEMBERS, (rows, batch.id).into()), (EXPECT_KEPT, (chunk.len(),).into())]);
-    }
-    effects.extend(events(batch, &ends));
+    let outcome_row = |end: &MemberEnd| {
+        let outcome = if expelled.contains(&end.member.operation) { MemberOutcome::Expelled } else { end.outcome };
+        json!({ "o": end.member.operation, "x": outcome.code(), "m": end.evidence.as_deref().map(clip) })
+    };
+    writes.extend(in_chunks(RECORD_OPEN_OUTCOMES, ends.iter().map(outcome_row), |rows| (rows, batch.id), Some(EXPECT_KEPT)));
+    let idle_row = |one: &Idle| json!({ "o": one.operation, "m": clip(format!("idle {}", one.looked_at).trim_end()) });
+    writes.extend(in_chunks(NOTE_IDLE_OPEN_MEMBERS, idle.iter().map(idle_row), |rows| (rows, batch.id), Some(EXPECT_KEPT)));
+    effects.extend(ends.iter().filter_map(|end| event(batch, end)));
     writes.extend(outbox::insert(&effects));
-    seats::end(tx, writes, &seats_of(&ends)).await
+    let transitions: Vec<_> = ends.iter().filter_map(MemberEnd::access_transition).collect();
+    seats::end(tx, writes, &transitions).await
+}
+
+fn operation_row(end: &MemberEnd) -> Value {
+    let ((to, _), message) = (transition(&end.member, end.outcome), end.evidence.as_deref().map(clip));
+    json!({ "o": end.member.operation, "v": end.member.version, "s": to.code(), "c": end.code, "m": message })
 }
 
 /// Requeues rows in place, or deletes them: deleting and inserting them again would lock the gaps of the unique key.
@@ -244,58 +237,39 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
             Some(HELD | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)
         ))
     };
-    let requeued: Vec<Value> = requeued.map(|end| json!({ "i": end.member.waiting_row, "r": revokes(end), "c": counts(end) })).collect();
-    let dropped: Vec<Value> = ends.iter().filter(|end| end.drops_row()).map(|end| json!(end.member.waiting_row)).collect();
+    let requeued = requeued.map(|end| json!({ "i": end.member.waiting_row, "r": revokes(end), "c": counts(end) }));
+    let dropped = ends.iter().filter(|end| end.drops_row()).map(|end| end.member.waiting_row);
     let suspect = |end: &MemberEnd| end.peer_limit.map(|limit| json!({ "i": end.member.waiting_row, "l": limit, "r": revokes(end) }));
-    let suspects: Vec<Value> = ends.iter().filter(is_requeued).filter_map(suspect).collect();
-    let mut writes = Vec::new();
-    for (sql, rows) in [(REQUEUE_CLAIMED_ROWS, requeued), (DELETE_CLAIMED_ROWS, dropped), (REQUEUE_SUSPECT_ROWS, suspects)] {
-        for chunk in rows.chunks(CHUNK) {
-            let rows = json!(chunk).to_string();
-            let params = if sql == REQUEUE_SUSPECT_ROWS { (rows, batch, batch).into() } else { (rows, batch).into() };
-            writes.extend([(sql, params), (EXPECT_CHANGED, (chunk.len(),).into())]);
-        }
-    }
+    let (suspects, guard) = (ends.iter().filter(is_requeued).filter_map(suspect), Some(EXPECT_CHANGED));
+    let mut writes = in_chunks(REQUEUE_CLAIMED_ROWS, requeued, |rows| (rows, batch), guard);
+    writes.extend(in_chunks(DELETE_CLAIMED_ROWS, dropped, |rows| (rows, batch), guard));
+    writes.extend(in_chunks(REQUEUE_SUSPECT_ROWS, suspects, |rows| (rows, batch, batch), guard));
     writes
 }
 
-fn events(batch: &CausingBatch, ends: &[MemberEnd]) -> Vec<Effect> {
-    ends.iter()
-        .filter_map(|end| {
-            let (status, _) = transition(&end.member, end.outcome);
-            let request = PublishedRequest {
-                operation: &end.member.operation,
-                version: end.member.version + 1,
-                partition: &batch.partition,
-                batch: Some(batch.id),
-                subject_id: &end.member.subject_id,
-                target_key: &end.member.target_key,
-                action: end.member.action,
-                status,
-            };
-            // The row of a merged request only says by which batch. Here it also says that there was nothing to change.
-            let found_nothing = status == OperationStatus::Merged && end.code.is_some();
-            let reason = end.evidence.as_deref().map(clip).filter(|_| found_nothing);
-            request_event(status).map(|event| Effect::publish_request(event, &request).because(reason.as_deref()))
-        })
-        .collect()
-}
-
-fn seats_of(ends: &[MemberEnd]) -> seats::Change {
-    let mut change = seats::Change::default();
-    for end in ends {
-        if let (_, Some((from, to))) = transition(&end.member, end.outcome) {
-            change.note(&end.member.target_key, from, to);
-        }
-    }
-    change
-}
-
-fn json_rows<T>(items: &[T], row: impl Fn(&T) -> Option<Value>) -> String {
-    Value::Array(items.iter().filter_map(row).collect()).to_string()
+fn event(batch: &CausingBatch, end: &MemberEnd) -> Option<Effect> {
+    let (status, _) = transition(&end.member, end.outcome);
+    let request = PublishedRequest {
+        operation: &end.member.operation,
+        version: end.member.version + 1,
+        partition: &batch.partition,
+        batch: Some(batch.id),
+        subject_id: &end.member.subject_id,
+        target_key: &end.member.target_key,
+        action: end.member.action,
+        status,
+    };
+    // The row of a merged request only says by which batch. Here it also says that there was nothing to change.
+    let found_nothing = status == OperationStatus::Merged && end.code.is_some();
+    let reason = end.evidence.as_deref().map(clip).filter(|_| found_nothing);
+    Some(Effect::publish_status(&request)?.because(reason.as_deref()))
 }
 
 impl MemberEnd {
+    fn access_transition(&self) -> Option<seats::Transition<'_>> {
+        transition(&self.member, self.outcome).1.map(|(from, to)| (self.member.target_key.as_str(), from, to))
+    }
+
     /// Whether the waiting row is deleted. The rows of MERGED and FAILED requests stay with their batch.
     fn drops_row(&self) -> bool {
         use OperationStatus::{Rejected, Withdrawn};

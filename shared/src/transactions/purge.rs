@@ -157,10 +157,9 @@ impl Guarded for Purge {
     type Outcome = Purged;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Purged> {
-        let mut purged = contents_anywhere(tx).await?;
-        let kept = purged.next.clone();
-        purged.add(&dated(tx).await?);
-        purged.next = kept;
+        let contents = contents_anywhere(tx).await?;
+        let mut purged = dated(tx).await?;
+        purged.add(&contents);
         decide(purged, false)
     }
 }
@@ -189,22 +188,15 @@ fn decide(purged: Purged, dry_run: bool) -> TxResult<Purged> {
 }
 
 async fn dated(tx: &mut Tx<'_>) -> Result<Purged, StoreError> {
-    let mut purged = Purged::default();
-    let mut deliveries = tx.rows::<(String,)>(FIND_OLD_DELIVERIES, (DATED_MAX,)).await?;
-    if !deliveries.is_empty() {
-        deliveries.sort_unstable();
-        let keys: Vec<String> = deliveries.into_iter().map(|(key,)| key).collect();
-        purged.outbox = tx.write(DELETE_OLD_DELIVERIES, (json!(keys).to_string(),)).await?;
-    }
+    let mut deliveries = tx.rows::<String>(FIND_OLD_DELIVERIES, (DATED_MAX,)).await?;
+    deliveries.sort_unstable();
+    let outbox = tx.write_list(DELETE_OLD_DELIVERIES, &deliveries).await?;
     let mut keys = tx.rows::<(String, String)>(FIND_EXPIRED_KEYS, (DATED_MAX,)).await?;
-    if !keys.is_empty() {
-        keys.sort_unstable();
-        let rows: Vec<_> = keys.into_iter().map(|(principal, key)| json!({ "p": principal, "k": key })).collect();
-        purged.idempotency = tx.write(DELETE_EXPIRED_KEYS, (json!(rows).to_string(),)).await?;
-    }
-    purged.intents = compat::purge_intents(tx, DATED_MAX).await?;
-    purged.proposals = proposals::remove_old(tx).await?;
-    Ok(purged)
+    keys.sort_unstable();
+    let keys: Vec<_> = keys.into_iter().map(|(principal, key)| json!({ "p": principal, "k": key })).collect();
+    let idempotency = tx.write_list(DELETE_EXPIRED_KEYS, &keys).await?;
+    let intents = compat::purge_intents(tx, DATED_MAX).await?;
+    Ok(Purged { outbox, idempotency, intents, proposals: proposals::remove_old(tx).await?, ..Purged::default() })
 }
 
 /// Begins at a random place. Otherwise a large system might check only contents of accesses in force, and never reach the removable ones
@@ -243,18 +235,11 @@ async fn contents_after(tx: &mut Tx<'_>, after: &str) -> Result<Purged, StoreErr
     }
     let next = if is_full { operations.last().cloned() } else { end_of_window(tx, after).await? };
     let next = next.map(OperationId::parse).transpose()?;
-    let mut purged = Purged { next, ..Purged::default() };
-    if operations.is_empty() {
-        return Ok(purged);
-    }
-    if !kept_rows.is_empty() {
-        kept_rows.sort_unstable();
-        purged.waiting_rows = tx.write(DELETE_KEPT_ROWS, (json!(kept_rows).to_string(),)).await?;
-    }
-    let operations = json!(operations).to_string();
-    purged.contents = tx.write(DELETE_CONTENTS, (&operations,)).await?;
-    purged.paths = tx.write(DELETE_PATHS, (&operations,)).await?;
-    Ok(purged)
+    kept_rows.sort_unstable();
+    let waiting_rows = tx.write_list(DELETE_KEPT_ROWS, &kept_rows).await?;
+    let contents = tx.write_list(DELETE_CONTENTS, &operations).await?;
+    let paths = tx.write_list(DELETE_PATHS, &operations).await?;
+    Ok(Purged { waiting_rows, contents, paths, next, ..Purged::default() })
 }
 
 /// The last id of a full window; `None` if the contents end before the window is full.

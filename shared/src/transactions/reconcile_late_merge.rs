@@ -13,12 +13,13 @@ use serde_json::{Value, json};
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::outbox::{CausingBatch, Effect, PublishedRequest};
+use crate::packet::CHUNK;
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, BatchStatus, OperationStatus};
 use crate::transactions::batch_row::lock_gate_of;
-use crate::transactions::members::{CHUNK, record_history, renew};
+use crate::transactions::members::{record_history, renew};
 use crate::transactions::seats;
-use crate::tx::{Begin, Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
+use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct ReconcileLateMerge {
@@ -119,6 +120,24 @@ impl GoneMember {
         let from = if self.changes { AccessStatus::Changing } else { self.access_status? };
         (self.is_last_request && from != to).then_some((from, to, self.access_version?))
     }
+
+    fn access_transition(&self) -> Option<seats::Transition<'_>> {
+        self.access_move().map(|(from, to, _)| (self.target_key.as_str(), from, to))
+    }
+
+    fn event(&self, batch: &CausingBatch) -> Effect {
+        let request = PublishedRequest {
+            operation: &self.operation,
+            version: self.version + 1,
+            partition: &batch.partition,
+            batch: Some(batch.id),
+            subject_id: &self.subject_id,
+            target_key: &self.target_key,
+            action: self.action,
+            status: OperationStatus::Merged,
+        };
+        Effect::publish_request("request.merged", &request)
+    }
 }
 
 impl Guarded for ReconcileLateMerge {
@@ -139,22 +158,15 @@ impl Guarded for ReconcileLateMerge {
         if !merge_operations(tx, self.batch, &members).await? || !self.move_bindings(tx, &members).await? {
             return rerun(ReconcileLateMergeOutcome::Preempted);
         }
-        let audit = (format!("late_merge:{}", row.token.hex()), &self.by, &batch.partition, batch.id, self.after(&members));
-        match tx.insert_new(INSERT_AUDIT, audit).await? {
-            Inserted::New(_) | Inserted::Duplicate(_) => {} // A duplicate: already recorded.
-        }
-        tx.emit(&events(&batch, &members)).await?;
-        let mut change = seats::Change::default();
-        for member in &members {
-            if let Some((from, to, _)) = member.access_move() {
-                change.note(&member.target_key, from, to);
-            }
-        }
-        if seats::end(tx, Vec::new(), &change).await? {
-            commit(ReconcileLateMergeOutcome::Reconciled { members: members.len() })
-        } else {
-            rerun(ReconcileLateMergeOutcome::Preempted)
-        }
+        let merged: Vec<&OperationId> = members.iter().map(|member| &member.operation).collect();
+        let after = json!({ "merge_sha": self.merge_sha, "merged": merged }).to_string();
+        let audit = (format!("late_merge:{}", row.token.hex()), &self.by, &batch.partition, batch.id, after);
+        tx.record_once(INSERT_AUDIT, audit).await?;
+        let events: Vec<Effect> = members.iter().map(|member| member.event(&batch)).collect();
+        tx.emit(&events).await?;
+        let transitions: Vec<_> = members.iter().filter_map(GoneMember::access_transition).collect();
+        let ended = seats::end(tx, Vec::new(), &transitions).await?;
+        ended.commit_or_rerun(ReconcileLateMergeOutcome::Reconciled { members: members.len() }, ReconcileLateMergeOutcome::Preempted)
     }
 }
 
@@ -163,7 +175,7 @@ async fn merge_operations(tx: &mut Tx<'_>, batch: BatchId, members: &[GoneMember
     let mut waiting: Vec<u64> = members.iter().filter_map(|member| member.waiting_row).collect();
     waiting.sort_unstable();
     for chunk in waiting.chunks(CHUNK) {
-        if tx.write(DELETE_WAITING_ROWS, (json!(chunk).to_string(),)).await? != chunk.len() as u64 {
+        if tx.write_list(DELETE_WAITING_ROWS, chunk).await? != chunk.len() as u64 {
             return Ok(false);
         }
     }
@@ -182,16 +194,13 @@ impl ReconcileLateMerge {
         let mut moving: Vec<_> = members.iter().filter_map(|member| member.access_move().map(|to| (member, to))).collect();
         moving.sort_by(|(a, _), (b, _)| (&a.subject_id, &a.target_key).cmp(&(&b.subject_id, &b.target_key)));
         for chunk in moving.chunks(CHUNK) {
-            let rows: Vec<Value> = chunk
-                .iter()
-                .map(|(member, (from, to, version))| {
-                    json!({
-                        "o": member.operation, "u": member.subject_id, "t": member.target_key, "f": from.stored(), "h": from.code(),
-                        "s": to.code(), "v": version, "c": i64::from(member.changes), "x": member.expires_at,
-                    })
+            let rows = chunk.iter().map(|(member, (from, to, version))| {
+                json!({
+                    "o": member.operation, "u": member.subject_id, "t": member.target_key, "f": from.stored(), "h": from.code(),
+                    "s": to.code(), "v": version, "c": i64::from(member.changes), "x": member.expires_at,
                 })
-                .collect();
-            let rows = json!(rows).to_string();
+            });
+            let rows = rows.collect::<Value>().to_string();
             if tx.write(MOVE_READ_BINDINGS, (rows.clone(),)).await? != chunk.len() as u64 {
                 return Ok(false);
             }
@@ -204,28 +213,4 @@ impl ReconcileLateMerge {
         }
         Ok(true)
     }
-
-    fn after(&self, members: &[GoneMember]) -> String {
-        let ids: Vec<&OperationId> = members.iter().map(|member| &member.operation).collect();
-        json!({ "merge_sha": self.merge_sha, "merged": ids }).to_string()
-    }
-}
-
-fn events(batch: &CausingBatch, members: &[GoneMember]) -> Vec<Effect> {
-    members
-        .iter()
-        .map(|member| {
-            let request = PublishedRequest {
-                operation: &member.operation,
-                version: member.version + 1,
-                partition: &batch.partition,
-                batch: Some(batch.id),
-                subject_id: &member.subject_id,
-                target_key: &member.target_key,
-                action: member.action,
-                status: OperationStatus::Merged,
-            };
-            Effect::publish_request("request.merged", &request)
-        })
-        .collect()
 }

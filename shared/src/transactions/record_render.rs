@@ -16,7 +16,7 @@ use crate::sql::sql;
 use crate::state::{BatchStatus, MemberOutcome};
 use crate::transactions::batch_row::lock_and_write;
 use crate::transactions::members::{self, MemberEnd, OfBatch};
-use crate::tx::{Begin, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
+use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse};
 
 /// Code of a batch whose members were all expelled.
 pub const EMPTY: &str = "empty";
@@ -104,11 +104,8 @@ impl Guarded for RecordRender {
             batch = CausingBatch { version: batch.version + 1, ..batch };
             effects.push(Effect::publish_batch("batch.failed", &batch, BatchStatus::Failed));
         }
-        match members::end(tx, &batch, &self.by, ends, OfBatch { writes, idle: &self.idle, effects }).await? {
-            false => rerun(RecordRenderOutcome::Preempted),
-            true if left == 0 => commit(RecordRenderOutcome::Emptied),
-            true => commit(RecordRenderOutcome::Recorded { left }),
-        }
+        let ended = members::end(tx, &batch, &self.by, ends, OfBatch { writes, idle: &self.idle, effects }).await?;
+        ended.commit_or_rerun(recorded(left), RecordRenderOutcome::Preempted)
     }
 }
 
@@ -121,9 +118,10 @@ impl RecordRender {
     /// the same start. Rendering is a pure function of it, so its result is also ours.
     async fn guard_lost(&self, tx: &mut Tx<'_>, left: usize) -> Result<RecordRenderOutcome, StoreError> {
         let stored = tx.first::<(Option<String>,)>(READ_START, (self.batch,)).await?.and_then(|(sha,)| sha);
-        if !tx.is_resumed() || stored.as_ref() != Some(&self.start_sha) {
-            return Ok(RecordRenderOutcome::Preempted);
-        }
-        Ok(if left == 0 { RecordRenderOutcome::Emptied } else { RecordRenderOutcome::Recorded { left } })
+        Ok(if tx.is_resumed() && stored.as_ref() == Some(&self.start_sha) { recorded(left) } else { RecordRenderOutcome::Preempted })
     }
+}
+
+fn recorded(left: usize) -> RecordRenderOutcome {
+    if left == 0 { RecordRenderOutcome::Emptied } else { RecordRenderOutcome::Recorded { left } }
 }

@@ -15,11 +15,11 @@ use mysql_async::prelude::FromRow;
 use self::order::Obstacle;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
-use crate::outbox::{Effect, PublishedRequest, request_event};
+use crate::outbox::{Effect, PublishedRequest};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
-use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
+use crate::tx::{Guarded, Tx, TxResult, outcomes, refuse, rerun};
 
 /// Code of an operation that an operator found merged.
 pub const RECOVERED: &str = "recovered";
@@ -194,20 +194,27 @@ impl Recover {
         if !self.leave_row(tx).await? || !self.move_operation(tx, failed.version).await? {
             return rerun(RecoverOutcome::Preempted); // The sweep closed it, or another operator recovered it first.
         }
-        let mut change = seats::Change::default();
         if let Some(access) = access {
             // The access belongs to the FAILED operation until that ends, so a lost guard here is corruption, not a race.
             let is_granted = failed.action == Action::Grant && access == AccessStatus::Active;
             let columns = (access, is_granted, &failed.subject_id, &failed.target_key, &self.operation);
             tx.write_exactly(1, MOVE_FAILED_BINDING, columns).await?;
-            let from = AccessStatus::Failed;
-            self.record_history(tx, failed, from, access).await?;
-            change.note(&failed.target_key, from, access);
+            self.record_history(tx, failed, AccessStatus::Failed, access).await?;
         }
-        if let Some(event) = request_event(status) {
-            tx.emit(&[Effect::publish_request(event, &self.published(failed, status))]).await?;
-        }
-        if seats::end(tx, Vec::new(), &change).await? { commit(RecoverOutcome::Recovered) } else { rerun(RecoverOutcome::Preempted) }
+        let request = PublishedRequest {
+            operation: &self.operation,
+            version: failed.version + 1,
+            partition: &failed.partition,
+            batch: None,
+            subject_id: &failed.subject_id,
+            target_key: &failed.target_key,
+            action: failed.action,
+            status,
+        };
+        tx.emit(Effect::publish_status(&request).as_slice()).await?;
+        let transition = access.map(|to| (failed.target_key.as_str(), AccessStatus::Failed, to));
+        let ended = seats::end(tx, Vec::new(), transition.as_slice()).await?;
+        ended.commit_or_rerun(RecoverOutcome::Recovered, RecoverOutcome::Preempted)
     }
 
     async fn record_history(&self, tx: &mut Tx<'_>, known: &Known, from: AccessStatus, to: AccessStatus) -> Result<(), StoreError> {
@@ -236,18 +243,5 @@ impl Recover {
         };
         let columns = (status, code, message, status.is_terminal(), &self.operation, version);
         Ok(tx.write(MOVE_FAILED_OPERATION, columns).await? == 1)
-    }
-
-    fn published<'a>(&'a self, failed: &'a Known, status: OperationStatus) -> PublishedRequest<'a> {
-        PublishedRequest {
-            operation: &self.operation,
-            version: failed.version + 1,
-            partition: &failed.partition,
-            batch: None,
-            subject_id: &failed.subject_id,
-            target_key: &failed.target_key,
-            action: failed.action,
-            status,
-        }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use crate::error::StoreError;
-use crate::packet::{EXPECT_CHANGED, Statement};
+use crate::packet::{Statement, guarded};
 use crate::sql::{require, sql};
 use crate::state::AccessStatus;
 use crate::tx::{Ended, Tx};
@@ -30,46 +30,36 @@ const MOVE_SEATS_OF_COUNTED: &str = "/* seats.move_seats_of_counted_target */ \
     UPDATE target SET used = used + ? - ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE target_key = ? AND capacity IS NOT NULL";
 
-/// Seats taken and freed, by target.
-#[derive(Debug, Default)]
-pub struct Change {
-    by_target: BTreeMap<String, (u64, u64)>,
-}
+/// The transition of an access: its target, and its states before and after.
+pub type Transition<'t> = (&'t str, AccessStatus, AccessStatus);
 
-impl Change {
-    /// Adds the effect of one access's transition on the seats of its target.
-    pub fn note(&mut self, target_key: &str, from: AccessStatus, to: AccessStatus) {
-        if from.holds_seat() == to.holds_seat() {
-            return;
-        }
-        let (taken, given_back) = self.by_target.entry(target_key.to_owned()).or_default();
-        *(if to.holds_seat() { taken } else { given_back }) += 1;
-    }
-}
-
-/// Ends the transaction with these writes and the seats, in one packet: a target is a hot row, and is locked only for it. Returns `false` if
-/// a row has changed since it was read. Then the transaction must run again.
-pub async fn end(tx: &mut Tx<'_>, mut writes: Vec<Statement>, change: &Change) -> Result<bool, StoreError> {
-    writes.extend(moves(tx, change).await?);
+/// Ends the transaction with these writes and the seats, in one packet: a target is a hot row, and is locked only for it. A guard is lost if
+/// a row has changed since it was read.
+pub async fn end(tx: &mut Tx<'_>, mut writes: Vec<Statement>, transitions: &[Transition<'_>]) -> Result<Ended, StoreError> {
+    writes.extend(moves(tx, transitions).await?);
     match tx.end(writes).await? {
-        Ended::Committed => Ok(true),
-        Ended::GuardLost => Ok(false),
         // The version of the causing row was not raised.
         Ended::Duplicate(key) => Err(StoreError::corrupt(format!("an effect was to be recorded twice: the key {key} has its row already"))),
+        ended => Ok(ended),
     }
 }
 
 /// The writes for the seats, summed per target, targets ascending.
-async fn moves(tx: &mut Tx<'_>, change: &Change) -> Result<Vec<Statement>, StoreError> {
+async fn moves(tx: &mut Tx<'_>, transitions: &[Transition<'_>]) -> Result<Vec<Statement>, StoreError> {
+    let mut by_target: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
+    for &(target, _, to) in transitions.iter().filter(|(_, from, to)| from.holds_seat() != to.holds_seat()) {
+        let (taken, given_back) = by_target.entry(target).or_default();
+        *(if to.holds_seat() { taken } else { given_back }) += 1;
+    }
     let mut moves: Vec<Statement> = Vec::new();
-    if change.by_target.is_empty() {
+    if by_target.is_empty() {
         return Ok(moves);
     }
-    let keys: Vec<_> = change.by_target.keys().map(|target| json!({ "t": target })).collect();
+    let keys: Vec<_> = by_target.keys().map(|target| json!({ "t": target })).collect();
     let counted: BTreeMap<String, bool> = tx.rows(READ_COUNTED, (json!(keys).to_string(),)).await?.into_iter().collect();
-    for (target, (taken, given_back)) in &change.by_target {
+    for (target, (taken, given_back)) in by_target {
         match counted.get(target) {
-            Some(true) => moves.extend([(MOVE_SEATS_OF_COUNTED, (taken, given_back, target).into()), (EXPECT_CHANGED, (1,).into())]),
+            Some(true) => moves.extend(guarded(MOVE_SEATS_OF_COUNTED, (taken, given_back, target))),
             Some(false) => moves.push((PIN_UNCOUNTED, (target,).into())),
             None => return Err(StoreError::corrupt(format!("the target {target} of a request does not exist"))),
         }

@@ -3,21 +3,19 @@
 //! Guard: the batch is RUNNING or BLOCKED. Refusals: `Preempted`, `UnknownBatch`.
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
-use serde_json::json;
-
 use crate::decide::bisect::limit_of_rest;
 use crate::error::StoreError;
 use crate::ids::{BatchId, PartitionKey};
 use crate::outbox::{Effect, kind};
-use crate::packet::Statement;
+use crate::packet::{Statement, in_chunks};
 use crate::sql::sql;
 pub use crate::state::ALREADY_APPLIED;
 use crate::state::{Action, BatchStatus, MemberOutcome};
 use crate::transactions::batch_row::SettleOutcome;
-use crate::transactions::members::{self, CHUNK, Member, MemberEnd, OfBatch};
+use crate::transactions::members::{self, Member, MemberEnd, OfBatch};
 use crate::transactions::record_render::Expelled;
 use crate::transactions::settling::{self, Settling};
-use crate::tx::{Begin, Guarded, Tx, TxResult, commit, refuse, rerun};
+use crate::tx::{Begin, Guarded, Tx, TxResult, refuse};
 
 #[derive(Debug, Clone)]
 pub struct Succeed {
@@ -54,11 +52,10 @@ const HALVE_WAITING_SUSPECTS: &str = "/* succeed.halve_waiting_suspects */ \
 
 /// Some suspects have merged, so the bad one is among the others. A batch of all the others would fail, so they are halved.
 async fn halve_rest(tx: &mut Tx<'_>, partition: &PartitionKey, suspect_of: u64) -> Result<Vec<Statement>, StoreError> {
-    let mut rest: Vec<u64> = tx.rows::<(u64,)>(READ_OTHER_SUSPECTS, (partition, suspect_of)).await?.into_iter().map(|(id,)| id).collect();
+    let mut rest = tx.rows::<u64>(READ_OTHER_SUSPECTS, (partition, suspect_of)).await?;
     rest.sort_unstable();
     // A suspect that was withdrawn meanwhile has no row, which is no error.
-    let halve = |chunk: &[u64]| (HALVE_WAITING_SUSPECTS, (json!(chunk).to_string(), limit_of_rest(rest.len())).into());
-    Ok(rest.chunks(CHUNK).map(halve).collect())
+    Ok(in_chunks(HALVE_WAITING_SUSPECTS, &rest, |rows| (rows, limit_of_rest(rest.len())), None))
 }
 
 impl Guarded for Succeed {
@@ -82,11 +79,8 @@ impl Guarded for Succeed {
         if partition.requests_wait || partition.has_siblings {
             effects.push(Effect::on_batch(kind::START_ROUND, &batch)); // The waiting requests do not wait for the schedule.
         }
-        if members::end(tx, &batch, &self.by, ends, OfBatch { writes, effects, ..OfBatch::default() }).await? {
-            commit(SettleOutcome::Settled)
-        } else {
-            rerun(SettleOutcome::Preempted { status: row.status })
-        }
+        let ended = members::end(tx, &batch, &self.by, ends, OfBatch { writes, effects, ..OfBatch::default() }).await?;
+        ended.commit_or_rerun(SettleOutcome::Settled, SettleOutcome::Preempted { status: row.status })
     }
 }
 

@@ -13,7 +13,7 @@ use crate::outbox::{Effect, PublishedRequest};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::seats;
-use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
+use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct Withdraw {
@@ -144,68 +144,58 @@ impl Withdraw {
             WaitingEnd::Withdrawn => (OperationStatus::Withdrawn, None, AccessStatus::Closed, "withdraw"),
             WaitingEnd::Expired => (OperationStatus::Rejected, Some("expired"), AccessStatus::Rejected, "expire"),
         };
-        let access = match operation.action {
-            Action::Grant if operation.changes => Some((AccessStatus::Changing, AccessStatus::Active)),
-            Action::Grant => Some((AccessStatus::Applying, grant_to)),
-            Action::Revoke => Some((AccessStatus::Revoking, AccessStatus::Active)),
-            Action::Change => None,
-        };
         let Some((row,)) = tx.first::<(u64,)>(READ_WAITING_ROW, (&self.operation,)).await? else {
             return rerun(WithdrawOutcome::Preempted);
         };
         if tx.write(DELETE_WAITING_ROW, (row,)).await? == 0 {
             return rerun(WithdrawOutcome::Preempted); // A round claimed it first.
         }
-        let relationship = (&operation.subject_id, &operation.target_key);
+        let (subject, target) = (operation.subject_id.as_str(), operation.target_key.as_str());
         let overtaken = match operation.action {
             Action::Grant | Action::Change => None,
-            Action::Revoke => overtaken_change(tx, relationship).await?,
+            Action::Revoke => overtaken_change(tx, subject, target).await?,
         };
         if tx.write(END_WAITING_OPERATION, (to, code, &self.operation, operation.version)).await? == 0 {
             return rerun(WithdrawOutcome::Preempted);
         }
-        let mut change = seats::Change::default();
-        if let Some((from_binding, to_binding)) = access {
-            let to_binding = if overtaken.is_some() { AccessStatus::Changing } else { to_binding };
-            let moved =
-                (to_binding.stored(), operation.changes, overtaken, relationship.0, relationship.1, &self.operation, from_binding.stored());
+        let access = match operation.action {
+            Action::Grant if operation.changes => Some((AccessStatus::Changing, AccessStatus::Active)),
+            Action::Grant => Some((AccessStatus::Applying, grant_to)),
+            Action::Revoke if overtaken.is_some() => Some((AccessStatus::Revoking, AccessStatus::Changing)),
+            Action::Revoke => Some((AccessStatus::Revoking, AccessStatus::Active)),
+            Action::Change => None,
+        };
+        if let Some((before, after)) = access {
+            let moved = (after.stored(), operation.changes, overtaken, subject, target, &self.operation, before.stored());
             tx.write_exactly(1, MOVE_APPLIED_BINDING, moved).await?;
-            tx.write_exactly(
-                1,
-                INSERT_BINDING_HISTORY,
-                (relationship.0, relationship.1, &self.operation, from_binding, to_binding, &self.actor),
-            )
-            .await?;
-            change.note(&operation.target_key, from_binding, to_binding);
+            tx.write_exactly(1, INSERT_BINDING_HISTORY, (subject, target, &self.operation, before, after, &self.actor)).await?;
         }
         self.record(tx, operation, action, to).await?;
-        if let Some(event) = crate::outbox::request_event(to) {
-            let request = PublishedRequest {
-                operation: &self.operation,
-                version: operation.version + 1,
-                partition: &operation.partition,
-                batch: None,
-                subject_id: &operation.subject_id,
-                target_key: &operation.target_key,
-                action: operation.action,
-                status: to,
-            };
-            tx.emit(&[Effect::publish_request(event, &request)]).await?;
-        }
-        if seats::end(tx, Vec::new(), &change).await? { commit(WithdrawOutcome::Withdrawn) } else { rerun(WithdrawOutcome::Preempted) }
+        let request = PublishedRequest {
+            operation: &self.operation,
+            version: operation.version + 1,
+            partition: &operation.partition,
+            batch: None,
+            subject_id: subject,
+            target_key: target,
+            action: operation.action,
+            status: to,
+        };
+        tx.emit(Effect::publish_status(&request).as_slice()).await?;
+        let transition = access.map(|(before, after)| (target, before, after));
+        let ended = seats::end(tx, Vec::new(), transition.as_slice()).await?;
+        ended.commit_or_rerun(WithdrawOutcome::Withdrawn, WithdrawOutcome::Preempted)
     }
 
     async fn record(&self, tx: &mut Tx<'_>, operation: &Operation, action: &'static str, to: OperationStatus) -> Result<(), StoreError> {
         let key = format!("{action}:{}:{}", self.operation, operation.version + 1);
         let before = json!({ "status": operation.status.name() }).to_string();
         let after = json!({ "status": to.name() }).to_string();
-        match tx.insert_new(INSERT_AUDIT, (key, action, &self.actor, &operation.partition, &self.operation, before, after)).await? {
-            Inserted::New(_) | Inserted::Duplicate(_) => Ok(()), // A duplicate: already recorded.
-        }
+        tx.record_once(INSERT_AUDIT, (key, action, &self.actor, &operation.partition, &self.operation, before, after)).await
     }
 }
 
-async fn overtaken_change(tx: &mut Tx<'_>, (subject, target): (&String, &String)) -> Result<Option<String>, StoreError> {
+async fn overtaken_change(tx: &mut Tx<'_>, subject: &str, target: &str) -> Result<Option<String>, StoreError> {
     let Some(change) = tx.first::<String>(FIND_OVERTAKEN_CHANGE, (subject, target)).await? else { return Ok(None) };
     tx.first(HOLD_OVERTAKEN_CHANGE, (change,)).await
 }

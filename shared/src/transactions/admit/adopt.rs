@@ -1,13 +1,11 @@
 //! Revokes an access that was given without Muster. A grant for it is stored as MERGED first, so that the access has the same
 //! records as any other.
 
-use serde_json::Value;
-
 use super::bindings::{read_binding, update_read_bindings};
 use super::decide::Admitted;
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
-use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::packet::{Statement, guarded_list, insert};
 use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
 
@@ -62,12 +60,7 @@ pub(super) fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
             Some(old) => known.push(read_binding(one, old)),
         }
     }
-    let mut rows = insert(INSERT_ADOPTED_BINDINGS, absent);
-    if !known.is_empty() {
-        let count = known.len();
-        rows.extend([(ADOPT_READ_BINDINGS, (Value::from(known).to_string(),).into()), (EXPECT_CHANGED, (count,).into())]);
-    }
-    rows
+    [insert(INSERT_ADOPTED_BINDINGS, absent), guarded_list(ADOPT_READ_BINDINGS, &known)].concat()
 }
 
 pub(super) fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::decide::Admitted;
 use super::stored_state::Access;
 use crate::moment::Moment;
-use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::packet::{Statement, guarded_list, insert};
 use crate::sql::sql;
 use crate::state::Action;
 
@@ -86,16 +86,10 @@ pub(super) fn rows(admitted: &[Admitted<'_>]) -> Vec<Statement> {
         }
     }
     let mut rows = insert(INSERT_ABSENT_BINDINGS, absent);
-    let lists = [
-        (RESET_READ_BINDINGS, reset),
-        (CHANGE_ACTIVE_BINDINGS, changed),
-        (REVOKE_ACTIVE_BINDINGS, revoked),
-        (REVOKE_UNFINISHED_BINDINGS, unfinished),
-    ];
-    for (sql, list) in lists.into_iter().filter(|(_, list)| !list.is_empty()) {
-        let count = list.len();
-        rows.extend([(sql, (Value::from(list).to_string(),).into()), (EXPECT_CHANGED, (count,).into())]);
-    }
+    rows.extend(guarded_list(RESET_READ_BINDINGS, &reset));
+    rows.extend(guarded_list(CHANGE_ACTIVE_BINDINGS, &changed));
+    rows.extend(guarded_list(REVOKE_ACTIVE_BINDINGS, &revoked));
+    rows.extend(guarded_list(REVOKE_UNFINISHED_BINDINGS, &unfinished));
     rows
 }
 

@@ -5,7 +5,7 @@ use super::decide::Admitted;
 use super::stored_state::Underway;
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
-use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::packet::{Statement, guarded, insert};
 use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
 
@@ -47,10 +47,6 @@ pub(super) fn operations(admitted: &[Admitted<'_>]) -> Vec<Statement> {
         guarded(sql, (operation, change.version))
     };
     changes.into_iter().flat_map(end).collect()
-}
-
-fn guarded(sql: &'static str, params: impl Into<mysql_async::Params>) -> [Statement; 2] {
-    [(sql, params.into()), (EXPECT_CHANGED, (1,).into())]
 }
 
 pub(super) fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {

@@ -15,7 +15,7 @@ use crate::decide::supersede::{Footprint, superseded};
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, pair_key};
 use crate::moment::Moment;
-use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::packet::{Statement, guarded_list, insert};
 use crate::request::Request;
 use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
@@ -242,10 +242,6 @@ impl Pairs {
             }
             read.push(row);
         }
-        let mut writes = insert(INSERT_ABSENT_PAIRS, absent);
-        if !read.is_empty() {
-            writes.extend([(ADVANCE_READ_PAIRS, (json!(read).to_string(),).into()), (EXPECT_CHANGED, (read.len(),).into())]);
-        }
-        writes
+        [insert(INSERT_ABSENT_PAIRS, absent), guarded_list(ADVANCE_READ_PAIRS, &read)].concat()
     }
 }

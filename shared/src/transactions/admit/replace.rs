@@ -9,7 +9,7 @@ use super::decide::Admitted;
 use super::stored_state::Access;
 use crate::ids::PartitionKey;
 use crate::outbox::{Effect, PublishedRequest};
-use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::packet::{Statement, guarded_list, insert};
 use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
 
@@ -50,24 +50,14 @@ fn replaced<'a, 'm>(admitted: &'a [Admitted<'m>]) -> impl Iterator<Item = (&'a A
 pub(super) fn waiting_rows(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let mut rows: Vec<u64> = replaced(admitted).map(|(.., failed)| failed.row).collect();
     rows.sort_unstable();
-    guarded(DELETE_KEPT_ROWS, json!(rows))
+    guarded_list(DELETE_KEPT_ROWS, &rows)
 }
 
 pub(super) fn operations(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let mut sorted: Vec<_> = replaced(admitted).collect();
     sorted.sort_by_key(|(_, old, _)| &old.operation);
-    guarded(
-        CLOSE_FAILED_OPERATIONS,
-        sorted.into_iter().map(|(_, old, failed)| json!({ "operation": old.operation, "version": failed.version })).collect(),
-    )
-}
-
-/// A write that must change a row for each item of its list.
-fn guarded(sql: &'static str, list: Value) -> Vec<Statement> {
-    match list.as_array().map_or(0, Vec::len) {
-        0 => Vec::new(),
-        count => vec![(sql, (list.to_string(),).into()), (EXPECT_CHANGED, (count,).into())],
-    }
+    let rows: Vec<Value> = sorted.iter().map(|(_, old, failed)| json!({ "operation": old.operation, "version": failed.version })).collect();
+    guarded_list(CLOSE_FAILED_OPERATIONS, &rows)
 }
 
 pub(super) fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {

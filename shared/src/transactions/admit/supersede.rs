@@ -9,7 +9,7 @@ use super::decide::Admitted;
 use super::pairs::OpenChange;
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
-use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::packet::{Statement, guarded_list, insert};
 use crate::sql::sql;
 use crate::state::{Action, OperationStatus};
 
@@ -57,10 +57,7 @@ impl<'a, 'm> Superseded<'a, 'm> {
     pub fn operations(&self) -> Vec<Statement> {
         let rows: Vec<Value> =
             self.0.iter().map(|(id, (old, new))| json!({ "operation": id, "version": old.version, "by": new.member.operation })).collect();
-        if rows.is_empty() {
-            return Vec::new();
-        }
-        vec![(CLOSE_READ_CHANGES, (json!(rows).to_string(),).into()), (EXPECT_CHANGED, (rows.len(),).into())]
+        guarded_list(CLOSE_READ_CHANGES, &rows)
     }
 
     pub fn records(&self) -> Vec<Statement> {

@@ -16,7 +16,7 @@ use crate::hot_row::note_group;
 use crate::ids::TargetKey;
 use crate::moment::Moment;
 use crate::outbox::{self, Effect, PublishedRequest};
-use crate::packet::{EXPECT_CHANGED, Statement, insert};
+use crate::packet::{Statement, guarded, insert};
 use crate::request::PathRow;
 use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
@@ -235,10 +235,10 @@ fn guards(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Statement> {
             Some(_) if seats + adopted > 0 => {
                 merged.extend((seats > 1).then(|| note_group(&format!("target:{key}"), seats)));
                 if seats > 0 {
-                    guards.extend([(TAKE_FREE_SEATS, (seats, key, partition, seats).into()), (EXPECT_CHANGED, (1,).into())]);
+                    guards.extend(guarded(TAKE_FREE_SEATS, (seats, key, partition, seats)));
                 }
                 if adopted > 0 {
-                    guards.extend([(TAKE_ADOPTED_SEATS, (adopted, key, partition).into()), (EXPECT_CHANGED, (1,).into())]);
+                    guards.extend(guarded(TAKE_ADOPTED_SEATS, (adopted, key, partition)));
                 }
             }
             counted => guards.push((PIN_READ_TARGET, (partition, counted.is_some(), target.is_closed, key).into())),

@@ -11,15 +11,13 @@ use super::rows::Found;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::pair_key;
-use crate::packet::Statement;
+use crate::packet::{Statement, in_chunks};
 use crate::sql::sql;
 use crate::transactions::purge::{DELETE_CONTENTS, DELETE_KEPT_ROWS, DELETE_PATHS};
 use crate::tx::{Tx, typed};
 
 /// Accesses of one transaction, with all their requests.
 const ACCESSES: u32 = 50;
-/// Requests in one statement.
-const CHUNK: usize = 500;
 
 /// The targets of the person's accesses and changes, and whether each has an access.
 const FIND_ACCESSES: &str = sql!(
@@ -73,11 +71,10 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let ids: Vec<&String> = requests.iter().map(|request| &request.0).collect();
     let pairs: BTreeSet<String> = targets.iter().map(|(target, _)| pair_key(name, target)).collect();
     let mut writes: Vec<Statement> = vec![(DELETE_PAIRS, (json!(pairs).to_string(),).into())];
-    writes.extend(kept.chunks(CHUNK).map(|rows| (DELETE_KEPT_ROWS, (json!(rows).to_string(),).into())));
-    for sql in [DELETE_CONTENTS, DELETE_PATHS] {
-        writes.extend(ids.chunks(CHUNK).map(|ids| (sql, (json!(ids).to_string(),).into())));
-    }
-    writes.extend(ids.chunks(CHUNK).map(|ids| (RENAME_REQUESTS, (json!(ids).to_string(), pseudonym).into())));
+    writes.extend(in_chunks(DELETE_KEPT_ROWS, &kept, |rows| (rows,), None));
+    writes.extend(in_chunks(DELETE_CONTENTS, &ids, |ids| (ids,), None));
+    writes.extend(in_chunks(DELETE_PATHS, &ids, |ids| (ids,), None));
+    writes.extend(in_chunks(RENAME_REQUESTS, &ids, |ids| (ids, pseudonym), None));
     writes.push((RENAME_ACCESSES, (pseudonym, name, target, last).into()));
     writes.extend(history.iter().map(|(entry,)| (RENAME_ENTRY, (pseudonym, entry).into())));
     let counts = [

@@ -8,7 +8,7 @@ use super::rows::Found;
 use super::tables::next_window;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
-use crate::packet::{EXPECT_CHANGED, Statement};
+use crate::packet::{Statement, guarded};
 use crate::tx::Tx;
 
 /// Earlier than every stored time.
@@ -63,12 +63,12 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
             continue;
         }
         if let Some(renamed) = &renamed {
-            let rename = (RENAME_REQUESTER, (renamed, &operation, &principal).into());
-            requesters.push((operation, [rename, (EXPECT_CHANGED, (1,).into())]));
+            let rename = guarded(RENAME_REQUESTER, (renamed, &operation, &principal));
+            requesters.push((operation, rename));
         }
         let hash = if is_about { NO_HASH.to_vec() } else { hash };
         let columns = (renamed.as_ref().unwrap_or(&principal), replaced.as_ref().unwrap_or(&key), Value::Bytes(hash), &principal, &key);
-        keys.extend([(REPLACE_KEY, columns.into()), (EXPECT_CHANGED, (1,).into())]);
+        keys.extend(guarded(REPLACE_KEY, columns));
     }
     requesters.sort_by(|(one, _), (other, _)| one.cmp(other));
     let counts = [("operation", requesters.len() as u64), ("idempotency_record", keys.len() as u64 / 2)];

@@ -15,7 +15,7 @@ use crate::decide::forgotten::Forgotten;
 use crate::ids::{OperationId, ProposalId};
 use crate::packet::Statement;
 use crate::sql::{require, sql};
-use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
+use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse};
 
 /// Parts before those of [`TABLES`], in their order. Proposals come first, so that no approval adds a request after its table is done.
 const PARTS: [&str; 4] = ["proposal", "binding", "idempotency_record", "operation_content"];
@@ -137,10 +137,7 @@ impl Guarded for ForgetRows {
             return refuse(done);
         }
         let writes = std::iter::once((EXPECT_MARK, mark.into())).chain(found.writes).collect();
-        match tx.end(writes).await? {
-            Ended::Committed => commit(done),
-            Ended::Duplicate(_) | Ended::GuardLost => rerun(ForgetRowsOutcome::Preempted),
-        }
+        tx.end(writes).await?.commit_or_rerun(done, ForgetRowsOutcome::Preempted)
     }
 
     fn outcome_name(outcome: &ForgetRowsOutcome) -> &'static str {

@@ -6,7 +6,7 @@ use mysql_async::{Params, Row, Value};
 use super::rows::Found;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
-use crate::packet::{EXPECT_CHANGED, Statement};
+use crate::packet::{Statement, guarded};
 use crate::tx::Tx;
 
 /// The kind of text in a column.
@@ -228,7 +228,7 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, table: &Table, aft
     let writes: Vec<Statement> = rows
         .into_iter()
         .filter_map(|row| rewritten(person, table, row.unwrap()))
-        .flat_map(|values| [(table.rewrite, Params::Positional(values)), (EXPECT_CHANGED, (1,).into())])
+        .flat_map(|values| guarded(table.rewrite, Params::Positional(values)))
         .collect();
     let rows = [(table.name, writes.len() as u64 / 2)].into();
     Ok(Found { rows, writes, after: Some(last), ..Found::default() })

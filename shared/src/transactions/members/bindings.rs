@@ -1,11 +1,11 @@
 //! Moves the accesses of members whose claims end.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::{CHUNK, MemberEnd, json_rows, transition};
+use super::{MemberEnd, transition};
 use crate::ids::{BatchId, OperationId};
 use crate::outbox::CausingBatch;
-use crate::packet::{EXPECT_KEPT, Statement};
+use crate::packet::{CHUNK, EXPECT_KEPT, Statement, in_chunks};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, MemberOutcome};
 
@@ -57,17 +57,18 @@ pub(super) fn move_bindings(batch: &CausingBatch, actor: &str, ends: &[MemberEnd
     moving.sort_by(|(a, ..), (b, ..)| (&a.member.subject_id, &a.member.target_key).cmp(&(&b.member.subject_id, &b.member.target_key)));
     let mut writes: Vec<Statement> = Vec::new();
     for chunk in moving.chunks(CHUNK) {
-        let rows = json_rows(chunk, |(end, from, to)| {
+        let rows = chunk.iter().map(|(end, from, to)| {
             let is_granted = end.member.action == Action::Grant && end.outcome == MemberOutcome::Merged;
             // Its requester withdrew it too late: its access expires now, so the sweep restores the earlier state.
             let ends_now = is_granted && end.member.withdraw_requested;
-            Some(json!({
+            json!({
                 "o": end.member.operation, "u": end.member.subject_id, "t": end.member.target_key,
                 "f": from.stored(), "h": from.code(), "s": to.code(), "g": i64::from(is_granted), "e": i64::from(ends_now),
                 "r": if is_granted { 0 } else { end.member.expiry_rejections },
                 "c": i64::from(end.member.changes), "x": end.member.expires_at,
-            }))
+            })
         });
+        let rows = rows.collect::<Value>().to_string();
         // The access belongs to the member until the member ends.
         writes.extend([(MOVE_APPLIED_BINDINGS, (&rows,).into()), (EXPECT_KEPT, (chunk.len(),).into())]);
         writes.push(record_history(batch.id, actor, rows));
@@ -89,7 +90,7 @@ pub(in crate::transactions) fn renew<'m>(
 ) -> Vec<Statement> {
     let mut changes: Vec<_> = changes.collect();
     changes.sort_by_key(|(_, subject, target, _)| (*subject, *target));
-    let row = |(operation, subject, target, ends): &(_, _, _, _)| Some(json!({ "o": operation, "u": subject, "t": target, "x": ends }));
+    let rows = changes.iter().map(|(operation, subject, target, ends)| json!({ "o": operation, "u": subject, "t": target, "x": ends }));
     // For an access that is revoked there is nothing to store.
-    changes.chunks(CHUNK).map(|chunk| (RENEW_OLDER_GRANTS, (json_rows(chunk, row),).into())).collect()
+    in_chunks(RENEW_OLDER_GRANTS, rows, |rows| (rows,), None)
 }

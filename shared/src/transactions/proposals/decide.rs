@@ -12,14 +12,14 @@ use self::read::{Proposal, State};
 use super::{Closing, Ending};
 use crate::error::StoreError;
 use crate::ids::{OperationId, Principal, ProposalId, SubjectId};
-use crate::packet::{EXPECT_CHANGED, Statement};
+use crate::packet::{Statement, guarded};
 use crate::read::rules::RuleSet;
 use crate::read::standing::{Party, expect_none_locked, is_any_locked};
 use crate::rules::{JudgedRequest, Rule};
 use crate::sql::{require, sql};
 use crate::state::{OperationStatus, OwnerVerdict, ProposalStatus};
 use crate::transactions::admit::{Admission, Approved, EXPECT_READ_PARTITION, Member, Terms};
-use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
+use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse};
 
 const TAKE_READ_PROPOSAL: &str = "/* decide.take_read_proposal */ \
     UPDATE proposal SET needed = ?, version = version + 1 \
@@ -122,16 +122,10 @@ impl Guarded for Decide {
             OwnerVerdict::Approve => self.admit(tx, &state, rules, rule, approvers).await?,
         };
         let id = &self.proposal;
-        let mut rows: Vec<Statement> = vec![
-            (TAKE_READ_PROPOSAL, (needed, id, proposal.version, &self.hash).into()),
-            (EXPECT_CHANGED, (1,).into()),
-            (
-                INSERT_OWNERS_DECISION,
-                (self.verdict, &self.comment, &rules.commit_sha, &self.actor, &self.actor, id, self.person.folded()).into(),
-            ),
-            (EXPECT_CHANGED, (1,).into()),
-            (COUNT_OWNERS_APPROVALS, (&heading.partition_key, &rule.name, id, OwnerVerdict::Approve, id).into()),
-        ];
+        let decision = (self.verdict, &self.comment, &rules.commit_sha, &self.actor, &self.actor, id, self.person.folded());
+        let mut rows = Vec::from(guarded(TAKE_READ_PROPOSAL, (needed, id, proposal.version, &self.hash)));
+        rows.extend(guarded(INSERT_OWNERS_DECISION, decision));
+        rows.push((COUNT_OWNERS_APPROVALS, (&heading.partition_key, &rule.name, id, OwnerVerdict::Approve, id).into()));
         rows.extend(ending);
         let comment = Some(self.comment.as_str()).filter(|comment| !comment.is_empty());
         let more = json!({ "person": self.person, "rule": rule.name, "commit": rules.commit_sha, "hash": self.hash });
@@ -140,10 +134,7 @@ impl Guarded for Decide {
         rows.push((EXPECT_READ_PARTITION, (&heading.partition_key, proposal.partition_version).into()));
         rows.extend(expect_none_locked(&parties));
         rows.push((EXPECT_READ_DECISIONS, (state.verdicts.len() + 1, id).into()));
-        match tx.end(rows).await? {
-            Ended::Committed => commit(outcome),
-            Ended::Duplicate(_) | Ended::GuardLost => rerun(DecideOutcome::Preempted),
-        }
+        tx.end(rows).await?.commit_or_rerun(outcome, DecideOutcome::Preempted)
     }
 }
 
@@ -243,9 +234,9 @@ impl Decide {
         };
         Ok(match approved.rows(tx, self.terms).await? {
             Ok((admission, rows)) => {
-                let approve = (APPROVE_COUNTED_PROPOSAL, (ProposalStatus::Approved, &self.operation, &self.proposal).into());
+                let approve = guarded(APPROVE_COUNTED_PROPOSAL, (ProposalStatus::Approved, &self.operation, &self.proposal));
                 let event = heading.event(ProposalStatus::Approved, json!({ "operation_id": self.operation }));
-                (DecideOutcome::Approved(admission), vec![approve, (EXPECT_CHANGED, (1,).into())], [rows, event].concat())
+                (DecideOutcome::Approved(admission), approve.into(), [rows, event].concat())
             }
             Err((ending, message)) => refused(ending, message),
         })

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::{Heading, proposal_heading_columns};
 use crate::error::StoreError;
 use crate::ids::{Principal, ProposalId};
-use crate::packet::{EXPECT_CHANGED, Statement};
+use crate::packet::{Statement, guarded};
 use crate::state::ProposalStatus;
 use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 
@@ -80,7 +80,7 @@ impl Closing {
 
     pub fn guarded(&self) -> [Statement; 2] {
         let message = self.message.as_ref().map(|message| message.chars().take(MESSAGE_MAX).collect::<String>());
-        [(END_OPEN_PROPOSAL, (self.status, self.code, message, &self.proposal.proposal_id).into()), (EXPECT_CHANGED, (1,).into())]
+        guarded(END_OPEN_PROPOSAL, (self.status, self.code, message, &self.proposal.proposal_id))
     }
 
     pub fn records(&self) -> Vec<Statement> {

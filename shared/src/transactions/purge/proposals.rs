@@ -1,7 +1,5 @@
 //! Removes proposals with their decisions, 30 days after their end. The request of an approved proposal keeps the names of its approvers.
 
-use serde_json::json;
-
 use crate::error::StoreError;
 use crate::sql::sql;
 use crate::tx::Tx;
@@ -28,13 +26,9 @@ pub(in crate::transactions) const DELETE_DECISIONS: &str = sql!(
 
 /// Returns the number of removed proposals.
 pub(super) async fn remove_old(tx: &mut Tx<'_>) -> Result<u64, StoreError> {
-    let mut ids: Vec<String> = tx.rows::<(String,)>(FIND_OLD_PROPOSALS, (PROPOSALS_MAX,)).await?.into_iter().map(|(id,)| id).collect();
-    if ids.is_empty() {
-        return Ok(0);
-    }
+    let mut ids = tx.rows::<String>(FIND_OLD_PROPOSALS, (PROPOSALS_MAX,)).await?;
     ids.sort_unstable();
-    let ids = json!(ids).to_string();
-    let removed = tx.write(DELETE_PROPOSALS, (&ids,)).await?;
-    tx.write(DELETE_DECISIONS, (&ids,)).await?;
+    let removed = tx.write_list(DELETE_PROPOSALS, &ids).await?;
+    tx.write_list(DELETE_DECISIONS, &ids).await?;
     Ok(removed)
 }

@@ -21,12 +21,12 @@ pub use self::split::SplitPartition;
 use crate::error::StoreError;
 use crate::ids::{BatchId, PartitionKey};
 use crate::layout::Listing;
+use crate::packet::CHUNK;
 use crate::paths::overlap;
 use crate::read::partitions::{self, Partition, Position, partition_from, select_partition};
 use crate::settings::{PartitionWish, Settings};
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::transactions::members::CHUNK;
 use crate::tx::{Guarded, Inserted, Tx, TxResult, refuse, rerun};
 
 #[derive(Debug, Clone)]
@@ -298,7 +298,7 @@ async fn hold_targets(tx: &mut Tx<'_>, partitions: Vec<&PartitionKey>) -> Result
         targets.extend(tx.rows::<String>(READ_TARGETS, (key,)).await?);
     }
     for chunk in Vec::from_iter(targets).chunks(CHUNK) {
-        tx.write(HOLD_READ_TARGETS, (json!(chunk).to_string(),)).await?;
+        tx.write_list(HOLD_READ_TARGETS, chunk).await?;
     }
     Ok(())
 }
