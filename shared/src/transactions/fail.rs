@@ -14,7 +14,6 @@ use crate::packet::{EXPECT_CHANGED, Statement, in_chunks};
 use crate::sql::sql;
 use crate::state::{Action, BatchStatus, FailCause, MemberOutcome};
 use crate::transactions::batch_row::SettleOutcome;
-use crate::transactions::marks::{CLEAR_CLAIMED_ROWS, COUNT_LONE_FAILURE, NOTE_RED_TARGET};
 use crate::transactions::members::{self, Member, MemberEnd, OfBatch};
 use crate::transactions::settling::{self, Partition, Settling};
 use crate::tx::{Begin, Guarded, Tx, TxResult, refuse, rerun};
@@ -43,6 +42,28 @@ pub const TARGET_MOVED: &str = "target_moved";
 const REDUCE_BATCHES: &str = "/* fail.reduce_batches */ \
     UPDATE merge_partition SET reduced_max_requests = ?, reduced_until = CURRENT_TIMESTAMP(6) + INTERVAL 30 MINUTE, version = version + 1 \
     WHERE partition_key = ?";
+
+/// Notes on waiting rows of the batch how their requests are tried next. Guard: each row is still claimed by the batch.
+macro_rules! update_claimed_rows {
+    ($name:literal, $set:literal) => {
+        concat!(
+            "/* ",
+            $name,
+            " */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
+            STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id SET ",
+            $set,
+            ", r.version = r.version + 1 WHERE r.batch_id = ?"
+        )
+    };
+}
+
+/// The errors name other members, so these are claimed with the new requests.
+const CLEAR_CLAIMED_ROWS: &str = update_claimed_rows!(
+    "fail.clear_claimed_rows",
+    "r.suspect_of = NULL, r.peer_limit = NULL, r.content_attempts = r.content_attempts + 1"
+);
+const COUNT_LONE_FAILURE: &str = update_claimed_rows!("fail.count_lone_failure", "r.lone_failures = r.lone_failures + 1");
+const NOTE_RED_TARGET: &str = update_claimed_rows!("fail.note_red_target", "r.failed_on_red = 1");
 
 impl Guarded for Fail {
     const NAME: &'static str = "fail";
@@ -100,9 +121,9 @@ pub(super) async fn end_members(
     let waits = ends.iter().any(|end| end.outcome == MemberOutcome::Requeued);
     let is_too_slow = reason.code.as_deref() == Some(COMMIT_TOO_SLOW);
     let mut writes = if is_too_slow { vec![(REDUCE_BATCHES, (ends.len().div_ceil(2), &batch.partition).into())] } else { Vec::new() };
-    let marks = verdict.marks(batch.id, &ends);
-    let goes_on = !marks.is_empty() || reason.code.as_deref() == Some(TARGET_RED);
-    writes.extend(marks);
+    let next_tries = verdict.next_tries(batch.id, &ends);
+    let goes_on = !next_tries.is_empty() || reason.code.as_deref() == Some(TARGET_RED);
+    writes.extend(next_tries);
     if ((is_outdated || is_too_slow) && waits) || goes_on || ends.iter().any(leaves_suspect) || others_wait(partition, reason.cause) {
         // The waiting requests do not wait for the schedule, nor does a change that is to be rendered on the branch's new head.
         effects.push(Effect::on_batch(kind::START_ROUND, &batch));
@@ -158,15 +179,16 @@ impl Verdict<'_> {
         MemberEnd { member, outcome, peer_limit, code, evidence }
     }
 
-    fn marks(&self, batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
-        let mark = |sql: &'static str, is_marked: &dyn Fn(&MemberEnd) -> bool| {
-            let rows = ends.iter().filter(|end| end.outcome == MemberOutcome::Requeued && is_marked(end)).map(|end| end.member.waiting_row);
+    /// The writes that say how the requeued members are tried next.
+    fn next_tries(&self, batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
+        let update = |sql: &'static str, is_meant: &dyn Fn(&MemberEnd) -> bool| {
+            let rows = ends.iter().filter(|end| end.outcome == MemberOutcome::Requeued && is_meant(end)).map(|end| end.member.waiting_row);
             in_chunks(sql, rows, |rows| (rows, batch), Some(EXPECT_CHANGED))
         };
         match (self.reason.cause, self.reason.code.as_deref()) {
-            (FailCause::Content, _) => mark(CLEAR_CLAIMED_ROWS, &|end| end.peer_limit.is_none()),
-            (_, Some(FAILED_ALONE)) => mark(COUNT_LONE_FAILURE, &|_| true),
-            (_, Some(TARGET_RED)) => mark(NOTE_RED_TARGET, &|end| self.named.is_empty() || self.named.contains(&end.member.operation)),
+            (FailCause::Content, _) => update(CLEAR_CLAIMED_ROWS, &|end| end.peer_limit.is_none()),
+            (_, Some(FAILED_ALONE)) => update(COUNT_LONE_FAILURE, &|_| true),
+            (_, Some(TARGET_RED)) => update(NOTE_RED_TARGET, &|end| self.named.is_empty() || self.named.contains(&end.member.operation)),
             _ => Vec::new(),
         }
     }

@@ -16,7 +16,6 @@ pub mod deliveries;
 pub mod fail;
 pub mod fail_as_ordered;
 pub mod forget;
-mod marks;
 pub mod members;
 pub mod note_forge;
 pub mod note_head;
