@@ -73,17 +73,7 @@ pub(super) fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
 
 pub(super) fn effects(admitted: &[Admitted<'_>]) -> Vec<Effect> {
     let event = |(one, grant): (&Admitted<'_>, &OperationId)| {
-        let request = &one.member.request;
-        let published = PublishedRequest {
-            operation: grant,
-            version: 1,
-            partition: &one.partition,
-            batch: None,
-            subject_id: request.subject.as_str(),
-            target_key: request.target.as_str(),
-            action: Action::Grant,
-            status: OperationStatus::Merged,
-        };
+        let published = PublishedRequest { operation: grant, action: Action::Grant, status: OperationStatus::Merged, ..one.published() };
         Effect::publish_request("request.admitted", &published)
     };
     adopted(admitted).map(event).collect()

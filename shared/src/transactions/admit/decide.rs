@@ -11,6 +11,7 @@ use crate::decide::route::ancestors;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::moment::Moment;
+use crate::outbox::PublishedRequest;
 use crate::request::{Change, PathRow, Request};
 use crate::rules::Clearance;
 use crate::state::{AccessStatus, Action, OperationStatus};
@@ -52,6 +53,21 @@ impl Admitted<'_> {
         self.member.request.action == Action::Grant && self.from.as_ref().is_some_and(Access::is_changeable)
     }
 
+    /// The data of its event `request.admitted`. The events of the requests that it ends have the same subject and target.
+    pub fn published(&self) -> PublishedRequest<'_> {
+        let request = &self.member.request;
+        PublishedRequest {
+            operation: &self.member.operation,
+            version: 1,
+            partition: &self.partition,
+            batch: None,
+            subject_id: request.subject.as_str(),
+            target_key: request.target.as_str(),
+            action: request.action,
+            status: OperationStatus::Waiting,
+        }
+    }
+
     /// Status of the access after this request. `None`: the request has no access.
     pub fn to(&self) -> Option<AccessStatus> {
         match self.member.request.action {
@@ -77,13 +93,7 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
     let mut made: BTreeSet<&TargetKey> = BTreeSet::new();
     for (at, member) in members.iter().enumerate() {
         let now = pairs::moment(&state.now)?;
-        let admission = |of: &Member, at: Moment| Admission {
-            operation: of.operation.clone(),
-            status: OperationStatus::Waiting,
-            created_at: at.to_rfc3339(),
-            target_is_new: false,
-            asks_round: None,
-        };
+        let admission = |of: &Member, at: Moment| Admission::new(of.operation.clone(), OperationStatus::Waiting, at.to_rfc3339());
         let key = (member.principal.as_str(), member.key.as_str());
         let answer = match (state.known.get(&at), keys.get(&key)) {
             (Some(known), _) => repeated(member, &known.payload_hash, known.admission.clone()),

@@ -101,6 +101,13 @@ pub struct Admission {
     pub asks_round: Option<PartitionKey>,
 }
 
+impl Admission {
+    /// An admission that has created no target, and asks for no round.
+    pub(crate) fn new(operation: OperationId, status: OperationStatus, created_at: String) -> Self {
+        Self { operation, status, created_at, target_is_new: false, asks_round: None }
+    }
+}
+
 /// An open proposal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Proposed {

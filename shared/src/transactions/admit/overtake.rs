@@ -60,18 +60,9 @@ pub(super) fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
 /// Events of the withdrawn changes. A change in a batch gets its event when the batch ends.
 pub(super) fn effects(admitted: &[Admitted<'_>]) -> Vec<Effect> {
     let event = |(one, operation, change): (&Admitted<'_>, &OperationId, &Underway)| {
-        let request = &one.member.request;
-        let published = PublishedRequest {
-            operation,
-            version: change.version + 1,
-            partition: &one.partition,
-            batch: None,
-            subject_id: request.subject.as_str(),
-            target_key: request.target.as_str(),
-            action: Action::Grant,
-            status: OperationStatus::Withdrawn,
-        };
-        Effect::publish_request("request.withdrawn", &published)
+        let (version, status) = (change.version + 1, OperationStatus::Withdrawn);
+        let grant = PublishedRequest { operation, version, action: Action::Grant, status, ..one.published() };
+        Effect::publish_request("request.withdrawn", &grant)
     };
     overtaken(admitted).filter(|(_, _, change)| change.waiting_row.is_some()).map(event).collect()
 }

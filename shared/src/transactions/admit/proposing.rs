@@ -124,7 +124,7 @@ pub(super) fn repeated(member: &Member, state: &StoredState) -> Option<AdmitOutc
         return Some(AdmitOutcome::KeyOfProposal { proposal });
     }
     if let (Some(operation), Some(status), Some(created_at)) = (known.operation_id, known.operation_status, known.admitted_at) {
-        return Some(AdmitOutcome::Replayed(Admission { operation, status, created_at, target_is_new: false, asks_round: None }));
+        return Some(AdmitOutcome::Replayed(Admission::new(operation, status, created_at)));
     }
     if status != ProposalStatus::Open {
         return Some(AdmitOutcome::ProposalEnded { proposal, status });

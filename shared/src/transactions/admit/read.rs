@@ -104,8 +104,7 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
     accesses.add(&mut next, &mut state)?;
     for KeyRow { position, payload_hash, operation_id, status, created_at } in typed(READ_KNOWN_KEYS, next())? {
         let payload_hash = payload_hash.try_into().map_err(|_| StoreError::corrupt("a payload hash that is not 32 bytes long"))?;
-        let admission = Admission { operation: operation_id, status, created_at, target_is_new: false, asks_round: None };
-        state.known.insert(position, KnownKey { payload_hash, admission });
+        state.known.insert(position, KnownKey { payload_hash, admission: Admission::new(operation_id, status, created_at) });
     }
     for (path, subject, target) in typed::<(Vec<u8>, SubjectId, TargetKey)>(READ_CREATORS, next())? {
         let path = String::from_utf8(path).map_err(|_| StoreError::corrupt("a stored path is not UTF-8"))?;

@@ -77,11 +77,9 @@ pub(super) fn effects(admitted: &[Admitted<'_>]) -> Vec<Effect> {
             operation: &old.operation,
             version: failed.version + 1,
             partition: &failed.partition,
-            batch: None,
-            subject_id: one.member.request.subject.as_str(),
-            target_key: one.member.request.target.as_str(),
             action: Action::Grant,
             status: OperationStatus::Closed,
+            ..one.published()
         };
         Effect::publish_request("request.withdrawn", &closed)
     };

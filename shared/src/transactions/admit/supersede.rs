@@ -11,7 +11,7 @@ use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{Statement, guarded_list, insert};
 use crate::sql::sql;
-use crate::state::{Action, OperationStatus};
+use crate::state::OperationStatus;
 
 /// It needs no guard of its own: a transaction that changes such a row also raises the version of its operation.
 const DELETE_SUPERSEDED_ROWS: &str = "/* admit.delete_superseded_rows */ \
@@ -71,16 +71,8 @@ impl<'a, 'm> Superseded<'a, 'm> {
 
     pub fn effects(&self) -> Vec<Effect> {
         let event = |(old, new): &(&OpenChange, &Admitted<'_>)| {
-            let closed = PublishedRequest {
-                operation: &old.listed.operation,
-                version: old.version + 1,
-                partition: &new.partition,
-                batch: None,
-                subject_id: new.member.request.subject.as_str(),
-                target_key: new.member.request.target.as_str(),
-                action: Action::Change,
-                status: OperationStatus::Closed,
-            };
+            let (operation, version) = (&old.listed.operation, old.version + 1);
+            let closed = PublishedRequest { operation, version, status: OperationStatus::Closed, ..new.published() };
             Effect::publish_superseded(&closed, &new.member.operation)
         };
         self.0.values().map(event).collect()

@@ -15,7 +15,7 @@ use crate::error::StoreError;
 use crate::hot_row::note_group;
 use crate::ids::TargetKey;
 use crate::moment::Moment;
-use crate::outbox::{self, Effect, PublishedRequest};
+use crate::outbox::{self, Effect};
 use crate::packet::{Statement, guarded, insert};
 use crate::request::PathRow;
 use crate::sql::{require, sql};
@@ -184,17 +184,7 @@ fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
 
 fn effects(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Effect> {
     let event = |one: &Admitted<'_>| {
-        let request = &one.member.request;
-        let admitted = PublishedRequest {
-            operation: &one.member.operation,
-            version: 1,
-            partition: &one.partition,
-            batch: None,
-            subject_id: request.subject.as_str(),
-            target_key: request.target.as_str(),
-            action: request.action,
-            status: OperationStatus::Waiting,
-        };
+        let (request, admitted) = (&one.member.request, one.published());
         let rules =
             state.rules.get(&one.partition).filter(|_| one.cleared.clearance.as_ref().is_some_and(|cleared| cleared.is_break_glass));
         let emergency = rules.map(|set| Effect::publish_break_glass(&admitted, request, &set.rules.owners(&request.target)));

@@ -183,13 +183,8 @@ impl Decide {
     fn recorded(&self, status: ProposalStatus, proposal: &Proposal) -> DecideOutcome {
         match (status, self.verdict) {
             (ProposalStatus::Approved, _) if proposal.operation_id.as_ref() == Some(&self.operation) => {
-                DecideOutcome::Approved(Admission {
-                    operation: self.operation.clone(),
-                    status: OperationStatus::Waiting,
-                    created_at: proposal.admitted_at.clone().unwrap_or_default(),
-                    target_is_new: false,
-                    asks_round: None,
-                })
+                let created_at = proposal.admitted_at.clone().unwrap_or_default();
+                DecideOutcome::Approved(Admission::new(self.operation.clone(), OperationStatus::Waiting, created_at))
             }
             (_, OwnerVerdict::Deny) => DecideOutcome::Denied,
             (ProposalStatus::Refused, _) if proposal.given >= proposal.needed => DecideOutcome::Refused {
