@@ -3,8 +3,6 @@
 //! Guard: the row is in the version read under the gate. Refusals: `UnknownPartition`, `UntilInThePast`.
 //! Locks: gate, audit.
 
-use std::fmt;
-
 use crate::error::StoreError;
 use crate::ids::PartitionKey;
 use crate::moment::Moment;
@@ -35,26 +33,12 @@ pub struct Pause {
 pub type PauseOutcome = CommandOutcome<PauseRefusal>;
 
 #[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PauseRefusal {
-    UnknownPartition {
-        partition: PartitionKey,
-    },
-    /// The time has passed, by the database's clock.
-    UntilInThePast {
-        until: Moment,
-    },
-}
-
-impl fmt::Display for PauseRefusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::UnknownPartition { partition } => f.write_str(&unknown_partition(partition)),
-            Self::UntilInThePast { until } => {
-                write!(f, "until {} is in the past by the database's clock; give a later time, or omit it", until.to_rfc3339())
-            }
-        }
-    }
+    #[error("{}", unknown_partition(.partition))]
+    UnknownPartition { partition: PartitionKey },
+    #[error("until {} is in the past by the database's clock; give a later time, or omit it", .until.to_rfc3339())]
+    UntilInThePast { until: Moment },
 }
 
 const LOCK_PARTITION: &str = select_partition!("pause.lock_gate", "FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE");

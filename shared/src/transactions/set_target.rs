@@ -3,8 +3,6 @@
 //! Guard: the row is in the version read under its exclusive lock, or absent.
 //! Refusals: `UnknownPartition`, `PartitionClosed`, `StillLive`. Locks: target, audit.
 
-use std::fmt;
-
 use serde_json::Value;
 
 use crate::error::StoreError;
@@ -30,38 +28,18 @@ pub struct SetTarget {
 pub type SetTargetOutcome = CommandOutcome<TargetRefusal>;
 
 #[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TargetRefusal {
-    UnknownPartition {
-        partition: PartitionKey,
-    },
-    PartitionClosed {
-        partition: PartitionKey,
-    },
+    #[error("there is no partition {partition}; create it with set_partition first")]
+    UnknownPartition { partition: PartitionKey },
+    #[error("the partition {partition} is closed; open it with set_partition and \"closed\": false, or choose another partition")]
+    PartitionClosed { partition: PartitionKey },
     /// It cannot move to another partition while one of its accesses is in force, because the files are in the present one.
-    StillLive {
-        partition: PartitionKey,
-        live: u64,
-    },
-}
-
-impl fmt::Display for TargetRefusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::UnknownPartition { partition } => write!(f, "there is no partition {partition}; create it with set_partition first"),
-            Self::PartitionClosed { partition } => {
-                write!(
-                    f,
-                    "the partition {partition} is closed; open it with set_partition and \"closed\": false, or choose another partition"
-                )
-            }
-            Self::StillLive { partition, live } => write!(
-                f,
-                "the target has {live} accesses with files in the partition {partition}; revoke them and wait until the revokes are \
-                 merged, then move the target"
-            ),
-        }
-    }
+    #[error(
+        "the target has {live} accesses with files in the partition {partition}; revoke them and wait until the revokes are merged, then \
+         move the target"
+    )]
+    StillLive { partition: PartitionKey, live: u64 },
 }
 
 const LOCK_TARGET: &str = select_target!("set_target.lock", "FORCE INDEX (PRIMARY) WHERE target_key = ? FOR UPDATE");

@@ -10,7 +10,6 @@ mod folders;
 mod split;
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use mysql_async::Value as Column;
 use serde_json::{Value, json};
@@ -39,34 +38,21 @@ pub struct SetPartition {
 pub type SetPartitionOutcome = CommandOutcome<PartitionRefusal>;
 
 #[must_use]
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PartitionRefusal {
     /// Everything that is wrong with the settings, one sentence each.
+    #[error("{}", .0.join("; "))]
     Invalid(Vec<String>),
     /// Why the settings conflict with another partition on the branch.
+    #[error("{0}")]
     Sibling(String),
-    /// Project and branch cannot be changed during an active batch.
+    #[error(
+        "batch {batch} is active on the present branch, so project and target_branch cannot change; wait until it has ended, or requeue it"
+    )]
     BatchActive { batch: BatchId },
     /// Why the partition cannot be closed.
+    #[error("it cannot be closed: {}; revoke or move its accesses, wait until its requests and batches have ended, then close it", .0.join(", "))]
     StillInUse(Vec<String>),
-}
-
-impl fmt::Display for PartitionRefusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Invalid(problems) => f.write_str(&problems.join("; ")),
-            Self::Sibling(why) => f.write_str(why),
-            Self::BatchActive { batch } => write!(
-                f,
-                "batch {batch} is active on the present branch, so project and target_branch cannot change; wait until it has ended, or requeue it"
-            ),
-            Self::StillInUse(holders) => write!(
-                f,
-                "it cannot be closed: {}; revoke or move its accesses, wait until its requests and batches have ended, then close it",
-                holders.join(", ")
-            ),
-        }
-    }
 }
 
 const LOCK_PARTITION: &str = select_partition!("set_partition.lock_gate", "FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE");
