@@ -43,8 +43,8 @@ pub fn texts(file: &str, source: &str, macros: &Macros) -> Vec<String> {
     let joined = source.match_indices("!(").filter_map(|(at, _)| {
         let from = source[..at].rfind(|c: char| !c.is_alphanumeric() && c != '_').map_or(0, |before| before + 1);
         let name = &source[from..at];
-        // The value of a constant or of an invariant, not a part of another text.
-        let is_value = ["=", "sql:"].iter().any(|before| source[..from].trim_end().ends_with(before));
+        // The value of a constant or of a field, not a part of another text.
+        let is_value = ["=", "sql:", "window:", "find:"].iter().any(|before| source[..from].trim_end().ends_with(before));
         (is_value && (name == "concat" || name == "sql" || macros.find(file, name).is_some())).then_some(from)
     });
     let mut found = Vec::new();

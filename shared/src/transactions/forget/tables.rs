@@ -100,118 +100,97 @@ macro_rules! rows_of {
     };
 }
 
-const WINDOW_OF_OPERATIONS: &str = window_of!("operation", "operation_id");
-const ROWS_OF_OPERATIONS: &str = rows_of!(
-    "operation",
-    "subject_id, requested_by, approval_ref, message, requester, reason, clearance",
-    "operation_id, version",
-    "operation_id"
-);
-/// If an idempotency key of the request still has this requester, a new person with the same name made the request after the keys were
-/// done. The requester then stays.
-const REWRITE_OPERATION: &str = "/* forget.rewrite_operation */ \
-    UPDATE operation SET subject_id = ?, requested_by = IF(EXISTS (SELECT 1 FROM idempotency_record i WHERE i.principal = requested_by \
-            AND i.operation_id = operation.operation_id), requested_by, ?), approval_ref = ?, message = ?, \
-        requester = ?, reason = LEFT(?, 1000), clearance = ?, version = version + 1 \
-    WHERE operation_id = ? AND version = ?";
-
-const WINDOW_OF_WAITING_ROWS: &str = numbers_of!("merge_batch_request", "id", "2000");
-const ROWS_OF_WAITING_ROWS: &str = rows_of!("merge_batch_request", "requested_by", "id, version", "id");
-const REWRITE_WAITING_ROW: &str = "/* forget.rewrite_waiting_row */ \
-    UPDATE merge_batch_request SET requested_by = ?, version = version + 1 WHERE id = ? AND version = ?";
-
-const WINDOW_OF_MARKS: &str = window_of!("place_mark", "operation_id");
-const ROWS_OF_MARKS: &str = rows_of!("place_mark", "path, places", "operation_id, path", "operation_id");
-const REWRITE_MARK: &str =
-    "/* forget.rewrite_mark */ UPDATE place_mark SET path = ?, places = ?, version = version + 1 WHERE operation_id = ? AND path = ?";
-
-const WINDOW_OF_MEMBERS: &str = numbers_of!("merge_batch_member", "batch_id", "20");
-const ROWS_OF_MEMBERS: &str = rows_of!("merge_batch_member", "evidence", "batch_id, operation_id", "batch_id");
-const REWRITE_MEMBER: &str = "/* forget.rewrite_member */ \
-    UPDATE merge_batch_member SET evidence = ? WHERE batch_id = ? AND operation_id = ?";
-
-const WINDOW_OF_BATCHES: &str = numbers_of!("merge_batch", "id", "2000");
-const ROWS_OF_BATCHES: &str = rows_of!("merge_batch", "requested_by, settled_by, message, failed_job", "id, version", "id");
-const REWRITE_BATCH: &str = "/* forget.rewrite_batch */ \
-    UPDATE merge_batch SET requested_by = ?, settled_by = ?, message = ?, failed_job = ?, version = version + 1 WHERE id = ? AND version = ?";
-
-const WINDOW_OF_PARTITIONS: &str = window_of!("merge_partition", "partition_key");
-const ROWS_OF_PARTITIONS: &str = rows_of!("merge_partition", "pause_by, pause_reason", "partition_key, version", "partition_key");
-const REWRITE_PARTITION: &str = "/* forget.rewrite_partition */ \
-    UPDATE merge_partition SET pause_by = ?, pause_reason = ?, version = version + 1 WHERE partition_key = ? AND version = ?";
-
-const WINDOW_OF_HISTORY: &str = numbers_of!("binding_history", "id", "2000");
-const ROWS_OF_HISTORY: &str = rows_of!("binding_history", "subject_id, actor", "id", "id");
-const REWRITE_HISTORY: &str = "/* forget.rewrite_history */ UPDATE binding_history SET subject_id = ?, actor = ? WHERE id = ?";
-
-const WINDOW_OF_EFFECTS: &str = window_of!("outbox", "dedup_key");
-const ROWS_OF_EFFECTS: &str = rows_of!("outbox", "payload, last_error", "dedup_key, version", "dedup_key");
-const REWRITE_EFFECT: &str = "/* forget.rewrite_effect */ \
-    UPDATE outbox SET payload = ?, last_error = ?, version = version + 1 WHERE dedup_key = ? AND version = ?";
-
-const WINDOW_OF_RECORDS: &str = window_of!("audit_record", "dedup_key");
-const ROWS_OF_RECORDS: &str = rows_of!("audit_record", "actor, person, reason, before_state, after_state", "dedup_key", "dedup_key");
-const REWRITE_RECORD: &str = "/* forget.rewrite_record */ \
-    UPDATE audit_record SET actor = ?, person = ?, reason = LEFT(?, 1024), before_state = ?, after_state = ? WHERE dedup_key = ?";
-
 pub(super) const TABLES: [Table; 9] = [
     Table {
         name: "operation",
         columns: &[Id, Id, Text, Text, Id, Text, Json],
         first: "",
-        window: WINDOW_OF_OPERATIONS,
-        find: ROWS_OF_OPERATIONS,
-        rewrite: REWRITE_OPERATION,
+        window: window_of!("operation", "operation_id"),
+        find: rows_of!(
+            "operation",
+            "subject_id, requested_by, approval_ref, message, requester, reason, clearance",
+            "operation_id, version",
+            "operation_id"
+        ),
+        // If an idempotency key of the request still has this requester, a new person with the same name made the request after the keys
+        // were done. The requester then stays.
+        rewrite: "/* forget.rewrite_operation */ \
+            UPDATE operation SET subject_id = ?, requested_by = IF(EXISTS (SELECT 1 FROM idempotency_record i WHERE i.principal = requested_by \
+                    AND i.operation_id = operation.operation_id), requested_by, ?), approval_ref = ?, message = ?, \
+                requester = ?, reason = LEFT(?, 1000), clearance = ?, version = version + 1 \
+            WHERE operation_id = ? AND version = ?",
     },
     Table {
         name: "merge_batch_request",
         columns: &[Id],
         first: "0",
-        window: WINDOW_OF_WAITING_ROWS,
-        find: ROWS_OF_WAITING_ROWS,
-        rewrite: REWRITE_WAITING_ROW,
+        window: numbers_of!("merge_batch_request", "id", "2000"),
+        find: rows_of!("merge_batch_request", "requested_by", "id, version", "id"),
+        rewrite: "/* forget.rewrite_waiting_row */ \
+            UPDATE merge_batch_request SET requested_by = ?, version = version + 1 WHERE id = ? AND version = ?",
     },
-    Table { name: "place_mark", columns: &[Text, Json], first: "", window: WINDOW_OF_MARKS, find: ROWS_OF_MARKS, rewrite: REWRITE_MARK },
+    Table {
+        name: "place_mark",
+        columns: &[Text, Json],
+        first: "",
+        window: window_of!("place_mark", "operation_id"),
+        find: rows_of!("place_mark", "path, places", "operation_id, path", "operation_id"),
+        rewrite: "/* forget.rewrite_mark */ \
+            UPDATE place_mark SET path = ?, places = ?, version = version + 1 WHERE operation_id = ? AND path = ?",
+    },
     Table {
         name: "merge_batch_member",
         columns: &[Text],
         first: "0",
-        window: WINDOW_OF_MEMBERS,
-        find: ROWS_OF_MEMBERS,
-        rewrite: REWRITE_MEMBER,
+        window: numbers_of!("merge_batch_member", "batch_id", "20"),
+        find: rows_of!("merge_batch_member", "evidence", "batch_id, operation_id", "batch_id"),
+        rewrite: "/* forget.rewrite_member */ \
+            UPDATE merge_batch_member SET evidence = ? WHERE batch_id = ? AND operation_id = ?",
     },
     Table {
         name: "merge_batch",
         columns: &[Id, Text, Text, Json],
         first: "0",
-        window: WINDOW_OF_BATCHES,
-        find: ROWS_OF_BATCHES,
-        rewrite: REWRITE_BATCH,
+        window: numbers_of!("merge_batch", "id", "2000"),
+        find: rows_of!("merge_batch", "requested_by, settled_by, message, failed_job", "id, version", "id"),
+        rewrite: "/* forget.rewrite_batch */ \
+            UPDATE merge_batch SET requested_by = ?, settled_by = ?, message = ?, failed_job = ?, version = version + 1 \
+            WHERE id = ? AND version = ?",
     },
     Table {
         name: "merge_partition",
         columns: &[Id, Text],
         first: "",
-        window: WINDOW_OF_PARTITIONS,
-        find: ROWS_OF_PARTITIONS,
-        rewrite: REWRITE_PARTITION,
+        window: window_of!("merge_partition", "partition_key"),
+        find: rows_of!("merge_partition", "pause_by, pause_reason", "partition_key, version", "partition_key"),
+        rewrite: "/* forget.rewrite_partition */ \
+            UPDATE merge_partition SET pause_by = ?, pause_reason = ?, version = version + 1 WHERE partition_key = ? AND version = ?",
     },
     Table {
         name: "binding_history",
         columns: &[Id, Id],
         first: "0",
-        window: WINDOW_OF_HISTORY,
-        find: ROWS_OF_HISTORY,
-        rewrite: REWRITE_HISTORY,
+        window: numbers_of!("binding_history", "id", "2000"),
+        find: rows_of!("binding_history", "subject_id, actor", "id", "id"),
+        rewrite: "/* forget.rewrite_history */ UPDATE binding_history SET subject_id = ?, actor = ? WHERE id = ?",
     },
-    Table { name: "outbox", columns: &[Json, Text], first: "", window: WINDOW_OF_EFFECTS, find: ROWS_OF_EFFECTS, rewrite: REWRITE_EFFECT },
+    Table {
+        name: "outbox",
+        columns: &[Json, Text],
+        first: "",
+        window: window_of!("outbox", "dedup_key"),
+        find: rows_of!("outbox", "payload, last_error", "dedup_key, version", "dedup_key"),
+        rewrite: "/* forget.rewrite_effect */ \
+            UPDATE outbox SET payload = ?, last_error = ?, version = version + 1 WHERE dedup_key = ? AND version = ?",
+    },
     Table {
         name: "audit_record",
         columns: &[Id, Id, Text, Json, Json],
         first: "",
-        window: WINDOW_OF_RECORDS,
-        find: ROWS_OF_RECORDS,
-        rewrite: REWRITE_RECORD,
+        window: window_of!("audit_record", "dedup_key"),
+        find: rows_of!("audit_record", "actor, person, reason, before_state, after_state", "dedup_key", "dedup_key"),
+        rewrite: "/* forget.rewrite_record */ \
+            UPDATE audit_record SET actor = ?, person = ?, reason = LEFT(?, 1024), before_state = ?, after_state = ? WHERE dedup_key = ?",
     },
 ];
 
