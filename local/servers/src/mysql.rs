@@ -3,6 +3,7 @@
 mod cluster;
 mod datadir;
 pub mod debian;
+mod kept;
 mod program;
 mod replicated;
 mod router;
@@ -20,6 +21,7 @@ use crate::supervised::{LOG, Supervised};
 use program::Program;
 
 pub use cluster::Cluster;
+pub use kept::Kept;
 pub use program::Brand;
 pub use replicated::{Replicated, start_replicated};
 
