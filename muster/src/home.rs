@@ -1,4 +1,4 @@
-//! The user's folders for configuration and cache.
+//! The user's folders for configuration, data and cache.
 
 use std::fs;
 use std::path::PathBuf;
@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 
 use crate::environment::variable;
 
-/// Folder of a demo's MySQL and repositories: `MUSTER_CACHE`, else a folder in the user's cache.
+/// Folder of downloads, and of a demo's MySQL and repositories: `MUSTER_CACHE`, else a folder in the user's cache.
 pub fn cache() -> Result<PathBuf> {
     let folder = match variable("MUSTER_CACHE") {
         Some(folder) => PathBuf::from(folder),
@@ -22,6 +22,11 @@ pub fn cache() -> Result<PathBuf> {
 pub fn profiles() -> Option<PathBuf> {
     let given = variable("MUSTER_PROFILES").map(PathBuf::from);
     given.or_else(|| Some(user_folder("XDG_CONFIG_HOME", ".config")?.join("muster").join("profiles.toml")))
+}
+
+/// The folder that contains the folders of `muster setup`.
+pub fn data() -> Option<PathBuf> {
+    Some(user_folder("XDG_DATA_HOME", ".local/share")?.join("muster"))
 }
 
 fn user_folder(variable_name: &str, below_home: &str) -> Option<PathBuf> {

@@ -9,12 +9,14 @@ mod commands;
 mod environment;
 mod home;
 mod input;
+mod installation;
 mod interrupt;
 mod logs;
 mod moment;
 mod near;
 mod page;
 pub mod problems;
+mod remote;
 mod screen;
 pub mod serve;
 mod typed;
@@ -36,13 +38,14 @@ pub async fn run(words: Vec<OsString>) -> ExitCode {
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
         }
     };
-    let screen = Screen::new(cli.json);
+    let screen = Screen::new(cli.json && !matches!(cli.command, Command::Setup(_)));
     let done = match cli.command {
         Command::Serve(options) => return exit_code(serve::run(options).await),
         Command::Migrate(options) => return exit_code(commands::migrate(options, &screen).await),
         Command::Token(options) => return exit_code(commands::token(&options, &screen)),
         Command::Completions { shell } => return exit_code(commands::completions(shell)),
         Command::Man { folder } => return exit_code(commands::manual(&folder)),
+        Command::Setup(options) => Box::pin(commands::setup(&options, &screen)).await,
         Command::Init(options) => commands::init(&options, &screen),
         Command::Login(options) => Box::pin(commands::login(&cli.connection, options, &screen)).await,
         Command::Logout => Box::pin(commands::logout(&cli.connection, &screen)).await,

@@ -11,6 +11,7 @@ use super::provider::expiry;
 use super::session::SessionFile;
 use super::{cause, http_client};
 use crate::environment::variable;
+use crate::installation::Installation;
 
 /// A token is renewed this long before its end, so that it does not expire on its way.
 const MARGIN_S: u64 = 30;
@@ -26,6 +27,8 @@ pub enum Credentials {
     /// The token that `muster login` has just received.
     Unstored(Secret),
     Session(SessionFile),
+    /// The token of a server of `muster setup`.
+    Local(Secret),
     GitHubJob(GitHubJob),
 }
 
@@ -39,13 +42,14 @@ impl Credentials {
             return Ok(Self::Printed(command.to_owned(), Mutex::new(Secret::new(printed(command).await?))));
         }
         let job = || GitHubJob::find(url).filter(|_| !by_aws).map_or(Self::None, Self::GitHubJob);
-        Ok(session.filter(SessionFile::exists).map_or_else(job, Self::Session))
+        let local = || Installation::token_for(url).map_or_else(job, |token| Self::Local(Secret::new(token)));
+        Ok(session.filter(SessionFile::exists).map_or_else(local, Self::Session))
     }
 
     pub async fn token(&self) -> Result<Option<Secret>, Failure> {
         Ok(Some(match self {
             Self::None => return Ok(None),
-            Self::Variable(token) | Self::Unstored(token) => token.clone(),
+            Self::Variable(token) | Self::Unstored(token) | Self::Local(token) => token.clone(),
             Self::Printed(_, last) => last.lock().await.clone(),
             Self::Session(file) => Secret::new(file.token().await?),
             Self::GitHubJob(job) => job.token().await?,
@@ -69,6 +73,7 @@ impl Credentials {
             Self::Unstored(_) => {
                 "The server refuses the token of its sign-in service: ask an operator to check JWT_AUDIENCE and PAGE_TOKEN."
             }
+            Self::Local(_) => "Each start of `muster serve` makes a new token: run the command again.",
             Self::Session(_) => "The token comes from your session: run `muster login`.",
             Self::GitHubJob(_) => {
                 "The token comes from GitHub Actions: the server needs a job_issuer whose audience is its address, or MUSTER_AUDIENCE."

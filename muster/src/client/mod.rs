@@ -185,7 +185,7 @@ impl Client {
 }
 
 /// A client for calls to this address. It uses no proxy for this machine.
-fn http_client(address: &str, redirects: Policy) -> Result<reqwest::Client, Failure> {
+pub fn http_client(address: &str, redirects: Policy) -> Result<reqwest::Client, Failure> {
     let mut builder = reqwest::Client::builder().connect_timeout(CONNECT_LIMIT).timeout(CALL_LIMIT).redirect(redirects);
     if is_here(address) {
         builder = builder.no_proxy();
@@ -194,7 +194,7 @@ fn http_client(address: &str, redirects: Policy) -> Result<reqwest::Client, Fail
 }
 
 /// The first cause of a failed call.
-fn cause(why: &reqwest::Error) -> String {
+pub fn cause(why: &reqwest::Error) -> String {
     let mut cause: &dyn std::error::Error = why;
     while let Some(deeper) = cause.source() {
         cause = deeper;

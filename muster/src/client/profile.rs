@@ -13,10 +13,12 @@ use super::signature::Signer;
 use crate::environment::variable;
 use crate::home;
 use crate::input;
+use crate::installation::Installation;
 use crate::near::nearest;
 
 /// Default address of `muster serve`.
 const USUAL: &str = "http://127.0.0.1:8080";
+const START: &str = "Start it in this checkout with `muster serve`, or name another server with --url or --profile.";
 /// Default name of a stack.
 const STACK: &str = "muster";
 /// Separates the address of a local cloud from the id of an API in it.
@@ -24,7 +26,7 @@ const LOCAL_API: &str = "/_aws/execute-api/";
 
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct Connection {
-    /// Address of the API [default: that of the profile, of a running demo, or http://127.0.0.1:8080]
+    /// Address of the API [default: that of the checkout's server, of the profile, of a running demo, or http://127.0.0.1:8080]
     #[arg(long, global = true, env = "MUSTER_URL", value_name = "URL", help_heading = "Connection")]
     pub url: Option<String>,
     /// Name of a profile in the file profiles.toml
@@ -77,6 +79,7 @@ pub struct Profile {
 enum Source {
     Given,
     Profile(String),
+    Checkout,
     Demo,
     Usual,
 }
@@ -126,6 +129,7 @@ impl Profile {
         match &self.source {
             Source::Given => "Check the address that --url or MUSTER_URL gives.".to_owned(),
             Source::Profile(name) => format!("Check the url of the profile {name}, or choose another profile with --profile."),
+            Source::Checkout => START.to_owned(),
             Source::Demo => "The demo has ended: start it again with `muster serve --demo`.".to_owned(),
             Source::Usual => {
                 "Start a demo server with `muster serve --demo`, or give the address of your server with --url or --profile.".to_owned()
@@ -171,12 +175,16 @@ fn functions(entry: &Entry, url: &str, signer: Option<&Signer>) -> Option<Functi
     Some(Functions { stack, endpoint: endpoint.trim_end_matches('/').to_owned(), actor })
 }
 
-/// The address that the user gave; else the file's default profile; else a running demo; else the default address.
+/// The address or profile that the user gave; else the checkout's server; else the default profile, a running demo, or the usual address.
 fn choose(connection: &Connection) -> Result<(Entry, Source), Failure> {
     let entry = |url: &str| Entry { url: url.to_owned(), ..Entry::default() };
     // An address given with a profile replaces the profile's own. If only an address is given, no file is read.
     if let (Some(url), None) = (&connection.url, &connection.profile) {
         return Ok((entry(url), Source::Given));
+    }
+    if let Some(installation) = connection.profile.is_none().then(Installation::of_checkout).flatten() {
+        let stopped = || Failure::new(Kind::Unavailable, "the Muster of this repository does not run").then(START);
+        return Ok((entry(&installation.running().ok_or_else(stopped)?.0), Source::Checkout));
     }
     let file = read()?;
     if let Some(name) = connection.profile.as_ref().or(file.default.as_ref()) {

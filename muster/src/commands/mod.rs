@@ -18,6 +18,7 @@ mod paged;
 mod proposals;
 mod report;
 mod rules;
+mod setup;
 mod status;
 mod token;
 mod trial;
@@ -42,6 +43,7 @@ pub use change::{get, set, submit};
 pub use init::init;
 pub use login::{login, logout};
 pub use rules::rules;
+pub use setup::setup;
 pub use token::token;
 
 const EXIT_CODES: &str = "\
@@ -71,6 +73,8 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    /// Prepare Muster for the repository of this checkout
+    Setup(setup::Setup),
     /// Run Muster: the API, rounds, sweeps and settlements in one process
     Serve(ServeOptions),
     /// Find the accesses in a checkout of your repository, and propose places and first rules
@@ -209,7 +213,10 @@ pub struct MigrateOptions {
 
 /// Runs a command that calls Muster.
 pub async fn call(connection: &Connection, command: ClientCommand, screen: &Screen) -> Result<(), Failure> {
-    let client = Client::connect(connection).await?;
+    call_with(Client::connect(connection).await?, connection, command, screen).await
+}
+
+async fn call_with(client: Client, connection: &Connection, command: ClientCommand, screen: &Screen) -> Result<(), Failure> {
     match command {
         ClientCommand::Grant(grant) => ask::grant(&client, grant, screen).await,
         ClientCommand::Revoke(revoke) => ask::revoke(&client, revoke, screen).await,

@@ -4,6 +4,7 @@ mod background;
 #[cfg_attr(not(all(feature = "demo", unix)), path = "no_demo.rs")]
 mod demo;
 pub mod http;
+mod installed;
 pub(crate) mod metrics;
 mod operate;
 mod outbound;
@@ -31,11 +32,13 @@ use tokio::sync::{mpsc, watch};
 use webhook::WebhookState;
 
 use self::metrics::Metrics;
+use crate::installation::Installation;
 use crate::interrupt::Interrupts;
 use crate::logs;
 use crate::screen::tell;
 use background::{Background, Rhythm};
 use http::Handlers;
+pub(crate) use installed::Installed;
 use outbound::Within;
 use settings::{Settings, Sources};
 use sign_in::SignIn;
@@ -65,13 +68,13 @@ pub struct ServeOptions {
     /// Address of your GitLab, in place of --forge-url; the same as GITLAB_URL
     #[arg(long, value_name = "URL")]
     gitlab: Option<String>,
-    /// Address and port to listen on [default: 127.0.0.1:8080, or a free port for a demo]
+    /// Address and port to listen on [default: 127.0.0.1:8080; a free port for a demo, and after `muster setup`]
     #[arg(long, value_name = "ADDRESS:PORT")]
     listen: Option<String>,
     /// Post the results of requests to this address; give a secret address as NOTIFY_URL
     #[arg(long, value_name = "URL")]
     notify: Option<String>,
-    /// A TOML file with settings, their names in lower case
+    /// A TOML file with settings, their names in lower case [default: in a checkout, the file of `muster setup`]
     #[arg(long, value_name = "FILE", env = "MUSTER_CONFIG")]
     config: Option<PathBuf>,
     /// First update the database to the schema of this version
@@ -79,7 +82,7 @@ pub struct ServeOptions {
     migrate: bool,
 }
 
-fn forge_kind(text: &str) -> Result<ForgeKind, &'static str> {
+pub(crate) fn forge_kind(text: &str) -> Result<ForgeKind, &'static str> {
     ForgeKind::parse(text).ok_or("give gitlab, github, or gitea for Gitea and Forgejo")
 }
 
@@ -127,17 +130,31 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
     if options.migrate {
         given.insert("MIGRATE", "true".to_owned());
     }
-    let sources = match &demo {
-        Some(demo) => Sources::only(demo.settings(given)),
-        None => Sources::new(given, options.config.as_deref()).map_err(wrong)?,
+    let find = || options.config.as_deref().map_or_else(Installation::of_checkout, Installation::with_configuration);
+    let installation = if options.demo { None } else { find() };
+    let (mut installed, sources) = match (&demo, &installation) {
+        (Some(demo), _) => (None, Sources::only(demo.settings(given))),
+        (None, Some(installation)) => tokio::select! {
+            opened = Installed::open(installation, given) => opened.map(|(installed, sources)| (Some(installed), sources))?,
+            code = interrupts.next() => return Ok(ExitCode::from(code)),
+        },
+        (None, None) => (None, Sources::new(given, options.config.as_deref()).map_err(wrong)?),
     };
     let persons = demo.as_ref().map(demo::Demo::persons).unwrap_or_default();
     let server = Server::start(sources.settings().map_err(wrong)?, metrics, persons).await?;
+    let announced =
+        installation.as_ref().zip(installed.as_ref()).map(|(folder, own)| folder.announce(&server.url, &own.token)).transpose()?;
     tell(&server.announcement());
+    if let Some(installation) = &installation {
+        tell(&format!("  Its settings are in {}. `muster page` opens its page.", installation.configuration().display()));
+    }
     if let Some(demo) = &demo {
         demo.open(&server).await?;
     }
-    interrupts.next().await;
+    tokio::select! {
+        _ = interrupts.next() => drop(announced),
+        failure = Installed::failure(installed.as_mut()) => return Err(failure),
+    }
     tell(&format!("Muster is stopping, and waits up to {} s for running work. A second signal stops it at once.", GRACE.as_secs()));
     tokio::select! {
         () = server.end() => {}
@@ -145,6 +162,9 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
     }
     if let Some(demo) = demo {
         demo.end().await?;
+    }
+    if let Some(installed) = installed {
+        installed.end().await?;
     }
     // A person or the supervisor has ended the server, so this is no failure.
     Ok(ExitCode::SUCCESS)

@@ -70,8 +70,8 @@ pub struct Sources {
     options: BTreeMap<&'static str, String>,
     file: File,
     path: String,
-    /// The environment and the file are ignored.
-    only_options: bool,
+    /// Variables whose names begin with one of these texts are ignored.
+    ignored: &'static [&'static str],
     asked: RefCell<BTreeSet<String>>,
 }
 
@@ -81,17 +81,33 @@ impl Sources {
     pub fn new(options: BTreeMap<&'static str, String>, path: Option<&Path>) -> Result<Self> {
         let file = path.map(input::settings).transpose().map_err(|why| anyhow!("the configuration {why}"))?.unwrap_or_default();
         let path = path.map(|path| path.display().to_string()).unwrap_or_default();
-        Ok(Self { options, file, path, only_options: false, asked: RefCell::default() })
+        Ok(Self { options, file, path, ignored: &[], asked: RefCell::default() })
     }
 
     /// Uses only these settings, because the settings of another server must not affect a demo.
     pub fn only(options: BTreeMap<&'static str, String>) -> Self {
-        Self { options, file: File::default(), path: String::new(), only_options: true, asked: RefCell::default() }
+        Self { options, file: File::default(), path: String::new(), ignored: &[""], asked: RefCell::default() }
     }
 
-    fn get(&self, name: &str) -> Option<String> {
+    /// For a server of `muster setup`. A shell in a checkout often has these variables for other programs, or from a committed file.
+    pub fn installed(mut self, operator: Token) -> Self {
+        self.file.tokens.push(operator);
+        Self { ignored: &["FORGE", "GITLAB_", "DATABASE_", "STAGE"], ..self }
+    }
+
+    /// Gives a value to a setting that has none.
+    pub fn or(&mut self, name: &'static str, value: &str) {
+        let value = self.get(name).unwrap_or_else(|| value.to_owned());
+        self.options.insert(name, value);
+    }
+
+    pub fn get(&self, name: &str) -> Option<String> {
         self.asked.borrow_mut().insert(name.to_lowercase());
-        let given = self.options.get(name).cloned().or_else(|| if self.only_options { None } else { variable(name) });
+        let given = self
+            .options
+            .get(name)
+            .cloned()
+            .or_else(|| variable(name).filter(|_| !self.ignored.iter().any(|start| name.starts_with(start))));
         given.or_else(|| self.file.values.get(&name.to_lowercase()).map(text_of)).filter(|value| !value.trim().is_empty())
     }
 
@@ -131,7 +147,8 @@ impl Sources {
         let notify = if self.get("NOTIFY_URL").is_some() { noted(notify, &mut problems) } else { None };
         self.unread(&mut problems);
         let (Some(admit), Some(runner), Some(webhook), true) = (admit, runner, webhook, problems.is_empty()) else {
-            bail!("`muster serve` cannot start with these settings:\n  - {}", problems.join("\n  - "));
+            let setup = if self.path.is_empty() { "\nIn a checkout of your repository, `muster setup` writes the settings." } else { "" };
+            bail!("`muster serve` cannot start with these settings:\n  - {}{setup}", problems.join("\n  - "));
         };
         let File { tokens, job_issuers, .. } = self.file;
         Ok(Settings {

@@ -28,6 +28,7 @@ mod releasing;
 mod rules_file;
 mod running;
 mod samples;
+mod setup;
 mod signing_in;
 mod stopped;
 mod switching;

@@ -20,6 +20,7 @@ mod protection;
 mod races;
 mod releases;
 mod serve;
+mod setup;
 mod siblings;
 mod site;
 mod stand_in;

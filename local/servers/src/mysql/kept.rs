@@ -104,7 +104,8 @@ fn short_socket(folder: &Path) -> Result<(PathBuf, Option<TempDir>)> {
         return Ok((socket, None));
     }
     let private = std::os::unix::fs::PermissionsExt::from_mode(0o700);
-    let temporary = tempfile::Builder::new().prefix("muster-").permissions(private).tempdir().context("cannot create a temporary folder")?;
+    let temporary =
+        tempfile::Builder::new().prefix("muster-").permissions(private).tempdir().context("cannot create a temporary folder")?;
     let link = temporary.path().join("d");
     std::os::unix::fs::symlink(folder, &link).with_context(|| format!("cannot create {}", link.display()))?;
     Ok((link.join(SOCKET), Some(temporary)))

@@ -1,0 +1,82 @@
+//! The Git remote of the current checkout. No committed file can change it.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use reqwest::Url;
+
+pub struct Remote {
+    /// The root of the checkout.
+    pub root: PathBuf,
+    name: String,
+    /// Scheme, host and port of the forge's web pages. For SSH it is a guess.
+    pub site: String,
+    /// Without `.git`, and without slashes around it.
+    pub path: String,
+}
+
+impl Remote {
+    /// The remote `origin`, else the first one.
+    pub fn of_checkout() -> Result<Self, String> {
+        let current = std::env::current_dir().map_err(|why| format!("the current folder cannot be read: {why}"))?;
+        // In a subfolder, Git could take committed files for a repository with its own remotes.
+        let root = current.ancestors().find(|folder| folder.join(".git").exists());
+        let root = root.ok_or("this folder is not in a Git checkout; clone your repository, and run the command there")?;
+        let names = git(root, &["remote"])?;
+        let name = names.lines().find(|name| *name == "origin").or_else(|| names.lines().next());
+        let name = name.ok_or("this checkout has no remote; add your forge with `git remote add origin URL`")?;
+        let (site, path) = parts(&git(root, &["remote", "get-url", "--", name])?)
+            .ok_or_else(|| format!("the remote {name} is not a project on a forge; correct it with `git remote set-url {name} URL`"))?;
+        Ok(Self { root: root.to_owned(), name: name.to_owned(), site, path })
+    }
+
+    /// The remote's default branch, else its `main` or `master`, else the current branch.
+    pub fn branch(&self) -> Option<String> {
+        let below = format!("refs/remotes/{}/", self.name);
+        let known = ["HEAD", "main", "master"].into_iter().find_map(|name| {
+            let full = git(&self.root, &["rev-parse", "--verify", "--symbolic-full-name", &format!("{below}{name}")]).ok()?;
+            full.strip_prefix(&below).map(str::to_owned)
+        });
+        known.or_else(|| git(&self.root, &["symbolic-ref", "--short", "HEAD"]).ok())
+    }
+}
+
+pub fn git(root: &Path, words: &[&str]) -> Result<String, String> {
+    let done = Command::new("git").current_dir(root).args(words).output().map_err(|why| format!("Git cannot be started: {why}"))?;
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
+    if done.status.success() { Ok(text(&done.stdout)) } else { Err(format!("Git failed: {}", text(&done.stderr))) }
+}
+
+/// Site and path of an address, without its user and password.
+fn parts(address: &str) -> Option<(String, String)> {
+    let short = address.split_once(':').filter(|(host, path)| !host.contains('/') && !path.starts_with("//"));
+    let url = Url::parse(&short.map_or_else(|| address.to_owned(), |(host, path)| format!("ssh://{host}/{path}"))).ok()?;
+    let site = match (url.scheme(), url.host_str()?.to_lowercase().as_str()) {
+        ("http" | "https", _) => url.origin().ascii_serialization(),
+        (_, "ssh.github.com") => "https://github.com".to_owned(),
+        (_, "altssh.gitlab.com") => "https://gitlab.com".to_owned(),
+        (_, host) => format!("https://{host}"),
+    };
+    let path = url.path().trim_matches('/').trim_end_matches(".git");
+    path.contains('/').then(|| (site, path.to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn each_form_of_a_remote_gives_its_site_and_path() {
+        for (address, site, path) in [
+            ("git@GitHub.com:acme/access.git", "https://github.com", "acme/access"),
+            ("ssh://git@ssh.github.com:443/acme/access.git", "https://github.com", "acme/access"),
+            ("git.example:/acme/access", "https://git.example", "acme/access"),
+            ("ssh://git@git.example:2222/acme/team/access.git/", "https://git.example", "acme/team/access"),
+            ("https://ann:secret@git.example:443/acme/access", "https://git.example", "acme/access"),
+            ("http://[::1]:3000/git/acme/access.git", "http://[::1]:3000", "git/acme/access"),
+        ] {
+            assert_eq!(super::parts(address), Some((site.to_owned(), path.to_owned())), "{address}");
+        }
+        for address in ["/srv/acme/access.git", "../a:b/access", "file:///srv/acme/access", "https://git.example/access", ""] {
+            assert_eq!(super::parts(address), None, "{address}");
+        }
+    }
+}

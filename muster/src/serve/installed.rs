@@ -1,0 +1,110 @@
+//! What a server of `muster setup` has in addition: its folder, an operator's token, and its own MySQL.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+
+use anyhow::Result;
+#[cfg(all(feature = "demo", unix))]
+use servers::{mysql::Kept, places::keep_in};
+
+use super::metrics::Metrics;
+use super::settings::Sources;
+use super::sign_in::tokens::{Token, new_secret};
+use super::{Server, schema, wrong};
+use crate::installation::Installation;
+#[cfg(not(all(feature = "demo", unix)))]
+use no_database::{Kept, keep_in};
+
+/// The caller's name of the user who has run `muster setup`.
+const OPERATOR: &str = "operator@localhost";
+
+pub struct Installed {
+    /// Each start has a new one.
+    pub token: String,
+    database: Option<Kept>,
+    _lock: File,
+}
+
+impl Installed {
+    /// Reserves the folder. If no setting names a database, starts the MySQL of the folder.
+    pub(super) async fn open(installation: &Installation, given: BTreeMap<&'static str, String>) -> Result<(Self, Sources)> {
+        let (lock, token, mut database) = (installation.lock()?, new_secret(), None);
+        let path = Some(installation.configuration()).filter(|path| path.exists());
+        let mut sources = Sources::new(given, path.as_deref()).map_err(wrong)?.installed(Token::of(OPERATOR, &token, true));
+        sources.or("LISTEN", "127.0.0.1:0");
+        if sources.get("DATABASE_URL").is_none() {
+            keep_in(crate::home::cache()?);
+            let prepare = async |url: &str| {
+                migrations::apply(url).await?;
+                migrations::set_fence(url, &[], true).await?;
+                anyhow::Ok(())
+            };
+            let own = database.insert(Kept::start(&installation.folder, prepare).await?);
+            if !migrations::missing(&own.url, &[]).await?.is_empty() {
+                migrations::apply(&own.url).await?;
+            }
+            sources.or("DATABASE_URL", &own.url);
+        }
+        Ok((Self { token, database, _lock: lock }, sources))
+    }
+
+    /// Serves the calls of `muster setup` while `work` runs with the server's address and token. It migrates a database that is given.
+    pub async fn serve_for<T>(
+        installation: &Installation,
+        mut given: BTreeMap<&'static str, String>,
+        work: impl AsyncFnOnce(String, String) -> T,
+    ) -> Result<T> {
+        let may_migrate = given.contains_key("DATABASE_URL");
+        given.insert("LISTEN", "127.0.0.1:0".to_owned());
+        let (installed, sources) = Self::open(installation, given).await?;
+        let mut settings = sources.settings().map_err(wrong)?;
+        // A user with only the rights of a server cannot even repeat a migration.
+        settings.migrate = may_migrate && schema(&settings).await.is_err();
+        let server = Server::start(settings, Metrics::default(), Vec::new()).await?;
+        let done = work(server.url.clone(), installed.token.clone()).await;
+        server.end().await;
+        installed.end().await.map(|()| done)
+    }
+
+    /// Returns only if the own MySQL has ended, and does not start again.
+    pub(super) async fn failure(this: Option<&mut Self>) -> anyhow::Error {
+        match this.and_then(|this| this.database.as_mut()) {
+            Some(database) => database.keep_running().await,
+            None => std::future::pending().await,
+        }
+    }
+
+    pub(super) async fn end(self) -> Result<()> {
+        match self.database {
+            Some(database) => database.stop().await,
+            None => Ok(()),
+        }
+    }
+}
+
+#[cfg(not(all(feature = "demo", unix)))]
+mod no_database {
+    use anyhow::{Result, anyhow};
+
+    const MISSING: &str = "this build of muster cannot start MySQL; give the address of a database with --database";
+
+    pub struct Kept {
+        pub url: String,
+    }
+
+    pub fn keep_in(_: std::path::PathBuf) {}
+
+    impl Kept {
+        pub async fn start(_: &std::path::Path, _: impl AsyncFnOnce(&str) -> Result<()>) -> Result<Self> {
+            Err(crate::serve::wrong(MISSING))
+        }
+
+        pub async fn keep_running(&mut self) -> anyhow::Error {
+            anyhow!(MISSING)
+        }
+
+        pub async fn stop(self) -> Result<()> {
+            Ok(())
+        }
+    }
+}
