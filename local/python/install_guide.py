@@ -1,4 +1,4 @@
-"""Runs the section "Without AWS" of the install guide, block by block, with the addresses and secrets of this machine."""
+"""Runs the blocks of the guides to installation and sign-in, with the addresses and secrets of this machine."""
 
 import json
 import os
@@ -7,7 +7,6 @@ import re
 import socket
 import subprocess
 import sys
-import textwrap
 import time
 import urllib.parse
 from collections.abc import Callable
@@ -17,7 +16,7 @@ import pymysql
 from company import OPERATOR, Company, call
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-GUIDE = ROOT / "docs/guides/INSTALL.md"
+GUIDES = [ROOT / "docs/guides" / name for name in ("INSTALL.md", "SIGN_IN.md")]
 # The local server already has a database `muster`.
 DATABASE = "muster_guide"
 # Much longer than any step takes on a busy machine.
@@ -65,43 +64,42 @@ class Installation:
         (folder / ".gitconfig").write_text(f"[user]\nname = {OPERATOR}\nemail = {OPERATOR}@example.com\n")
         subprocess.run(["git", "clone", "--quiet", company.clone_url(), self.checkout], env=self.variables, check=True)
 
-    def blocks(self) -> list[tuple[str, str]]:
-        """The language and text of each block, with the values of this machine."""
-        section = re.split(r"\n##+ ", GUIDE.read_text().split("\n## Without AWS\n")[1])[0]
+    def block(self, start: str) -> str:
+        """The first block of the guides that begins with this text, with the values of this machine."""
+        blocks = re.findall(r"^```\w+\n(.*?)^```$", "".join(guide.read_text() for guide in GUIDES), re.MULTILINE | re.DOTALL)
+        text: str = next((block for block in blocks if block.startswith(start)), "")
+        if not text:
+            sys.exit(f"no block of the guides begins with {start}: update install_guide.py")
         administrator, _, database = urllib.parse.urlsplit(os.environ["DATABASE_URL"]).netloc.rpartition("@")
         here = {
             "ADMIN:PASSWORD": administrator,
             "PASSWORD": self.company.password,
             "db.example.com:3306/muster": f"{database}/{DATABASE}",
             "DATABASE muster ": f"DATABASE {DATABASE} ",
+            "127.0.0.1:8080": self.address,
             "https://gitea.example.com": self.company.url,
             "https://muster.example.com": self.url,
-            "0.0.0.0:8080": self.address,
-            "/etc/muster": str(self.folder),
             "CLIENT_ID": self.company.client_id,
-            "GITEA_TOKEN": self.company.muster_token,
             "WEBHOOK_SECRET": self.company.webhook_secret,
+            "muster setup": f"FORGE_TOKEN={self.company.muster_token} muster setup --yes",
         }
         for written, right in here.items():
-            if written not in section:
-                sys.exit(f"{GUIDE.name} no longer contains {written}: update install_guide.py")
-            section = section.replace(written, right)
-        found = re.findall(r"^ *```(\w+)\n(.*?)^ *```$", section, re.MULTILINE | re.DOTALL)
-        return [(language, textwrap.dedent(text)) for language, text in found]
+            text = text.replace(written, right)
+        return text
 
     def follow(self, open_in_browser: Callable[[str], None]) -> None:
         # The local server leaves this off for speed, and `muster doctor` reports that.
         sql("SET GLOBAL innodb_flush_log_at_trx_commit = 1")
-        for language, text in self.blocks():
-            if language == "sql":
-                sql(text)
-            elif language != "sh":
-                (self.checkout / text.splitlines()[0].removeprefix("# ")).write_text(text)
-            elif "muster serve" in text:
-                self.serve(text)
-            # The Makefile has built the command.
-            elif not text.startswith("cargo install"):
-                self.run(text, open_in_browser)
+        sql(self.block("CREATE DATABASE"))
+        self.run(self.block("muster migrate"))
+        [settings] = self.folder.glob(".local/share/muster/*/muster.toml")
+        settings.write_text(settings.read_text() + self.block("listen") + self.block("jwt_issuer"))
+        self.serve()
+        self.run(self.block("export MUSTER_URL"), open_in_browser)
+        (self.checkout / "muster-rules.yaml").write_text(self.block("rules:"))
+        # The branch's protection lets this operator push.
+        self.run("muster rules check; git add muster-rules.yaml; git commit --message 'Add the rules'; git push")
+        self.run(self.block("muster migrate --database mysql://ADMIN:PASSWORD@db.example.com:3306/muster --fence"))
 
     def run(self, commands: str, open_in_browser: Callable[[str], None] = print) -> None:
         """Runs commands as in one terminal: later commands get the variables that these export."""
@@ -123,11 +121,11 @@ class Installation:
             shell.kill()
         self.variables = dict(pair.split("=", 1) for pair in exported.read_text().split("\0") if pair)
 
-    def serve(self, commands: str) -> None:
-        # With `exec`, the server gets the signal that ends it.
-        words = ["bash", "-ec", commands.replace("muster serve", "exec muster serve")]
+    def serve(self) -> None:
         with self.log.open("w") as log:
-            self.server = subprocess.Popen(words, env=self.variables | SCHEDULE, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.server = subprocess.Popen(
+                ["muster", "serve"], cwd=self.checkout, env=self.variables | SCHEDULE, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
         wait_for("the server answers", self.is_healthy)
 
     def is_healthy(self) -> bool:
