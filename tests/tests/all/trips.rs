@@ -1,4 +1,4 @@
-//! Counts the round trips of the transactions that land a batch, and compares them with docs/reference/SCALING.md.
+//! Counts the round trips of the transactions that land a batch, and compares them with docs/internals/TRANSACTIONS.md.
 
 use muster_tests::World;
 use muster_tests::commands::{admit_group, begin_fail, claim, fail, grant, record_merge_request, record_render, succeed};
@@ -49,12 +49,12 @@ async fn trips_with(requests: u32) -> Vec<(String, u32)> {
 }
 
 #[tokio::test]
-async fn the_scaling_guide_shows_the_trips_of_each_transaction() {
+async fn the_document_shows_the_trips_of_each_transaction() {
     let (one, hundred, thousand) = (trips_with(1).await, trips_with(100).await, trips_with(1_000).await);
     let mut table = "| transaction | outcome | 1 request | 100 | 1,000 |\n|---|---|---|---|---|\n".to_owned();
     for (((name, one), hundred), thousand) in one.into_iter().zip(hundred).zip(thousand) {
         assert_eq!([&hundred.0, &thousand.0], [&name; 2]);
         table += &format!("| {name} | {one} | {} | {} |\n", hundred.1, thousand.1);
     }
-    assert_reviewed("docs/reference/SCALING.md", |text| with_section(text, "<!-- trips -->\n", "<!-- end of trips -->", &table));
+    assert_reviewed("docs/internals/TRANSACTIONS.md", |text| with_section(text, "<!-- trips -->\n", "<!-- end of trips -->", &table));
 }
