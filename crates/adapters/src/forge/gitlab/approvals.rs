@@ -13,21 +13,15 @@ const MOST_NAMES: usize = 10;
 
 #[derive(Debug, Default, Deserialize)]
 struct State {
-    #[serde(default)]
     rules: Option<Vec<Rule>>,
 }
 
 #[derive(Debug, Deserialize)]
 struct Rule {
-    #[serde(default)]
     name: Option<String>,
-    #[serde(default)]
     approvals_required: Option<u64>,
-    #[serde(default)]
     eligible_approvers: Option<Vec<User>>,
-    #[serde(default)]
     approved_by: Option<Vec<User>>,
-    #[serde(default)]
     approved: Option<bool>,
 }
 

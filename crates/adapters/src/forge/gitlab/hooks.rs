@@ -14,9 +14,7 @@ const EXECUTABLE: &str = "executable";
 struct Hook {
     url: String,
     /// Older versions do not send it.
-    #[serde(default)]
     alert_status: Option<String>,
-    #[serde(default)]
     disabled_until: Option<String>,
     #[serde(default)]
     merge_requests_events: bool,

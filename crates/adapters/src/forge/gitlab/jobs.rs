@@ -40,19 +40,15 @@ struct Job {
     name: String,
     #[serde(default)]
     status: String,
-    #[serde(default)]
     allow_failure: Option<bool>,
-    #[serde(default)]
     failure_reason: Option<String>,
     /// Of a trigger job: the pipeline that it started.
-    #[serde(default)]
     downstream_pipeline: Option<Downstream>,
 }
 
 #[derive(Debug, Deserialize)]
 struct Downstream {
     id: u64,
-    #[serde(default)]
     project_id: Option<u64>,
     #[serde(default)]
     status: String,
@@ -63,7 +59,6 @@ struct Details {
     #[serde(default)]
     sha: String,
     status: String,
-    #[serde(default)]
     yaml_errors: Option<String>,
 }
 

@@ -49,13 +49,9 @@ fn health(newest_first: &[Pipeline], commit: &str) -> TargetHealth {
 /// The project's conditions for a merge.
 #[derive(Debug, Deserialize)]
 pub(super) struct Rules {
-    #[serde(default)]
     builds_access_level: Option<String>,
-    #[serde(default)]
     only_allow_merge_if_pipeline_succeeds: Option<bool>,
-    #[serde(default)]
     allow_merge_on_skipped_pipeline: Option<bool>,
-    #[serde(default)]
     merge_trains_enabled: Option<bool>,
 }
 

@@ -24,19 +24,12 @@ const OLDEST_MAJOR: u64 = 15;
 #[derive(Debug, Deserialize)]
 struct Project {
     id: u64,
-    #[serde(default)]
     archived: Option<bool>,
-    #[serde(default)]
     squash_option: Option<String>,
-    #[serde(default)]
     merge_method: Option<String>,
-    #[serde(default)]
     only_allow_merge_if_pipeline_succeeds: Option<bool>,
-    #[serde(default)]
     builds_access_level: Option<String>,
-    #[serde(default)]
     merge_requests_access_level: Option<String>,
-    #[serde(default)]
     permissions: Option<Permissions>,
 }
 

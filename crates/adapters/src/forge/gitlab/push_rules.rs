@@ -8,17 +8,11 @@ use crate::forge::{ForgeError, ProjectRef};
 
 #[derive(Debug, Default, Deserialize)]
 struct Rules {
-    #[serde(default)]
     commit_message_regex: Option<String>,
-    #[serde(default)]
     commit_message_negative_regex: Option<String>,
-    #[serde(default)]
     branch_name_regex: Option<String>,
-    #[serde(default)]
     author_email_regex: Option<String>,
-    #[serde(default)]
     reject_unsigned_commits: Option<bool>,
-    #[serde(default)]
     reject_non_dco_commits: Option<bool>,
 }
 

@@ -16,11 +16,9 @@ const DAY_S: i64 = 86_400;
 struct Token {
     #[serde(default)]
     scopes: Vec<String>,
-    #[serde(default)]
     active: Option<bool>,
     #[serde(default)]
     revoked: bool,
-    #[serde(default)]
     expires_at: Option<String>,
 }
 

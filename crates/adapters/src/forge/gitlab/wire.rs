@@ -9,11 +9,8 @@ use crate::forge::{Mergeability, MrFacts, MrState, PipelineState, git};
 #[derive(Debug, Deserialize)]
 pub(super) struct Commit {
     pub id: String,
-    #[serde(default)]
     message: Option<String>,
-    #[serde(default)]
     parent_ids: Option<Vec<String>>,
-    #[serde(default)]
     author_name: Option<String>,
 }
 
@@ -37,11 +34,8 @@ impl Commit {
 #[derive(Debug, Deserialize)]
 pub(super) struct Branch {
     pub commit: BranchHead,
-    #[serde(default)]
     pub protected: Option<bool>,
-    #[serde(default)]
     pub developers_can_merge: Option<bool>,
-    #[serde(default)]
     pub can_push: Option<bool>,
 }
 
@@ -60,15 +54,12 @@ pub(super) struct User {
 #[derive(Debug, Deserialize)]
 pub(super) struct Pipeline {
     pub id: u64,
-    #[serde(default)]
     pub sha: Option<String>,
     /// Such as `refs/merge-requests/7/train`.
-    #[serde(default, rename = "ref")]
+    #[serde(rename = "ref")]
     pub reference: Option<String>,
     pub status: String,
-    #[serde(default)]
     pub source: Option<String>,
-    #[serde(default)]
     pub web_url: Option<String>,
 }
 
@@ -87,30 +78,18 @@ pub(super) struct MergeRequest {
     pub state: String,
     pub source_branch: String,
     pub target_branch: String,
-    #[serde(default)]
     pub source_project_id: Option<u64>,
-    #[serde(default)]
     pub target_project_id: Option<u64>,
-    #[serde(default)]
     pub sha: Option<String>,
-    #[serde(default)]
     pub merge_when_pipeline_succeeds: Option<bool>,
-    #[serde(default)]
     pub closed_by: Option<User>,
-    #[serde(default)]
     pub head_pipeline: Option<Pipeline>,
     /// Since 15.6.
-    #[serde(default)]
     pub detailed_merge_status: Option<String>,
-    #[serde(default)]
     pub merge_status: Option<String>,
-    #[serde(default)]
     pub merge_commit_sha: Option<String>,
-    #[serde(default)]
     pub squash_commit_sha: Option<String>,
-    #[serde(default)]
     pub merge_error: Option<String>,
-    #[serde(default)]
     pub created_at: Option<String>,
 }
 
