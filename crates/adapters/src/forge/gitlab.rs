@@ -19,6 +19,7 @@ mod pipelines;
 mod preflight;
 mod push_rules;
 mod refusal;
+mod repository;
 mod route;
 mod token;
 pub(super) mod webhook;
@@ -32,11 +33,12 @@ use std::time::Instant;
 use async_trait::async_trait;
 use tokio::sync::OnceCell;
 
+use super::git::{self, Git};
 use super::http::{Api, client, reply};
 use super::{
     ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry, Forge,
     ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
-    OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, git,
+    OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;
@@ -106,7 +108,7 @@ impl Forge for GitLab {
     }
 
     async fn target_head(&self, project: &ProjectRef) -> Result<String, ForgeError> {
-        branches::target_head(&self.client, project).await
+        self.repository(project).target_head().await
     }
 
     async fn existing_paths(
@@ -127,15 +129,15 @@ impl Forge for GitLab {
     }
 
     async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> Result<CommitAnswer, ForgeError> {
-        commits::ensure(&self.client, project, plan).await
+        self.repository(project).ensure_commit(plan).await
     }
 
     async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> Result<MergeRequestRef, ForgeError> {
-        merge_requests::ensure(&self.client, project, plan).await
+        self.repository(project).ensure_merge_request(plan).await
     }
 
     async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> Result<ArmAnswer, ForgeError> {
-        merge::arm_or_merge(self, project, iid, head_sha, merge_message).await
+        self.repository(project).arm_or_merge(iid, head_sha, merge_message).await
     }
 
     async fn merge(&self, _: &ProjectRef, _: u64, _: &str, _: &str) -> Result<MergeAnswer, ForgeError> {
@@ -143,55 +145,55 @@ impl Forge for GitLab {
     }
 
     async fn disarm(&self, project: &ProjectRef, iid: u64) -> Result<MrFacts, ForgeError> {
-        withdraw::disarm(self, project, iid).await
+        self.repository(project).disarm(iid).await
     }
 
     async fn withdraw(&self, project: &ProjectRef, iid: u64) -> Result<MrFacts, ForgeError> {
-        withdraw::withdraw(self, project, iid).await
+        self.repository(project).withdraw(iid).await
     }
 
     async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> Result<Option<MrFacts>, ForgeError> {
-        merge_requests::observe(self, project, branch, iid).await
+        self.repository(project).observe(branch, iid).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Result<Containment, ForgeError> {
-        git::target_contains(&contains::Repository { client: &self.client, project }, carried).await
+        git::target_contains(&self.repository(project), carried).await
     }
 
     async fn commits_since(&self, project: &ProjectRef, start: &str) -> Result<Vec<git::Commit>, ForgeError> {
-        git::newest_commits(&contains::Repository { client: &self.client, project }, start).await
+        git::newest_commits(&self.repository(project), start).await
     }
 
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> Result<bool, ForgeError> {
-        Ok(contains::reachable(&self.client, project, commit).await?.is_some())
+        Ok(self.repository(project).reachable(commit).await?.is_some())
     }
 
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> Result<TargetHealth, ForgeError> {
-        pipelines::target_health(&self.client, project, commit).await
+        self.repository(project).target_health(commit).await
     }
 
     async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> Result<JobFailure, ForgeError> {
-        jobs::failure(&self.client, project, pipeline_of(facts)?).await
+        self.repository(project).job_failure(pipeline_of(facts)?).await
     }
 
     async fn job_output(&self, project: &ProjectRef, facts: &MrFacts) -> Result<Vec<JobOutput>, ForgeError> {
-        jobs::output::read(&self.client, project, pipeline_of(facts)?, facts.head_sha.as_deref().unwrap_or_default()).await
+        self.repository(project).job_output(pipeline_of(facts)?, facts.head_sha.as_deref().unwrap_or_default()).await
     }
 
     async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> Result<Rerun, ForgeError> {
-        jobs::run_again(&self.client, project, pipeline_of(facts)?).await.map(|()| Rerun::Started)
+        self.repository(project).run_again(pipeline_of(facts)?).await.map(|()| Rerun::Started)
     }
 
     async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> Result<Vec<OpenMergeRequest>, ForgeError> {
-        merge_requests::open_with_prefix(&self.client, project, prefix).await
+        self.repository(project).open_with_prefix(prefix).await
     }
 
     async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> Result<(), ForgeError> {
-        branches::delete(&self.client, project, branch).await
+        self.repository(project).delete_branch(branch).await
     }
 
     async fn preflight(&self, project: &ProjectRef) -> Result<Preflight, ForgeError> {
-        preflight::preflight(&self.client, project).await
+        self.repository(project).preflight().await
     }
 
     async fn token_term(&self) -> Result<TokenTerm, ForgeError> {

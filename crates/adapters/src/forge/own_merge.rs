@@ -1,5 +1,7 @@
 //! What the forges share on which Muster merges by itself.
 
+use std::fmt::Display;
+
 use super::{Hold, Mergeability};
 
 pub(super) fn held(word: &str, awaited: &str, lacks_approval: bool) -> Mergeability {
@@ -20,6 +22,6 @@ pub(super) fn held_without_checks() -> Mergeability {
 }
 
 /// The sentences of a preflight that apply.
-pub(super) fn found(checks: impl IntoIterator<Item = (bool, String)>) -> Vec<String> {
-    checks.into_iter().filter_map(|(applies, sentence)| applies.then(|| sentence + ".")).collect()
+pub(super) fn found(checks: impl IntoIterator<Item = (bool, impl Display)>) -> Vec<String> {
+    checks.into_iter().filter_map(|(applies, sentence)| applies.then(|| format!("{sentence}."))).collect()
 }

@@ -2,11 +2,9 @@
 
 use serde::Deserialize;
 
-use super::branches;
-use super::client::Client;
-use super::route::of_project;
+use super::repository::{Repository, if_readable};
 use super::wire::User;
-use crate::forge::{Approvals, ForgeError, ProjectRef};
+use crate::forge::{Approvals, ForgeResult};
 
 /// People named for one rule, at most.
 const MOST_NAMES: usize = 10;
@@ -25,14 +23,27 @@ struct Rule {
     approved: Option<bool>,
 }
 
-/// GitLab Free has no approval rules, so nothing waits for an approval there.
-pub(super) async fn read(client: &Client, project: &ProjectRef, iid: u64) -> Result<Option<Approvals>, ForgeError> {
-    let reply = client.get("read approvals", &of_project(project, &format!("merge_requests/{iid}/approval_state"))).await?;
-    match reply.status {
-        200 => Ok(Some(approvals_in(reply.parse()?))),
-        404 if reply.misses_project() => Err(branches::unknown_project(project)),
-        404 => Ok(None),
-        _ => Err(reply.unexpected()),
+impl Repository<'_> {
+    /// GitLab Free has no approval rules, so nothing waits for an approval there.
+    pub async fn approvals(&self, iid: u64) -> ForgeResult<Option<Approvals>> {
+        let reply = self.get("read approvals", &format!("merge_requests/{iid}/approval_state")).await?;
+        Ok(self.found(&reply)?.map(approvals_in))
+    }
+
+    /// Sentences about the project's rules that make every merge request wait for a person.
+    pub async fn approval_problems(&self) -> ForgeResult<Vec<String>> {
+        // GitLab Free has no rules, and some tokens may not read them.
+        let rules: Vec<Rule> = if_readable(self.get("list approval rules", "approval_rules").await)?.unwrap_or_default();
+        let needed: Vec<String> =
+            rules.into_iter().filter(|rule| rule.approvals_required.is_some_and(|count| count > 0)).map(lacks).collect();
+        if needed.is_empty() {
+            return Ok(Vec::new());
+        }
+        Ok(vec![format!(
+            "The project requires approvals, so each batch waits until people have approved its merge request: {}; approve each merge \
+             request, or exempt the merge requests of Muster's user from these rules.",
+            needed.join("; ")
+        )])
     }
 }
 
@@ -56,26 +67,6 @@ fn lacks(rule: Rule) -> String {
     }
     let who = if names.is_empty() { "a user who may approve".to_owned() } else { names.join(", ") };
     format!("{left} of {who} (rule {})", rule.name.as_deref().unwrap_or("without a name"))
-}
-
-/// Sentences about the project's rules that make every merge request wait for a person.
-pub(super) async fn problems(client: &Client, project: &ProjectRef) -> Result<Vec<String>, ForgeError> {
-    let reply = match client.get("list approval rules", &of_project(project, "approval_rules")).await {
-        Ok(reply) if reply.is_success() => reply,
-        // GitLab Free has no rules, and some tokens may not read them.
-        Ok(_) | Err(ForgeError::Unauthorized { .. }) => return Ok(Vec::new()),
-        Err(error) => return Err(error),
-    };
-    let rules: Vec<Rule> = reply.parse()?;
-    let needed: Vec<String> = rules.into_iter().filter(|rule| rule.approvals_required.is_some_and(|count| count > 0)).map(lacks).collect();
-    if needed.is_empty() {
-        return Ok(Vec::new());
-    }
-    Ok(vec![format!(
-        "The project requires approvals, so each batch waits until people have approved its merge request: {}; approve each merge \
-         request, or exempt the merge requests of Muster's user from these rules.",
-        needed.join("; ")
-    )])
 }
 
 #[cfg(test)]

@@ -5,12 +5,9 @@ use std::time::SystemTime;
 use serde_json::json;
 use shared::moment::Moment;
 
-use super::GitLab;
-use super::merge_requests;
-use super::pipelines::Rules;
 use super::reply::Reply;
-use super::route::of_project;
-use crate::forge::{ForgeError, Mergeability, PipelineState, ProjectRef};
+use super::repository::{Repository, Settings};
+use crate::forge::{ForgeResult, Mergeability, PipelineState};
 
 /// How an open merge request of ours gets merged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,50 +32,45 @@ pub(super) fn way(mergeability: &Mergeability, pipeline: PipelineState) -> Way {
 /// A pipeline appears within some tens of seconds after its merge request.
 const PIPELINE_APPEARS_S: i64 = 60;
 
-pub(super) async fn no_pipeline_comes(gitlab: &GitLab, project: &ProjectRef, iid: u64, rules: &Rules) -> Result<bool, ForgeError> {
-    if project.required_checks.is_some() {
-        return Ok(project.has_no_checks());
+impl Repository<'_> {
+    pub async fn no_pipeline_comes(&self, iid: u64, settings: &Settings) -> ForgeResult<bool> {
+        if self.project.required_checks.is_some() {
+            return Ok(self.project.has_no_checks());
+        }
+        if !settings.has_pipelines() {
+            return Ok(true);
+        }
+        let (found, clock) = self.merge_request_at(iid).await?;
+        let opened = found.as_ref().and_then(|found| found.created_at.as_deref()).and_then(|at| Some(Moment::parse(at).ok()?.unix_s()));
+        let now = clock.and_then(|now| i64::try_from(now.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs()).ok());
+        let is_late = matches!((opened, now), (Some(opened), Some(now)) if now - opened >= PIPELINE_APPEARS_S);
+        Ok(is_late && found.is_some_and(|found| found.head_pipeline.is_none()))
     }
-    if rules.has_no_pipelines() {
-        return Ok(true);
-    }
-    let (found, clock) = merge_requests::read_at(&gitlab.client, project, iid).await?;
-    let opened = found.as_ref().and_then(|found| found.created_at.as_deref()).and_then(|at| Some(Moment::parse(at).ok()?.unix_s()));
-    let now = clock.and_then(|now| i64::try_from(now.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs()).ok());
-    let is_late = matches!((opened, now), (Some(opened), Some(now)) if now - opened >= PIPELINE_APPEARS_S);
-    Ok(is_late && found.is_some_and(|found| found.head_pipeline.is_none()))
-}
 
-/// Merges, or sets auto-merge, for this head only.
-pub(super) async fn merge(
-    gitlab: &GitLab,
-    project: &ProjectRef,
-    iid: u64,
-    head_sha: &str,
-    message: &str,
-    waits: bool,
-) -> Result<Reply, ForgeError> {
-    let mut body = json!({
-        "sha": head_sha,
-        "merge_commit_message": message,
-        // If the project squashes anyway, the squash commit still names its batch.
-        "squash": false,
-        "squash_commit_message": message,
-        "should_remove_source_branch": false,
-    });
-    if waits {
-        body["auto_merge"] = json!(true);
-        body["merge_when_pipeline_succeeds"] = json!(true); // Name of `auto_merge` before 17.11.
+    /// Merges, or sets auto-merge, for this head only.
+    pub async fn merge(&self, iid: u64, head_sha: &str, message: &str, waits: bool) -> ForgeResult<Reply> {
+        let mut body = json!({
+            "sha": head_sha,
+            "merge_commit_message": message,
+            // If the project squashes anyway, the squash commit still names its batch.
+            "squash": false,
+            "squash_commit_message": message,
+            "should_remove_source_branch": false,
+        });
+        if waits {
+            body["auto_merge"] = json!(true);
+            body["merge_when_pipeline_succeeds"] = json!(true); // Name of `auto_merge` before 17.11.
+        }
+        self.put("merge", &format!("merge_requests/{iid}/merge"), &body).await
     }
-    gitlab.client.put("merge", &of_project(project, &format!("merge_requests/{iid}/merge")), &body).await
-}
 
-/// Adds the merge request to the merge train, at once or when its checks have passed. The call for a merge bypasses the train: always
-/// before 19.1, and in later versions if nothing is left to wait for.
-pub(super) async fn board(gitlab: &GitLab, project: &ProjectRef, iid: u64, head_sha: &str, waits: bool) -> Result<Reply, ForgeError> {
-    // `when_pipeline_succeeds` is the name of `auto_merge` before 17.11.
-    let body = json!({ "sha": head_sha, "squash": false, "auto_merge": waits, "when_pipeline_succeeds": waits });
-    gitlab.client.post("add to the merge train", &of_project(project, &format!("merge_trains/merge_requests/{iid}")), &body).await
+    /// Adds the merge request to the merge train, at once or when its checks have passed. The call for a merge bypasses the train: always
+    /// before 19.1, and in later versions if nothing is left to wait for.
+    pub async fn board(&self, iid: u64, head_sha: &str, waits: bool) -> ForgeResult<Reply> {
+        // `when_pipeline_succeeds` is the name of `auto_merge` before 17.11.
+        let body = json!({ "sha": head_sha, "squash": false, "auto_merge": waits, "when_pipeline_succeeds": waits });
+        self.post("add to the merge train", &format!("merge_trains/merge_requests/{iid}"), &body).await
+    }
 }
 
 #[cfg(test)]

@@ -1,36 +1,32 @@
 //! Branches: the head of the target, and the removal of our own.
 
-use super::client::Client;
 use super::reply::Reply;
+use super::repository::Repository;
 use super::route::{encoded, of_project};
 use super::wire::Branch;
-use crate::forge::{ForgeError, ProjectRef};
+use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
-pub(super) async fn target_head(client: &Client, project: &ProjectRef) -> Result<String, ForgeError> {
-    match read(client, project, &project.target_branch).await? {
-        Some(branch) => Ok(branch.commit.id),
-        None => Err(ForgeError::NotFound { what: format!("branch {} of project {}", project.target_branch, project.path) }),
+impl Repository<'_> {
+    pub async fn target_head(&self) -> ForgeResult<String> {
+        match self.branch(&self.project.target_branch).await? {
+            Some(branch) => Ok(branch.commit.id),
+            None => Err(ForgeError::NotFound { what: format!("branch {} of project {}", self.project.target_branch, self.project.path) }),
+        }
     }
-}
 
-/// `None` where the project has no such branch, or does not show it yet.
-pub(super) async fn read(client: &Client, project: &ProjectRef, name: &str) -> Result<Option<Branch>, ForgeError> {
-    let reply = client.get("read a branch", &route_of(project, name)).await?;
-    match reply.status {
-        200 => reply.parse().map(Some),
-        404 if reply.misses_project() => Err(unknown_project(project)),
-        404 => Ok(None),
-        _ => Err(reply.unexpected()),
+    /// `None` where the project has no such branch, or does not show it yet.
+    pub async fn branch(&self, name: &str) -> ForgeResult<Option<Branch>> {
+        self.found(&self.get("read a branch", &route_of(name)).await?)
     }
-}
 
-pub(super) async fn delete(client: &Client, project: &ProjectRef, name: &str) -> Result<(), ForgeError> {
-    let reply = client.delete("delete a branch", &route_of(project, name)).await?;
-    match reply.status {
-        200..300 => Ok(()),
-        404 if reply.misses_project() => Err(unknown_project(project)),
-        404 => Ok(()),
-        _ => Err(reply.unexpected()),
+    pub async fn delete_branch(&self, name: &str) -> ForgeResult<()> {
+        let reply = self.gitlab.client.delete("delete a branch", &of_project(self.project, &route_of(name))).await?;
+        match reply.status {
+            200..300 => Ok(()),
+            404 if reply.misses_project() => Err(unknown_project(self.project)),
+            404 => Ok(()),
+            _ => Err(reply.unexpected()),
+        }
     }
 }
 
@@ -46,6 +42,6 @@ pub(super) fn missing(reply: &Reply, project: &ProjectRef, what: &str) -> ForgeE
     ForgeError::NotFound { what: format!("{what} in project {}", project.path) }
 }
 
-fn route_of(project: &ProjectRef, name: &str) -> String {
-    of_project(project, &format!("repository/branches/{}", encoded(name)))
+fn route_of(name: &str) -> String {
+    format!("repository/branches/{}", encoded(name))
 }

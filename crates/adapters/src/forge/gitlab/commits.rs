@@ -6,24 +6,13 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
+use serde_json::json;
 
-use super::branches;
-use super::client::Client;
-use super::contains::Repository;
 use super::refusal::{CommitRefusal, of_commit};
 use super::reply::Reply;
-use super::route::of_project;
+use super::repository::Repository;
 use super::wire::Commit;
-use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ProjectRef, git};
-
-#[derive(Serialize)]
-struct NewCommit<'a> {
-    branch: &'a str,
-    start_sha: &'a str,
-    commit_message: &'a str,
-    actions: Vec<Action<'a>>,
-    stats: bool,
-}
+use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ForgeResult, git};
 
 #[derive(Serialize)]
 struct Action<'a> {
@@ -35,30 +24,49 @@ struct Action<'a> {
     encoding: Option<&'static str>,
 }
 
-pub(super) async fn ensure(client: &Client, project: &ProjectRef, plan: &CommitPlan) -> Result<CommitAnswer, ForgeError> {
-    let body = NewCommit {
-        branch: &plan.branch,
-        start_sha: &plan.start_sha,
-        commit_message: &plan.message,
-        actions: plan.actions.iter().map(written).collect(),
-        stats: false,
-    };
-    let reply = client.post("commit", &of_project(project, "repository/commits"), &body).await?;
-    match reply.status {
-        200..300 => made(&reply, plan),
-        400 if reply.is_parameter_error() => Err(reply.unexpected()),
-        400 => refused(client, project, plan, &reply).await,
-        404 => Err(branches::missing(&reply, project, "the repository")),
-        // "Resource lock": another client writes to the repository for a moment.
-        409 => Err(ForgeError::Busy { detail: reply.text() }),
-        // A check before the push, such as a protected branch or a full namespace.
-        422 => Err(ForgeError::Refused { detail: reply.text() }),
-        413 => Ok(CommitAnswer::Refused { reason: format!("the forge does not accept a commit of this size: {}", reply.text()) }),
-        _ => Err(reply.unexpected()),
+impl Repository<'_> {
+    pub async fn ensure_commit(&self, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
+        let actions: Vec<Action<'_>> = plan.actions.iter().map(written).collect();
+        let body = json!({
+            "branch": plan.branch, "start_sha": plan.start_sha, "commit_message": plan.message, "actions": actions, "stats": false,
+        });
+        let reply = self.post("commit", "repository/commits", &body).await?;
+        match reply.status {
+            200..300 => made(&reply, plan),
+            400 if reply.is_parameter_error() => Err(reply.unexpected()),
+            400 => self.refused_commit(plan, &reply).await,
+            // A check before the push, such as a protected branch or a full namespace.
+            422 => Err(ForgeError::Refused { detail: reply.text() }),
+            413 => Ok(CommitAnswer::Refused { reason: format!("the forge does not accept a commit of this size: {}", reply.text()) }),
+            _ => Err(self.write_error(&reply, "the repository")),
+        }
+    }
+
+    async fn refused_commit(&self, plan: &CommitPlan, reply: &Reply) -> ForgeResult<CommitAnswer> {
+        match of_commit(&reply.text(), plan.actions.iter().map(FileAction::path)) {
+            CommitRefusal::BranchExists => self.adopt_commit(plan).await,
+            CommitRefusal::Passing => Err(ForgeError::Busy { detail: reply.text() }),
+            CommitRefusal::Held => Err(ForgeError::Refused { detail: reply.text() }),
+            CommitRefusal::Mistaken => Err(reply.unexpected()),
+            CommitRefusal::Content => Ok(CommitAnswer::Refused { reason: reply.text() }),
+        }
+    }
+
+    /// Adopts the branch if it holds the commit that this plan would make.
+    async fn adopt_commit(&self, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
+        let Some(branch) = self.branch(&plan.branch).await? else {
+            return Err(ForgeError::Busy { detail: format!("branch {} exists but is not visible yet", plan.branch) });
+        };
+        let head_sha = branch.commit.id;
+        let reply = self.get("read a commit", &format!("repository/commits/{head_sha}")).await?;
+        let Some(commit) = self.found::<Commit>(&reply)? else {
+            return Err(ForgeError::Busy { detail: format!("commit {head_sha} is not visible yet") });
+        };
+        git::adopt(self, plan, commit.into()).await
     }
 }
 
-fn made(reply: &Reply, plan: &CommitPlan) -> Result<CommitAnswer, ForgeError> {
+fn made(reply: &Reply, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
     let commit: Commit = reply.parse()?;
     if commit.parents() == [plan.start_sha.as_str()] {
         return Ok(CommitAnswer::Committed { head_sha: commit.id });
@@ -68,34 +76,6 @@ fn made(reply: &Reply, plan: &CommitPlan) -> Result<CommitAnswer, ForgeError> {
         status: reply.status,
         detail: format!("commit {} has parents {:?} instead of {}", commit.id, commit.parents(), plan.start_sha),
     })
-}
-
-async fn refused(client: &Client, project: &ProjectRef, plan: &CommitPlan, reply: &Reply) -> Result<CommitAnswer, ForgeError> {
-    match of_commit(&reply.text(), plan.actions.iter().map(FileAction::path)) {
-        CommitRefusal::BranchExists => adopt(client, project, plan).await,
-        CommitRefusal::Passing => Err(ForgeError::Busy { detail: reply.text() }),
-        CommitRefusal::Held => Err(ForgeError::Refused { detail: reply.text() }),
-        CommitRefusal::Mistaken => Err(reply.unexpected()),
-        CommitRefusal::Content => Ok(CommitAnswer::Refused { reason: reply.text() }),
-    }
-}
-
-/// Adopts the branch if it holds the commit that this plan would make.
-async fn adopt(client: &Client, project: &ProjectRef, plan: &CommitPlan) -> Result<CommitAnswer, ForgeError> {
-    let Some(branch) = branches::read(client, project, &plan.branch).await? else {
-        return Err(ForgeError::Busy { detail: format!("branch {} exists but is not visible yet", plan.branch) });
-    };
-    let head_sha = branch.commit.id;
-    let reply = client.get("read a commit", &of_project(project, &format!("repository/commits/{head_sha}"))).await?;
-    let commit: Commit = match reply.status {
-        200 => reply.parse()?,
-        404 if !reply.misses_project() => {
-            return Err(ForgeError::Busy { detail: format!("commit {head_sha} is not visible yet") });
-        }
-        404 => return Err(branches::unknown_project(project)),
-        _ => return Err(reply.unexpected()),
-    };
-    git::adopt(&Repository { client, project }, plan, commit.into()).await
 }
 
 fn written(action: &FileAction) -> Action<'_> {
@@ -137,6 +117,6 @@ mod tests {
     fn a_delete_action_has_no_content() {
         let action = FileAction::Delete { path: "a".into() };
         let body = serde_json::to_value(written(&action)).unwrap();
-        assert_eq!(body, serde_json::json!({"action": "delete", "file_path": "a"}));
+        assert_eq!(body, json!({"action": "delete", "file_path": "a"}));
     }
 }

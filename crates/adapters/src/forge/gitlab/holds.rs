@@ -2,9 +2,15 @@
 
 use crate::forge::{Hold, Mergeability};
 
+/// Only a person, a setting or a new pipeline changes the values of `detailed_merge_status` that are named here. All others
+/// (`approvals_syncing`, `ci_still_running`, `merge_time` and unknown ones) change by themselves.
 pub(super) fn held(word: &str) -> Mergeability {
+    let awaited = awaited(word).map(str::to_owned);
+    if awaited.is_none() && !matches!(word, "ci_must_pass" | "commits_status" | "not_open") {
+        return Mergeability::Waiting;
+    }
     let lacks_approval = matches!(word, "not_approved" | "code_owners_approval" | "security_policy_violations");
-    Mergeability::Held(Hold { word: word.to_owned(), awaited: awaited(word).map(str::to_owned), lacks_approval })
+    Mergeability::Held(Hold { word: word.to_owned(), awaited, lacks_approval })
 }
 
 fn awaited(word: &str) -> Option<&'static str> {

@@ -2,9 +2,8 @@
 
 use serde::Deserialize;
 
-use super::client::Client;
-use super::route::{of_project, with_query};
-use crate::forge::{ForgeError, ProjectRef};
+use super::repository::{Repository, if_readable};
+use crate::forge::ForgeResult;
 
 /// End of our receiver's address on every host.
 const RECEIVER: &str = "/webhooks/gitlab";
@@ -22,17 +21,13 @@ struct Hook {
     pipeline_events: bool,
 }
 
-/// Problems of our webhooks, one sentence each. A missing webhook is no problem, because the sweep needs none.
-pub(super) async fn problems(client: &Client, project: &ProjectRef) -> Result<Vec<String>, ForgeError> {
-    let route = with_query(&of_project(project, "hooks"), &[("per_page", "100")]);
-    let reply = match client.get("list webhooks", &route).await {
-        Ok(reply) if reply.is_success() => reply,
+impl Repository<'_> {
+    /// Problems of our webhooks, one sentence each. A missing webhook is no problem, because the sweep needs none.
+    pub async fn hook_problems(&self) -> ForgeResult<Vec<String>> {
         // Only maintainers may read webhooks, and our user need not be one.
-        Ok(_) | Err(ForgeError::Unauthorized { .. }) => return Ok(Vec::new()),
-        Err(error) => return Err(error),
-    };
-    let hooks: Vec<Hook> = reply.parse()?;
-    Ok(hooks.iter().filter(|hook| address(hook).ends_with(RECEIVER)).flat_map(of_hook).collect())
+        let hooks: Vec<Hook> = if_readable(self.get("list webhooks", "hooks?per_page=100").await)?.unwrap_or_default();
+        Ok(hooks.iter().filter(|hook| address(hook).ends_with(RECEIVER)).flat_map(of_hook).collect())
+    }
 }
 
 /// The address without the part that may hold a secret.

@@ -1,16 +1,15 @@
 //! Finds out why a pipeline failed, and runs its failed jobs again.
 
-pub(super) mod output;
+mod output;
 
 use std::collections::BTreeSet;
 
 use serde::Deserialize;
 use serde_json::json;
 
-use super::branches;
-use super::client::Client;
-use super::route::{of_project, with_query};
-use crate::forge::{ForgeError, JobFailure, ProjectRef};
+use super::repository::Repository;
+use super::route::with_query;
+use crate::forge::{ForgeError, ForgeResult, JobFailure, ProjectRef};
 
 /// The only `failure_reason` that comes from a project's own script. All other reasons are about runners, quotas, time limits or GitLab. A
 /// reason that this version does not know counts as one of these.
@@ -83,121 +82,119 @@ struct Failures {
     has_running_child: bool,
 }
 
-/// The children of a pipeline are read only if it has no failed job of its own.
-async fn failures(client: &Client, project: &ProjectRef, pipeline: u64) -> Result<Failures, ForgeError> {
-    let mut found = Failures::default();
-    let mut queue = vec![(project.clone(), pipeline)];
-    for _ in 0..MOST_PIPELINES {
-        let Some((project, pipeline)) = queue.pop() else { break };
-        let jobs = list(client, &project, pipeline, "jobs", &[FAILED]).await?;
-        if jobs.iter().any(Job::counts) {
-            found.pipelines.push((project, pipeline, jobs));
-            continue;
-        }
-        for trigger in list(client, &project, pipeline, "bridges", &[]).await? {
-            match &trigger.downstream_pipeline {
-                Some(child) if trigger.status != "success" && UNDERWAY.contains(&child.status.as_str()) => found.has_running_child = true,
-                _ if !trigger.counts() => {}
-                Some(child) if child.status == "failed" => {
-                    queue.push((ProjectRef { id: child.project_id.or(project.id), ..project.clone() }, child.id));
+impl Repository<'_> {
+    /// The children of a pipeline are read only if it has no failed job of its own.
+    async fn failures(&self, pipeline: u64) -> ForgeResult<Failures> {
+        let mut found = Failures::default();
+        let mut queue = vec![(self.project.clone(), pipeline)];
+        for _ in 0..MOST_PIPELINES {
+            let Some((project, pipeline)) = queue.pop() else { break };
+            let jobs = self.gitlab.repository(&project).jobs(pipeline, "jobs", &[FAILED]).await?;
+            if jobs.iter().any(Job::counts) {
+                found.pipelines.push((project, pipeline, jobs));
+                continue;
+            }
+            for trigger in self.gitlab.repository(&project).jobs(pipeline, "bridges", &[]).await? {
+                match &trigger.downstream_pipeline {
+                    Some(child) if trigger.status != "success" && UNDERWAY.contains(&child.status.as_str()) => {
+                        found.has_running_child = true
+                    }
+                    _ if !trigger.counts() => {}
+                    Some(child) if child.status == "failed" => {
+                        queue.push((ProjectRef { id: child.project_id.or(project.id), ..project.clone() }, child.id));
+                    }
+                    _ => found.triggers.push(trigger),
                 }
-                _ => found.triggers.push(trigger),
             }
         }
+        Ok(found)
     }
-    Ok(found)
+
+    /// Reads the failed jobs, including those of child pipelines. If a pipeline failed without a failed job, the statuses
+    /// that other systems reported for its commit decide.
+    pub async fn job_failure(&self, pipeline: u64) -> ForgeResult<JobFailure> {
+        let found = self.failures(pipeline).await?;
+        let mut runs: Option<u64> = None;
+        for (project, pipeline, jobs) in found.pipelines.iter().filter(|(_, _, jobs)| jobs.iter().any(Job::is_script)) {
+            let all = self.gitlab.repository(project).jobs(*pipeline, "jobs", &[FAILED, ("include_retried", "true")]).await?;
+            runs = runs.into_iter().chain(least_runs(jobs, &all)).min();
+        }
+        let failed = found.pipelines.iter().flat_map(|(_, _, jobs)| jobs).chain(&found.triggers).filter(|job| job.counts());
+        let reasons: BTreeSet<&str> = failed.map(|job| job.failure_reason.as_deref().unwrap_or("unknown_failure")).collect();
+        match runs {
+            Some(runs) => Ok(JobFailure::Script { runs }),
+            None if !reasons.is_empty() => {
+                Ok(JobFailure::Infrastructure { reasons: reasons.into_iter().take(MOST_REASONS).collect::<Vec<_>>().join(", ") })
+            }
+            None if found.has_running_child => Ok(JobFailure::Running),
+            None => self.without_jobs(pipeline).await,
+        }
+    }
+
+    /// A pipeline without jobs fails if GitLab cannot read its configuration, or if a system outside GitLab rejects the commit.
+    async fn without_jobs(&self, pipeline: u64) -> ForgeResult<JobFailure> {
+        let reply = self.get("read a pipeline", &format!("pipelines/{pipeline}")).await?;
+        let details: Details = self.required(&reply, &format!("pipeline {pipeline}"))?;
+        if details.status != "failed" {
+            return Ok(JobFailure::Running);
+        }
+        if let Some(errors) = details.yaml_errors.filter(|errors| !errors.is_empty()) {
+            return Ok(JobFailure::Infrastructure { reasons: format!("the CI configuration cannot be read: {errors}") });
+        }
+        let reply = self.get("list commit statuses", &statuses_of(&details.sha, pipeline)).await?;
+        let statuses: Vec<Job> = match reply.status {
+            200 => reply.parse()?,
+            404 => Vec::new(),
+            _ => return Err(reply.unexpected()),
+        };
+        Ok(if statuses.iter().any(Job::counts) {
+            // Only the system that reported the failure can run it again.
+            JobFailure::Script { runs: u64::MAX }
+        } else {
+            JobFailure::Infrastructure { reasons: "GitLab shows no failed job".to_owned() }
+        })
+    }
+
+    /// `kind` is `jobs` or `bridges`. Runs that a later run of the same job replaced are listed only with the filter `include_retried`.
+    async fn jobs(&self, pipeline: u64, kind: &str, filters: &[(&str, &str)]) -> ForgeResult<Vec<Job>> {
+        let query = [filters, &[("per_page", "100")]].concat();
+        let reply = self.get("list jobs", &with_query(&format!("pipelines/{pipeline}/{kind}"), &query)).await?;
+        self.required(&reply, &format!("pipeline {pipeline}"))
+    }
+
+    /// Retries the pipelines that contain the failed jobs, because the retry of a parent does not run its trigger jobs again.
+    pub async fn run_again(&self, pipeline: u64) -> ForgeResult<()> {
+        let found = self.failures(pipeline).await?;
+        // A cancelled pipeline has no failed job.
+        if found.pipelines.is_empty() {
+            return self.retry(pipeline).await;
+        }
+        for (project, pipeline, _) in &found.pipelines {
+            self.gitlab.repository(project).retry(*pipeline).await?;
+        }
+        Ok(())
+    }
+
+    /// GitLab runs each failed job again once at most, however often it is asked: a job that runs again is no longer failed.
+    async fn retry(&self, pipeline: u64) -> ForgeResult<()> {
+        let reply = self.post("run a pipeline again", &format!("pipelines/{pipeline}/retry"), &json!({})).await?;
+        match reply.status {
+            // 409: it is already being run again.
+            200..300 | 409 => Ok(()),
+            400 | 422 => Err(ForgeError::Refused { detail: reply.text() }),
+            _ => Err(self.write_error(&reply, &format!("pipeline {pipeline}"))),
+        }
+    }
 }
 
-/// Reads the failed jobs, including those of child pipelines. If a pipeline failed without a failed job, the statuses
-/// that other systems reported for its commit decide.
-pub(super) async fn failure(client: &Client, project: &ProjectRef, pipeline: u64) -> Result<JobFailure, ForgeError> {
-    let found = failures(client, project, pipeline).await?;
-    let mut runs: Option<u64> = None;
-    for (project, pipeline, jobs) in found.pipelines.iter().filter(|(_, _, jobs)| jobs.iter().any(Job::is_script)) {
-        let all = list(client, project, *pipeline, "jobs", &[FAILED, ("include_retried", "true")]).await?;
-        runs = runs.into_iter().chain(least_runs(jobs, &all)).min();
-    }
-    let failed = found.pipelines.iter().flat_map(|(_, _, jobs)| jobs).chain(&found.triggers).filter(|job| job.counts());
-    let reasons: BTreeSet<&str> = failed.map(|job| job.failure_reason.as_deref().unwrap_or("unknown_failure")).collect();
-    match runs {
-        Some(runs) => Ok(JobFailure::Script { runs }),
-        None if !reasons.is_empty() => {
-            Ok(JobFailure::Infrastructure { reasons: reasons.into_iter().take(MOST_REASONS).collect::<Vec<_>>().join(", ") })
-        }
-        None if found.has_running_child => Ok(JobFailure::Running),
-        None => without_jobs(client, project, pipeline).await,
-    }
+fn statuses_of(commit: &str, pipeline: u64) -> String {
+    format!("repository/commits/{commit}/statuses?pipeline_id={pipeline}")
 }
 
 /// Looks at the jobs with a last run that failed by its script. Returns the number of failures of the job that failed least often.
 fn least_runs(last: &[Job], all: &[Job]) -> Option<u64> {
     let times = |name: &str| all.iter().filter(|job| job.name == name).count() as u64;
     last.iter().filter(|job| job.is_script()).map(|job| times(&job.name).max(1)).min()
-}
-
-/// A pipeline without jobs fails if GitLab cannot read its configuration, or if a system outside GitLab rejects the commit.
-async fn without_jobs(client: &Client, project: &ProjectRef, pipeline: u64) -> Result<JobFailure, ForgeError> {
-    let reply = client.get("read a pipeline", &of_project(project, &format!("pipelines/{pipeline}"))).await?;
-    let details: Details = match reply.status {
-        200 => reply.parse()?,
-        404 => return Err(branches::missing(&reply, project, &format!("pipeline {pipeline}"))),
-        _ => return Err(reply.unexpected()),
-    };
-    if details.status != "failed" {
-        return Ok(JobFailure::Running);
-    }
-    if let Some(errors) = details.yaml_errors.filter(|errors| !errors.is_empty()) {
-        return Ok(JobFailure::Infrastructure { reasons: format!("the CI configuration cannot be read: {errors}") });
-    }
-    let route = of_project(project, &format!("repository/commits/{}/statuses", details.sha));
-    let reply = client.get("list commit statuses", &with_query(&route, &[("pipeline_id", &pipeline.to_string())])).await?;
-    let statuses: Vec<Job> = match reply.status {
-        200 => reply.parse()?,
-        404 => Vec::new(),
-        _ => return Err(reply.unexpected()),
-    };
-    Ok(if statuses.iter().any(Job::counts) {
-        // Only the system that reported the failure can run it again.
-        JobFailure::Script { runs: u64::MAX }
-    } else {
-        JobFailure::Infrastructure { reasons: "GitLab shows no failed job".to_owned() }
-    })
-}
-
-/// `kind` is `jobs` or `bridges`. Runs that a later run of the same job replaced are listed only with the filter `include_retried`.
-async fn list(client: &Client, project: &ProjectRef, pipeline: u64, kind: &str, filters: &[(&str, &str)]) -> Result<Vec<Job>, ForgeError> {
-    let query = [filters, &[("per_page", "100")]].concat();
-    let reply = client.get("list jobs", &with_query(&of_project(project, &format!("pipelines/{pipeline}/{kind}")), &query)).await?;
-    match reply.status {
-        200 => reply.parse(),
-        404 => Err(branches::missing(&reply, project, &format!("pipeline {pipeline}"))),
-        _ => Err(reply.unexpected()),
-    }
-}
-
-/// Retries the pipelines that contain the failed jobs, because the retry of a parent does not run its trigger jobs again.
-pub(super) async fn run_again(client: &Client, project: &ProjectRef, pipeline: u64) -> Result<(), ForgeError> {
-    let found = failures(client, project, pipeline).await?;
-    // A cancelled pipeline has no failed job.
-    if found.pipelines.is_empty() {
-        return retry(client, project, pipeline).await;
-    }
-    for (project, pipeline, _) in &found.pipelines {
-        retry(client, project, *pipeline).await?;
-    }
-    Ok(())
-}
-
-/// GitLab runs each failed job again once at most, however often it is asked: a job that runs again is no longer failed.
-async fn retry(client: &Client, project: &ProjectRef, pipeline: u64) -> Result<(), ForgeError> {
-    let reply = client.post("run a pipeline again", &of_project(project, &format!("pipelines/{pipeline}/retry")), &json!({})).await?;
-    match reply.status {
-        // 409: it is already being run again.
-        200..300 | 409 => Ok(()),
-        404 => Err(branches::missing(&reply, project, &format!("pipeline {pipeline}"))),
-        400 | 422 => Err(ForgeError::Refused { detail: reply.text() }),
-        _ => Err(reply.unexpected()),
-    }
 }
 
 #[cfg(test)]

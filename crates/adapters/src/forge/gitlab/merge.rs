@@ -2,52 +2,61 @@
 //!
 //! 200 does not mean merged, and 405 does not mean impossible: the body or a second read decides.
 
-use super::GitLab;
-use super::arming::{Way, board, merge, no_pipeline_comes, way};
-use super::branches;
-use super::pipelines::rules;
+use super::arming::{Way, way};
 use super::reply::Reply;
+use super::repository::Repository;
 use super::wire::MergeRequest;
-use crate::forge::{ArmAnswer, ForgeError, Mergeability, MrFacts, MrState, PipelineState, ProjectRef};
+use crate::forge::{ArmAnswer, ForgeError, ForgeResult, Mergeability, MrFacts, MrState, PipelineState, ProjectRef};
 
-pub(super) async fn arm_or_merge(
-    gitlab: &GitLab,
-    project: &ProjectRef,
-    iid: u64,
-    head_sha: &str,
-    merge_message: &str,
-) -> Result<ArmAnswer, ForgeError> {
-    // The merge request is read first. If a person has changed its target branch, it must not be merged with our rights.
-    let facts = gitlab.facts_of(project, iid).await?;
-    if let Some(answer) = settled(&facts, project, head_sha) {
-        return Ok(answer);
+impl Repository<'_> {
+    pub async fn arm_or_merge(&self, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<ArmAnswer> {
+        // The merge request is read first. If a person has changed its target branch, it must not be merged with our rights.
+        let facts = self.facts_of(iid).await?;
+        if let Some(answer) = settled(&facts, self.project, head_sha) {
+            return Ok(answer);
+        }
+        let settings = self.settings().await?;
+        let by_train = settings.merge_trains_enabled == Some(true);
+        let waits = match way(&facts.mergeability, facts.pipeline) {
+            Way::Arm => true,
+            Way::Merge => false,
+            // A merge train refuses a merge request without a pipeline, and says so.
+            Way::MergeIfNoneComes if by_train => true,
+            Way::MergeIfNoneComes if self.no_pipeline_comes(iid, &settings).await? => false,
+            Way::MergeIfNoneComes => return Ok(ArmAnswer::NotYet { reason: "its pipeline has not started yet".to_owned() }),
+        };
+        let asked = if by_train { self.board(iid, head_sha, waits).await } else { self.merge(iid, head_sha, merge_message, waits).await };
+        let reply = asked.map_err(|error| may_not_merge(error, self.project))?;
+        match reply.status {
+            400 if by_train => self.read_again(iid, head_sha, &reply).await,
+            200..300 => match answer_in(&reply) {
+                Some(answer) => Ok(answer),
+                None => self.read_again(iid, head_sha, &reply).await,
+            },
+            409 => self.conflicting(iid, head_sha, &reply).await,
+            405 | 406 | 422 => self.read_again(iid, head_sha, &reply).await,
+            _ => Err(self.write_error(&reply, &format!("merge request !{iid}"))),
+        }
     }
-    let rules = rules(&gitlab.client, project).await?;
-    let by_train = rules.merges_by_train();
-    let waits = match way(&facts.mergeability, facts.pipeline) {
-        Way::Arm => true,
-        Way::Merge => false,
-        // A merge train refuses a merge request without a pipeline, and says so.
-        Way::MergeIfNoneComes if by_train => true,
-        Way::MergeIfNoneComes if no_pipeline_comes(gitlab, project, iid, &rules).await? => false,
-        Way::MergeIfNoneComes => return Ok(ArmAnswer::NotYet { reason: "its pipeline has not started yet".to_owned() }),
-    };
-    let asked = if by_train {
-        board(gitlab, project, iid, head_sha, waits).await
-    } else {
-        merge(gitlab, project, iid, head_sha, merge_message, waits).await
-    };
-    let reply = asked.map_err(|error| may_not_merge(error, project))?;
-    match reply.status {
-        400 if by_train => read_again(gitlab, project, iid, head_sha, &reply).await,
-        200..300 => match answer_in(&reply) {
-            Some(answer) => Ok(answer),
-            None => read_again(gitlab, project, iid, head_sha, &reply).await,
-        },
-        404 => Err(branches::missing(&reply, project, &format!("merge request !{iid}"))),
-        409 => conflicting(gitlab, project, iid, head_sha, &reply).await,
-        405 | 406 | 422 => read_again(gitlab, project, iid, head_sha, &reply).await,
-        _ => Err(reply.unexpected()),
+
+    /// 409 has two meanings here: the head moved, or GitLab locks its row for a moment.
+    async fn conflicting(&self, iid: u64, head_sha: &str, reply: &Reply) -> ForgeResult<ArmAnswer> {
+        let text = reply.text();
+        if text.contains("Resource lock") {
+            return Err(ForgeError::Busy { detail: text });
+        }
+        if !text.contains("SHA does not match") {
+            return self.read_again(iid, head_sha, reply).await;
+        }
+        match named_sha(&text) {
+            Some(named) if named != head_sha => Ok(ArmAnswer::ForeignHead { head_sha: named.to_owned() }),
+            _ => self.read_again(iid, head_sha, reply).await,
+        }
+    }
+
+    async fn read_again(&self, iid: u64, head_sha: &str, reply: &Reply) -> ForgeResult<ArmAnswer> {
+        let facts = self.facts_of(iid).await?;
+        Ok(settled(&facts, self.project, head_sha).unwrap_or_else(|| refused(&facts, reply)))
     }
 }
 
@@ -76,46 +85,18 @@ fn answer_in(reply: &Reply) -> Option<ArmAnswer> {
     }
 }
 
-/// 409 has two meanings here: the head moved, or GitLab locks its row for a moment.
-async fn conflicting(gitlab: &GitLab, project: &ProjectRef, iid: u64, head_sha: &str, reply: &Reply) -> Result<ArmAnswer, ForgeError> {
-    let text = reply.text();
-    if text.contains("Resource lock") {
-        return Err(ForgeError::Busy { detail: text });
-    }
-    if !text.contains("SHA does not match") {
-        return read_again(gitlab, project, iid, head_sha, reply).await;
-    }
-    match named_sha(&text) {
-        Some(named) if named != head_sha => Ok(ArmAnswer::ForeignHead { head_sha: named.to_owned() }),
-        _ => read_again(gitlab, project, iid, head_sha, reply).await,
-    }
-}
-
 /// "SHA does not match HEAD of source branch: <sha>"
 fn named_sha(text: &str) -> Option<&str> {
     let last = text.rsplit(|character: char| !character.is_ascii_hexdigit()).find(|word| !word.is_empty())?;
     (last.len() >= 40).then_some(last)
 }
 
-async fn read_again(gitlab: &GitLab, project: &ProjectRef, iid: u64, head_sha: &str, reply: &Reply) -> Result<ArmAnswer, ForgeError> {
-    let facts = gitlab.facts_of(project, iid).await?;
-    Ok(settled(&facts, project, head_sha).unwrap_or_else(|| refused(&facts, reply)))
-}
-
 /// Meaning of a refused merge for an open merge request of ours. A pipeline that ended badly does not pass by
 /// waiting; if a person runs it again, the settlement notices.
 fn refused(facts: &MrFacts, reply: &Reply) -> ArmAnswer {
-    match facts.pipeline {
-        PipelineState::Failed | PipelineState::FailedOnTrain | PipelineState::Canceled | PipelineState::Skipped => {
-            ArmAnswer::Never { reason: format!("its pipeline has ended as {:?}", facts.pipeline) }
-        }
-        PipelineState::Absent | PipelineState::Underway | PipelineState::Passed | PipelineState::Manual => {
-            ArmAnswer::NotYet { reason: not_yet(facts, reply) }
-        }
+    if facts.pipeline.has_ended_badly() {
+        return ArmAnswer::Never { reason: format!("its pipeline has ended as {:?}", facts.pipeline) };
     }
-}
-
-fn not_yet(facts: &MrFacts, reply: &Reply) -> String {
     let status = match &facts.mergeability {
         Mergeability::Held(hold) => format!("held by the forge: {}", hold.word),
         Mergeability::Unchecked | Mergeability::MaybeConflict => UNCHECKED.to_owned(),
@@ -123,10 +104,8 @@ fn not_yet(facts: &MrFacts, reply: &Reply) -> String {
             format!("the forge answered {} {}", reply.status, reply.text())
         }
     };
-    match &facts.merge_error {
-        Some(error) => format!("{status}; its last merge failed: {error}"),
-        None => status,
-    }
+    let last_error = facts.merge_error.as_ref().map(|error| format!("; its last merge failed: {error}"));
+    ArmAnswer::NotYet { reason: status + &last_error.unwrap_or_default() }
 }
 
 /// The answer, if the facts alone decide; `None` if a merge is worth trying.

@@ -2,9 +2,8 @@
 
 use serde::Deserialize;
 
-use super::client::Client;
-use super::route::of_project;
-use crate::forge::{ForgeError, ProjectRef};
+use super::repository::{Repository, if_readable};
+use crate::forge::ForgeResult;
 
 #[derive(Debug, Default, Deserialize)]
 struct Rules {
@@ -16,12 +15,10 @@ struct Rules {
     reject_non_dco_commits: Option<bool>,
 }
 
-/// The requirements of the push rules, in full sentences. GitLab Free has no push rules, and some tokens may not read them.
-pub(super) async fn problems(client: &Client, project: &ProjectRef) -> Result<Vec<String>, ForgeError> {
-    match client.get("read the push rules", &of_project(project, "push_rule")).await {
-        Ok(reply) if reply.is_success() => Ok(required(&reply.parse::<Option<Rules>>()?.unwrap_or_default())),
-        Ok(_) | Err(ForgeError::Unauthorized { .. }) => Ok(Vec::new()),
-        Err(error) => Err(error),
+impl Repository<'_> {
+    /// The requirements of the push rules, in full sentences. GitLab Free has no push rules, and some tokens may not read them.
+    pub async fn push_rule_problems(&self) -> ForgeResult<Vec<String>> {
+        Ok(required(&if_readable(self.get("read the push rules", "push_rule").await)?.unwrap_or_default()))
     }
 }
 

@@ -3,6 +3,8 @@
 use std::time::SystemTime;
 
 use serde::Deserialize;
+use time::macros::format_description;
+use time::{Date, OffsetDateTime};
 
 use super::client::Client;
 use super::reply::Reply;
@@ -72,20 +74,8 @@ fn of_facts(token: &Token, now: Option<SystemTime>) -> Vec<String> {
 
 /// Whole days until the day `date` (`YYYY-MM-DD`) begins in UTC, when GitLab ends a token. `None` if it is no date.
 fn days_left(date: &str, now: SystemTime) -> Option<i64> {
-    let mut parts = date.splitn(3, '-').map(str::parse::<i64>);
-    let (year, month, day) = (parts.next()?.ok()?, parts.next()?.ok()?, parts.next()?.ok()?);
-    if !(1970..=9999).contains(&year) || !(1..=12).contains(&month) || !(1..=31).contains(&day) {
-        return None;
-    }
-    let now_s = i64::try_from(now.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs()).ok()?;
-    Some((days_since_1970(year, month, day) * DAY_S - now_s).div_euclid(DAY_S))
-}
-
-/// In the Gregorian calendar. Years count from March here, so that the leap day is the last day of a year.
-fn days_since_1970(year: i64, month: i64, day: i64) -> i64 {
-    let year = if month <= 2 { year - 1 } else { year };
-    let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-    365 * year + year / 4 - year / 100 + year / 400 + day_of_year - 719_468
+    let day = Date::parse(date, format_description!("[year]-[month]-[day]")).ok().filter(|day| day.year() >= 1970)?;
+    Some((day.midnight().assume_utc() - OffsetDateTime::from(now)).whole_seconds().div_euclid(DAY_S))
 }
 
 #[cfg(test)]

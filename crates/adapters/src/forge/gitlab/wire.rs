@@ -124,9 +124,8 @@ impl MergeRequest {
             (Some("mergeable"), _) => Mergeability::Ready,
             (Some("conflict"), _) if known => Mergeability::Conflict,
             (Some("need_rebase"), _) => Mergeability::NeedsRebase,
-            (Some(word), _) if NEEDS_A_PERSON.contains(&word) => held(word),
             (Some("preparing" | "unchecked" | "checking"), _) => Mergeability::Unchecked,
-            (Some(_), _) => Mergeability::Waiting,
+            (Some(word), _) => held(word),
             // Servers before 15.6 have only the old field.
             (None, Some("can_be_merged")) => Mergeability::Ready,
             (None, Some("cannot_be_merged")) if known => Mergeability::Conflict,
@@ -170,26 +169,6 @@ impl MergeRequest {
         }
     }
 }
-
-/// Values of `detailed_merge_status` that only a person, a setting or a new pipeline changes. All others (preparing,
-/// unchecked, checking, approvals_syncing, ci_still_running, merge_time and unknown ones) change by themselves.
-const NEEDS_A_PERSON: [&str; 15] = [
-    "ci_must_pass",
-    "code_owners_approval",
-    "commits_status",
-    "discussions_not_resolved",
-    "draft_status",
-    "jira_association_missing",
-    "locked_lfs_files",
-    "locked_paths",
-    "merge_request_blocked",
-    "not_approved",
-    "not_open",
-    "requested_changes",
-    "security_policy_violations",
-    "status_checks_must_pass",
-    "title_regex",
-];
 
 fn filled(text: Option<&str>) -> Option<&str> {
     text.filter(|text| !text.is_empty())
@@ -256,7 +235,7 @@ mod tests {
     #[test]
     fn a_held_merge_request_keeps_gitlabs_status() {
         let found = with(json!({"detailed_merge_status": "not_approved"})).mergeability();
-        assert_eq!(found, held("not_approved"));
+        assert!(matches!(found, Mergeability::Held(hold) if hold.word == "not_approved"));
     }
 
     #[test]
