@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::Deserialize;
 use sha1::Digest as _;
 
 pub(super) use super::Commit;
@@ -65,11 +66,36 @@ pub(super) async fn newest_commits(git: &impl Git, start: &str) -> ForgeResult<V
     Ok(all)
 }
 
-/// The author of a commit, as Gitea and GitHub name it.
-#[derive(Debug, Default, serde::Deserialize)]
-pub(super) struct Author {
-    #[serde(default)]
-    pub name: String,
+/// A commit, as Gitea and GitHub list it. Gitea writes an empty list as null.
+#[derive(Deserialize)]
+pub(super) struct ListedCommit {
+    pub sha: String,
+    pub commit: CommitText,
+    pub parents: Option<Vec<Object>>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct CommitText {
+    author: Option<Author>,
+    message: String,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Author {
+    name: String,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Object {
+    pub sha: String,
+}
+
+impl From<ListedCommit> for Commit {
+    fn from(ListedCommit { sha, commit, parents }: ListedCommit) -> Self {
+        let parents = parents.into_iter().flatten().map(|parent| parent.sha).collect();
+        Self { id: sha, message: commit.message, author: commit.author.unwrap_or_default().name, parents }
+    }
 }
 
 fn is_ours(commit: &Commit, carried: &Carried) -> bool {

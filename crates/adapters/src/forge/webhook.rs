@@ -8,6 +8,7 @@ use shared::ids::{BRANCH_ROOT, ClaimToken};
 use shared::rules::FILE;
 use subtle::{Choice, ConstantTimeEq};
 
+use super::trailer::token_of;
 use super::{ForgeKind, gitea, github, gitlab};
 use crate::config::Secret;
 
@@ -106,6 +107,29 @@ impl Ignored {
             Self::OtherFiles => "the push does not change the rules file of a target branch",
         }
     }
+}
+
+pub(super) fn of_branch(kind: &'static str, project_id: Option<u64>, mr_iid: Option<u64>, branch: &Value) -> Result<Event, Ignored> {
+    let (project_id, branch) = project_id.zip(branch.as_str()).ok_or(Ignored::NoMergeRequest)?;
+    if !branch.starts_with(BRANCH_ROOT) {
+        return Err(Ignored::OtherBranch);
+    }
+    Ok(Event { kind, project_id, mr_iid, batch: BatchName::Branch(branch.to_owned()) })
+}
+
+/// Reads an event of Gitea or GitHub. `source` is the id of the repository that has the branch.
+pub(super) fn of_pull_request(kind: &'static str, body: &Value, branch: &Value, source: &Value) -> Result<Event, Ignored> {
+    let number = body["pull_request"]["number"].as_u64().ok_or(Ignored::NoMergeRequest)?;
+    let event = of_branch(kind, body["repository"]["id"].as_u64(), Some(number), branch)?;
+    // The owner of a fork can give a branch any name, and must not be able to raise the alarm `unknown_token`.
+    if *source == event.project_id { Ok(event) } else { Err(Ignored::OtherBranch) }
+}
+
+/// Reads an event of Gitea or GitHub. The trailer names the batch, because such an event has no branch, or that of a fork.
+pub(super) fn of_commit(kind: &'static str, body: &Value, commit: &Value) -> Result<Event, Ignored> {
+    let project_id = body["repository"]["id"].as_u64().ok_or(Ignored::NoMergeRequest)?;
+    let token = commit["message"].as_str().and_then(token_of).and_then(ClaimToken::from_hex).ok_or(Ignored::OtherCommit)?;
+    Ok(Event { kind, project_id, mr_iid: None, batch: BatchName::Token(token) })
 }
 
 /// Reads a push of any forge. Forges cut the list of commits, and a forced push can remove a commit without listing one. So only a complete

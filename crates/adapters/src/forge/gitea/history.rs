@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
 use super::repository::{Repository, parsed};
-use super::wire;
-use crate::forge::git::{Commit, Git};
+use crate::forge::git::{Commit, Git, ListedCommit};
 use crate::forge::http::encoding::encoded;
 use crate::forge::{ExistingFile, ForgeError, ForgeResult, PathQuery};
 
@@ -52,7 +54,7 @@ impl Repository<'_> {
     /// One page of commits, and the query of the next page.
     async fn commits(&self, query: &str) -> ForgeResult<(Vec<Commit>, Option<String>)> {
         let reply = self.get("list commits", &format!("commits?{query}")).await?;
-        let commits: Vec<wire::Commit> = parsed(&reply)?.ok_or_else(|| self.lacks(&format!("branch {}", self.target_branch)))?;
+        let commits: Vec<ListedCommit> = parsed(&reply)?.ok_or_else(|| self.lacks(&format!("branch {}", self.target_branch)))?;
         Ok((commits.into_iter().map(Commit::from).collect(), reply.next_page))
     }
 
@@ -68,7 +70,7 @@ impl Repository<'_> {
     }
 
     pub async fn commit(&self, id: &str) -> ForgeResult<Commit> {
-        self.read_commit(id, false).await.map(Commit::from)
+        self.read_commit::<ListedCommit>(id, false).await.map(Commit::from)
     }
 
     /// Whether a file that the commit `ours` changes is different in two other commits.
@@ -76,12 +78,12 @@ impl Repository<'_> {
         if one == other {
             return Ok(false);
         }
-        let files = self.read_commit(ours, true).await?.files.unwrap_or_default();
-        let paths = files.iter().map(|file| file.filename.as_str()).collect();
+        let commit: Value = self.read_commit(ours, true).await?;
+        let paths = commit["files"].as_array().into_iter().flatten().filter_map(|file| file["filename"].as_str()).collect();
         Ok(self.entries(one, &paths).await? != self.entries(other, &paths).await?)
     }
 
-    async fn read_commit(&self, id: &str, with_files: bool) -> ForgeResult<wire::Commit> {
+    async fn read_commit<T: DeserializeOwned>(&self, id: &str, with_files: bool) -> ForgeResult<T> {
         let found = self.find("read a commit", &format!("git/commits/{id}?files={with_files}&{BRIEF}")).await?;
         found.ok_or_else(|| self.lacks(&format!("commit {id}")))
     }

@@ -2,8 +2,6 @@
 
 use serde::Deserialize;
 
-use crate::forge::git;
-
 #[derive(Debug, Deserialize)]
 pub(super) struct Settings {
     pub id: u64,
@@ -91,41 +89,6 @@ impl Branch {
         let all_count = self.lacks_names() || (self.enable_status_check && self.named_checks().is_empty());
         let named = self.named_checks().iter().chain(self.partition_checks.iter().flatten()).cloned();
         named.chain(all_count.then(|| "*".to_owned())).collect()
-    }
-}
-
-#[derive(Debug, Deserialize)]
-pub(super) struct Commit {
-    sha: String,
-    commit: CommitText,
-    parents: Option<Vec<Parent>>,
-    pub files: Option<Vec<ChangedFile>>,
-}
-
-#[derive(Debug, Deserialize)]
-struct CommitText {
-    author: Option<git::Author>,
-    message: String,
-}
-
-#[derive(Debug, Deserialize)]
-struct Parent {
-    sha: String,
-}
-
-#[derive(Debug, Deserialize)]
-pub(super) struct ChangedFile {
-    pub filename: String,
-}
-
-impl From<Commit> for git::Commit {
-    fn from(found: Commit) -> Self {
-        Self {
-            id: found.sha,
-            message: found.commit.message,
-            author: found.commit.author.unwrap_or_default().name,
-            parents: found.parents.into_iter().flatten().map(|parent| parent.sha).collect(),
-        }
     }
 }
 

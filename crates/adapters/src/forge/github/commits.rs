@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use super::calls::says;
 use super::files::chunks;
-use super::repository::{Object, Repository};
-use crate::forge::git::adopt;
+use super::repository::Repository;
+use crate::forge::git::{Object, adopt};
 use crate::forge::http::client::is_timeout;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;

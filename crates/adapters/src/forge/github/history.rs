@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::repository::{Object, Repository};
-use crate::forge::git::{Author, Commit, Git};
+use super::repository::Repository;
+use crate::forge::git::{Commit, CommitText, Git, ListedCommit, Object};
 use crate::forge::{ExistingFile, ForgeResult, PathQuery};
 
 const PAGE_SIZE: usize = 100;
@@ -14,7 +14,7 @@ const PAGE_SIZE: usize = 100;
 pub(super) struct GitCommit {
     sha: String,
     #[serde(flatten)]
-    text: Message,
+    text: CommitText,
     parents: Vec<Object>,
     pub tree: Object,
 }
@@ -24,24 +24,7 @@ struct Comparison {
     status: String,
     total_commits: usize,
     /// The oldest first.
-    commits: Vec<Compared>,
-}
-
-#[derive(Deserialize)]
-struct Compared {
-    sha: String,
-    commit: Message,
-    parents: Vec<Object>,
-}
-
-#[derive(Deserialize)]
-struct Message {
-    author: Option<Author>,
-    message: String,
-}
-
-fn commit(id: String, Message { author, message }: Message, parents: Vec<Object>) -> Commit {
-    Commit { id, message, author: author.unwrap_or_default().name, parents: parents.into_iter().map(|parent| parent.sha).collect() }
+    commits: Vec<ListedCommit>,
 }
 
 impl Git for Repository<'_> {
@@ -62,7 +45,7 @@ impl Git for Repository<'_> {
         if page.is_none() && found.total_commits > PAGE_SIZE {
             return Ok((Vec::new(), Some(format!("{head}:{}", found.total_commits.div_ceil(PAGE_SIZE)))));
         }
-        let commits = found.commits.into_iter().rev().map(|one| commit(one.sha, one.commit, one.parents)).collect();
+        let commits = found.commits.into_iter().rev().map(Commit::from).collect();
         Ok((commits, (number > 1).then(|| format!("{head}:{}", number - 1))))
     }
 
@@ -92,6 +75,6 @@ impl Repository<'_> {
     }
 
     pub async fn commit(&self, id: &str) -> ForgeResult<Commit> {
-        self.git_commit(id).await.map(|found| commit(found.sha, found.text, found.parents))
+        self.git_commit(id).await.map(|found| ListedCommit { sha: found.sha, commit: found.text, parents: Some(found.parents) }.into())
     }
 }

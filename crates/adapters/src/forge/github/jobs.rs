@@ -5,12 +5,11 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::calls::{PAGES_MAX, says, too_many_pages};
+use super::calls::says;
 use super::repository::Repository;
 use crate::forge::checks::{Check, CheckState};
 use crate::forge::{ForgeError, ForgeResult, JobFailure, Rerun};
 
-const PAGE_SIZE: usize = 100;
 /// The step in which a runner prepares itself.
 const SET_UP: &str = "Set up job";
 
@@ -46,17 +45,7 @@ impl Repository<'_> {
 
     /// The jobs of the run's last attempt.
     async fn jobs(&self, run: u64) -> ForgeResult<Vec<Step>> {
-        const CALL: &str = "list jobs";
-        let mut all = Vec::new();
-        for page in 1..=PAGES_MAX {
-            let Jobs { jobs } = self.get(CALL, &format!("actions/runs/{run}/jobs?per_page={PAGE_SIZE}&page={page}")).await?;
-            let is_last = jobs.len() < PAGE_SIZE;
-            all.extend(jobs);
-            if is_last {
-                return Ok(all);
-            }
-        }
-        Err(too_many_pages(CALL))
+        self.all("list jobs", &format!("actions/runs/{run}/jobs"), |page: Jobs| page.jobs).await
     }
 
     /// No field gives the reason of a failure. A job without a failed step of the project has lost its runner, or never got one.

@@ -8,7 +8,8 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::GitHub;
-use super::calls::Graph;
+use super::calls::{Graph, PAGES_MAX, too_many_pages};
+use crate::forge::git::Object;
 use crate::forge::http::client::too_large;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
@@ -56,11 +57,6 @@ pub(super) struct Protection {
     pub requires_code_owner_reviews: bool,
     /// `None`: the branch has no such protection.
     pub viewer_can_push: Option<bool>,
-}
-
-#[derive(Deserialize)]
-pub(super) struct Object {
-    pub sha: String,
 }
 
 #[derive(Deserialize)]
@@ -129,6 +125,20 @@ impl Repository<'_> {
     /// Reads something that must exist.
     pub async fn get<T: DeserializeOwned>(&self, call: &'static str, rest: &str) -> ForgeResult<T> {
         self.parsed(&self.call(call, Method::GET, rest, None).await?, rest)
+    }
+
+    /// All items of a list with numbered pages.
+    pub async fn all<P: DeserializeOwned, T>(&self, call: &'static str, rest: &str, items: fn(P) -> Vec<T>) -> ForgeResult<Vec<T>> {
+        const PAGE_SIZE: usize = 100;
+        let mut all = Vec::new();
+        for page in 1..=PAGES_MAX {
+            let found = self.get(call, &format!("{rest}?per_page={PAGE_SIZE}&page={page}")).await?;
+            all.extend(items(found));
+            if all.len() < page * PAGE_SIZE {
+                return Ok(all);
+            }
+        }
+        Err(too_many_pages(call))
     }
 
     pub fn parsed<T: DeserializeOwned>(&self, reply: &Reply, rest: &str) -> ForgeResult<T> {

@@ -1,16 +1,15 @@
 //! What a branch requires. Rulesets and the classic protection are separate systems, and both apply.
 
 use std::collections::BTreeSet;
+use std::convert::identity;
 
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::calls::{PAGES_MAX, says, too_many_pages};
+use super::calls::says;
 use super::repository::Repository;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::{ForgeError, ForgeResult};
-
-const PAGE_SIZE: usize = 100;
 
 /// An active rule of a ruleset of the repository or its organization.
 #[derive(Deserialize)]
@@ -50,21 +49,10 @@ impl Rules {
 impl Repository<'_> {
     /// The branch need not exist. `None`: the plan of the repository's owner has no rulesets.
     pub async fn rules_of(&self, branch: &str) -> ForgeResult<Option<Vec<Rule>>> {
-        const CALL: &str = "read the rules";
-        let mut all = Vec::new();
-        for page in 1..=PAGES_MAX {
-            let route = format!("rules/branches/{}?per_page={PAGE_SIZE}&page={page}", encoded_path(branch));
-            let rules: Vec<Rule> = match self.get(CALL, &route).await {
-                Err(ForgeError::Unauthorized { detail, .. }) if says(&detail, &["upgrade to github"]) => return Ok(None),
-                rules => rules?,
-            };
-            let is_last = rules.len() < PAGE_SIZE;
-            all.extend(rules);
-            if is_last {
-                return Ok(Some(all));
-            }
+        match self.all("read the rules", &format!("rules/branches/{}", encoded_path(branch)), identity).await {
+            Err(ForgeError::Unauthorized { detail, .. }) if says(&detail, &["upgrade to github"]) => Ok(None),
+            rules => rules.map(Some),
         }
-        Err(too_many_pages(CALL))
     }
 
     pub async fn rules(&self) -> ForgeResult<Rules> {

@@ -1,41 +1,25 @@
 //! Reads what GitLab's events say about a merge request of ours, and ignores the rest.
 
 use serde_json::Value;
-use shared::ids::BRANCH_ROOT;
 
-use crate::forge::webhook::{BatchName, Event, Ignored, of_push};
+use crate::forge::webhook::{Event, Ignored, of_branch, of_push};
 
 pub fn read(body: &[u8]) -> Result<Event, Ignored> {
     let body: Value = serde_json::from_slice(body).ok().filter(Value::is_object).ok_or(Ignored::NoJson)?;
     let (kind, merge_request) = match body["object_kind"].as_str() {
         Some("merge_request") => ("merge_request", &body["object_attributes"]),
         // The event of a branch's pipeline names no merge request, so the branch identifies its batch.
-        Some("pipeline") if body["merge_request"].is_null() => return of_branch(&body),
+        Some("pipeline") if body["merge_request"].is_null() => {
+            return of_branch("pipeline", number(&body["project"]["id"]), None, &body["object_attributes"]["ref"]);
+        }
         Some("pipeline") => ("pipeline", &body["merge_request"]),
         Some("push") => return of_push(&body),
         _ => return Err(Ignored::OtherKind),
     };
     // The project of the merge request, not the fork from which it may come.
     let project_id = number(&merge_request["target_project_id"]).or_else(|| number(&body["project"]["id"]));
-    let (Some(project_id), Some(mr_iid), Some(branch)) =
-        (project_id, number(&merge_request["iid"]), merge_request["source_branch"].as_str())
-    else {
-        return Err(Ignored::NoMergeRequest);
-    };
-    if !branch.starts_with(BRANCH_ROOT) {
-        return Err(Ignored::OtherBranch);
-    }
-    Ok(Event { kind, project_id, mr_iid: Some(mr_iid), batch: BatchName::Branch(branch.to_owned()) })
-}
-
-fn of_branch(body: &Value) -> Result<Event, Ignored> {
-    let (Some(project_id), Some(branch)) = (number(&body["project"]["id"]), body["object_attributes"]["ref"].as_str()) else {
-        return Err(Ignored::NoMergeRequest);
-    };
-    if !branch.starts_with(BRANCH_ROOT) {
-        return Err(Ignored::OtherBranch);
-    }
-    Ok(Event { kind: "pipeline", project_id, mr_iid: None, batch: BatchName::Branch(branch.to_owned()) })
+    let mr_iid = number(&merge_request["iid"]).ok_or(Ignored::NoMergeRequest)?;
+    of_branch(kind, project_id, Some(mr_iid), &merge_request["source_branch"])
 }
 
 fn number(value: &Value) -> Option<u64> {
@@ -47,6 +31,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::forge::webhook::BatchName;
 
     const BRANCH: &str = "muster/default/0123456789abcdef0123456789abcdef";
 
