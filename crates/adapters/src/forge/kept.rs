@@ -20,8 +20,9 @@ impl<T: Clone> Kept<T> {
         all.retain(|entry| entry.0 != key);
         // One large answer must not replace all others.
         all.extend((bytes <= BYTES_MAX / 4).then_some((key, bytes, value)));
-        while all.len() > ENTRIES_MAX || all.iter().map(|entry| entry.1).sum::<usize>() > BYTES_MAX {
-            all.pop_front();
+        let mut total: usize = all.iter().map(|entry| entry.1).sum();
+        while all.len() > ENTRIES_MAX || total > BYTES_MAX {
+            total -= all.pop_front().map_or(0, |entry| entry.1);
         }
     }
 }
