@@ -9,8 +9,6 @@ mod reading;
 mod sign_in;
 mod values;
 
-use std::fmt;
-
 use shared::Tls;
 use shared::hot_row::Merging;
 use shared::ids::Principal;
@@ -26,18 +24,11 @@ pub use values::{OperatorRule, Secret, SecretKey, Stage};
 pub type Lookup<'a> = dyn Fn(&str) -> Option<String> + 'a;
 
 /// All problems in a function's variables, one sentence each.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("the function cannot start, because its environment variables are wrong: {}", .problems.join("; "))]
 pub struct ConfigError {
     pub problems: Vec<String>,
 }
-
-impl fmt::Display for ConfigError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the function cannot start, because its environment variables are wrong: {}", self.problems.join("; "))
-    }
-}
-
-impl std::error::Error for ConfigError {}
 
 /// Database address and TLS verification.
 #[derive(Debug, Clone)]
@@ -136,31 +127,21 @@ impl AdmitConfig {
     /// # Errors
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
-        let mut reading = Reading::new(lookup);
-        let stage = reading.stage();
-        let database = reading.database(stage);
-        let dev_principal = reading.dev_principal(stage);
-        let operators = reading.operators();
-        let has_company_sign_in = reading.optional("JWT_ISSUER").is_some();
-        let claim_names = reading.claim_names();
-        let strict_targets = reading.switch("STRICT_TARGETS");
-        let merging = reading.merging();
-        let sign_in = reading.sign_in();
-        let concurrency = reading.number("AWS_LAMBDA_MAX_CONCURRENCY", 1, 1..=10_000);
-        let claim_round_function = reading.optional("CLAIM_ROUND_FUNCTION");
-        reading.end()?;
-        Ok(Self {
-            database,
-            stage,
-            dev_principal,
-            operators,
-            has_company_sign_in,
-            claim_names,
-            strict_targets,
-            merging,
-            claim_round_function,
-            sign_in,
-            concurrency,
+        Reading::all(lookup, |reading| {
+            let stage = reading.stage();
+            Self {
+                stage,
+                database: reading.database(stage),
+                dev_principal: reading.dev_principal(stage),
+                operators: reading.operators(),
+                has_company_sign_in: reading.optional("JWT_ISSUER").is_some(),
+                claim_names: reading.claim_names(),
+                strict_targets: reading.switch("STRICT_TARGETS"),
+                merging: reading.merging(),
+                sign_in: reading.sign_in(),
+                concurrency: reading.number("AWS_LAMBDA_MAX_CONCURRENCY", 1, 1..=10_000),
+                claim_round_function: reading.optional("CLAIM_ROUND_FUNCTION"),
+            }
         })
     }
 }
@@ -175,12 +156,11 @@ impl WebhookConfig {
     /// # Errors
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
-        let mut reading = Reading::new(lookup);
-        let forge = reading.forge();
-        let tokens = reading.webhook_tokens();
-        let mr_status_queue_url = reading.mr_status_queue_url();
-        reading.end()?;
-        Ok(Self { forge, tokens, mr_status_queue_url })
+        Reading::all(lookup, |reading| Self {
+            forge: reading.forge(),
+            tokens: reading.webhook_tokens(),
+            mr_status_queue_url: reading.mr_status_queue_url(),
+        })
     }
 }
 
@@ -194,10 +174,7 @@ impl RunnerConfig {
     /// # Errors
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
-        let mut reading = Reading::new(lookup);
-        let config = Self::read(&mut reading);
-        reading.end()?;
-        Ok(config)
+        Reading::all(lookup, Self::read)
     }
 
     fn read(reading: &mut Reading<'_>) -> Self {
@@ -206,22 +183,17 @@ impl RunnerConfig {
         let forge = reading.forge();
         let forge_url = reading.forge_url(forge);
         let forge_app_id = reading.forge_app_id(forge);
-        let forge_token = if forge_app_id.is_some() { reading.app_key() } else { reading.forge_token(forge) };
-        let events_queue_url = reading.url("EVENTS_QUEUE_URL", "the address of the SQS queue events");
-        let notices_queue_url = reading.queue_url_or_none("NOTICES_QUEUE_URL", "the address of the SQS queue notices");
-        let claim_round_function = reading.text("CLAIM_ROUND_FUNCTION", "the name of the function claim-round");
-        let reminders_queue_url = reading.queue_url_or_none("MR_STATUS_QUEUE_URL", MR_STATUS_QUEUE);
         Self {
-            database,
             stage,
+            database,
             forge,
             forge_url,
-            forge_token,
+            forge_token: if forge_app_id.is_some() { reading.app_key() } else { reading.forge_token(forge) },
             forge_app_id,
-            events_queue_url,
-            notices_queue_url,
-            claim_round_function,
-            reminders_queue_url,
+            events_queue_url: reading.url("EVENTS_QUEUE_URL", "the address of the SQS queue events"),
+            notices_queue_url: reading.queue_url_or_none("NOTICES_QUEUE_URL", "the address of the SQS queue notices"),
+            claim_round_function: reading.text("CLAIM_ROUND_FUNCTION", "the name of the function claim-round"),
+            reminders_queue_url: reading.queue_url_or_none("MR_STATUS_QUEUE_URL", MR_STATUS_QUEUE),
         }
     }
 }
@@ -236,13 +208,13 @@ impl OpsConfig {
     /// # Errors
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
-        let mut reading = Reading::new(lookup);
-        let runner = RunnerConfig::read(&mut reading);
-        let mr_status_queue_url = reading.mr_status_queue_url();
-        let operators = reading.operators();
-        let provider = reading.optional("JWT_ISSUER").map(|issuer| Provider::new(&issuer, &runner, operators.as_ref()));
-        reading.end()?;
-        Ok(Self { runner, mr_status_queue_url, provider })
+        Reading::all(lookup, |reading| {
+            let runner = RunnerConfig::read(reading);
+            let mr_status_queue_url = reading.mr_status_queue_url();
+            let operators = reading.operators();
+            let provider = reading.optional("JWT_ISSUER").map(|issuer| Provider::new(&issuer, &runner, operators.as_ref()));
+            Self { runner, mr_status_queue_url, provider }
+        })
     }
 }
 

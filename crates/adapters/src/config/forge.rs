@@ -10,11 +10,7 @@ const APP_ID_MAX: usize = 64;
 
 impl Reading<'_> {
     pub fn forge(&mut self) -> ForgeKind {
-        let Some(value) = self.optional("FORGE") else { return ForgeKind::GitLab };
-        ForgeKind::parse(&value).unwrap_or_else(|| {
-            self.refuse(format!("FORGE is {value:?}; give gitlab, github, or gitea for Gitea and Forgejo"));
-            ForgeKind::GitLab
-        })
+        self.parsed("FORGE", "gitlab, github, or gitea for Gitea and Forgejo", ForgeKind::parse).unwrap_or_default()
     }
 
     pub fn forge_url(&mut self, forge: ForgeKind) -> String {

@@ -34,15 +34,15 @@ impl MigrateConfig {
     /// # Errors
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
-        let mut reading = Reading::new(lookup);
-        let stage = reading.stage();
-        let tls = reading.database_tls(stage);
-        let addresses = match reading.optional("SECRET_NAME") {
-            Some(name) => Addresses::Secrets(name),
-            None => Addresses::Given(reading.database_url()),
-        };
-        reading.end()?;
-        Ok(Self { addresses, tls })
+        Reading::all(lookup, |reading| {
+            let stage = reading.stage();
+            let tls = reading.database_tls(stage);
+            let addresses = match reading.optional("SECRET_NAME") {
+                Some(name) => Addresses::Secrets(name),
+                None => Addresses::Given(reading.database_url()),
+            };
+            Self { addresses, tls }
+        })
     }
 }
 

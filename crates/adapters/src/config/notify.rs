@@ -1,8 +1,6 @@
 //! Variables of `notify`: which events it sends to which receiver, and in which form.
 
-use reqwest::Url;
-
-use super::reading::Reading;
+use super::reading::{Reading, is_web};
 use super::{ConfigError, Lookup, Secret, variable};
 
 /// Events that are sent by default: how requests and proposals end, and what needs an operator or an owner.
@@ -57,21 +55,15 @@ impl NotifyConfig {
     /// # Errors
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
-        let mut reading = Reading::new(lookup);
+        Reading::all(lookup, Self::read)
+    }
+
+    fn read(reading: &mut Reading<'_>) -> Self {
         let url = reading.secret("NOTIFY_URL", "the webhook address that messages are posted to");
-        let is_web = |url: &str| Url::parse(url).is_ok_and(|url| matches!(url.scheme(), "http" | "https") && url.has_host());
         if !url.expose().is_empty() && !is_web(url.expose()) {
             reading.refuse("NOTIFY_URL is not an http or https address".to_owned());
         }
-        let form = match reading.optional("NOTIFY_FORM").as_deref() {
-            Some("json") | None => Form::Json,
-            Some("slack") => Form::Slack,
-            Some("teams") => Form::Teams,
-            Some(other) => {
-                reading.refuse(format!("NOTIFY_FORM is {other:?}; give json, slack or teams"));
-                Form::Json
-            }
-        };
+        let form = reading.one_of("NOTIFY_FORM", &[("json", Form::Json), ("slack", Form::Slack), ("teams", Form::Teams)]);
         let events = reading.optional("NOTIFY_EVENTS").unwrap_or_else(|| USUAL_EVENTS.join(","));
         let events: Vec<String> = events.split(',').map(|one| one.trim().to_owned()).filter(|one| !one.is_empty()).collect();
         let known = || USUAL_EVENTS.into_iter().chain(OTHER_EVENTS);
@@ -83,8 +75,7 @@ impl NotifyConfig {
         if let Some(wrong) = public_url.as_ref().filter(|url| !is_web(url) || url.contains(['?', '#', ' '])) {
             reading.refuse(format!("PUBLIC_URL is {wrong:?}; give the address of Muster's page, such as https://muster.example.com"));
         }
-        reading.end()?;
-        Ok(Self { url, form, events, public_url })
+        Self { url, form: form.unwrap_or(Form::Json), events, public_url }
     }
 }
 

@@ -18,7 +18,7 @@ pub(super) const MR_STATUS_QUEUE: &str = "the address of the SQS queue mr-status
 /// The roots of Amazon RDS in every region that has them (AWS's global-bundle.pem): valid until 2061 at least.
 const RDS_AUTHORITIES: &[u8] = include_bytes!("../../certificates/rds.pem");
 
-/// Reads one function's variables. A malformed variable gets a harmless value, and `end` then returns an error
+/// Reads one function's variables. A malformed variable gets a harmless value, and `all` then returns an error
 /// instead of the configuration.
 pub(super) struct Reading<'a> {
     lookup: &'a Lookup<'a>,
@@ -26,12 +26,10 @@ pub(super) struct Reading<'a> {
 }
 
 impl<'a> Reading<'a> {
-    pub fn new(lookup: &'a Lookup<'a>) -> Self {
-        Self { lookup, problems: Vec::new() }
-    }
-
-    pub fn end(self) -> Result<(), ConfigError> {
-        if self.problems.is_empty() { Ok(()) } else { Err(ConfigError { problems: self.problems }) }
+    pub fn all<T>(lookup: &'a Lookup<'a>, read: impl FnOnce(&mut Self) -> T) -> Result<T, ConfigError> {
+        let mut reading = Self { lookup, problems: Vec::new() };
+        let config = read(&mut reading);
+        if reading.problems.is_empty() { Ok(config) } else { Err(ConfigError { problems: reading.problems }) }
     }
 
     /// Records a problem with a value that was read.
@@ -52,6 +50,23 @@ impl<'a> Reading<'a> {
         value
     }
 
+    /// `None`: it is not set, or `parse` refuses it. The problem then quotes the value, and says what is `wanted`.
+    pub fn parsed<T>(&mut self, name: &str, wanted: &str, parse: impl FnOnce(&str) -> Option<T>) -> Option<T> {
+        let value = self.optional(name)?;
+        let parsed = parse(&value);
+        if parsed.is_none() {
+            self.problems.push(format!("{name} is {value:?}; give {wanted}"));
+        }
+        parsed
+    }
+
+    pub fn one_of<T: Copy>(&mut self, name: &str, choices: &[(&str, T)]) -> Option<T> {
+        let words: Vec<&str> = choices.iter().map(|(word, _)| *word).collect();
+        let (last, others) = words.split_last()?;
+        let meaning = |text: &str| choices.iter().find(|(word, _)| *word == text).map(|(_, meaning)| *meaning);
+        self.parsed(name, &format!("{} or {last}", others.join(", ")), meaning)
+    }
+
     pub fn database(&mut self, stage: Stage) -> DatabaseConfig {
         DatabaseConfig {
             url: self.database_url(),
@@ -62,28 +77,20 @@ impl<'a> Reading<'a> {
     }
 
     fn database_secret(&mut self) -> Option<SecretKey> {
-        let value = self.optional("DATABASE_SECRET")?;
-        match value.rsplit_once('#') {
-            Some((secret, key)) if !secret.is_empty() && !key.is_empty() => Some(SecretKey { secret: secret.into(), key: key.into() }),
-            _ => {
-                self.problems.push(format!("DATABASE_SECRET is {value:?}; give SECRET#KEY, such as muster/admit#database_url"));
-                None
-            }
-        }
+        self.parsed("DATABASE_SECRET", "SECRET#KEY, such as muster/admit#database_url", |text| {
+            let (secret, key) = text.rsplit_once('#').filter(|(secret, key)| !secret.is_empty() && !key.is_empty())?;
+            Some(SecretKey { secret: secret.into(), key: key.into() })
+        })
     }
 
     pub fn database_tls(&mut self, stage: Stage) -> Tls {
         let given = match self.optional("DATABASE_CA").as_deref() {
             None => None,
             Some("rds") => Some(RDS_AUTHORITIES.to_vec()),
-            Some(path) => match std::fs::read(path) {
-                Ok(pem) => Some(pem),
-                Err(why) => {
-                    self.problems
-                        .push(format!("DATABASE_CA is {path:?}, which cannot be read ({why}); give rds, or the path of a PEM file"));
-                    None
-                }
-            },
+            Some(path) => {
+                let unread = |why| format!("DATABASE_CA is {path:?}, which cannot be read ({why}); give rds, or the path of a PEM file");
+                std::fs::read(path).map_err(|why| self.problems.push(unread(why))).ok()
+            }
         };
         match (given, stage) {
             (None, Stage::Local) => Tls::AsAddressed,
@@ -93,12 +100,8 @@ impl<'a> Reading<'a> {
 
     /// CloudFormation cannot add numbers, so the variable holds a sum.
     fn sandboxes(&mut self) -> Option<u32> {
-        let value = self.optional("SANDBOXES")?;
-        let sum = value.split('+').try_fold(0_u32, |sum, part| sum.checked_add(part.trim().parse().ok()?));
-        if sum.is_none() {
-            self.problems.push(format!("SANDBOXES is {value:?}; give numbers with + between them"));
-        }
-        sum
+        let sum = |text: &str| text.split('+').try_fold(0_u32, |sum, part| sum.checked_add(part.trim().parse().ok()?));
+        self.parsed("SANDBOXES", "numbers with + between them", sum)
     }
 
     /// The problem never quotes the value, because the value contains a password. In a malformed value, the place of the password is
@@ -114,14 +117,8 @@ impl<'a> Reading<'a> {
     }
 
     pub fn stage(&mut self) -> Stage {
-        match self.required("STAGE", "local or prod").as_deref() {
-            Some("local") => Stage::Local,
-            Some("prod") | None => Stage::Prod,
-            Some(other) => {
-                self.problems.push(format!("STAGE is {other:?}; give local or prod"));
-                Stage::Prod
-            }
-        }
+        self.required("STAGE", "local or prod");
+        self.one_of("STAGE", &[("local", Stage::Local), ("prod", Stage::Prod)]).unwrap_or(Stage::Prod)
     }
 
     pub fn dev_principal(&mut self, stage: Stage) -> Option<Principal> {
@@ -148,40 +145,19 @@ impl<'a> Reading<'a> {
     }
 
     pub fn switch(&mut self, name: &str) -> bool {
-        match self.optional(name).as_deref() {
-            Some("true") => true,
-            Some("false") | None => false,
-            Some(other) => {
-                self.problems.push(format!("{name} is {other:?}; give true or false"));
-                false
-            }
-        }
+        self.one_of(name, &[("true", true), ("false", false)]).unwrap_or(false)
     }
 
     /// A whole number within these bounds, or `default` if it is not set.
     pub fn number(&mut self, name: &str, default: usize, bounds: RangeInclusive<usize>) -> usize {
-        let Some(value) = self.optional(name) else { return default };
-        match value.parse() {
-            Ok(number) if bounds.contains(&number) => number,
-            _ => {
-                self.problems.push(format!("{name} is {value:?}; give a number from {} to {}", bounds.start(), bounds.end()));
-                default
-            }
-        }
+        let wanted = format!("a number from {} to {}", bounds.start(), bounds.end());
+        self.parsed(name, &wanted, |text| text.parse().ok().filter(|number| bounds.contains(number))).unwrap_or(default)
     }
 
     /// Settings for merging operations on one popular row.
     pub fn merging(&mut self) -> Merging {
         let usual = Merging::default();
-        let mode = match self.optional("HOT_ROW_MODE").as_deref() {
-            Some("off") => Mode::Off,
-            Some("on") => Mode::On,
-            Some("auto") | None => Mode::Auto,
-            Some(other) => {
-                self.problems.push(format!("HOT_ROW_MODE is {other:?}; give off, auto or on"));
-                Mode::Auto
-            }
-        };
+        let mode = self.one_of("HOT_ROW_MODE", &[("off", Mode::Off), ("auto", Mode::Auto), ("on", Mode::On)]).unwrap_or(Mode::Auto);
         let permits = self.number("HOT_ROW_PERMITS", usual.permits.into(), 1..=64);
         let group_max = self.number("HOT_ROW_GROUP_MAX", usual.limits.group_max, 1..=1_000);
         let waiting_max = self.number("HOT_ROW_WAITING_MAX", usual.limits.waiting_max, 1..=100_000);
@@ -215,8 +191,7 @@ impl<'a> Reading<'a> {
 
     /// An http or https address, without its last slash.
     fn web_address(&mut self, name: &str, value: &str, meaning: &str) -> String {
-        let is_web = Url::parse(value).is_ok_and(|url| matches!(url.scheme(), "http" | "https") && url.has_host());
-        if !is_web {
+        if !is_web(value) {
             self.problems.push(format!("{name} is {value:?}, which is not an http or https address; give {meaning}"));
         }
         value.trim_end_matches('/').to_owned()
@@ -244,4 +219,8 @@ impl<'a> Reading<'a> {
         }
         tokens.into_iter().map(Secret::new).collect()
     }
+}
+
+pub(super) fn is_web(address: &str) -> bool {
+    Url::parse(address).is_ok_and(|url| matches!(url.scheme(), "http" | "https") && url.has_host())
 }

@@ -84,16 +84,17 @@ impl Reading<'_> {
     }
 
     pub fn sign_in(&mut self) -> Option<SignIn> {
+        let is_id = |text: &str| ["access", "id"].into_iter().find(|kind| text.eq_ignore_ascii_case(kind)).map(|kind| kind == "id");
         let settings = SignIn {
             issuer: self.optional("PAGE_ISSUER").unwrap_or_default(),
             client_id: self.optional("PAGE_CLIENT_ID").unwrap_or_default(),
             scope: self.optional("PAGE_SCOPE").unwrap_or_else(|| "openid".into()),
             audience: self.optional("PAGE_AUDIENCE"),
-            sends_id_token: self.sends_id_token(),
+            sends_id_token: self.parsed("PAGE_TOKEN", "access or id", is_id).unwrap_or(false),
             token_origin: self.optional("PAGE_TOKEN_ORIGIN"),
             login_client_id: self.optional("LOGIN_CLIENT_ID"),
             login_client_secret: self.optional("LOGIN_CLIENT_SECRET"),
-            login_port: self.login_port(),
+            login_port: self.parsed("LOGIN_PORT", "a port from 1024 to 65535", |text| text.parse().ok().filter(|port| *port >= 1024)),
         };
         if settings.login_client_secret.is_some() && settings.login_client_id.as_ref().is_none_or(|id| *id == settings.client_id) {
             self.refuse("LOGIN_CLIENT_SECRET is shown to all callers; give it only with a LOGIN_CLIENT_ID that is not the page's".into());
@@ -105,24 +106,6 @@ impl Reading<'_> {
             _ => self.refuse("PAGE_ISSUER and PAGE_CLIENT_ID belong together; give both, or neither for API tokens".into()),
         }
         None
-    }
-
-    fn sends_id_token(&mut self) -> bool {
-        let token = self.optional("PAGE_TOKEN").unwrap_or_else(|| "access".into());
-        let is = |kind: &str| token.eq_ignore_ascii_case(kind);
-        if !is("access") && !is("id") {
-            self.refuse(format!("PAGE_TOKEN is {token:?}; give access or id"));
-        }
-        is("id")
-    }
-
-    fn login_port(&mut self) -> Option<u16> {
-        let value = self.optional("LOGIN_PORT")?;
-        let port = value.parse().ok().filter(|port| *port >= 1024);
-        if port.is_none() {
-            self.refuse(format!("LOGIN_PORT is {value:?}; give a port from 1024 to 65535"));
-        }
-        port
     }
 }
 
@@ -155,9 +138,7 @@ mod tests {
             (&[][..], "PAGE_CLIENT_ID", "page"),
         ] {
             let lookup = |asked: &str| base.iter().chain(&[(name, value)]).find(|pair| pair.0 == asked).map(|pair| pair.1.to_owned());
-            let mut reading = Reading::new(&lookup);
-            reading.sign_in();
-            let problems = reading.end().expect_err(name).problems;
+            let problems = Reading::all(&lookup, Reading::sign_in).expect_err(name).problems;
             assert!(problems.len() == 1 && problems[0].contains(name), "{problems:?}");
         }
     }
