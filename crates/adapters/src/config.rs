@@ -120,12 +120,6 @@ pub struct OpsConfig {
 impl AdmitConfig {
     /// # Errors
     /// Names every variable that is missing or malformed.
-    pub fn from_environment() -> Result<Self, ConfigError> {
-        Self::from(&variable)
-    }
-
-    /// # Errors
-    /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
         Reading::all(lookup, |reading| {
             let stage = reading.stage();
@@ -149,12 +143,6 @@ impl AdmitConfig {
 impl WebhookConfig {
     /// # Errors
     /// Names every variable that is missing or malformed.
-    pub fn from_environment() -> Result<Self, ConfigError> {
-        Self::from(&variable)
-    }
-
-    /// # Errors
-    /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
         Reading::all(lookup, |reading| Self {
             forge: reading.forge(),
@@ -165,12 +153,6 @@ impl WebhookConfig {
 }
 
 impl RunnerConfig {
-    /// # Errors
-    /// Names every variable that is missing or malformed.
-    pub fn from_environment() -> Result<Self, ConfigError> {
-        Self::from(&variable)
-    }
-
     /// # Errors
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
@@ -199,12 +181,6 @@ impl RunnerConfig {
 }
 
 impl OpsConfig {
-    /// # Errors
-    /// Names every variable that is missing or malformed.
-    pub fn from_environment() -> Result<Self, ConfigError> {
-        Self::from(&variable)
-    }
-
     /// # Errors
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {

@@ -5,6 +5,7 @@
 pub mod aws;
 pub mod config;
 pub mod forge;
+pub mod function;
 pub mod outbound;
 pub mod problem;
 pub mod queue;

@@ -1,22 +1,17 @@
 //! Cold start of `admit`.
 
+use adapters::config::AdmitConfig;
+use adapters::function::{start, with_metrics};
 use admit::AdmitState;
-use lambda_http::{Error, Request, service_fn};
+use lambda_http::{Request, run_concurrent, service_fn};
 
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> Result<(), Error> {
-    adapters::telemetry::init();
-    let state = adapters::config::AdmitConfig::from_environment()
-        .and_then(AdmitState::new)
-        .inspect_err(|why| adapters::telemetry::start_refused(&why.to_string()))?;
+async fn main() -> Result<(), lambda_http::Error> {
+    let state = start(AdmitConfig::from, |config| AdmitState::new(config).map_err(|why| why.to_string()))?;
     // Lambda may send several requests to one process at the same time. One thread is enough, because the database does the work.
-    lambda_http::run_concurrent(service_fn(move |request: Request| {
+    run_concurrent(service_fn(move |request: Request| {
         let state = state.clone();
-        async move {
-            let answer = admit::handle(&state, request).await;
-            adapters::telemetry::flush();
-            answer
-        }
+        async move { with_metrics(admit::handle(&state, request)).await }
     }))
     .await
 }

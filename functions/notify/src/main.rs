@@ -1,21 +1,11 @@
 //! Cold start of `notify`.
 
 use adapters::config::NotifyConfig;
-use adapters::telemetry;
-use lambda_runtime::{Error, LambdaEvent, service_fn};
+use adapters::function::{serve, start};
 use notify::{Notifier, SANDBOXES, SystemClock};
-use pipeline::deadline;
 
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> Result<(), Error> {
-    telemetry::init();
-    let notifier = NotifyConfig::from_environment().map_err(|why| why.to_string());
-    let notifier = notifier.and_then(|config| Notifier::one_of(SANDBOXES, config, SystemClock));
-    let notifier = &notifier.inspect_err(|why| telemetry::start_refused(why))?;
-    let serve = async |event: LambdaEvent<serde_json::Value>| {
-        let answer = notify::handle(notifier, event.payload, deadline::stop_at(event.context.deadline)).await;
-        telemetry::flush();
-        answer
-    };
-    lambda_runtime::run(service_fn(serve)).await
+async fn main() -> Result<(), lambda_runtime::Error> {
+    let notifier = start(NotifyConfig::from, |config| Notifier::one_of(SANDBOXES, config, SystemClock))?;
+    serve(|event, stop_at| notify::handle(&notifier, event, stop_at)).await
 }

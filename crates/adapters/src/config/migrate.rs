@@ -3,7 +3,7 @@
 use shared::Tls;
 
 use super::reading::Reading;
-use super::{ConfigError, Lookup, Secret, SecretKey, variable};
+use super::{ConfigError, Lookup, Secret, SecretKey};
 
 /// Key of the database URL in each secret.
 const KEY: &str = "database_url";
@@ -25,12 +25,6 @@ pub struct MigrateConfig {
 }
 
 impl MigrateConfig {
-    /// # Errors
-    /// Names every variable that is missing or malformed.
-    pub fn from_environment() -> Result<Self, ConfigError> {
-        Self::from(&variable)
-    }
-
     /// # Errors
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {

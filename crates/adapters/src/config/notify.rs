@@ -1,7 +1,7 @@
 //! Variables of `notify`: which events it sends to which receiver, and in which form.
 
 use super::reading::{Reading, is_web};
-use super::{ConfigError, Lookup, Secret, variable};
+use super::{ConfigError, Lookup, Secret};
 
 /// Events that are sent by default: how requests and proposals end, and what needs an operator or an owner.
 pub const USUAL_EVENTS: [&str; 12] = [
@@ -46,12 +46,6 @@ pub struct NotifyConfig {
 }
 
 impl NotifyConfig {
-    /// # Errors
-    /// Names every variable that is missing or malformed.
-    pub fn from_environment() -> Result<Self, ConfigError> {
-        Self::from(&variable)
-    }
-
     /// # Errors
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
