@@ -59,8 +59,11 @@ outcomes! {
     }
 }
 
-const READ_TARGET: &str = "/* adopt.read_target */ \
-    SELECT target_key, partition_key, capacity IS NOT NULL FROM target FORCE INDEX (PRIMARY) WHERE target_key = ?";
+const READ_TARGETS: &str = sql!(
+    "/* adopt.read_targets */ SELECT target.target_key, target.partition_key, target.capacity IS NOT NULL \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS asked \
+    STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key"
+);
 
 const READ_OWN_REQUEST: &str = "/* adopt.read_own_request */ SELECT 1 FROM operation WHERE operation_id = ?";
 
@@ -128,18 +131,15 @@ impl Guarded for Adopt {
             return refuse(AdoptOutcome::Adopted);
         }
         let keys: BTreeSet<&TargetKey> = self.accesses.iter().map(|one| &one.target).collect();
-        let spelled = (READ_STORED, (names(self.names()),).into());
-        let reads = std::iter::once(spelled).chain(keys.iter().map(|key| (READ_TARGET, (key,).into()))).collect();
+        let reads = vec![(READ_STORED, (names(self.names()),).into()), (READ_TARGETS, (serde_json::to_string(&keys)?,).into())];
         let mut answers = tx.look(reads).await?.into_iter();
         let stored = first_of(&typed(READ_STORED, answers.next().unwrap_or_default())?);
         let mut targets = Targets::new();
-        for rows in answers {
-            for (key, partition, is_counted) in typed::<(TargetKey, PartitionKey, bool)>(READ_TARGET, rows)? {
-                if partition != self.partition {
-                    return refuse(AdoptOutcome::OtherPartition { target: key, partition });
-                }
-                targets.insert(key, is_counted);
+        for (key, partition, is_counted) in typed::<(TargetKey, PartitionKey, bool)>(READ_TARGETS, answers.next().unwrap_or_default())? {
+            if partition != self.partition {
+                return refuse(AdoptOutcome::OtherPartition { target: key, partition });
             }
+            targets.insert(key, is_counted);
         }
         match tx.end(self.rows(&targets, &stored)?).await? {
             Ended::Committed => commit(AdoptOutcome::Adopted),
@@ -209,16 +209,20 @@ impl Adopt {
         for one in &self.accesses {
             *taken.entry(&one.target).or_default() += 1;
         }
-        let mut rows = Vec::new();
+        let (mut rows, mut unknown) = (Vec::new(), Vec::new());
         for (target, seats) in taken {
-            match targets.get(target) {
-                None => rows.push((INSERT_TARGETS, (target, &self.partition).into())),
-                Some(false) => rows.push((PIN_UNCOUNTED_TARGET, (&self.partition, target).into())),
-                Some(true) => {
-                    rows.extend(guarded(TAKE_SEATS, (seats, target, &self.partition)));
-                }
+            let Some(is_counted) = targets.get(target) else {
+                unknown.push((target, &self.partition).into());
+                continue;
+            };
+            rows.extend(insert(INSERT_TARGETS, std::mem::take(&mut unknown)));
+            if *is_counted {
+                rows.extend(guarded(TAKE_SEATS, (seats, target, &self.partition)));
+            } else {
+                rows.push((PIN_UNCOUNTED_TARGET, (&self.partition, target).into()));
             }
         }
+        rows.extend(insert(INSERT_TARGETS, unknown));
         rows
     }
 }
