@@ -1,8 +1,9 @@
 //! Files of the forge as rendering needs them.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use futures_util::future::try_join_all;
 use places::{Places, Wish};
 use shared::decide::landed::{self, Judged};
 use shared::decide::render::{
@@ -11,24 +12,24 @@ use shared::decide::render::{
 };
 use shared::decide::twins::{Names, folders_of_new_names, twins};
 use shared::paths::folders_above;
-use shared::request::{Base, Change};
+use shared::request::{Base, Change, blob_id};
 use shared::transactions::record_render::Expelled;
 
-use crate::forge::{Depth, EDITED_BYTES_MAX, FileContent, Forge, ForgeError, PathQuery, ProjectRef};
+use crate::forge::{Depth, EDITED_BYTES_MAX, FileContent, Forge, ForgeResult, PathQuery, ProjectRef};
 use crate::sources;
 
-/// Reads the files and folders at a commit that the members' changes depend on. Makes one call for a hundred paths, and one for each file
-/// that is edited or may contain an entry of their accesses.
+/// Single reads that run at once. For so few files, a call for many files saves no time.
+const FILES_AT_ONCE: usize = 4;
+
+/// The text of a file, or why its entries cannot be changed.
+pub type Text = Result<String, String>;
+
+/// Reads the files and folders at a commit that the members' changes depend on, with the text of each file that is edited or may contain an
+/// entry of their accesses.
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn base(
-    forge: &dyn Forge,
-    project: &ProjectRef,
-    commit: &str,
-    places: &Places,
-    members: &Members,
-) -> Result<BaseFiles, ForgeError> {
+pub async fn base(forge: &dyn Forge, project: &ProjectRef, commit: &str, places: &Places, members: &Members) -> ForgeResult<BaseFiles> {
     let changes = || members.iter().map(|(_, change)| change);
     let whole = changes().flat_map(Change::all_files);
     let mut queries: Vec<PathQuery> =
@@ -59,7 +60,7 @@ pub async fn base(
     Ok(found)
 }
 
-async fn exist(forge: &dyn Forge, project: &ProjectRef, commit: &str, queries: &[PathQuery]) -> Result<BaseFiles, ForgeError> {
+async fn exist(forge: &dyn Forge, project: &ProjectRef, commit: &str, queries: &[PathQuery]) -> ForgeResult<BaseFiles> {
     if queries.is_empty() {
         return Ok(BaseFiles::new());
     }
@@ -75,13 +76,9 @@ async fn read_texts(
     commit: &str,
     files: &mut BaseFiles,
     paths: &BTreeSet<String>,
-) -> Result<(), ForgeError> {
-    let wanted: Vec<(String, String)> = paths
-        .iter()
-        .filter_map(|path| {
-            Some((path.clone(), files.get(path).filter(|file| file.kind == Kind::File && file.text.is_none())?.blob_id.clone()))
-        })
-        .collect();
+) -> ForgeResult<()> {
+    let unread = |path: &String| files.get(path).filter(|file| file.kind == Kind::File && file.text.is_none());
+    let wanted: Vec<(String, String)> = paths.iter().filter_map(|path| Some((path.clone(), unread(path)?.blob_id.clone()))).collect();
     for ((path, _), text) in wanted.iter().zip(texts(forge, project, commit, &wanted).await?) {
         if let Some(file) = files.get_mut(path) {
             file.text = Some(text);
@@ -90,41 +87,54 @@ async fn read_texts(
     Ok(())
 }
 
-/// The text of each file, which is given by its path and its blob; or why its entries cannot be changed. Reads four files at once.
+/// The text of each file, which is given by its path and its blob id.
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn texts(
+pub async fn texts(forge: &dyn Forge, project: &ProjectRef, commit: &str, files: &[(String, String)]) -> ForgeResult<Vec<Text>> {
+    let mut texts = Vec::with_capacity(files.len());
+    each_text(forge, project, commit, files, |_, text| texts.push(text)).await?;
+    Ok(texts)
+}
+
+/// As [`texts`], but gives each text to `take` with the number of its file. So only the texts of one call are in memory.
+pub(crate) async fn each_text(
     forge: &dyn Forge,
     project: &ProjectRef,
     commit: &str,
     files: &[(String, String)],
-) -> Result<Vec<Result<String, String>>, ForgeError> {
-    let read = |file| read_one(forge, project, commit, file);
-    let mut texts = Vec::with_capacity(files.len());
-    for four in files.chunks(4) {
-        let (a, b, c, d) = tokio::join!(read(four.first()), read(four.get(1)), read(four.get(2)), read(four.get(3)));
-        for content in [a, b, c, d].into_iter().take(four.len()) {
-            texts.extend(content?.map(|content| match content {
-                FileContent::Text(text) => Ok(text),
-                FileContent::NotText => Err("the file is not UTF-8 text, so its entries cannot be changed".to_owned()),
-                FileContent::TooLarge => Err(format!("the file has more than {EDITED_BYTES_MAX} bytes, so its entries cannot be changed")),
-            }));
+    mut take: impl FnMut(usize, Text) + Send,
+) -> ForgeResult<()> {
+    let mut numbers = 0..;
+    for some in files.chunks(forge.features().files_a_call) {
+        let many = if some.len() > FILES_AT_ONCE { forge.read_many(project, commit, some).await } else { Ok(Vec::new()) };
+        // If the forge is down, the single reads report that.
+        let many = many.inspect_err(|error| tracing::warn!(event = "files_read_singly", %error)).unwrap_or_default();
+        let by_id: BTreeMap<String, String> =
+            many.into_iter().filter(|text| text.len() <= EDITED_BYTES_MAX).map(|text| (blob_id(&text), text)).collect();
+        for few in some.chunks(FILES_AT_ONCE) {
+            let reads: Vec<_> = few.iter().map(|file| text_of(forge, project, commit, file, by_id.get(&file.1))).collect();
+            try_join_all(reads).await?.into_iter().zip(&mut numbers).for_each(|(text, number)| take(number, text));
         }
     }
-    Ok(texts)
+    Ok(())
 }
 
-async fn read_one(
+async fn text_of(
     forge: &dyn Forge,
     project: &ProjectRef,
     commit: &str,
-    file: Option<&(String, String)>,
-) -> Result<Option<FileContent>, ForgeError> {
-    match file {
-        Some((path, blob_id)) => forge.read_file(project, commit, path, blob_id).await.map(Some),
-        None => Ok(None),
+    file: &(String, String),
+    known: Option<&String>,
+) -> ForgeResult<Text> {
+    if let Some(text) = known {
+        return Ok(Ok(text.clone()));
     }
+    Ok(match forge.read_file(project, commit, &file.0, &file.1).await? {
+        FileContent::Text(text) => Ok(text),
+        FileContent::NotText => Err("the file is not UTF-8 text, so its entries cannot be changed".to_owned()),
+        FileContent::TooLarge => Err(format!("the file has more than {EDITED_BYTES_MAX} bytes, so its entries cannot be changed")),
+    })
 }
 
 /// Most calls that look for names which differ only in letter case. With this limit a round makes few calls, even if it writes to many
@@ -145,7 +155,7 @@ pub async fn first_rendering(
     places: &Places,
     members: &Members,
     allowed_prefixes: &[String],
-) -> Result<(BaseFiles, Rendered), ForgeError> {
+) -> ForgeResult<(BaseFiles, Rendered)> {
     let mut base = base(forge, project, commit, places, members).await?;
     let mismatched = mismatched(members, &base);
     read_texts(forge, project, commit, &mut base, &mismatched).await?;
@@ -170,7 +180,7 @@ fn without<'m>(members: &'m Members, expelled: &[Expelled]) -> Cow<'m, Members> 
     Cow::Owned(left.collect())
 }
 
-async fn names(forge: &dyn Forge, project: &ProjectRef, commit: &str, folders: Vec<String>) -> Result<Names, ForgeError> {
+async fn names(forge: &dyn Forge, project: &ProjectRef, commit: &str, folders: Vec<String>) -> ForgeResult<Names> {
     let (mut names, mut calls_left) = (Names::new(), LISTING_CALLS_MAX);
     for folder in folders {
         if calls_left == 0 {
@@ -195,7 +205,7 @@ pub async fn missing(
     places: &Places,
     members: &Members,
     judged: Judged,
-) -> Result<Vec<Expelled>, ForgeError> {
+) -> ForgeResult<Vec<Expelled>> {
     let mut now = base(forge, project, landed_by, places, members).await?;
     let mut unheld = landed::unheld_wishes(places, members, &now);
     let listed = Listed::read(places, &texts_of(places, &now));

@@ -5,7 +5,7 @@ use shared::read::partitions::{Partition, partitions};
 use shared::read::rules::{RuleSet, rule_sets};
 use shared::transactions::note_targets::NoteTargets;
 
-use crate::forge::{Forge, ForgeError, ProjectRef};
+use crate::forge::{Forge, ForgeResult, ProjectRef};
 use crate::relay::Relay;
 use crate::survey::{Only, Survey};
 
@@ -30,7 +30,7 @@ pub async fn refresh(relay: &Relay) -> Result<(), StoreError> {
 }
 
 /// The source and the list, as [`NoteTargets`] takes them.
-async fn read(forge: &dyn Forge, partition: &Partition, set: &RuleSet) -> Result<(Option<String>, Option<String>), ForgeError> {
+async fn read(forge: &dyn Forge, partition: &Partition, set: &RuleSet) -> ForgeResult<(Option<String>, Option<String>)> {
     let needs_approvals = set.rules.rules.iter().any(|rule| rule.needed() > 0);
     let listing = partition.settings.listing.as_ref().filter(|listing| needs_approvals && !listing.places.accepts_new_targets());
     let Some(listing) = listing else { return Ok((None, None)) };

@@ -246,6 +246,13 @@ impl Relay {
         Ok(Performed::GiveUp { why })
     }
 
+    /// Blocks a batch whose branch has a commit that Muster did not make.
+    async fn block_foreign_head(&self, batch: &Batch, head_sha: &str, message: &str) -> Effected {
+        let held = self.store.run(&Block { batch: batch.id, code: "foreign_head".into(), message: clip(message) }).await?;
+        tracing::error!(event = "alarm", alarm = "foreign_head", batch = %batch.id, head_sha, held = held.name());
+        Ok(Performed::Done)
+    }
+
     /// The forge rejects this content permanently: the batch fails because of its content, and is halved or convicted.
     async fn blame_content(&self, batch: &Batch, code: &'static str, why: &str) -> Result<(), StoreError> {
         let outcome = self.store.run(&begin_fail(batch.id, FailCause::Content, code, clip(why))).await?;

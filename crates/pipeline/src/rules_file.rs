@@ -9,7 +9,7 @@ use shared::store::Store;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::store_rules::{NoteRules, Snapshot, StoreRules};
 
-use crate::forge::{EDITED_BYTES_MAX, FileContent, Forge, ForgeError, Kind, PathQuery, ProjectRef};
+use crate::forge::{EDITED_BYTES_MAX, FileContent, Forge, ForgeError, ForgeResult, Kind, PathQuery, ProjectRef};
 
 /// The rules file at the head of the target branch.
 #[derive(Debug)]
@@ -25,7 +25,7 @@ pub enum Found {
 ///
 /// # Errors
 /// The forge could not be asked.
-pub async fn read(forge: &dyn Forge, project: &ProjectRef, stored: Option<&RulesFile>) -> Result<Found, ForgeError> {
+pub async fn read(forge: &dyn Forge, project: &ProjectRef, stored: Option<&RulesFile>) -> ForgeResult<Found> {
     let unusable = |problem: String| Ok(Found::Unusable(vec![problem]));
     let commit_sha = forge.target_head(project).await?;
     if stored.is_some_and(|stored| stored.commit_sha == commit_sha) {

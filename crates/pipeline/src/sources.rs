@@ -6,7 +6,7 @@ use places::{Places, Wish};
 use shared::decide::render::{BaseFile, BaseFiles};
 use shared::paths::{check_names, folders_above};
 
-use crate::forge::{Depth, FolderEntry, Forge, ForgeError, Kind, ProjectRef};
+use crate::forge::{Depth, FolderEntry, Forge, ForgeError, ForgeResult, Kind, ProjectRef};
 
 /// Most files whose path does not show their target. Each round and each part of a survey reads all of them, in one invocation.
 pub const SEARCHED_FILES_MAX: usize = 1_000;
@@ -25,7 +25,7 @@ pub(crate) async fn of_wishes(
     commit: &str,
     places: &Places,
     wishes: &[Wish],
-) -> Result<Sources, ForgeError> {
+) -> ForgeResult<Sources> {
     let (mut paths, mut folders) = (BTreeSet::new(), BTreeMap::new());
     for wish in wishes {
         let sources = places.sources(Some(wish));
@@ -51,7 +51,7 @@ pub(crate) async fn list(
     project: &ProjectRef,
     commit: &str,
     folders: &BTreeMap<String, bool>,
-) -> Result<Vec<FolderEntry>, ForgeError> {
+) -> ForgeResult<Vec<FolderEntry>> {
     let is_covered = |folder: &str| {
         !folder.is_empty() && std::iter::once("").chain(folders_above(folder)).any(|above| folders.get(above) == Some(&true))
     };
@@ -63,7 +63,7 @@ pub(crate) async fn list(
     Ok(all)
 }
 
-pub(crate) fn refuse_too_many(files: usize) -> Result<(), ForgeError> {
+pub(crate) fn refuse_too_many(files: usize) -> ForgeResult<()> {
     if files <= SEARCHED_FILES_MAX {
         return Ok(());
     }

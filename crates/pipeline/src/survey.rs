@@ -11,16 +11,14 @@ use shared::ids::{SubjectId, TargetKey};
 use shared::paths::is_excluded;
 use shared::request::{Change, FileChange};
 
-use crate::contents::texts;
-use crate::forge::{FolderEntry, Forge, ForgeError, Kind, PathQuery, ProjectRef};
+use crate::contents::{each_text, texts};
+use crate::forge::{FolderEntry, Forge, ForgeResult, Kind, PathQuery, ProjectRef};
 use crate::sources::{is_possible, list, refuse_too_many};
 use part::Findings;
 pub use part::{Accesses, Found, Mention, Part};
 
 /// A part ends with the target at which it has this many files.
 const PART_FILES: usize = 500;
-/// Files whose texts are in memory at once.
-const TEXTS_AT_ONCE: usize = 20;
 
 /// The accesses to look for.
 #[derive(Debug, Clone, Copy, Default)]
@@ -49,13 +47,7 @@ impl<'s> Survey<'s> {
     ///
     /// # Errors
     /// The forge could not be asked, or the layout has too many such files.
-    pub async fn begin(
-        forge: &dyn Forge,
-        project: &ProjectRef,
-        commit: String,
-        places: &'s Places,
-        only: Only<'s>,
-    ) -> Result<Self, ForgeError> {
+    pub async fn begin(forge: &dyn Forge, project: &ProjectRef, commit: String, places: &'s Places, only: Only<'s>) -> ForgeResult<Self> {
         let sources = places.sources(None);
         let mut files: BTreeMap<String, FolderEntry> =
             list(forge, project, &commit, &sources.folders).await?.into_iter().map(|file| (file.path.clone(), file)).collect();
@@ -91,7 +83,7 @@ impl<'s> Survey<'s> {
     ///
     /// # Errors
     /// The forge could not be asked.
-    pub async fn part(&self, forge: &dyn Forge, project: &ProjectRef, after: Option<&str>) -> Result<Part, ForgeError> {
+    pub async fn part(&self, forge: &dyn Forge, project: &ProjectRef, after: Option<&str>) -> ForgeResult<Part> {
         let (mut files, mut last) = (Vec::new(), None);
         let mut rest = self.by_target.range::<str, _>((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
         for (target, some) in rest.by_ref() {
@@ -107,21 +99,18 @@ impl<'s> Survey<'s> {
         Ok(Part::of(self.places, own, &self.shared, range, files_left))
     }
 
-    async fn read(&self, forge: &dyn Forge, project: &ProjectRef, files: Vec<&FolderEntry>) -> Result<Findings, ForgeError> {
+    async fn read(&self, forge: &dyn Forge, project: &ProjectRef, files: Vec<&FolderEntry>) -> ForgeResult<Findings> {
         let mut findings = Findings::default();
         let (files, links): (Vec<&FolderEntry>, Vec<&FolderEntry>) = files.into_iter().partition(|file| file.kind == Kind::File);
         for link in links {
             findings.add(self.places, self.only, link, Err(format!("it is {}, and Muster does not follow it", link.kind.name())));
         }
-        for some in files.chunks(TEXTS_AT_ONCE) {
-            let blobs: Vec<(String, String)> = some.iter().map(|file| (file.path.clone(), file.blob_id.clone())).collect();
-            let read = if self.places.needs_texts() {
-                texts(forge, project, &self.commit, &blobs).await?
-            } else {
-                vec![Ok(String::new()); some.len()]
-            };
-            for (file, text) in some.iter().zip(read) {
-                findings.add(self.places, self.only, file, text);
+        if self.places.needs_texts() {
+            let blobs: Vec<(String, String)> = files.iter().map(|file| (file.path.clone(), file.blob_id.clone())).collect();
+            each_text(forge, project, &self.commit, &blobs, |at, text| findings.add(self.places, self.only, files[at], text)).await?;
+        } else {
+            for file in files {
+                findings.add(self.places, self.only, file, Ok(String::new()));
             }
         }
         Ok(findings)
@@ -137,7 +126,7 @@ pub async fn changes(
     project: &ProjectRef,
     commit: &str,
     accesses: &[&Found],
-) -> Result<Vec<Result<Change, String>>, ForgeError> {
+) -> ForgeResult<Vec<Result<Change, String>>> {
     let own = |found: &&Found| match found {
         Found::File { path, blob_id } => Some((path.clone(), blob_id.clone())),
         Found::Entries(_) => None,

@@ -7,8 +7,8 @@ mod required_checks;
 
 use crate::handlers::Handlers;
 use adapters::forge::{
-    ArmAnswer, CommitAnswer, Containment, Depth, FileAction, FileContent, ForgeError, ForgeKind, JobFailure, Kind, Mergeability, MrState,
-    PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
+    ArmAnswer, CommitAnswer, Containment, Depth, EDITED_BYTES_MAX, FileAction, FileContent, ForgeError, ForgeKind, JobFailure, Kind,
+    Mergeability, MrState, PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
 };
 use jobs::{
     a_cancelled_pipeline_is_no_failure, a_gate_is_judged_by_the_jobs_before_it,
@@ -42,6 +42,7 @@ macro_rules! on_every_forge {
 
 on_every_forge! {
     files_are_read_completely_and_exactly,
+    many_files_are_read_in_one_call_and_none_is_lost_or_changed,
     a_repeated_commit_is_made_once_and_a_foreign_one_is_recognized,
     a_branch_begins_with_its_commit_and_only_at_its_start,
     a_branch_has_one_merge_request_in_any_state,
@@ -90,6 +91,28 @@ async fn files_are_read_completely_and_exactly(kind: ForgeKind) {
     );
     assert_eq!(list("main", Depth::Calls(1)).await[0].path, odd);
     assert!(list("", Depth::One).await.iter().any(|entry| entry.path == "teams"));
+}
+
+/// An archive would leave out or change these files. GraphQL cuts the long one.
+async fn many_files_are_read_in_one_call_and_none_is_lost_or_changed(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let TestForge { forge, project, .. } = &tested;
+    // Git sends such similar files as deltas.
+    let team = |number: usize| format!("# $Format:%H$\n{}  - person-{number}\n", "  - somebody@example.com\n".repeat(20));
+    let mut files: Vec<(String, String)> = (0..12).map(|number| (format!("teams/{number} ö#?.yaml"), team(number))).collect();
+    let others = [("same", team(0)), ("empty", String::new()), ("long", "é\n".repeat(1_000)), ("large", "a".repeat(EDITED_BYTES_MAX + 1))];
+    files.extend(others.map(|(name, text)| (format!("teams/{name}"), text)));
+    tested.push("main", &files.iter().map(|(path, text)| (path.as_str(), Some(text.as_str()))).collect::<Vec<_>>()).await;
+    let commit = tested.push("main", &[(".gitattributes", Some("teams/1* export-ignore\n*.yaml export-subst eol=crlf\n"))]).await;
+    tested.push("main", &[("teams/same", Some("later"))]).await;
+
+    let asked: Vec<(String, String)> = files.iter().map(|(path, text)| (path.clone(), blob_id(text))).collect();
+    let before = forge.calls();
+    let mut texts = pipeline::contents::texts(&**forge, project, &commit, &asked).await.expect("an answer");
+    let calls = forge.calls() - before;
+    assert!(texts.pop().is_some_and(|large| large.is_err_and(|why| why.contains("more than 4194304 bytes"))));
+    assert_eq!(texts, files[..files.len() - 1].iter().map(|(_, text)| Ok(text.clone())).collect::<Vec<_>>());
+    assert!(calls <= 5, "one call for all, and some for the repository and the two long files, but not {calls}");
 }
 
 async fn a_repeated_commit_is_made_once_and_a_foreign_one_is_recognized(kind: ForgeKind) {

@@ -37,7 +37,8 @@ pub async fn install(site: &mut Site, rule: impl Fn(&str, &Value) -> Call + Send
 async fn forward(client: &reqwest::Client, upstream: &str, rule: &impl Fn(&str, &Value) -> Call, request: Request) -> Response {
     let (head, body) = request.into_parts();
     let body = to_bytes(body, usize::MAX).await.expect("a body");
-    let call = if head.method == "POST" { rule(head.uri.path(), &serde_json::from_slice(&body).expect("JSON")) } else { Call::Answered };
+    let call =
+        if head.method == "POST" { rule(head.uri.path(), &serde_json::from_slice(&body).unwrap_or_default()) } else { Call::Answered };
     let request = client.request(head.method, format!("{upstream}{}", head.uri)).headers(head.headers).body(body);
     match call {
         Call::Answered => return pass_on(request).await.map(Into::into),

@@ -198,8 +198,12 @@ pub(super) fn file_content(body: Option<Vec<u8>>, blob_id: &str) -> ForgeResult<
 
 /// Git's object id of a blob with this content.
 pub(super) fn blob_id_of(content: &[u8]) -> String {
+    object_id("blob", content)
+}
+
+pub(super) fn object_id(kind: &str, content: &[u8]) -> String {
     let mut hash = sha1::Sha1::new();
-    hash.update(format!("blob {}\0", content.len()));
+    hash.update(format!("{kind} {}\0", content.len()));
     hash.update(content);
     hex::encode(hash.finalize())
 }

@@ -1,4 +1,4 @@
-//! Gitea and Forgejo, over the routes of the REST API that both have.
+//! Gitea and Forgejo, over the routes of the REST API that both have, and over Git's own protocol for many files.
 //!
 //! Only this module and its children contain Gitea's status codes, field names and error texts. Muster never sets Gitea's auto-merge,
 //! because that also merges a commit that another writer pushes later.
@@ -9,6 +9,7 @@ mod facts;
 mod history;
 mod merge;
 mod output;
+mod pack;
 mod preflight;
 mod pulls;
 mod repository;
@@ -93,6 +94,7 @@ impl Forge for Gitea {
             skip_marks: &["[no ci]", "[skip actions]", "[actions skip]"],
             description_bytes_max: 500_000,
             has_hourly_budget: false,
+            files_a_call: 500,
         }
     }
 
@@ -126,6 +128,10 @@ impl Forge for Gitea {
 
     async fn read_file(&self, project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> ForgeResult<FileContent> {
         self.repository(project).await?.read_file(commit, path, blob_id).await
+    }
+
+    async fn read_many(&self, project: &ProjectRef, _: &str, files: &[(String, String)]) -> ForgeResult<Vec<String>> {
+        self.repository(project).await?.fetch_texts(files.iter().map(|(_, id)| id.as_str()).collect()).await
     }
 
     async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {

@@ -94,6 +94,7 @@ impl Forge for GitHub {
             // GitHub's limit is 65,536 characters.
             description_bytes_max: 58_000,
             has_hourly_budget: true,
+            files_a_call: files::CHUNK_FILES,
         }
     }
 
@@ -128,6 +129,11 @@ impl Forge for GitHub {
 
     async fn read_file(&self, project: &ProjectRef, _: &str, _: &str, blob_id: &str) -> ForgeResult<FileContent> {
         git::file_content(self.repository(project).await?.blob(blob_id).await?, blob_id)
+    }
+
+    async fn read_many(&self, project: &ProjectRef, commit: &str, files: &[(String, String)]) -> ForgeResult<Vec<String>> {
+        let paths: Vec<&str> = files.iter().map(|(path, _)| path.as_str()).collect();
+        Ok(self.repository(project).await?.texts(commit, &paths).await?.into_values().collect())
     }
 
     async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {

@@ -35,6 +35,7 @@ use tokio::sync::OnceCell;
 
 use super::git::{self, Git};
 use super::http::{Api, client, reply};
+use super::kept::Kept;
 use super::{
     ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry, Forge,
     ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
@@ -56,6 +57,8 @@ pub struct GitLab {
     client: Client,
     /// Id of the user that our token belongs to, read once.
     our_user: OnceCell<u64>,
+    /// Pages of long lists, by their routes. So a list that is too long for one invocation continues in the next one.
+    pages: Kept<folders::Page>,
 }
 
 impl GitLab {
@@ -64,7 +67,7 @@ impl GitLab {
     /// # Errors
     /// The base URL is not an `http` or `https` URL, or the token cannot stand in a header.
     pub fn new(options: GitLabOptions) -> Result<Self, BadGitLabOptions> {
-        Ok(Self { client: Client::new(API, options)?, our_user: OnceCell::new() })
+        Ok(Self { client: Client::new(API, options)?, our_user: OnceCell::new(), pages: Kept::default() })
     }
 }
 
@@ -88,6 +91,7 @@ impl Forge for GitLab {
             skip_marks: &[],
             description_bytes_max: 500_000,
             has_hourly_budget: false,
+            files_a_call: files::TEXTS_A_CALL,
         }
     }
 
@@ -121,11 +125,15 @@ impl Forge for GitLab {
     }
 
     async fn list_folder(&self, project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> Result<Vec<FolderEntry>, ForgeError> {
-        folders::list(&self.client, project, commit, folder, depth).await
+        folders::list(self, project, commit, folder, depth).await
     }
 
     async fn read_file(&self, project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> Result<FileContent, ForgeError> {
         files::read_file(&self.client, project, commit, path, blob_id).await
+    }
+
+    async fn read_many(&self, project: &ProjectRef, commit: &str, files: &[(String, String)]) -> Result<Vec<String>, ForgeError> {
+        files::read_many(&self.client, project, commit, files).await
     }
 
     async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> Result<CommitAnswer, ForgeError> {

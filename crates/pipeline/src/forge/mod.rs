@@ -104,6 +104,8 @@ pub struct Features {
     pub description_bytes_max: usize,
     /// Its rate limit counts by the hour, so rounds must slow down before the limit is reached.
     pub has_hourly_budget: bool,
+    /// Most files of one call of [`Forge::read_many`].
+    pub files_a_call: usize,
 }
 
 pub type ForgeResult<T> = Result<T, ForgeError>;
@@ -146,6 +148,10 @@ pub trait Forge: Send + Sync {
 
     /// Content of a file that [`existing_paths`](Self::existing_paths) found at `commit` with this blob id; one call.
     async fn read_file(&self, project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> ForgeResult<FileContent>;
+
+    /// The texts of several files, each given by its path and its blob id; one call. The answer has no order, and texts may be missing or
+    /// changed. So the caller finds each text by its blob id, and reads the other files with [`read_file`](Self::read_file).
+    async fn read_many(&self, project: &ProjectRef, commit: &str, files: &[(String, String)]) -> ForgeResult<Vec<String>>;
 
     /// Makes the branch with its one commit, or adopts the one that an earlier attempt made.
     async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> ForgeResult<CommitAnswer>;

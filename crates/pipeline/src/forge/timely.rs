@@ -31,113 +31,60 @@ impl Timely {
     }
 }
 
-#[async_trait]
-impl Forge for Timely {
-    fn features(&self) -> Features {
-        self.forge.features()
-    }
+/// Passes each method on. The listed ones call the forge, and get the time limit.
+macro_rules! pass_on {
+    ($($name:ident($($argument:ident: $kind:ty),*) -> $answer:ty;)+) => {
+        #[async_trait]
+        impl Forge for Timely {
+            fn features(&self) -> Features {
+                self.forge.features()
+            }
 
-    fn place(&self) -> &str {
-        self.forge.place()
-    }
+            fn place(&self) -> &str {
+                self.forge.place()
+            }
 
-    fn condition(&self) -> ForgeCondition {
-        self.forge.condition()
-    }
+            fn condition(&self) -> ForgeCondition {
+                self.forge.condition()
+            }
 
-    fn calls(&self) -> u64 {
-        self.forge.calls()
-    }
+            fn calls(&self) -> u64 {
+                self.forge.calls()
+            }
 
-    fn heed(&self, condition: &ForgeCondition) {
-        self.forge.heed(condition);
-    }
+            fn heed(&self, condition: &ForgeCondition) {
+                self.forge.heed(condition);
+            }
 
-    async fn target_head(&self, project: &ProjectRef) -> ForgeResult<String> {
-        self.in_time(self.forge.target_head(project)).await
-    }
+            $(async fn $name(&self, $($argument: $kind),*) -> ForgeResult<$answer> {
+                self.in_time(self.forge.$name($($argument),*)).await
+            })+
+        }
+    };
+}
 
-    async fn existing_paths(&self, project: &ProjectRef, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
-        self.in_time(self.forge.existing_paths(project, commit, paths)).await
-    }
-
-    async fn list_folder(&self, project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> ForgeResult<Vec<FolderEntry>> {
-        self.in_time(self.forge.list_folder(project, commit, folder, depth)).await
-    }
-
-    async fn read_file(&self, project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> ForgeResult<FileContent> {
-        self.in_time(self.forge.read_file(project, commit, path, blob_id)).await
-    }
-
-    async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
-        self.in_time(self.forge.ensure_commit(project, plan)).await
-    }
-
-    async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
-        self.in_time(self.forge.ensure_merge_request(project, plan)).await
-    }
-
-    async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<ArmAnswer> {
-        self.in_time(self.forge.arm_or_merge(project, iid, head_sha, merge_message)).await
-    }
-
-    async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<MergeAnswer> {
-        self.in_time(self.forge.merge(project, iid, head_sha, merge_message)).await
-    }
-
-    async fn disarm(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
-        self.in_time(self.forge.disarm(project, iid)).await
-    }
-
-    async fn withdraw(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
-        self.in_time(self.forge.withdraw(project, iid)).await
-    }
-
-    async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> ForgeResult<Option<MrFacts>> {
-        self.in_time(self.forge.observe(project, branch, iid)).await
-    }
-
-    async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment> {
-        self.in_time(self.forge.target_contains(project, carried)).await
-    }
-
-    async fn commits_since(&self, project: &ProjectRef, start: &str) -> ForgeResult<Vec<Commit>> {
-        self.in_time(self.forge.commits_since(project, start)).await
-    }
-
-    async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool> {
-        self.in_time(self.forge.is_on_target(project, commit)).await
-    }
-
-    async fn target_health(&self, project: &ProjectRef, commit: &str) -> ForgeResult<TargetHealth> {
-        self.in_time(self.forge.target_health(project, commit)).await
-    }
-
-    async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<JobFailure> {
-        self.in_time(self.forge.job_failure(project, facts)).await
-    }
-
-    async fn job_output(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Vec<JobOutput>> {
-        self.in_time(self.forge.job_output(project, facts)).await
-    }
-
-    async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Rerun> {
-        self.in_time(self.forge.run_again(project, facts)).await
-    }
-
-    async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> ForgeResult<Vec<OpenMergeRequest>> {
-        self.in_time(self.forge.open_with_prefix(project, prefix)).await
-    }
-
-    async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<()> {
-        self.in_time(self.forge.delete_branch(project, branch)).await
-    }
-
-    async fn preflight(&self, project: &ProjectRef) -> ForgeResult<Preflight> {
-        self.in_time(self.forge.preflight(project)).await
-    }
-
-    async fn token_term(&self) -> ForgeResult<TokenTerm> {
-        self.in_time(self.forge.token_term()).await
-    }
+pass_on! {
+    target_head(project: &ProjectRef) -> String;
+    existing_paths(project: &ProjectRef, commit: &str, paths: &[PathQuery]) -> BTreeMap<String, ExistingFile>;
+    list_folder(project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> Vec<FolderEntry>;
+    read_file(project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> FileContent;
+    read_many(project: &ProjectRef, commit: &str, files: &[(String, String)]) -> Vec<String>;
+    ensure_commit(project: &ProjectRef, plan: &CommitPlan) -> CommitAnswer;
+    ensure_merge_request(project: &ProjectRef, plan: &MergeRequestPlan) -> MergeRequestRef;
+    arm_or_merge(project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> ArmAnswer;
+    merge(project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> MergeAnswer;
+    disarm(project: &ProjectRef, iid: u64) -> MrFacts;
+    withdraw(project: &ProjectRef, iid: u64) -> MrFacts;
+    observe(project: &ProjectRef, branch: &str, iid: Option<u64>) -> Option<MrFacts>;
+    target_contains(project: &ProjectRef, carried: &Carried) -> Containment;
+    commits_since(project: &ProjectRef, start: &str) -> Vec<Commit>;
+    is_on_target(project: &ProjectRef, commit: &str) -> bool;
+    target_health(project: &ProjectRef, commit: &str) -> TargetHealth;
+    job_failure(project: &ProjectRef, facts: &MrFacts) -> JobFailure;
+    job_output(project: &ProjectRef, facts: &MrFacts) -> Vec<JobOutput>;
+    run_again(project: &ProjectRef, facts: &MrFacts) -> Rerun;
+    open_with_prefix(project: &ProjectRef, prefix: &str) -> Vec<OpenMergeRequest>;
+    delete_branch(project: &ProjectRef, branch: &str) -> ();
+    preflight(project: &ProjectRef) -> Preflight;
+    token_term() -> TokenTerm;
 }

@@ -2,8 +2,7 @@
 
 use shared::read::batch::Batch;
 use shared::state::BatchStatus;
-use shared::transactions::block::Block;
-use shared::transactions::deliveries::{Delivery, clip};
+use shared::transactions::deliveries::Delivery;
 use shared::transactions::note_progress::NoteProgress;
 
 use super::open::trailer;
@@ -58,13 +57,9 @@ impl Relay {
             ArmAnswer::Ready => self.merge(&batch, iid, head_sha, &message).await,
             ArmAnswer::Waits | ArmAnswer::Closed => Ok(Performed::Done),
             ArmAnswer::ForeignHead { head_sha } => {
-                let message = clip(&format!(
-                    "the head of {} is {head_sha}, which is not Muster's commit, so Muster does not merge it",
-                    batch.branch()
-                ));
-                let held = self.store.run(&Block { batch: batch.id, code: "foreign_head".into(), message }).await?;
-                tracing::error!(event = "alarm", alarm = "foreign_head", batch = %batch.id, head_sha, held = held.name());
-                Ok(Performed::Done)
+                let message =
+                    format!("the head of {} is {head_sha}, which is not Muster's commit, so Muster does not merge it", batch.branch());
+                self.block_foreign_head(&batch, &head_sha, &message).await
             }
         }
     }

@@ -12,8 +12,7 @@ use shared::ids::ClaimToken;
 use shared::read::batch::{self, Batch};
 use shared::read::requesters::{Requested, requested};
 use shared::state::FailCause;
-use shared::transactions::block::Block;
-use shared::transactions::deliveries::{Delivery, LeaseToken, clip};
+use shared::transactions::deliveries::{Delivery, LeaseToken};
 use shared::transactions::fail::{COMMIT_TOO_SLOW, TARGET_MOVED};
 use shared::transactions::record_merge_request::{RecordMergeRequest, RecordMergeRequestOutcome};
 use shared::transactions::record_render::{RecordRender, RecordRenderOutcome};
@@ -72,10 +71,8 @@ impl Relay {
         let head_sha = match self.forge.ensure_commit(&project, &plan).await? {
             CommitAnswer::Committed { head_sha } => head_sha,
             CommitAnswer::Foreign { head_sha } => {
-                let message = clip(&format!("the branch {} exists, but its head is not Muster's commit: {head_sha}", plan.branch));
-                let held = self.store.run(&Block { batch: batch.id, code: "foreign_head".into(), message }).await?;
-                tracing::error!(event = "alarm", alarm = "foreign_head", batch = %batch.id, head_sha, held = held.name());
-                return Ok(Performed::Done);
+                let message = format!("the branch {} exists, but its head is not Muster's commit: {head_sha}", plan.branch);
+                return self.block_foreign_head(&batch, &head_sha, &message).await;
             }
             CommitAnswer::TooSlow => return self.make_smaller(&batch, members.len(), plan.actions.len(), delivery).await,
             CommitAnswer::TargetMoved => {

@@ -1,6 +1,7 @@
 //! What a survey finds for a range of targets.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 
 use places::{Access, Entry, Places, Reading};
 use shared::decide::forgotten::Forgotten;
@@ -138,10 +139,10 @@ impl Part {
             part.mentions.extend(shared.mentions.iter().cloned());
             part.matched.extend(&shared.matched);
         }
-        let names = targets.iter().chain(&shared.targets).filter(|(folded, _)| part.has_folded(folded));
-        part.targets = names.filter_map(|(_, name)| TargetKey::parse(name.as_str()).ok()).collect();
+        let names = part.within(&targets).chain(part.within(&shared.targets));
+        part.targets = names.filter_map(|name| TargetKey::parse(name.as_str()).ok()).collect();
         let mut by_access: BTreeMap<Access, Vec<&(Entry, String)>> = BTreeMap::new();
-        for found in entries.iter().chain(&shared.entries).filter(|(folded, _)| part.has_folded(folded)).flat_map(|(_, found)| found) {
+        for found in part.within(&entries).chain(part.within(&shared.entries)).flatten() {
             by_access.entry(folded(&found.0.access)).or_default().push(found);
         }
         by_access.into_values().for_each(|found| part.add(places, &found));
@@ -161,12 +162,10 @@ impl Part {
         }
     }
 
-    /// Whether the target is in the range of this part.
-    pub fn has(&self, target: &TargetKey) -> bool {
-        self.has_folded(&target.folded())
-    }
-
-    fn has_folded(&self, target: &str) -> bool {
-        self.after.as_deref().is_none_or(|after| target > after) && self.last.as_deref().is_none_or(|last| target <= last)
+    /// The values of the targets that are in the range of this part. The keys are the folded names of targets.
+    pub fn within<'m, V>(&self, by_target: &'m BTreeMap<String, V>) -> impl Iterator<Item = &'m V> + use<'m, V> {
+        let (after, last) = (self.after.as_deref(), self.last.as_deref());
+        let range = (after.map_or(Bound::Unbounded, Bound::Excluded), last.map_or(Bound::Unbounded, Bound::Included));
+        by_target.range::<str, _>(range).map(|(_, value)| value)
     }
 }

@@ -1,4 +1,4 @@
-//! Reads files and folders from Git's trees. Gitea's route for many files silently stops at 30 files, and Forgejo does not have it.
+//! Reads files and folders from Git's trees.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -104,6 +104,7 @@ impl Repository<'_> {
         self.with_later_pages(tree, depth, first, pages).await
     }
 
+    /// Each page costs Gitea the time of the whole list, so the pages are read only if the trees cannot be fetched.
     async fn with_later_pages(
         &self,
         tree: &Tree,
@@ -111,6 +112,13 @@ impl Repository<'_> {
         mut entries: Vec<FolderEntry>,
         pages: usize,
     ) -> ForgeResult<Vec<FolderEntry>> {
+        if pages > 1
+            && !matches!(depth, Depth::Calls(_))
+            && let Ok(trees) = self.fetch_trees(&tree.id).await
+            && let Some(all) = trees.list(&tree.id, &tree.prefix, depth == Depth::All)
+        {
+            return Ok(all);
+        }
         for page in 2..=pages {
             entries.extend(self.page(tree, depth, page).await?.0);
         }
@@ -129,7 +137,8 @@ impl Repository<'_> {
                     400 | 404 => return Err(self.lacks(&format!("commit or tree {}", tree.id))),
                     _ => return Err(reply.unexpected()),
                 };
-                self.gitea.trees.put(self.route(&route), reply.body.len(), page.clone());
+                let bytes = page.tree.iter().flatten().map(|one| one.path.len() + one.mode.len() + one.sha.len()).sum();
+                self.gitea.trees.put(self.route(&route), bytes, page.clone());
                 page
             }
         };

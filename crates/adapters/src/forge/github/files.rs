@@ -7,7 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 use reqwest::Method;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde_json::json;
+use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::repository::Repository;
@@ -15,7 +15,7 @@ use crate::forge::git::blob_id_of;
 use crate::forge::{Depth, EDITED_BYTES_MAX, ExistingFile, FolderEntry, ForgeResult, Kind, PathQuery};
 
 /// Most files and bytes in one call. GitHub ends a call after 10 s, and new trees are reported to fail from about twice this size.
-const CHUNK_FILES: usize = 100;
+pub(super) const CHUNK_FILES: usize = 100;
 const CHUNK_BYTES: usize = 1024 * 1024;
 
 #[derive(Deserialize)]
@@ -23,16 +23,6 @@ pub(super) struct Entry {
     oid: String,
     mode: u32,
     size: usize,
-}
-
-#[derive(Deserialize)]
-struct WithText {
-    object: Option<Text>,
-}
-
-#[derive(Deserialize)]
-struct Text {
-    text: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -109,6 +99,12 @@ impl Repository<'_> {
         Ok(found)
     }
 
+    /// By path, in one call. GraphQL cuts a long text, converts its encoding, and gives none for a binary file.
+    pub async fn texts(&self, commit: &str, paths: &[&str]) -> ForgeResult<BTreeMap<String, String>> {
+        let found = self.at_paths::<Value>(commit, paths, "object { ... on Blob { text } }").await?;
+        Ok(found.into_iter().filter_map(|(path, file)| Some((path, file["object"]["text"].as_str()?.to_owned()))).collect())
+    }
+
     /// A file that is larger than any file of ours gets no hash.
     pub async fn files(&self, commit: &str, queries: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
         let paths: Vec<&str> = queries.iter().map(|query| query.path.as_str()).collect();
@@ -118,11 +114,10 @@ impl Repository<'_> {
         let groups = chunks(hashed.into_iter().filter(is_read).collect(), |path: &&str| entries[*path].size);
         let mut hashes = BTreeMap::new();
         for some in groups {
-            let mut texts = self.at_paths::<WithText>(commit, &some, "object { ... on Blob { text } }").await?;
+            let mut texts = self.texts(commit, &some).await?;
             for path in some {
-                // GraphQL cuts a long text, converts its encoding, and gives none for a binary file.
-                let (id, text) = (&entries[path].oid, texts.remove(path).and_then(|found| found.object?.text));
-                let content = match text.filter(|text| blob_id_of(text.as_bytes()) == *id) {
+                let id = &entries[path].oid;
+                let content = match texts.remove(path).filter(|text| blob_id_of(text.as_bytes()) == *id) {
                     Some(text) => Some(text.into_bytes()),
                     None => self.blob(id).await?,
                 };

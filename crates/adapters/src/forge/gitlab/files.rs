@@ -1,9 +1,10 @@
-//! Reads in bulk which files exist at a commit: 100 paths a call. It uses GraphQL, because REST needs a call for each file.
+//! Reads which files exist at a commit, and their texts. For many files it uses GraphQL, because REST needs a call for each file.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use futures_util::future::try_join_all;
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::branches::unknown_project;
 use super::client::Client;
@@ -11,34 +12,29 @@ use super::refusal::is_passing;
 use super::reply::Reply;
 use super::route::{encoded, of_project, with_query};
 use crate::forge::git::file_content;
-use crate::forge::{EDITED_BYTES_MAX, ExistingFile, FileContent, ForgeError, Kind, PathQuery, ProjectRef};
+use crate::forge::{EDITED_BYTES_MAX, ExistingFile, FileContent, ForgeError, ForgeResult, Kind, PathQuery, ProjectRef};
 
 /// GitLab's largest page.
 const PATHS_A_CALL: usize = 100;
 
 const CALL: &str = "read blobs";
+const READ_FILE: &str = "read a file";
 
-const QUERY: &str = "query($project: ID!, $ref: String!, $paths: [String!]!) { project(fullPath: $project) { repository { \
-    blobs(ref: $ref, paths: $paths) { nodes { path oid mode } } } } }";
-
-/// Contents exceed GitLab's limit for one GraphQL query, so they are read one by one, this many at a time.
-const CONTENTS_AT_ONCE: usize = 4;
+/// The texts of more files exceed GitLab's limit for the complexity of a query.
+pub(super) const TEXTS_A_CALL: usize = 50;
+/// GraphQL does not give the content of a file in Git LFS, so the files for hashes are read one by one, this many at a time.
+const HASHES_AT_ONCE: usize = 4;
 
 pub(super) async fn existing_paths(
     client: &Client,
     project: &ProjectRef,
     commit: &str,
     paths: &[PathQuery],
-) -> Result<BTreeMap<String, ExistingFile>, ForgeError> {
-    let mut wanted: BTreeMap<&str, bool> = BTreeMap::new();
-    for query in paths {
-        *wanted.entry(&query.path).or_default() |= query.hash;
-    }
-    let names: Vec<&str> = wanted.keys().copied().collect();
-    let mut project_path = project.path.clone();
-    let mut found = BTreeMap::new();
+) -> ForgeResult<BTreeMap<String, ExistingFile>> {
+    let names = Vec::from_iter(paths.iter().map(|query| query.path.as_str()).collect::<BTreeSet<_>>());
+    let (mut project_path, mut found) = (project.path.clone(), BTreeMap::new());
     for chunk in names.chunks(PATHS_A_CALL) {
-        for node in read_chunk(client, project, &mut project_path, commit, chunk).await? {
+        for node in blobs(client, project, &mut project_path, commit, chunk, "path oid mode").await? {
             if let (Some(path), Some(blob_id)) = (node.path, node.oid) {
                 // GitLab also lists folders, links and submodules as blobs here; the mode tells them apart.
                 let kind = node.mode.as_deref().map(Kind::of_mode).unwrap_or_default();
@@ -46,45 +42,46 @@ pub(super) async fn existing_paths(
             }
         }
     }
-    let hashed: Vec<String> = found
-        .iter()
-        .filter(|(path, file)| file.kind == Kind::File && wanted.get(path.as_str()) == Some(&true))
-        .map(|(path, _)| path.clone())
-        .collect();
-    for group in hashed.chunks(CONTENTS_AT_ONCE) {
-        let hash = |at: usize| sha256_of(client, project, commit, group.get(at));
-        let (first, second, third, fourth) = tokio::join!(hash(0), hash(1), hash(2), hash(3));
-        for (path, sha256) in group.iter().zip([first?, second?, third?, fourth?]) {
-            if let Some(file) = found.get_mut(path) {
-                file.sha256 = sha256;
-            }
-        }
+    let wanted: BTreeSet<&String> = paths.iter().filter(|query| query.hash).map(|query| &query.path).collect();
+    let hashed = found.iter_mut().filter(|(path, file)| file.kind == Kind::File && wanted.contains(path));
+    let mut hashed: Vec<(String, &mut ExistingFile)> = hashed.map(|(path, file)| (raw(project, commit, path), file)).collect();
+    for group in hashed.chunks_mut(HASHES_AT_ONCE) {
+        let reads: Vec<_> = group.iter().map(|(route, _)| client.sha256_of(READ_FILE, route)).collect();
+        let hashes = try_join_all(reads).await?;
+        group.iter_mut().zip(hashes).for_each(|((_, file), hash)| file.sha256 = Some(hash));
     }
     Ok(found)
 }
 
-/// GraphQL finds a project only by its path. If the path is unknown, the project's number gives the new one.
-async fn read_chunk(
+pub(super) async fn read_many(client: &Client, project: &ProjectRef, commit: &str, files: &[(String, String)]) -> ForgeResult<Vec<String>> {
+    let paths: Vec<&str> = files.iter().map(|(path, _)| path.as_str()).collect();
+    let nodes = blobs(client, project, &mut project.path.clone(), commit, &paths, "rawBlob").await?;
+    Ok(nodes.into_iter().filter_map(|node| node.raw_blob).collect())
+}
+
+/// These fields of the paths that exist. GraphQL finds a project only by its path. If `name` is unknown, the project's number gives the new one.
+async fn blobs(
     client: &Client,
     project: &ProjectRef,
-    path: &mut String,
+    name: &mut String,
     commit: &str,
-    chunk: &[&str],
-) -> Result<Vec<Node>, ForgeError> {
-    if let Some(nodes) = ask(client, path, commit, chunk).await? {
+    paths: &[&str],
+    fields: &str,
+) -> ForgeResult<Vec<Node>> {
+    let query = format!(
+        "query($project: ID!, $ref: String!, $paths: [String!]!) {{ project(fullPath: $project) {{ repository {{ \
+         blobs(ref: $ref, paths: $paths) {{ nodes {{ {fields} }} }} }} }} }}"
+    );
+    let body = |name: &str| json!({ "query": query, "variables": { "project": name, "ref": commit, "paths": paths } });
+    if let Some(nodes) = nodes_in(&client.graphql(CALL, &body(name)).await?)? {
         return Ok(nodes);
     }
-    if let Some(now) = moved_to(client, project).await?.filter(|now| now != path) {
-        *path = now;
-        if let Some(nodes) = ask(client, path, commit, chunk).await? {
-            return Ok(nodes);
-        }
-    }
-    Err(unknown_project(project))
+    *name = moved_to(client, project).await?.filter(|now| now != name).ok_or_else(|| unknown_project(project))?;
+    nodes_in(&client.graphql(CALL, &body(name)).await?)?.ok_or_else(|| unknown_project(project))
 }
 
 /// The project's current path; `None` if its number is unknown, too.
-async fn moved_to(client: &Client, project: &ProjectRef) -> Result<Option<String>, ForgeError> {
+async fn moved_to(client: &Client, project: &ProjectRef) -> ForgeResult<Option<String>> {
     if project.id.is_none() {
         return Ok(None);
     }
@@ -96,53 +93,36 @@ async fn moved_to(client: &Client, project: &ProjectRef) -> Result<Option<String
     }
 }
 
-async fn sha256_of(client: &Client, project: &ProjectRef, commit: &str, path: Option<&String>) -> Result<Option<String>, ForgeError> {
-    let Some(path) = path else { return Ok(None) };
-    client.sha256_of("read a file", &raw(project, commit, path)).await.map(Some)
-}
-
 /// With `lfs`, GitLab answers with the content of the file instead of the pointer that Git stores.
 pub(super) fn raw(project: &ProjectRef, commit: &str, path: &str) -> String {
     with_query(&of_project(project, &format!("repository/files/{}/raw", encoded(path))), &[("ref", commit), ("lfs", "true")])
 }
 
-pub(super) async fn read_file(
-    client: &Client,
-    project: &ProjectRef,
-    commit: &str,
-    path: &str,
-    blob_id: &str,
-) -> Result<FileContent, ForgeError> {
-    const CALL: &str = "read a file";
+pub(super) async fn read_file(client: &Client, project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> ForgeResult<FileContent> {
     let route = of_project(project, &format!("repository/files/{}/raw", encoded(path)));
-    file_content(client.bytes_of(CALL, &with_query(&route, &[("ref", commit)]), EDITED_BYTES_MAX).await?, blob_id)
-}
-
-/// `None` if GitLab shows no project with this path.
-async fn ask(client: &Client, project_path: &str, commit: &str, paths: &[&str]) -> Result<Option<Vec<Node>>, ForgeError> {
-    let body = json!({"query": QUERY, "variables": {"project": project_path, "ref": commit, "paths": paths}});
-    nodes_in(&client.graphql(CALL, &body).await?)
+    file_content(client.bytes_of(READ_FILE, &with_query(&route, &[("ref", commit)]), EDITED_BYTES_MAX).await?, blob_id)
 }
 
 /// GraphQL answers 200 to a failed query, with an error beside partly null data. So `errors` are checked first.
-fn nodes_in(reply: &Reply) -> Result<Option<Vec<Node>>, ForgeError> {
+/// `None`: GitLab shows no project with this path.
+fn nodes_in(reply: &Reply) -> ForgeResult<Option<Vec<Node>>> {
     if !reply.is_success() {
         return Err(reply.unexpected());
     }
-    let answer: GraphQl = reply.parse()?;
-    if let Some(problems) = answer.errors.filter(|problems| !problems.is_empty()) {
-        let detail = problems.into_iter().filter_map(|problem| problem.message).collect::<Vec<_>>().join("; ");
+    let mut answer: Value = reply.parse()?;
+    if let Some(problems) = answer["errors"].as_array().filter(|problems| !problems.is_empty()) {
+        let detail = problems.iter().filter_map(|problem| problem["message"].as_str()).collect::<Vec<_>>().join("; ");
         return Err(if is_passing(&detail) {
             ForgeError::Unreachable { detail }
         } else {
             ForgeError::Unexpected { call: CALL, status: reply.status, detail }
         });
     }
-    let Some(project) = answer.found.and_then(|found| found.project) else { return Ok(None) };
-    let blobs = project.repository.and_then(|repository| repository.blobs).and_then(|blobs| blobs.nodes);
+    let Some(project) = answer.pointer_mut("/data/project").filter(|project| !project.is_null()) else { return Ok(None) };
+    let nodes = project.pointer_mut("/repository/blobs/nodes").and_then(|nodes| Vec::<Option<Node>>::deserialize(nodes.take()).ok());
     // Null without an error is no answer: it does not say that the files are absent.
     let nodes =
-        blobs.ok_or_else(|| ForgeError::Unreachable { detail: "the GraphQL answer does not contain the requested blobs".to_owned() })?;
+        nodes.ok_or_else(|| ForgeError::Unreachable { detail: "the GraphQL answer does not contain the requested blobs".into() })?;
     Ok(Some(nodes.into_iter().flatten().collect()))
 }
 
@@ -151,52 +131,13 @@ struct Named {
     path_with_namespace: String,
 }
 
-#[derive(Deserialize)]
-struct GraphQl {
-    #[serde(default, rename = "data")]
-    found: Option<Found>,
-    #[serde(default)]
-    errors: Option<Vec<Problem>>,
-}
-
-#[derive(Deserialize)]
-struct Problem {
-    #[serde(default)]
-    message: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct Found {
-    #[serde(default)]
-    project: Option<Project>,
-}
-
-#[derive(Deserialize)]
-struct Project {
-    #[serde(default)]
-    repository: Option<Repository>,
-}
-
-#[derive(Deserialize)]
-struct Repository {
-    #[serde(default)]
-    blobs: Option<Nodes>,
-}
-
-#[derive(Deserialize)]
-struct Nodes {
-    #[serde(default)]
-    nodes: Option<Vec<Option<Node>>>,
-}
-
 #[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Node {
-    #[serde(default)]
     path: Option<String>,
-    #[serde(default)]
     oid: Option<String>,
-    #[serde(default)]
     mode: Option<String>,
+    raw_blob: Option<String>,
 }
 
 #[cfg(test)]
@@ -204,7 +145,7 @@ mod tests {
     use super::*;
     use crate::forge::git::blob_id_of;
 
-    fn answered(body: &str) -> Result<Option<usize>, ForgeError> {
+    fn answered(body: &str) -> ForgeResult<Option<usize>> {
         let reply = Reply { call: CALL, status: 200, body: body.into(), next_page: None, clock: None };
         nodes_in(&reply).map(|nodes| nodes.map(|nodes| nodes.len()))
     }

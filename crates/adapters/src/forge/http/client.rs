@@ -19,20 +19,13 @@ use super::probe::{CallProbe, Moment};
 use super::rate_limit::{budget, clock, retry_after_s};
 use super::reply::{Reply, is_html, words};
 use super::{Api, ForgeOptions};
-use crate::forge::ForgeError;
 use crate::forge::kept::Kept;
+use crate::forge::{ForgeError, ForgeResult};
 
 /// Largest body we take into memory.
 const BODY_LIMIT: usize = 8 * 1024 * 1024;
 
 const USER_AGENT: &str = concat!("muster/", env!("CARGO_PKG_VERSION"));
-
-/// An answer, unless its body was too large to read.
-enum Taken {
-    Whole(Reply),
-    /// The body exceeds [`BODY_LIMIT`].
-    TooLarge,
-}
 
 pub(crate) struct Client {
     /// Created by the first call: reading the machine's root certificates costs a cold start several milliseconds.
@@ -80,7 +73,7 @@ impl Client {
         self.base.as_str()
     }
 
-    async fn http(&self, call: &'static str) -> Result<&reqwest::Client, ForgeError> {
+    async fn http(&self, call: &'static str) -> ForgeResult<&reqwest::Client> {
         let build = async || {
             let builder = reqwest::Client::builder();
             // Plain HTTP to this machine needs no root certificates, so they are not read.
@@ -105,38 +98,31 @@ impl Client {
         self.calls.load(Ordering::Relaxed)
     }
 
-    pub async fn get(&self, call: &'static str, route: &str) -> Result<Reply, ForgeError> {
+    pub async fn get(&self, call: &'static str, route: &str) -> ForgeResult<Reply> {
         self.whole(call, Method::GET, route, None).await
     }
 
-    pub async fn post(&self, call: &'static str, route: &str, body: &impl Serialize) -> Result<Reply, ForgeError> {
+    pub async fn post(&self, call: &'static str, route: &str, body: &impl Serialize) -> ForgeResult<Reply> {
         self.whole(call, Method::POST, route, Some(json(call, body)?)).await
     }
 
-    pub async fn put(&self, call: &'static str, route: &str, body: &impl Serialize) -> Result<Reply, ForgeError> {
+    pub async fn put(&self, call: &'static str, route: &str, body: &impl Serialize) -> ForgeResult<Reply> {
         self.whole(call, Method::PUT, route, Some(json(call, body)?)).await
     }
 
-    pub async fn patch(&self, call: &'static str, route: &str, body: &impl Serialize) -> Result<Reply, ForgeError> {
+    pub async fn patch(&self, call: &'static str, route: &str, body: &impl Serialize) -> ForgeResult<Reply> {
         self.whole(call, Method::PATCH, route, Some(json(call, body)?)).await
     }
 
-    pub async fn delete(&self, call: &'static str, route: &str) -> Result<Reply, ForgeError> {
+    pub async fn delete(&self, call: &'static str, route: &str) -> ForgeResult<Reply> {
         self.whole(call, Method::DELETE, route, None).await
     }
 
-    pub async fn graphql(&self, call: &'static str, body: &impl Serialize) -> Result<Reply, ForgeError> {
+    pub async fn graphql(&self, call: &'static str, body: &impl Serialize) -> ForgeResult<Reply> {
         self.whole(call, Method::POST, "graphql", Some(json(call, body)?)).await
     }
 
-    async fn whole(&self, call: &'static str, method: Method, route: &str, body: Option<Vec<u8>>) -> Result<Reply, ForgeError> {
-        match self.take(call, method, route, body).await? {
-            Taken::Whole(reply) => Ok(reply),
-            Taken::TooLarge => Err(too_large(call)),
-        }
-    }
-
-    async fn take(&self, call: &'static str, method: Method, route: &str, body: Option<Vec<u8>>) -> Result<Taken, ForgeError> {
+    async fn whole(&self, call: &'static str, method: Method, route: &str, body: Option<Vec<u8>>) -> ForgeResult<Reply> {
         self.circuit.admit(Instant::now())?;
         let asking = async {
             let response = self.send(call, method, route, body).await?;
@@ -145,13 +131,13 @@ impl Client {
         self.noted(asking.await)
     }
 
-    fn noted<T>(&self, result: Result<T, ForgeError>) -> Result<T, ForgeError> {
+    fn noted<T>(&self, result: Result<T, ForgeError>) -> ForgeResult<T> {
         self.circuit.note(Instant::now(), result.as_ref().err());
         result
     }
 
     /// `route` is relative to the API's root, except `graphql`, which has no version.
-    async fn send(&self, call: &'static str, method: Method, route: &str, body: Option<Vec<u8>>) -> Result<Response, ForgeError> {
+    async fn send(&self, call: &'static str, method: Method, route: &str, body: Option<Vec<u8>>) -> ForgeResult<Response> {
         let prefix = if route == "graphql" { "api" } else { self.api.root };
         self.send_to(call, method, &format!("{prefix}/{route}"), self.signature.clone(), body).await
     }
@@ -164,19 +150,19 @@ impl Client {
         path: &str,
         headers: HeaderMap,
         body: Option<Vec<u8>>,
-    ) -> Result<Response, ForgeError> {
+    ) -> ForgeResult<Response> {
         let url = self.base.join(path).map_err(|error| ForgeError::Unexpected {
             call,
             status: 0,
             detail: format!("its URL is not valid: {error}"),
         })?;
-        let mut request = self.http(call).await?.request(method, url).headers(headers);
+        let mut request = self.http(call).await?.request(method, url);
         if let Some(body) = body {
             request = request.header(CONTENT_TYPE, "application/json").body(body);
         }
         self.calls.fetch_add(1, Ordering::Relaxed);
         self.pass(call, Moment::Before);
-        let answer = request.send().await;
+        let answer = request.headers(headers).send().await;
         self.pass(call, Moment::After);
         let response = answer.map_err(|error| lost(self.call_timeout, error))?;
         if let Some(budget) = budget(response.headers()) {
@@ -192,13 +178,13 @@ impl Client {
     }
 }
 
-async fn take_body(call: &'static str, needs: &'static str, limit: Duration, mut response: Response) -> Result<Taken, ForgeError> {
-    let Some(body) = body_of(limit, &mut response).await? else { return Ok(Taken::TooLarge) };
-    judge(call, needs, response.status().as_u16(), response.headers(), body).map(Taken::Whole)
+async fn take_body(call: &'static str, needs: &'static str, limit: Duration, mut response: Response) -> ForgeResult<Reply> {
+    let body = body_of(limit, &mut response).await?.ok_or_else(|| too_large(call))?;
+    judge(call, needs, response.status().as_u16(), response.headers(), body)
 }
 
 /// `None`: it exceeds [`BODY_LIMIT`].
-async fn body_of(limit: Duration, response: &mut Response) -> Result<Option<Vec<u8>>, ForgeError> {
+async fn body_of(limit: Duration, response: &mut Response) -> ForgeResult<Option<Vec<u8>>> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(|error| lost(limit, error))? {
         if body.len() + chunk.len() > BODY_LIMIT {
@@ -210,7 +196,7 @@ async fn body_of(limit: Duration, response: &mut Response) -> Result<Option<Vec<
 }
 
 /// Interprets the answers that mean the same for every call.
-fn judge(call: &'static str, needs: &'static str, status: u16, headers: &HeaderMap, body: Vec<u8>) -> Result<Reply, ForgeError> {
+fn judge(call: &'static str, needs: &'static str, status: u16, headers: &HeaderMap, body: Vec<u8>) -> ForgeResult<Reply> {
     let said = || {
         let reply = Reply { call, status, body: body.clone(), next_page: None, clock: None };
         format!("{status} {}", reply.text()).trim_end().to_owned()
@@ -269,7 +255,7 @@ pub(crate) fn too_large(call: &'static str) -> ForgeError {
     ForgeError::Unexpected { call, status: 200, detail: format!("its body exceeds {BODY_LIMIT} bytes") }
 }
 
-fn json(call: &'static str, body: &impl Serialize) -> Result<Vec<u8>, ForgeError> {
+fn json(call: &'static str, body: &impl Serialize) -> ForgeResult<Vec<u8>> {
     serde_json::to_vec(body).map_err(|error| ForgeError::Unexpected {
         call,
         status: 0,

@@ -1,0 +1,170 @@
+//! Fetches many Git objects in one call, as `git fetch` does. The formats are in `man gitprotocol-v2` and `man gitformat-pack`.
+//!
+//! The API is too slow for that. It reads the whole folder again for each page of a list, and for each file of its route for 30 files. An
+//! archive also contains all unrelated files.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::Read;
+
+use flate2::bufread::ZlibDecoder;
+
+use super::repository::Repository;
+use crate::forge::git::object_id;
+use crate::forge::http::encoding::encoded_path;
+use crate::forge::{FolderEntry, ForgeResult, Kind};
+
+/// Most bytes of the objects of one call. The later objects are left out.
+const BYTES_MAX: usize = 32 * 1024 * 1024;
+const ID_BYTES: usize = 20;
+
+/// Kind and content, by id. Each id is computed from the content, so an object can be missing, but never wrong.
+#[derive(Default)]
+pub(super) struct Objects(BTreeMap<String, (&'static str, Vec<u8>)>);
+
+impl Repository<'_> {
+    /// The texts of these blobs, in no order. Some may be missing.
+    pub async fn fetch_texts(&self, ids: BTreeSet<&str>) -> ForgeResult<Vec<String>> {
+        Ok(self.fetch(ids, &[]).await?.into_texts())
+    }
+
+    /// The trees below a tree or a commit, without history and files.
+    pub async fn fetch_trees(&self, id: &str) -> ForgeResult<Objects> {
+        self.fetch(BTreeSet::from([id]), &["deepen 1", "filter blob:none"]).await
+    }
+
+    async fn fetch(&self, ids: BTreeSet<&str>, options: &[&str]) -> ForgeResult<Objects> {
+        let line = |text: &str| format!("{:04x}{text}\n", text.len() + 5);
+        let wants: String = ids.iter().map(|id| line(&format!("want {id}"))).collect();
+        let options: String = options.iter().copied().chain(["no-progress", "done"]).map(line).collect();
+        let command = format!("{}0001{wants}{options}0000", line("command=fetch"));
+        Ok(Objects::of(&self.gitea.client.upload_pack(&encoded_path(&self.settings.full_name), command).await?))
+    }
+}
+
+impl Objects {
+    fn of(mut answer: &[u8]) -> Self {
+        // A line begins with its length. The lines of the pack continue with the byte 1.
+        let mut pack = Vec::new();
+        while let Some(length) = answer.get(..4).and_then(|digits| usize::from_str_radix(str::from_utf8(digits).ok()?, 16).ok())
+            && let Some(line) = answer.split_off(..length.max(4))
+        {
+            pack.extend_from_slice(line[4..].strip_prefix(&[1]).unwrap_or_default());
+        }
+        // The objects stand between a header of 12 bytes and a checksum.
+        let mut rest = pack.get(12..pack.len().saturating_sub(ID_BYTES)).unwrap_or_default();
+        let (mut objects, mut bytes_left) = (Self::default(), BYTES_MAX);
+        while let Some((kind, content)) = objects.next(&mut rest, bytes_left) {
+            bytes_left -= content.len();
+            objects.0.insert(object_id(kind, &content), (kind, content));
+        }
+        objects
+    }
+
+    /// `None`: the pack ends here, is damaged, or continues with an object of more than `most` bytes.
+    fn next(&self, pack: &mut &[u8], most: usize) -> Option<(&'static str, Vec<u8>)> {
+        let (kind, base) = match (number(pack)?.first()? >> 4) & 7 {
+            1 => ("commit", None),
+            2 => ("tree", None),
+            3 => ("blob", None),
+            7 => self.0.get(&hex::encode(pack.split_off(..ID_BYTES)?)).map(|(kind, base)| (*kind, Some(base)))?,
+            _ => return None,
+        };
+        let mut content = Vec::new();
+        ZlibDecoder::new(pack).take(most as u64 + 1).read_to_end(&mut content).ok().filter(|bytes| *bytes <= most)?;
+        Some((kind, if let Some(base) = base { patched(base, &content, most)? } else { content }))
+    }
+
+    fn into_texts(self) -> Vec<String> {
+        self.0.into_values().filter_map(|(_, content)| String::from_utf8(content).ok()).collect()
+    }
+
+    /// The entries of a tree or a commit, with `prefix` before their paths. `None`: a tree is missing.
+    pub fn list(&self, id: &str, prefix: &str, is_deep: bool) -> Option<Vec<FolderEntry>> {
+        let (mut all, mut unread) = (Vec::new(), vec![(id.to_owned(), prefix.to_owned())]);
+        while let Some((id, prefix)) = unread.pop() {
+            let (kind, content) = self.0.get(&id)?;
+            let mut rest = content.as_slice();
+            if *kind == "commit" {
+                unread.push((str::from_utf8(rest.strip_prefix(b"tree ")?.get(..2 * ID_BYTES)?).ok()?.to_owned(), prefix));
+                continue;
+            }
+            while let Some(end) = rest.iter().position(|byte| *byte == 0) {
+                let (head, id) = rest.split_off(..=end + ID_BYTES)?.split_at(end);
+                let head = String::from_utf8_lossy(head);
+                let (mode, name) = head.split_once(' ')?;
+                let entry = FolderEntry { path: format!("{prefix}{name}"), kind: Kind::of_mode(mode), blob_id: hex::encode(&id[1..]) };
+                unread.extend((is_deep && entry.kind == Kind::Folder).then(|| (entry.blob_id.clone(), format!("{}/", entry.path))));
+                all.push(entry);
+            }
+        }
+        Some(all)
+    }
+}
+
+/// Takes the bytes of one number. Each of them but the last has its highest bit set.
+fn number<'b>(bytes: &mut &'b [u8]) -> Option<&'b [u8]> {
+    bytes.split_off(..=bytes.iter().position(|byte| *byte < 0x80)?)
+}
+
+/// Applies a delta: two sizes, and then steps that each insert new bytes or copy a range of the base.
+fn patched(base: &[u8], mut delta: &[u8], most: usize) -> Option<Vec<u8>> {
+    number(&mut delta).and(number(&mut delta))?;
+    let mut content = Vec::new();
+    while let Some(&step) = delta.split_off_first() {
+        let piece = if step < 0x80 {
+            delta.split_off(..usize::from(step))?
+        } else {
+            // Four bits say which bytes of the start follow, and three bits which bytes of the length.
+            let mut range = [0_usize; 2];
+            for bit in (0..7).filter(|bit| (step >> bit) & 1 == 1) {
+                range[bit / 4] |= usize::from(*delta.split_off_first()?) << (bit % 4 * 8);
+            }
+            base.get(range[0]..)?.get(..if range[1] == 0 { 0x10000 } else { range[1] })?
+        };
+        content.extend_from_slice(Some(piece).filter(|_| content.len() + piece.len() <= most)?);
+    }
+    Some(content)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+
+    use super::*;
+
+    /// The answer with these objects, each given by its header and its content.
+    fn answer(objects: &[(&[u8], &[u8])]) -> Vec<u8> {
+        let mut pack = b"PACK\0\0\0\x02\0\0\0\0".to_vec();
+        for (header, content) in objects {
+            let mut encoder = flate2::write::ZlibEncoder::new(header.to_vec(), flate2::Compression::fast());
+            encoder.write_all(content).expect("it is in memory");
+            pack.extend(encoder.finish().expect("it is in memory"));
+        }
+        pack.extend([0; ID_BYTES]);
+        let lines = pack.chunks(7).flat_map(|line| [format!("{:04x}\x01", line.len() + 5).as_bytes(), line].concat());
+        b"000dpackfile\n".iter().copied().chain(lines).chain(*b"0000").collect()
+    }
+
+    fn delta_of(base: &[u8]) -> Vec<u8> {
+        [vec![0x70], hex::decode(object_id("blob", base)).expect("an id")].concat()
+    }
+
+    #[test]
+    fn a_cut_answer_gives_only_whole_objects() {
+        let whole = answer(&[(&[0x30], b"members: [ann]"), (&delta_of(b"members: [ann]"), b"\x0e\x0e\x90\x0a\x03ben\x91\x0d\x01")]);
+        let all = BTreeSet::from(["members: [ann]".to_owned(), "members: [ben]".to_owned()]);
+        assert_eq!(BTreeSet::from_iter(Objects::of(&whole).into_texts()), all);
+        for end in 0..whole.len() {
+            assert!(Objects::of(&whole[..end]).into_texts().iter().all(|text| all.contains(text)), "{end}");
+        }
+        assert!(Objects::of(b"<html>Sign in</html>").0.is_empty());
+    }
+
+    #[test]
+    fn a_small_pack_cannot_fill_the_memory() {
+        let base = vec![b'a'; 0x10000];
+        let copies = [vec![0, 0], vec![0x80; BYTES_MAX / base.len()]].concat();
+        assert_eq!(Objects::of(&answer(&[(&[0x30], &base), (&delta_of(&base), &copies)])).0.len(), 1);
+        assert_eq!(patched(&base, &[0, 0, 0x80], base.len()), Some(base));
+    }
+}
