@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use pipeline::relay::Relay;
+use pipeline::relay::{EffectError, Relay};
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::ids::TargetKey;
@@ -14,22 +14,18 @@ use shared::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use shared::transactions::record_command::RecordCommand;
 use shared::transactions::set_target::SetTarget;
 
-use crate::adoption::{self, Adoption};
+use crate::adoption::Adoption;
 use crate::answer::{OpsAnswer, Shown};
-use crate::branch::{self, Branch, Scope, Wanted};
+use crate::branch::{self, Branch, Scope, Targets, Wanted};
 use crate::differing::{self, Difference, record_gone};
 use crate::fields::Fields;
 
-/// The next part of the branch is read only if this much time is left.
-const TIME_FOR_PART: Duration = Duration::from_secs(10);
 /// Accesses that a dry run lists.
 const SHOWN_MAX: usize = 100;
 
 #[derive(Debug, Default)]
 struct Done {
     adoption: Adoption,
-    /// Accesses on the branch that the database has already.
-    held: usize,
     targets: usize,
     vanished: usize,
     /// The first accesses to adopt.
@@ -48,32 +44,25 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
         Ok(scope) => scope,
         Err(missing) => return Ok(OpsAnswer::refused(missing, Value::Null)),
     };
-    let (mut reader, stored) = (scope.reader(cursor), scope.targets(relay).await?);
-    let (mut done, mut files_left, mut is_first) = (Done::default(), 0, true);
-    while reader.cursor().is_some() && (is_first || Instant::now() + TIME_FOR_PART < stop_at) {
-        let outcome = match reader.read(relay).await? {
-            Ok(branch) => adopt_part(relay, &scope, &stored, &branch, &command, stop_at, &mut done).await?.map(|()| branch),
-            Err(error) => Err(format!("the target branch could not be read, so nothing was written: {error}")),
-        };
-        match outcome {
-            Ok(_) if done.adoption.unreached > 0 => break,
-            Ok(branch) => {
-                done.held += branch.found.accesses.len() - branch.without_access().count();
-                done.unreadable.extend(&branch.found.unreadable);
-                files_left = branch.found.files_left;
-                reader.pass(&branch);
-            }
-            Err(why) if is_first => return Ok(OpsAnswer::refused(why, Value::Null)),
-            // The next order begins with this part.
-            Err(_) => break,
+    let (mut reader, stored) = (scope.reader(cursor, Some(stop_at)), scope.targets(relay).await?);
+    let (mut done, mut files_left) = (Done::default(), 0);
+    let adopting = async {
+        while let Some(branch) = done.adoption.next_part(relay, &mut reader, &command, stop_at).await? {
+            finish_part(relay, &scope, &stored, &branch, &command, &mut done).await?;
+            files_left = branch.found.files_left;
+            reader.pass(&branch);
         }
-        is_first = false;
+        Ok(())
+    };
+    let result = adopting.await;
+    if let Some(refusal) = reader.refusal(result)? {
+        return Ok(refusal);
     }
-    let Done { adoption, held, targets, vanished, shown, unreadable } = done;
+    let Done { adoption, targets, vanished, shown, unreadable } = done;
     let change = Change { before: Value::Null, after: json!({ "adopted": adoption.adopted }) };
     let is_dry_run = command.dry_run;
-    let outcome: CommandOutcome<Infallible> = if shown.is_empty() && targets + vanished == 0 {
-        CommandOutcome::Already { state: json!({ "accesses": held }) }
+    let outcome: CommandOutcome<Infallible> = if shown.is_empty() && adoption.adopted + targets + vanished == 0 {
+        CommandOutcome::Already { state: json!({ "accesses": adoption.held }) }
     } else if is_dry_run {
         CommandOutcome::WouldDo { change }
     } else {
@@ -83,37 +72,27 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
     let mut refused = Shown::default();
     refused.extend(adoption.refused.into_values());
     let answer = OpsAnswer::from_outcome(outcome, |never| match never {})
-        .with("held", json!(held))
+        .with("held", json!(adoption.held))
         .with("targets", json!(targets))
         .with("vanished", json!(vanished))
-        .with("left", json!(adoption.preempted + adoption.unreached + files_left))
+        .with("left", json!(adoption.left + files_left))
         .with("refused", refused.sentences())
         .with("unreadable", unreadable.sentences())
         .with("unmatched", json!(reader.unmatched()))
-        // Accesses that changed meanwhile are in a part that is done, so the next order must begin at the start.
-        .with("next", branch::next(reader.cursor().filter(|_| adoption.preempted == 0)));
+        .with("next", branch::next(reader.cursor()));
     Ok(if is_dry_run { answer.with("accesses", shown.into()) } else { answer })
 }
 
-/// The error says why nothing of this part was written.
-async fn adopt_part(
+/// Records the missing accesses and the empty targets of a part whose new accesses are stored.
+async fn finish_part(
     relay: &Relay,
     scope: &Scope,
-    stored: &[TargetKey],
+    stored: &Targets,
     branch: &Branch,
     command: &Command,
-    stop_at: Instant,
     done: &mut Done,
-) -> Result<Result<(), String>, StoreError> {
-    let compared = match differing::of_part(relay, scope, stored, branch).await? {
-        Ok(compared) => compared,
-        Err(error) => return Ok(Err(format!("the target branch could not be read, so nothing was written: {error}"))),
-    };
-    if let Err(why) = adoption::adopt(relay, scope, branch, command, stop_at, &mut done.adoption).await? {
-        return Ok(Err(why));
-    }
-    let found = branch.without_access().take(SHOWN_MAX - done.shown.len());
-    done.shown.extend(found.map(|((subject, target), _)| json!({ "subject_id": subject, "target_key": target })));
+) -> Result<(), EffectError> {
+    let compared = differing::of_part(relay, scope, stored, branch).await?;
     // An unreadable file may hide an entry.
     let is_hidden = |access: &shared::read::accesses::Access| {
         access.granted.undo.iter().any(|file| branch.found.unreadable.iter().any(|sentence| sentence.starts_with(&file.path)))
@@ -124,13 +103,16 @@ async fn adopt_part(
             done.vanished += usize::from(record_gone(relay, access, command).await?);
         }
     }
-    let known: BTreeSet<String> =
-        stored.iter().chain(branch.found.accesses.keys().map(|(_, target)| target)).map(TargetKey::folded).collect();
-    let empty: BTreeMap<String, &TargetKey> = branch.found.targets.iter().map(|target| (target.folded(), target)).collect();
-    for (_, target) in empty.into_iter().filter(|(folded, _)| !known.contains(folded)) {
+    let with_access: BTreeSet<String> = branch.found.accesses.keys().map(|(_, target)| target.folded()).collect();
+    let all: BTreeMap<String, &TargetKey> = branch.found.targets.iter().map(|target| (target.folded(), target)).collect();
+    for (_, target) in all.into_iter().filter(|(folded, _)| !with_access.contains(folded) && !stored.contains_key(folded)) {
         done.targets += usize::from(create_target(relay, scope, target, command).await?);
     }
-    Ok(Ok(()))
+    let found = branch.without_access().take(SHOWN_MAX - done.shown.len());
+    done.shown.extend(found.map(|((subject, target), _)| json!({ "subject_id": subject, "target_key": target })));
+    done.adoption.adopted += if command.dry_run { branch.without_access().count() } else { 0 };
+    done.unreadable.extend(&branch.found.unreadable);
+    Ok(())
 }
 
 /// Returns whether the target is new. A target of another partition stays there.

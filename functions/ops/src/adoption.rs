@@ -3,22 +3,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use pipeline::relay::Relay;
+use pipeline::relay::{EffectError, Relay};
 use pipeline::survey::{Found, changes};
 use serde_json::Value;
-use shared::StoreError;
 use shared::ids::{OperationId, SubjectId, TargetKey};
 use shared::moment::Moment;
 use shared::request;
 use shared::transactions::adopt::{Adopt, AdoptOutcome, Present};
 use shared::transactions::command::Command;
 
-use crate::branch::{Branch, Scope};
+use crate::branch::{Branch, Reader};
 
 /// Accesses of one transaction. There are few, because each may be a file that must be read first.
 const AT_ONCE: usize = 200;
 /// Another transaction begins only if this much time is left.
 const TIME_FOR_ONE: Duration = Duration::from_secs(5);
+/// Most tries in a row that store nothing. A try fails if, for example, the adoption of another partition stores the same person first.
+const TRIES_MAX: u32 = 8;
 
 type Key = (SubjectId, TargetKey);
 
@@ -26,80 +27,97 @@ type Key = (SubjectId, TargetKey);
 #[derive(Debug, Default)]
 pub struct Adoption {
     pub adopted: usize,
-    /// Accesses that changed meanwhile.
-    pub preempted: usize,
-    /// Accesses for which the time was over, or the forge did not answer.
-    pub unreached: usize,
-    /// Why this order can never adopt some of the accesses. The keys are these accesses or their targets.
+    /// Accesses on the branch that the database had already.
+    pub held: usize,
+    /// Accesses of the part at the cursor that are not stored yet.
+    pub left: usize,
+    /// Why this order cannot adopt some of the accesses. The keys are these accesses or their targets.
     pub refused: BTreeMap<String, String>,
     /// Targets of other partitions.
     elsewhere: BTreeSet<TargetKey>,
 }
 
-/// A dry run only counts. The error says why nothing was written.
-pub async fn adopt(
-    relay: &Relay,
-    scope: &Scope,
-    branch: &Branch,
-    command: &Command,
-    stop_at: Instant,
-    done: &mut Adoption,
-) -> Result<Result<(), String>, StoreError> {
-    let found: Vec<(&Key, &Found)> = branch.without_access().collect();
-    if command.dry_run || found.is_empty() {
-        done.adopted += found.len();
-        return Ok(Ok(()));
-    }
-    if !branch.is_settled {
-        let reason = "the target branch changes faster than it can be read; pause the partition until this is done, and order it again";
-        return Ok(Err(reason.to_owned()));
-    }
-    for (at, chunk) in found.chunks(AT_ONCE).enumerate() {
-        if at > 0 && Instant::now() + TIME_FOR_ONE > stop_at {
-            done.unreached += chunk.len();
-            continue;
-        }
-        let files: Vec<&Found> = chunk.iter().map(|(_, found)| *found).collect();
-        let changes = match changes(&*relay.forge, &scope.project(), &branch.commit, &files).await {
-            Ok(changes) => changes,
-            Err(error) if at == 0 => return Ok(Err(format!("the files could not be read, so nothing was written: {error}"))),
-            Err(_) => {
-                done.unreached += chunk.len();
-                continue;
+impl Adoption {
+    /// Reads the part at the cursor, and stores its accesses; a dry run stores none. If some have changed meanwhile, it reads the part again.
+    /// `None`: all parts are done, or the time is over.
+    pub async fn next_part(
+        &mut self,
+        relay: &Relay,
+        reader: &mut Reader<'_>,
+        command: &Command,
+        stop_at: Instant,
+    ) -> Result<Option<Branch>, EffectError> {
+        let (at_start, mut tries) = (self.adopted, 0);
+        while let Some(branch) = reader.read(relay).await? {
+            let before = self.adopted;
+            let found: Vec<(&Key, &Found)> = branch.without_access().collect();
+            let held = (branch.found.accesses.len() - found.len()).saturating_sub(before - at_start);
+            self.left = if command.dry_run { 0 } else { found.len() };
+            for (at, some) in found.chunks(AT_ONCE).enumerate().filter(|_| !command.dry_run) {
+                if at > 0 && Instant::now() + TIME_FOR_ONE > stop_at {
+                    return Ok(None);
+                }
+                let changed = self.store(relay, reader, &branch, some, command).await?;
+                self.left -= some.len() - changed;
+                reader.has_progressed |= self.adopted > before;
             }
-        };
-        let mut accesses = Vec::with_capacity(chunk.len());
-        for ((key, _), change) in chunk.iter().zip(changes) {
+            tries = if self.adopted > before { 0 } else { tries + 1 };
+            if tries == TRIES_MAX && self.left > 0 {
+                let cause = if branch.is_settled {
+                    "they or their targets changed at each try, or `forget` has not finished for one of the persons"
+                } else {
+                    "the target branch changes faster than it can be read; pause the partition until this is done"
+                };
+                let why = format!("{} accesses were not stored, so order it again: {cause}", std::mem::take(&mut self.left));
+                self.refused.insert(format!("{:?}", branch.found.last), why);
+            }
+            if self.left == 0 {
+                self.held += held;
+                return Ok(Some(branch));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Stores the accesses in one transaction. Returns how many of them must be read again.
+    async fn store(
+        &mut self,
+        relay: &Relay,
+        reader: &Reader<'_>,
+        branch: &Branch,
+        found: &[(&Key, &Found)],
+        command: &Command,
+    ) -> Result<usize, EffectError> {
+        let (certain, doubtful): (Vec<(&Key, &Found)>, Vec<_>) =
+            found.iter().copied().partition(|(key, _)| branch.is_settled || !branch.known.contains_key(*key));
+        let files: Vec<&Found> = certain.iter().map(|(_, found)| *found).collect();
+        let mut accesses = Vec::with_capacity(certain.len());
+        for ((key, _), change) in certain.iter().zip(changes(&*relay.forge, &reader.scope.project(), &branch.commit, &files).await?) {
             match change.and_then(|change| present(key, change, branch)) {
                 Ok(present) => accesses.push(present),
-                Err(why) => {
-                    done.refused.insert(format!("{} {}", key.0, key.1), format!("{} on {}: {why}", key.0, key.1));
-                }
+                Err(why) => drop(self.refused.insert(format!("{} {}", key.0, key.1), format!("{} on {}: {why}", key.0, key.1))),
             }
         }
+        let (partition, actor) = (reader.scope.partition.key.clone(), command.actor.clone());
+        let mut transaction = Adopt { partition, accesses, actor, person: command.person.clone(), reason: command.reason.clone() };
         loop {
-            accesses.retain(|one| !done.elsewhere.contains(&one.target));
-            if accesses.is_empty() {
-                break;
-            }
-            let (partition, actor) = (scope.partition.key.clone(), command.actor.clone());
-            let transaction =
-                Adopt { partition, accesses: accesses.clone(), actor, person: command.person.clone(), reason: command.reason.clone() };
-            match relay.store.run(&transaction).await? {
-                AdoptOutcome::Adopted => done.adopted += accesses.len(),
-                AdoptOutcome::Preempted => done.preempted += accesses.len(),
+            transaction.accesses.retain(|one| !self.elsewhere.contains(&one.target));
+            let count = transaction.accesses.len();
+            match if count == 0 { AdoptOutcome::Adopted } else { relay.store.run(&transaction).await? } {
+                AdoptOutcome::Adopted => {
+                    self.adopted += count;
+                    return Ok(doubtful.len());
+                }
+                AdoptOutcome::Preempted => return Ok(doubtful.len() + count),
                 AdoptOutcome::OtherPartition { target, partition } => {
                     let why =
                         format!("target {target} belongs to partition {partition}, and its accesses are read by that partition's layout");
-                    done.refused.insert(target.to_string(), why);
-                    done.elsewhere.insert(target);
-                    continue;
+                    self.refused.insert(target.to_string(), why);
+                    self.elsewhere.insert(target);
                 }
             }
-            break;
         }
     }
-    Ok(Ok(()))
 }
 
 fn present(key: &Key, change: request::Change, branch: &Branch) -> Result<Present, String> {

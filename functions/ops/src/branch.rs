@@ -1,23 +1,31 @@
 //! Compares the accesses of a partition with those on its target branch.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
 
-use pipeline::forge::{Forge, ForgeError, ProjectRef};
-use pipeline::relay::Relay;
+use pipeline::forge::ProjectRef;
+use pipeline::relay::{EffectError, Relay};
 use pipeline::survey::{Found, Only, Part, Survey};
 use places::Places;
+use serde_json::Value;
 use shared::StoreError;
 use shared::ids::{PartitionKey, SubjectId, TargetKey};
-use shared::read::accesses::{self, AccessStates};
+use shared::read::accesses::{self, AccessState, AccessStates};
 use shared::read::partitions::{Partition, partition, unknown_partition};
 use shared::read::spellings;
 use shared::read::targets::{PAGE_MAX, target, targets};
 use shared::state::AccessStatus;
 
+use crate::answer::OpsAnswer;
 use crate::fields::Fields;
 
 /// Most reads of a branch that changes while it is read.
 const READS_MAX: u32 = 3;
+/// The next part of a branch is read only if this much time is left.
+const TIME_FOR_PART: Duration = Duration::from_secs(10);
+
+/// Stored targets, by their folded name.
+pub type Targets = BTreeMap<String, Vec<TargetKey>>;
 
 /// Subject of an order: a partition, or one of its targets.
 #[derive(Debug)]
@@ -48,10 +56,14 @@ pub struct Cursor {
 
 /// Reads a branch part by part.
 pub struct Reader<'s> {
-    scope: &'s Scope,
+    pub scope: &'s Scope,
     survey: Option<Survey<'s>>,
     cursor: Cursor,
     is_finished: bool,
+    /// `None`: the caller limits the time.
+    stop_at: Option<Instant>,
+    /// This order has done some work. Until then it reads a part however little time is left.
+    pub has_progressed: bool,
 }
 
 /// Some accesses on the branch at a commit, and the stored accesses of the same subjects and targets.
@@ -60,7 +72,7 @@ pub struct Branch {
     pub commit: String,
     pub found: Part,
     pub known: AccessStates,
-    /// No commit was added while both were read.
+    /// `false`: an access on the branch has ended in the database, and a commit that was added meanwhile may have removed it.
     pub is_settled: bool,
 }
 
@@ -98,20 +110,18 @@ impl Wanted {
 
 impl Scope {
     pub fn project(&self) -> ProjectRef {
-        let settings = &self.partition.settings;
-        ProjectRef::of(settings)
+        ProjectRef::of(&self.partition.settings)
     }
 
     pub fn of(partition: Partition) -> Self {
         Self { places: partition.settings.layout().places().into_owned(), partition, target: None, subject: None }
     }
 
-    pub fn reader(&self, cursor: Cursor) -> Reader<'_> {
-        Reader { scope: self, survey: None, cursor, is_finished: false }
+    pub fn reader(&self, cursor: Cursor, stop_at: Option<Instant>) -> Reader<'_> {
+        Reader { scope: self, survey: None, cursor, is_finished: false, stop_at, has_progressed: false }
     }
 
-    /// Its stored targets.
-    pub async fn targets(&self, relay: &Relay) -> Result<Vec<TargetKey>, StoreError> {
+    pub async fn targets(&self, relay: &Relay) -> Result<Targets, StoreError> {
         let mut all: Vec<TargetKey> = self.target.iter().cloned().collect();
         while self.target.is_none() {
             let page = targets(&relay.store, Some(&self.partition.key), all.last(), PAGE_MAX).await?;
@@ -121,7 +131,11 @@ impl Scope {
                 break;
             }
         }
-        Ok(all)
+        let mut by_name = Targets::new();
+        for target in all {
+            by_name.entry(target.folded()).or_default().push(target);
+        }
+        Ok(by_name)
     }
 }
 
@@ -133,52 +147,57 @@ pub fn after<T: serde::de::DeserializeOwned + Default>(fields: &mut Fields) -> T
 }
 
 /// The value of `next`.
-pub fn next(cursor: Option<impl serde::Serialize>) -> serde_json::Value {
+pub fn next(cursor: Option<impl serde::Serialize>) -> Value {
     cursor.and_then(|cursor| serde_json::to_string(&cursor).ok()).into()
 }
 
 impl Reader<'_> {
-    /// The part at the cursor. The accesses are read after the branch. Suppose that an access is on the branch but has ended in the
-    /// database. If no commit was added meanwhile, this is a real difference, and not the result of a merge after the branch was read.
-    pub async fn read(&mut self, relay: &Relay) -> Result<Result<Branch, ForgeError>, StoreError> {
-        let mut reads = 0;
+    /// The part at the cursor. `None`: all parts are done, or the time is over.
+    ///
+    /// The accesses are read after the branch. Suppose that an access is on the branch but has ended in the database. If no commit was added
+    /// meanwhile, this is a real difference, and not the result of a merge after the branch was read. Only then do new commits matter.
+    pub async fn read(&mut self, relay: &Relay) -> Result<Option<Branch>, EffectError> {
+        if self.is_finished || self.has_progressed && self.stop_at.is_some_and(|stop_at| Instant::now() + TIME_FOR_PART > stop_at) {
+            return Ok(None);
+        }
+        let (scope, project, forge, mut reads) = (self.scope, self.scope.project(), &*relay.forge, 0);
+        let only =
+            Only { target: scope.target.as_ref(), subject: scope.subject.as_ref(), prefixes: &scope.partition.settings.allowed_prefixes };
         loop {
             reads += 1;
-            let (commit, mut found) = match self.part(&*relay.forge).await {
-                Ok(read) => read,
-                Err(error) => return Ok(Err(error)),
+            let survey = match self.survey.take() {
+                Some(survey) => survey,
+                None => Survey::begin(forge, &project, forge.target_head(&project).await?, &scope.places, only).await?,
             };
+            let (commit, mut found) = (survey.commit.clone(), survey.part(forge, &project, self.cursor.target.as_deref()).await?);
             found.accesses = spellings::as_stored(&relay.store, found.accesses).await?;
-            found.accesses.retain(|(_, target), _| self.scope.target.as_ref().is_none_or(|only| target == only));
+            found.accesses.retain(|(_, target), _| scope.target.as_ref().is_none_or(|only| target == only));
             let known = accesses::states(&relay.store, found.accesses.keys().map(|(subject, target)| (subject, target))).await?;
-            let is_settled = match relay.forge.target_head(&self.scope.project()).await {
-                Ok(now) => now == commit,
-                Err(error) => return Ok(Err(error)),
-            };
-            self.survey.take_if(|_| !is_settled);
+            let is_settled = !known.values().any(has_ended) || forge.target_head(&project).await? == commit;
+            self.survey = is_settled.then_some(survey);
             if is_settled || reads == READS_MAX {
-                return Ok(Ok(Branch { commit, found, known, is_settled }));
+                return Ok(Some(Branch { commit, found, known, is_settled }));
             }
         }
     }
 
-    async fn part(&mut self, forge: &dyn Forge) -> Result<(String, Part), ForgeError> {
-        let (scope, project) = (self.scope, self.scope.project());
-        let only =
-            Only { target: scope.target.as_ref(), subject: scope.subject.as_ref(), prefixes: &scope.partition.settings.allowed_prefixes };
-        let survey = match self.survey.take() {
-            Some(survey) => survey,
-            None => Survey::begin(forge, &project, forge.target_head(&project).await?, &scope.places, only).await?,
-        };
-        let survey = self.survey.insert(survey);
-        Ok((survey.commit.clone(), survey.part(forge, &project, self.cursor.target.as_deref()).await?))
+    /// The answer if the order has failed before it did any work. After a later failure, the next order begins at the cursor.
+    pub fn refusal(&self, result: Result<(), EffectError>) -> Result<Option<OpsAnswer>, StoreError> {
+        match result {
+            Err(EffectError::Store(error)) if !self.has_progressed || !error.is_fault() => Err(error),
+            Err(EffectError::Forge(error)) if !self.has_progressed => {
+                let refusal = OpsAnswer::refused(format!("the target branch could not be read: {error}"), Value::Null);
+                Ok(Some(refusal.with("is_transient", error.is_transient().into())))
+            }
+            _ => Ok(None),
+        }
     }
 
     /// Moves the cursor behind a part that is done.
     pub fn pass(&mut self, branch: &Branch) {
         self.cursor.matched.extend(&branch.found.matched);
         self.cursor.target.clone_from(&branch.found.last);
-        self.is_finished = branch.found.last.is_none();
+        (self.is_finished, self.has_progressed) = (branch.found.last.is_none(), true);
     }
 
     /// `None`: all parts are done.
@@ -198,8 +217,10 @@ impl Reader<'_> {
 impl Branch {
     /// Accesses on the branch for which the database has none.
     pub fn without_access(&self) -> impl Iterator<Item = (&(SubjectId, TargetKey), &Found)> {
-        self.found.accesses.iter().filter(|(key, _)| {
-            self.known.get(key).is_none_or(|known| matches!(known.status, AccessStatus::Rejected | AccessStatus::Closed))
-        })
+        self.found.accesses.iter().filter(|(key, _)| self.known.get(key).is_none_or(has_ended))
     }
+}
+
+fn has_ended(access: &AccessState) -> bool {
+    matches!(access.status, AccessStatus::Rejected | AccessStatus::Closed)
 }

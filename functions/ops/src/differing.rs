@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use pipeline::contents::base;
 use pipeline::forge::{Forge, ForgeError, ProjectRef};
-use pipeline::relay::Relay;
+use pipeline::relay::{EffectError, Relay};
 use pipeline::survey::Found;
 use places::Places;
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ use shared::request::{Change, Purpose, PurposeKind};
 use shared::transactions::command::{self, Command, Concerns};
 use shared::transactions::record_command::RecordCommand;
 
-use crate::branch::{Branch, Scope};
+use crate::branch::{Branch, Scope, Targets};
 
 /// Accesses that are compared at once.
 const AT_ONCE: usize = 500;
@@ -76,23 +76,15 @@ pub(crate) async fn compared(
 }
 
 /// Compares the stored accesses of those `targets` that are in this part of the branch.
-pub(crate) async fn of_part(
-    relay: &Relay,
-    scope: &Scope,
-    targets: &[TargetKey],
-    branch: &Branch,
-) -> Result<Result<Comparison, ForgeError>, StoreError> {
-    let targets: Vec<TargetKey> = targets.iter().filter(|target| branch.found.has(target)).cloned().collect();
+pub(crate) async fn of_part(relay: &Relay, scope: &Scope, targets: &Targets, branch: &Branch) -> Result<Comparison, EffectError> {
+    let targets: Vec<TargetKey> = branch.found.within(targets).flatten().cloned().collect();
     let mut comparison = Comparison::default();
     for targets in targets.chunks(AT_ONCE) {
         let mut some = accesses::of_targets(&relay.store, targets, None, AT_ONCE).await?;
         loop {
             comparison.looked_at += some.len();
             let doubtful: Vec<&Access> = some.iter().filter(|access| !is_as_granted(access, branch)).collect();
-            let mut found = match compared(&*relay.forge, &scope.project(), &scope.places, &doubtful).await {
-                Ok(found) => found,
-                Err(error) => return Ok(Err(error)),
-            };
+            let mut found = compared(&*relay.forge, &scope.project(), &scope.places, &doubtful).await?;
             for access in doubtful {
                 let Some(difference) = found.remove(&access.granted_by) else { continue };
                 if accesses::is_active_still(&relay.store, access).await? {
@@ -105,7 +97,7 @@ pub(crate) async fn of_part(
             some = accesses::of_targets(&relay.store, targets, some.last(), AT_ONCE).await?;
         }
     }
-    Ok(Ok(comparison))
+    Ok(comparison)
 }
 
 /// Whether the survey has already shown that the branch has the access as it was granted.

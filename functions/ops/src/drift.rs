@@ -1,9 +1,8 @@
 //! drift: lists the differences between the accesses of a partition and its target branch. Changes nothing.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use pipeline::forge::ForgeError;
-use pipeline::relay::Relay;
+use pipeline::relay::{EffectError, Relay};
 use serde_json::{Map, Value, json};
 use shared::StoreError;
 use shared::read::partitions::{Partition, partitions};
@@ -13,8 +12,6 @@ use crate::branch::{self, Branch, Cursor, Scope, Wanted};
 use crate::differing::{self, described};
 use crate::fields::Fields;
 
-/// The next part of the branch is read only if this much time is left.
-const TIME_FOR_PART: Duration = Duration::from_secs(10);
 /// Accesses of one kind that an answer lists.
 const SHOWN_MAX: usize = 500;
 /// Partitions that one audit checks.
@@ -48,26 +45,23 @@ pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
         Ok(scope) => scope,
         Err(missing) => return Ok(OpsAnswer::refused(missing, Value::Null)),
     };
-    let (mut reader, targets) = (scope.reader(cursor), scope.targets(relay).await?);
+    let (mut reader, targets) = (scope.reader(cursor, Some(stop_at)), scope.targets(relay).await?);
     let (mut differing, mut without_access, mut unreadable) = (Counted::default(), Counted::default(), Shown::default());
-    let (mut looked_at, mut is_first) = (0, true);
-    while reader.cursor().is_some() && (is_first || Instant::now() + TIME_FOR_PART < stop_at) {
-        let read = match reader.read(relay).await? {
-            Ok(branch) => differing::of_part(relay, &scope, &targets, &branch).await?.map(|compared| (branch, compared)),
-            Err(error) => Err(error),
-        };
-        let (branch, compared) = match read {
-            Ok(read) => read,
-            Err(error) if is_first => return Ok(OpsAnswer::refused(format!("the target branch could not be read: {error}"), Value::Null)),
-            // The next order begins with this part.
-            Err(_) => break,
-        };
-        looked_at += compared.looked_at;
-        compared.differing.iter().for_each(|(access, difference)| differing.add(described(access, difference)));
-        without_access.add_unrecorded(&branch);
-        unreadable.extend(&branch.found.unreadable);
-        reader.pass(&branch);
-        is_first = false;
+    let mut looked_at = 0;
+    let reading = async {
+        while let Some(branch) = reader.read(relay).await? {
+            let compared = differing::of_part(relay, &scope, &targets, &branch).await?;
+            looked_at += compared.looked_at;
+            compared.differing.iter().for_each(|(access, difference)| differing.add(described(access, difference)));
+            without_access.add_unrecorded(&branch);
+            unreadable.extend(&branch.found.unreadable);
+            reader.pass(&branch);
+        }
+        Ok(())
+    };
+    let result = reading.await;
+    if let Some(refusal) = reader.refusal(result)? {
+        return Ok(refusal);
     }
     Ok(OpsAnswer::read(
         "drift",
@@ -89,7 +83,8 @@ pub async fn of_some(relay: &Relay, hour: u64, until: Instant) -> Result<(Value,
     for scope in open.into_iter().take(PARTITIONS_MAX).map(Scope::of) {
         let (key, mut unrecorded) = (&scope.partition.key, Counted::default());
         match tokio::time::timeout_at(until.into(), read_unrecorded(relay, &scope, &mut unrecorded)).await {
-            Ok(read) => unasked.extend(read?.err().map(|error| format!("the branch of {key}: {error}"))),
+            Ok(Err(EffectError::Store(error))) => return Err(error),
+            Ok(read) => unasked.extend(read.err().map(|error| format!("the branch of {key}: {error}"))),
             Err(_) => unasked.push(format!("the branch of {key}: the forge did not answer in time; drift reads all of it")),
         }
         if unrecorded.count > 0 {
@@ -99,15 +94,11 @@ pub async fn of_some(relay: &Relay, hour: u64, until: Instant) -> Result<(Value,
     Ok((found.into(), unasked))
 }
 
-async fn read_unrecorded(relay: &Relay, scope: &Scope, found: &mut Counted) -> Result<Result<(), ForgeError>, StoreError> {
-    let mut reader = scope.reader(Cursor::default());
-    while reader.cursor().is_some() {
-        let branch = match reader.read(relay).await? {
-            Ok(branch) => branch,
-            Err(error) => return Ok(Err(error)),
-        };
+async fn read_unrecorded(relay: &Relay, scope: &Scope, found: &mut Counted) -> Result<(), EffectError> {
+    let mut reader = scope.reader(Cursor::default(), None);
+    while let Some(branch) = reader.read(relay).await? {
         found.add_unrecorded(&branch);
         reader.pass(&branch);
     }
-    Ok(Ok(()))
+    Ok(())
 }

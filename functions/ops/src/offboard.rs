@@ -5,10 +5,10 @@
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use pipeline::proposals::end_obsolete;
-use pipeline::relay::Relay;
+use pipeline::relay::{EffectError, Relay};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -23,14 +23,12 @@ use shared::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use shared::transactions::record_command::RecordCommand;
 use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
 
-use crate::adoption::{self, Adoption};
+use crate::adoption::Adoption;
 use crate::answer::{OpsAnswer, Shown};
-use crate::branch::{self, Cursor, Scope};
+use crate::branch::{self, Branch, Cursor, Scope};
 use crate::fields::Fields;
 use crate::rules;
 
-/// The next part of a branch is read only if this much time is left.
-const TIME_FOR_PART: Duration = Duration::from_secs(10);
 /// Mentions that an answer lists.
 const MENTIONS_MAX: usize = 1_000;
 
@@ -50,7 +48,10 @@ struct Report {
     unexplained: Shown,
     unreadable: Shown,
     refused: Vec<String>,
-    parts_read: usize,
+    /// The refusals that the same order may not meet later.
+    transient: Vec<String>,
+    /// This order has read a part of a branch.
+    has_progressed: bool,
     seen: BTreeSet<(SubjectId, TargetKey)>,
 }
 
@@ -83,7 +84,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Re
             revoke_all(relay, &scope.partition.key, &subject, &command, &mut report).await?;
         }
     }
-    let Report { requests, entries, mentions, unexplained, unreadable, refused, .. } = report;
+    let Report { requests, entries, mentions, unexplained, unreadable, refused, transient, .. } = report;
     let state = json!({ "subject_id": subject, "revokes": requests.len() });
     let outcome: CommandOutcome<Infallible> =
         if requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() && lockout["is_new"] == false {
@@ -99,6 +100,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Re
         .with("unexplained", unexplained.sentences())
         .with("unreadable", unreadable.sentences())
         .with("refused", refused.into())
+        .with("transient", transient.into())
         .with("lockout", lockout)
         .with("ended_proposals", json!(ended))
         .with("named_in_rules", json!(rules::naming(&relay.store, &subject).await?))
@@ -114,34 +116,27 @@ async fn read_branch(
     stop_at: Instant,
     report: &mut Report,
 ) -> Result<Option<Cursor>, StoreError> {
-    let (key, mut reader, mut adoption) = (&scope.partition.key, scope.reader(cursor), Adoption::default());
-    while reader.cursor().is_some() && (report.parts_read == 0 || Instant::now() + TIME_FOR_PART < stop_at) {
-        report.parts_read += 1;
-        let branch = match reader.read(relay).await? {
-            Ok(branch) => branch,
+    let (key, mut reader, mut adoption) = (&scope.partition.key, scope.reader(cursor, Some(stop_at)), Adoption::default());
+    reader.has_progressed = report.has_progressed;
+    loop {
+        match adoption.next_part(relay, &mut reader, command, stop_at).await {
+            Ok(Some(branch)) => {
+                report.add(key, &branch);
+                reader.pass(&branch);
+            }
+            Ok(None) => break,
+            Err(EffectError::Store(error)) => return Err(error),
+            // The work before may have taken the time for this call. The next order begins with it.
+            Err(EffectError::Forge(error)) if error.is_transient() && reader.has_progressed && Instant::now() > stop_at => break,
             // The recorded accesses are revoked nevertheless.
-            Err(error) => {
-                report.refused.push(format!("partition {key}: the target branch could not be read: {error}"));
+            Err(EffectError::Forge(error)) => {
+                report.refuse(format!("partition {key}: the target branch could not be read: {error}"), error.is_transient());
+                report.has_progressed = true;
                 return Ok(None);
             }
-        };
-        for ((_, target), found) in &branch.found.accesses {
-            report.entries.extend(found.paths().into_iter().map(|path| json!({ "partition": key, "target_key": target, "path": path })));
         }
-        let mentions = branch.found.mentions.iter().take(MENTIONS_MAX.saturating_sub(report.mentions.len()));
-        report
-            .mentions
-            .extend(mentions.map(|mention| json!({ "partition": key, "path": mention.path, "line": mention.line, "text": mention.text })));
-        let open = branch.found.mentions.iter().filter(|mention| mention.may_give_access);
-        report.unexplained.extend(open.map(|mention| format!("partition {key}: {}:{}", mention.path, mention.line)));
-        report.unreadable.extend(branch.found.unreadable.iter().map(|sentence| format!("partition {key}: {sentence}")));
-        let adopted = adoption::adopt(relay, scope, &branch, command, stop_at, &mut adoption).await?;
-        report.refused.extend(adopted.err().map(|why| format!("partition {key}: {why}")));
-        reader.pass(&branch);
     }
-    if adoption.preempted + adoption.unreached > 0 {
-        report.refused.push(format!("partition {key}: some entries could not be recorded now; order it again"));
-    }
+    report.has_progressed = true;
     report.refused.extend(adoption.refused.into_values());
     if command.dry_run {
         let recorded =
@@ -152,6 +147,24 @@ async fn read_branch(
         report.requests.extend(unrecorded.into_iter().map(|target| json!({ "target_key": target, "partition": key })));
     }
     Ok(reader.cursor().cloned())
+}
+
+impl Report {
+    fn refuse(&mut self, why: String, is_transient: bool) {
+        self.transient.extend(is_transient.then(|| why.clone()));
+        self.refused.push(why);
+    }
+
+    fn add(&mut self, key: &PartitionKey, branch: &Branch) {
+        for ((_, target), found) in &branch.found.accesses {
+            self.entries.extend(found.paths().into_iter().map(|path| json!({ "partition": key, "target_key": target, "path": path })));
+        }
+        let mentions = branch.found.mentions.iter().take(MENTIONS_MAX.saturating_sub(self.mentions.len()));
+        self.mentions.extend(mentions.map(|one| json!({ "partition": key, "path": one.path, "line": one.line, "text": one.text })));
+        let open = branch.found.mentions.iter().filter(|mention| mention.may_give_access);
+        self.unexplained.extend(open.map(|mention| format!("partition {key}: {}:{}", mention.path, mention.line)));
+        self.unreadable.extend(branch.found.unreadable.iter().map(|sentence| format!("partition {key}: {sentence}")));
+    }
 }
 
 /// Makes sure that each recorded access of the person in this partition has a revoke under way.
@@ -203,8 +216,11 @@ async fn revoke_all(
         match answer {
             Ok(AdmitOutcome::Admitted(admission)) => report.requests.push(shown(access, &admission.operation)),
             Ok(AdmitOutcome::PathRefused { problems }) => report.refused.push(format!("{}: {}", access.target, problems.join("; "))),
-            Ok(other) => report.refused.push(format!("{}: the revoke was not admitted ({}); order it again", access.target, other.name())),
-            Err(error) => report.refused.push(format!("{}: {error}; order it again", access.target)),
+            Ok(other) => {
+                let why = format!("{}: the revoke was not admitted ({}); order it again", access.target, other.name());
+                report.refuse(why, matches!(other, AdmitOutcome::Preempted));
+            }
+            Err(error) => report.refuse(format!("{}: {error}; order it again", access.target), error.is_fault()),
         }
     }
     // If this call fails, the schedule starts the round.

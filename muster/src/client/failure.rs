@@ -30,17 +30,24 @@ pub struct Failure {
     answer: Option<Value>,
     /// The command has already printed its answer.
     is_shown: bool,
+    /// No connection could be made, so the server has not got the call.
+    pub is_unsent: bool,
 }
 
 impl Failure {
     pub fn new(kind: Kind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), answer: None, is_shown: false }
+        Self { kind, message: message.into(), answer: None, is_shown: false, is_unsent: false }
     }
 
     #[must_use]
     pub fn with(mut self, answer: Value) -> Self {
         self.answer = Some(answer);
         self
+    }
+
+    #[must_use]
+    pub fn unsent(self, is_unsent: bool) -> Self {
+        Self { is_unsent, ..self }
     }
 
     /// The reason is already on the screen.
@@ -65,7 +72,7 @@ impl Failure {
         // API Gateway's own errors are {"message"}.
         let text = answer["detail"].as_str().or_else(|| answer["message"].as_str());
         let message = text.map_or_else(|| format!("the server answered {status} without a reason"), str::to_owned);
-        Self { kind, message, answer: answer.is_object().then_some(answer), is_shown: false }
+        Self { kind, message, answer: answer.is_object().then_some(answer), is_shown: false, is_unsent: false }
     }
 
     pub fn kind(&self) -> Kind {

@@ -181,6 +181,7 @@ impl Client {
 
     fn unreachable(&self, url: &str, why: &reqwest::Error) -> Failure {
         Failure::new(Kind::Unavailable, format!("Muster does not answer at {url} ({})\n{}", cause(why), self.profile.hint()))
+            .unsent(why.is_connect())
     }
 }
 

@@ -1,6 +1,6 @@
 //! `muster offboard`: removes a person from all places, and then reads the target branches to confirm it.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::look::{cells, given, reason, text};
 use super::operate::{event, with};
 use super::orders::Signed;
-use super::paged::{Parts, items};
+use super::paged::{Parts, Retries, items};
 use super::{report, watch};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
@@ -18,7 +18,7 @@ use crate::screen::Screen;
 const PARTS: Parts = Parts {
     next: "/next",
     numbers: &[],
-    lists: &["/requests", "/entries", "/mentions", "/unexplained", "/unreadable", "/refused", "/ended_proposals"],
+    lists: &["/requests", "/entries", "/mentions", "/unexplained", "/unreadable", "/refused", "/transient", "/ended_proposals"],
 };
 
 #[derive(Debug, Args)]
@@ -51,7 +51,13 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
         return verdict(&ordered, &["unexplained", "unreadable", "refused"], format!("Muster cannot remove {subject} everywhere"));
     }
     let ids: Vec<String> = items(&ordered["requests"]).iter().filter_map(|one| given(&one["operation_id"])).collect();
-    let ended = watch::all(client, &ids, timeout, screen).await?;
+    let (started, mut retries) = (Instant::now(), Retries::new(true));
+    let ended = loop {
+        match watch::all(client, &ids, timeout.map(|limit| limit.saturating_sub(started.elapsed())), screen).await {
+            Ok(ended) => break ended,
+            Err(failure) => retries.after(failure, screen).await?,
+        }
+    };
     let mut left = order(client, &subject, &Signed { dry_run: true, ..signed }, screen).await?;
     let mut refused = items(&ordered["refused"]).to_vec();
     refused.extend(items(&left["refused"]).iter().filter(|why| !items(&ordered["refused"]).contains(why)).cloned());
@@ -80,9 +86,19 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
     done
 }
 
+/// Each pass goes through all partitions, so one that cannot be read does not delay the revokes in the others.
 async fn order(client: &Client, subject: &str, signed: &Signed, screen: &Screen) -> Result<Value, Failure> {
     let event = with(event("offboard", &[("subject_id", json!(subject))]), signed);
-    PARTS.order(client, event, screen, |sum| format!("Entries found so far: {}", items(&sum["entries"]).len())).await
+    let (mut sum, mut retries) = (Value::Null, Retries::new(true));
+    loop {
+        let progress = |sum: &Value| format!("Entries found so far: {}", items(&sum["entries"]).len());
+        sum = PARTS.added(&sum, PARTS.order(client, event.clone(), screen, progress).await?);
+        match sum["transient"][0].as_str() {
+            Some(why) if retries.pause(why, screen).await => {}
+            _ => return Ok(sum),
+        }
+        (sum["refused"], sum["transient"]) = (json!([]), json!([]));
+    }
 }
 
 fn show(answer: &Value, screen: &Screen) {

@@ -1,6 +1,7 @@
-//! Repeats an order that the server carries out in parts, and adds the answers up.
+//! Repeats an order that the server carries out in parts, and adds the answers up. After an interruption it continues at the same part.
 
 use std::collections::HashSet;
+use std::time::Duration;
 
 use serde_json::{Map, Value, json};
 
@@ -9,8 +10,37 @@ use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
 
-/// Calls in a row that may end at the same place.
-const STALLS_MAX: usize = 3;
+/// The pauses before the tries that follow a failure, in milliseconds. They outlast the restart of a server.
+const PAUSES_MS: [u64; 12] = [100, 400, 1_000, 2_000, 4_000, 7_500, 10_000, 10_000, 10_000, 10_000, 10_000, 10_000];
+
+/// Counts the tries in a row that made no progress.
+pub struct Retries {
+    made: usize,
+    /// A call has reached the server. Without one, the address may be wrong.
+    has_reached: bool,
+}
+
+impl Retries {
+    pub fn new(has_reached: bool) -> Self {
+        Self { made: 0, has_reached }
+    }
+
+    /// Waits for the next try. `false`: there is none.
+    pub async fn pause(&mut self, why: &str, screen: &Screen) -> bool {
+        let Some(pause_ms) = PAUSES_MS.get(self.made) else { return false };
+        screen.progress(&format!("Trying again, because {}", why.lines().next().unwrap_or_default()));
+        tokio::time::sleep(Duration::from_millis(*pause_ms)).await;
+        self.made += 1;
+        true
+    }
+
+    /// Waits for the next try, or returns the failure if it is final.
+    pub async fn after(&mut self, failure: Failure, screen: &Screen) -> Result<(), Failure> {
+        self.has_reached |= !failure.is_unsent;
+        let is_transient = failure.kind() == Kind::Unavailable || failure.to_json()["is_transient"] == true;
+        if self.has_reached && is_transient && self.pause(failure.message(), screen).await { Ok(()) } else { Err(failure) }
+    }
+}
 
 /// The members of an answer, as JSON pointers.
 pub struct Parts {
@@ -29,21 +59,31 @@ impl Parts {
         screen: &Screen,
         progress: fn(&Value) -> String,
     ) -> Result<Value, Failure> {
-        let (mut sum, mut stalls) = (Value::Null, 0);
+        let (mut sum, mut retries) = (Value::Null, Retries::new(false));
         loop {
-            sum = self.added(&sum, client.order(event.clone()).await?);
+            let answer = match client.order(event.clone()).await {
+                Ok(answer) => answer,
+                Err(failure) => {
+                    retries.after(failure, screen).await?;
+                    continue;
+                }
+            };
+            retries.has_reached = true;
+            let has_adopted = answer["after"]["adopted"].as_u64() > Some(0);
+            sum = self.added(&sum, answer);
             let Some(next) = sum.pointer(self.next).filter(|next| !next.is_null()) else { return Ok(sum) };
-            stalls = if event.get("after") == Some(next) { stalls + 1 } else { 0 };
-            if stalls == STALLS_MAX {
-                let why = format!("the command did not finish: the server does not get past {}; run it again", text(next));
-                return Err(Failure::new(Kind::No, why).with(sum));
+            let why = format!("the server does not get past {}", text(next));
+            if has_adopted || event.get("after") != Some(next) {
+                retries.made = 0;
+            } else if !retries.pause(&why, screen).await {
+                return Err(Failure::new(Kind::No, format!("the command did not finish: {why}; run it again")).with(sum));
             }
             event.insert("after".to_owned(), next.clone());
             screen.progress(&progress(&sum));
         }
     }
 
-    fn added(&self, earlier: &Value, mut answer: Value) -> Value {
+    pub fn added(&self, earlier: &Value, mut answer: Value) -> Value {
         for pointer in self.numbers {
             if let Some(before) = earlier.pointer(pointer).and_then(Value::as_u64) {
                 let member = member(&mut answer, pointer);

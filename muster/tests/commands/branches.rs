@@ -1,9 +1,12 @@
 //! Commands that read the target branch: `adopt`, `drift`, `audit` and `offboard`.
 
+use local::gitlab::Fault;
 use muster_tests::journey::Journey;
 use serde_json::json;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
 
-use crate::running::{Done, Server};
+use crate::running::{Done, Server, muster, run};
 
 const PLACES: &str = "\u{feff}places:\r\n- path: teams/{target_key}.yaml\r\n  at: ['{role:leads|members}']\r\n";
 
@@ -116,4 +119,39 @@ async fn a_grant_for_some_time_says_what_happens_at_its_end() {
     }
     let words = |notice: &String| notice.replace("ann", "").replace("ben", "").replace(|one: char| one.is_ascii_digit(), "");
     assert_ne!(words(&notices[0]), words(&notices[1]));
+}
+
+/// Passes connections on to the server, but ends the first one when its answer begins. Returns its own address.
+async fn losing_first_answer(server: &Server) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+    let (url, upstream) = (format!("http://{}", listener.local_addr().expect("an address")), server.url.replace("http://", ""));
+    tokio::spawn(async move {
+        for most in std::iter::once(1).chain(std::iter::repeat(u64::MAX)) {
+            let (mut calls, mut to_command) = listener.accept().await.expect("a connection").0.into_split();
+            let (answers, mut to_server) = TcpStream::connect(&upstream).await.expect("the server listens").into_split();
+            tokio::spawn(async move { tokio::io::copy(&mut calls, &mut to_server).await });
+            tokio::spawn(async move { tokio::io::copy(&mut answers.take(most), &mut to_command).await.and(to_command.shutdown().await) });
+        }
+    });
+    url
+}
+
+#[tokio::test]
+async fn adopt_and_offboard_continue_after_a_lost_answer_and_a_failing_forge() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[("SWEEP_EVERY_S", "3600")]).await;
+    push(&journey, "access/db/ann.json", Some("{}\n")).await;
+    journey.forge.inject(Fault::broken("GET", "repository/tree", false).times(2));
+    let adopted = run(muster(&["--url", &losing_first_answer(&server).await, "adopt", "-m", "given by hand"])).await;
+    assert_eq!(adopted.err.matches("Trying again").count(), 2, "{adopted:?}");
+    expect(adopted, 0, "Adopted: 1");
+
+    push(&journey, "access/web/ann.json", Some("{}\n")).await;
+    journey.forge.inject(Fault::broken("GET", "repository/tree", false).times(2));
+    expect(server.run(&["offboard", "ann", "-m", "left", "--no-wait"]).await, 0, "Revokes under way for ann: 2");
+
+    let url = server.url.clone();
+    server.end().await;
+    let unreached = run(muster(&["--url", &url, "adopt", "-m", "too late"])).await;
+    assert!(unreached.code == Some(5) && !unreached.err.contains("Trying again"), "{unreached:?}");
 }

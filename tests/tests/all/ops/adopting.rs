@@ -1,5 +1,9 @@
 //! Accesses that exist only on the branch: Muster reports and adopts them, and then handles them like all other accesses.
 
+use std::sync::{Arc, Once};
+
+use adapters::forge::{CallProbe, ForgeKind, ForgeOptions, Moment};
+use muster_tests::forge::{TOKEN, options};
 use muster_tests::journey::Journey;
 use muster_tests::{grant, revoke};
 use pipeline::settlement::Progress;
@@ -145,4 +149,63 @@ async fn drift_and_audit_report_missing_and_additional_accesses() {
     let audit = order(&journey, "audit", json!({})).await;
     assert_eq!(audit["accesses"]["without_access"]["default"]["count"], 2, "{audit}");
     assert_eq!(audit["accesses"]["differing"][0]["subject_id"], "cat", "{audit}");
+}
+
+/// Moves the target branch to a commit, directly after the first call has read its head.
+struct MovesBranch(std::path::PathBuf, String, Once);
+
+impl CallProbe for MovesBranch {
+    fn reached(&self, _: &'static str, moment: Moment) {
+        if matches!(moment, Moment::After) {
+            let mut git = std::process::Command::new("git");
+            git.arg("--git-dir").arg(&self.0).args(["update-ref", "refs/heads/main", &self.1]);
+            self.2.call_once(|| assert!(git.status().expect("Git runs").success()));
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_access_whose_revoke_merges_during_the_read_is_not_adopted_again() {
+    let mut journey = with_team().await;
+    let mut heads = Vec::new();
+    for request in [grant("cat", "core"), revoke("cat", "core")] {
+        journey.world.admitted(request).await;
+        landed(&journey).await;
+        heads.push(journey.forge.git(&["rev-parse", "main"]).expect("a commit"));
+    }
+    journey.forge.git(&["update-ref", "refs/heads/main", &heads[0]]).expect("the branch moves");
+    let probe = Arc::new(MovesBranch(journey.forge.repository().to_owned(), heads[1].clone(), Once::new()));
+    journey.relay.forge =
+        ForgeKind::GitLab.client(ForgeOptions { probe: Some(probe), ..options(&journey.forge.url(), TOKEN) }).expect("a client");
+    let done = order(&journey, "adopt", json!({ "partition": "default" })).await;
+    assert_eq!((&done["after"], journey.binding_of("cat", "core").await.as_str()), (&json!({ "adopted": 2 }), "CLOSED"), "{done}");
+}
+
+#[tokio::test]
+async fn simultaneous_adoptions_of_the_same_persons_all_finish() {
+    let journey = with_team().await;
+    let members = format!("members: {}\n", json!((0..60).map(|number| format!("p{number}")).collect::<Vec<_>>()));
+    for key in ["a", "b", "c"] {
+        pushed(&journey, &[(&format!("{key}/team-{key}.yaml"), Some(&members))]).await;
+        let places = json!([{ "path": format!("{key}/{{target_key}}.yaml"), "at": ["members"] }]);
+        let settings = json!({ "partition": key, "project": "acme/access", "target_branch": "main", "places": places, "allowed_prefixes": [format!("{key}/")] });
+        let set = order(&journey, "set_partition", settings).await;
+        assert_eq!(set["outcome"], "done", "{set}");
+    }
+    let adopt = |key: &str| order(&journey, "adopt", json!({ "partition": key }));
+    let answers: [Value; 4] = tokio::join!(adopt("a"), adopt("b"), adopt("c"), adopt("c")).into();
+    for done in answers {
+        assert_eq!((&done["left"], &done["refused"], &done["next"]), (&json!(0), &json!([]), &Value::Null), "{done}");
+    }
+    assert_eq!(journey.world.count("binding").await, 180);
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn accesses_that_no_try_can_store_are_reported_with_the_cause() {
+    let journey = with_team().await;
+    let forgotten = "INSERT INTO spelling (kind, folded, spelled, forgotten_as) VALUES (1, 'ann@example.com', 'ann@example.com', 'x')";
+    journey.world.sql(forgotten, ()).await;
+    let done = order(&journey, "adopt", json!({ "partition": "default" })).await;
+    assert!(done["next"].is_null() && done["refused"][0].as_str().is_some_and(|why| why.contains("`forget`")), "{done}");
 }
