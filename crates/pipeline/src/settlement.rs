@@ -117,6 +117,7 @@ enum Step {
 async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided) -> Result<Step, StoreError> {
     let store = &relay.store;
     let message = |code: &str| clip(&explain(relay.forge.words(), code, observed.facts.as_ref(), decided.said.as_deref()));
+    let failing = |cause, code: &str| begin_fail(batch.id, cause, code, message(code));
     let (outcome, progress) = match decided.next {
         Next::AskTarget | Next::AskStart | Next::AskDrops | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => {
             return Ok(Step::Wait(None));
@@ -130,21 +131,12 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
             let Some(findings) = red_target::gives_way(relay, batch, observed).await? else {
                 return Ok(Step::Wait(Some(WAITS_FOR_TARGET)));
             };
-            (
-                store
-                    .run(&BeginFail { findings, ..begin_fail(batch.id, FailCause::Infrastructure, TARGET_RED, message(TARGET_RED)) })
-                    .await?,
-                None,
-            )
+            (store.run(&BeginFail { findings, ..failing(FailCause::Infrastructure, TARGET_RED) }).await?, None)
         }
         Next::RunAgain => match run_again(&*relay.forge, batch, observed.facts.as_ref()).await {
             Some(Rerun::Started) => return Ok(Step::Wait(Some(RUN_AGAIN))),
-            Some(Rerun::Impossible) if batch.is_unblocked() => {
-                (store.run(&begin_fail(batch.id, FailCause::Infrastructure, CANNOT_RERUN, message(CANNOT_RERUN))).await?, None)
-            }
-            Some(Rerun::Impossible) => {
-                (store.run(&begin_fail(batch.id, FailCause::Infrastructure, FAILED_ALONE, message(FAILED_ALONE))).await?, None)
-            }
+            Some(Rerun::Impossible) if batch.is_unblocked() => (store.run(&failing(FailCause::Infrastructure, CANNOT_RERUN)).await?, None),
+            Some(Rerun::Impossible) => (store.run(&failing(FailCause::Infrastructure, FAILED_ALONE)).await?, None),
             // The old run must not be judged before there is a new one.
             None => return Ok(Step::Wait(batch.is_unblocked().then_some(UNBLOCKED))),
         },
@@ -171,14 +163,13 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
         }
         Next::HoldPartition => {
             convictions::hold(store, batch, observed.facts.as_ref()).await?;
-            let code = convictions::FAILS_EVERYBODY;
-            (store.run(&begin_fail(batch.id, FailCause::Infrastructure, code, message(code))).await?, None)
+            (store.run(&failing(FailCause::Infrastructure, convictions::FAILS_EVERYBODY)).await?, None)
         }
         Next::BeginFail { cause: cause @ FailCause::Content, code } => {
             let findings = job_output::read(relay, batch, observed).await?;
-            (store.run(&BeginFail { findings, ..begin_fail(batch.id, cause, code, message(code)) }).await?, None)
+            (store.run(&BeginFail { findings, ..failing(cause, code) }).await?, None)
         }
-        Next::BeginFail { cause, code } => (store.run(&begin_fail(batch.id, cause, code, message(code))).await?, None),
+        Next::BeginFail { cause, code } => (store.run(&failing(cause, code)).await?, None),
     };
     Ok(match outcome {
         SettleOutcome::Settled => Step::Flipped(progress),
@@ -223,18 +214,29 @@ async fn check_landed(forge: &dyn Forge, batch: &Batch, facts: Option<&MrFacts>)
 }
 
 /// Pauses the partition because the merged content differs from the rendered content. So nothing more lands there until a person has
-/// checked it. Pauses only once for each batch, so that the person can resume the rounds.
+/// checked it.
 pub(crate) async fn pause(store: &Store, batch: &Batch) -> Result<(), StoreError> {
     let url = batch.mr_url.as_deref().unwrap_or("its address is unknown");
     let reason = format!("batch {} was merged with different content than Muster committed: {url}", batch.id);
-    let reason: String = reason.chars().take(REASON_MAX).collect();
-    let command = Command { token: batch.token.0, ..Command::new("pause", Principal::muster(), reason, false) };
-    if command.is_recorded(store).await? {
-        return Ok(());
+    let command = once_for(batch, "pause", &reason);
+    if !command.is_recorded(store).await? {
+        tracing::error!(event = "alarm", alarm = "merged_other_content", batch = %batch.id, reason = command.reason);
+        pause_rounds(store, batch, command).await?;
     }
-    tracing::error!(event = "alarm", alarm = "merged_other_content", batch = %batch.id, reason = command.reason);
-    let transaction = Pause { partition: batch.partition.clone(), rounds: Rounds::Paused { until: None, spares_revokes: false }, command };
-    let paused = store.run(&transaction).await?;
+    Ok(())
+}
+
+/// A command with the token of the batch. So the partition is paused only once for this batch, and a person can resume the rounds.
+fn once_for(batch: &Batch, action: &'static str, reason: &str) -> Command {
+    Command {
+        token: batch.token.0,
+        ..Command::new(action, Principal::muster(), reason.chars().take(REASON_MAX).collect::<String>(), false)
+    }
+}
+
+async fn pause_rounds(store: &Store, batch: &Batch, command: Command) -> Result<(), StoreError> {
+    let rounds = Rounds::Paused { until: None, spares_revokes: false };
+    let paused = store.run(&Pause { partition: batch.partition.clone(), rounds, command }).await?;
     tracing::info!(event = "partition_paused", partition = %batch.partition, outcome = ?paused);
     Ok(())
 }
@@ -245,13 +247,11 @@ pub async fn reconcile(store: &Store, batch: &Batch, merge_sha: String) -> Resul
     tracing::error!(event = "alarm", alarm = "late_merge", batch = %batch.id, merge_sha);
     implied::revoke_again(store, batch).await?;
     let transaction = ReconcileLateMerge { batch: batch.id, by: signature("late_merge"), merge_sha };
-    match store.run(&transaction).await? {
-        ReconcileLateMergeOutcome::Reconciled { .. } | ReconcileLateMergeOutcome::Known => Ok(()),
-        other => {
-            tracing::warn!(event = "late_merge_not_reconciled", batch = %batch.id, outcome = ?other);
-            Ok(())
-        }
+    let outcome = store.run(&transaction).await?;
+    if !matches!(outcome, ReconcileLateMergeOutcome::Reconciled { .. } | ReconcileLateMergeOutcome::Known) {
+        tracing::warn!(event = "late_merge_not_reconciled", batch = %batch.id, ?outcome);
     }
+    Ok(())
 }
 
 /// Explains a verdict to a person, with its evidence.

@@ -2,7 +2,6 @@
 //! empty list. It records the accesses that the branch does not have any more.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::time::Instant;
 
 use pipeline::relay::{EffectError, Relay};
@@ -15,7 +14,7 @@ use shared::transactions::record_command::RecordCommand;
 use shared::transactions::set_target::SetTarget;
 
 use crate::adoption::Adoption;
-use crate::answer::{OpsAnswer, Shown};
+use crate::answer::{Answered, OpsAnswer, Shown};
 use crate::branch::{self, Branch, Scope, Targets, Wanted};
 use crate::differing::{self, Difference, record_gone};
 use crate::fields::Fields;
@@ -33,17 +32,11 @@ struct Done {
     unreadable: Shown,
 }
 
-pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
+pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("adopt");
     let (wanted, cursor) = (Wanted::taken(&mut fields), branch::after(&mut fields));
-    let problems = fields.end(Vec::new());
-    let (Some(command), Some(wanted), true) = (command, wanted, problems.is_empty()) else {
-        return Ok(OpsAnswer::malformed(problems));
-    };
-    let scope = match wanted.scope(relay).await? {
-        Ok(scope) => scope,
-        Err(missing) => return Ok(OpsAnswer::refused(missing, Value::Null)),
-    };
+    let (command, wanted) = fields.checked(command.zip(wanted))?;
+    let scope = wanted.scope(relay).await?;
     let (mut reader, stored) = (scope.reader(cursor, Some(stop_at)), scope.targets(relay).await?);
     let (mut done, mut files_left) = (Done::default(), 0);
     let adopting = async {
@@ -55,13 +48,11 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
         Ok(())
     };
     let result = adopting.await;
-    if let Some(refusal) = reader.refusal(result)? {
-        return Ok(refusal);
-    }
+    reader.check(result)?;
     let Done { adoption, targets, vanished, shown, unreadable } = done;
     let change = Change { before: Value::Null, after: json!({ "adopted": adoption.adopted }) };
     let is_dry_run = command.dry_run;
-    let outcome: CommandOutcome<Infallible> = if shown.is_empty() && adoption.adopted + targets + vanished == 0 {
+    let outcome = if shown.is_empty() && adoption.adopted + targets + vanished == 0 {
         CommandOutcome::Already { state: json!({ "accesses": adoption.held }) }
     } else if is_dry_run {
         CommandOutcome::WouldDo { change }
@@ -71,7 +62,7 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
     };
     let mut refused = Shown::default();
     refused.extend(adoption.refused.into_values());
-    let answer = OpsAnswer::from_outcome(outcome, |never| match never {})
+    let answer = OpsAnswer::of_record(outcome)
         .with("held", json!(adoption.held))
         .with("targets", json!(targets))
         .with("vanished", json!(vanished))

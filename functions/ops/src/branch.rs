@@ -16,7 +16,7 @@ use shared::read::spellings;
 use shared::read::targets::{PAGE_MAX, target, targets};
 use shared::state::AccessStatus;
 
-use crate::answer::OpsAnswer;
+use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 
 /// Most reads of a branch that changes while it is read.
@@ -90,21 +90,19 @@ impl Wanted {
         }
     }
 
-    /// The error says what does not exist.
-    pub async fn scope(self, relay: &Relay) -> Result<Result<Scope, String>, StoreError> {
+    pub async fn scope(self, relay: &Relay) -> Answered<Scope> {
         let (key, only) = match self {
             Self::Partition(key) => (key, None),
-            Self::Target(key) => match target(&relay.store, &spellings::target(&relay.store, &key).await?).await? {
-                Some(found) => (found.partition, Some(found.key)),
-                None => {
-                    return Ok(Err(format!(
-                        "there is no target {key}; list_targets shows all targets; for a new target, give its partition instead"
-                    )));
-                }
-            },
+            Self::Target(key) => {
+                let unknown =
+                    format!("there is no target {key}; list_targets shows all targets; for a new target, give its partition instead");
+                let found =
+                    target(&relay.store, &spellings::target(&relay.store, &key).await?).await?.ok_or_else(|| Halt::refused(unknown))?;
+                (found.partition, Some(found.key))
+            }
         };
-        let found = partition(&relay.store, &key).await?;
-        Ok(found.map(|partition| Scope { target: only, ..Scope::of(partition) }).ok_or_else(|| unknown_partition(&key)))
+        let found = partition(&relay.store, &key).await?.ok_or_else(|| Halt::refused(unknown_partition(&key)))?;
+        Ok(Scope { target: only, ..Scope::of(found) })
     }
 }
 
@@ -181,15 +179,15 @@ impl Reader<'_> {
         }
     }
 
-    /// The answer if the order has failed before it did any work. After a later failure, the next order begins at the cursor.
-    pub fn refusal(&self, result: Result<(), EffectError>) -> Result<Option<OpsAnswer>, StoreError> {
+    /// Ends an order that has failed before it did any work. After a later failure, the next order begins at the cursor.
+    pub fn check(&self, result: Result<(), EffectError>) -> Answered<()> {
         match result {
-            Err(EffectError::Store(error)) if !self.has_progressed || !error.is_fault() => Err(error),
+            Err(EffectError::Store(error)) if !self.has_progressed || !error.is_fault() => Err(error.into()),
             Err(EffectError::Forge(error)) if !self.has_progressed => {
                 let refusal = OpsAnswer::refused(format!("the target branch could not be read: {error}"), Value::Null);
-                Ok(Some(refusal.with("is_transient", error.is_transient().into())))
+                Err(Halt::Refused(refusal.with("is_transient", error.is_transient().into())))
             }
-            _ => Ok(None),
+            _ => Ok(()),
         }
     }
 

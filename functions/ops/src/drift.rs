@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use shared::StoreError;
 use shared::read::partitions::{Partition, partitions};
 
-use crate::answer::{OpsAnswer, Shown};
+use crate::answer::{Answered, OpsAnswer, Shown};
 use crate::branch::{self, Branch, Cursor, Scope, Wanted};
 use crate::differing::{self, described};
 use crate::fields::Fields;
@@ -36,15 +36,9 @@ impl Counted {
     }
 }
 
-pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
-    fields.skip_signature();
+pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let (wanted, cursor) = (Wanted::taken(&mut fields), branch::after(&mut fields));
-    let problems = fields.end(Vec::new());
-    let (Some(wanted), true) = (wanted, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
-    let scope = match wanted.scope(relay).await? {
-        Ok(scope) => scope,
-        Err(missing) => return Ok(OpsAnswer::refused(missing, Value::Null)),
-    };
+    let scope = fields.checked(wanted)?.scope(relay).await?;
     let (mut reader, targets) = (scope.reader(cursor, Some(stop_at)), scope.targets(relay).await?);
     let (mut differing, mut without_access, mut unreadable) = (Counted::default(), Counted::default(), Shown::default());
     let mut looked_at = 0;
@@ -60,9 +54,7 @@ pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Resul
         Ok(())
     };
     let result = reading.await;
-    if let Some(refusal) = reader.refusal(result)? {
-        return Ok(refusal);
-    }
+    reader.check(result)?;
     Ok(OpsAnswer::read(
         "drift",
         json!({

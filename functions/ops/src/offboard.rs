@@ -4,7 +4,6 @@
 //! them. The same order, or its dry run, later shows what is left.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::time::Instant;
 
 use pipeline::proposals::end_obsolete;
@@ -24,7 +23,7 @@ use shared::transactions::record_command::RecordCommand;
 use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
 
 use crate::adoption::Adoption;
-use crate::answer::{OpsAnswer, Shown};
+use crate::answer::{Answered, OpsAnswer, Shown};
 use crate::branch::{self, Branch, Cursor, Scope};
 use crate::fields::Fields;
 use crate::rules;
@@ -55,11 +54,10 @@ struct Report {
     seen: BTreeSet<(SubjectId, TargetKey)>,
 }
 
-pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Result<OpsAnswer, StoreError> {
+pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("offboard");
     let (subject, from) = (fields.needed_id("subject_id", SubjectId::parse), branch::after::<Position>(&mut fields));
-    let problems = fields.end(Vec::new());
-    let (Some(command), Some(subject), true) = (command, subject, problems.is_empty()) else { return Ok(OpsAnswer::malformed(problems)) };
+    let (command, subject) = fields.checked(command.zip(subject))?;
     // After the lock-out, the person cannot add an access or a proposal that the later steps would miss.
     let lockout = match crate::persons::lock_out(relay, &subject, &command).await? {
         Ok(lockout) => lockout,
@@ -86,14 +84,13 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Re
     }
     let Report { requests, entries, mentions, unexplained, unreadable, refused, transient, .. } = report;
     let state = json!({ "subject_id": subject, "revokes": requests.len() });
-    let outcome: CommandOutcome<Infallible> =
-        if requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() && lockout["is_new"] == false {
-            CommandOutcome::Already { state }
-        } else {
-            let change = Change { before: Value::Null, after: state };
-            relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?
-        };
-    Ok(OpsAnswer::from_outcome(outcome, |never| match never {})
+    let outcome = if requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() && lockout["is_new"] == false {
+        CommandOutcome::Already { state }
+    } else {
+        let change = Change { before: Value::Null, after: state };
+        relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?
+    };
+    Ok(OpsAnswer::of_record(outcome)
         .with("requests", requests.into())
         .with("entries", entries.into())
         .with("mentions", mentions.into())

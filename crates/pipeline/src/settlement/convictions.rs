@@ -5,10 +5,9 @@ use shared::ids::Principal;
 use shared::read::batch::Batch;
 use shared::read::convictions::in_a_row;
 use shared::store::Store;
-use shared::transactions::command::{Command, REASON_MAX};
-use shared::transactions::pause::{Pause, Rounds};
 use shared::transactions::recover::{Recover, RecoverTo};
 
+use super::{once_for, pause_rounds};
 use crate::forge::MrFacts;
 
 /// Code of the batch that showed that the pipeline is broken.
@@ -17,15 +16,10 @@ pub(super) const FAILS_EVERYBODY: &str = "pipeline_fails_everybody";
 /// Consecutive convictions before this batch.
 pub(super) async fn before(store: &Store, batch: &Batch) -> Result<u64, StoreError> {
     // If a runner died after it had paused the partition, this runner continues with the requests that do not wait again yet.
-    if command(batch, String::new()).is_recorded(store).await? {
+    if once_for(batch, "hold", "").is_recorded(store).await? {
         return Ok(batch.convictions);
     }
     Ok(in_a_row(store, &batch.partition).await?.len() as u64)
-}
-
-/// The command has the token of the batch. So the partition is paused only once for this batch, and a person can resume the rounds.
-fn command(batch: &Batch, reason: String) -> Command {
-    Command { token: batch.token.0, ..Command::new("hold", Principal::muster(), reason, false) }
 }
 
 pub(super) async fn hold(store: &Store, batch: &Batch, facts: Option<&MrFacts>) -> Result<(), StoreError> {
@@ -34,13 +28,10 @@ pub(super) async fn hold(store: &Store, batch: &Batch, facts: Option<&MrFacts>) 
         "the pipeline failed for {} single requests in a row, and passed for none: {url}. Repair it, then resume; the requests wait again",
         batch.convictions
     );
-    let command = command(batch, reason.chars().take(REASON_MAX).collect());
+    let command = once_for(batch, "hold", &reason);
     if !command.is_recorded(store).await? {
         tracing::error!(event = "alarm", alarm = "pipeline_fails_everybody", batch = %batch.id, partition = %batch.partition, url);
-        let transaction =
-            Pause { partition: batch.partition.clone(), rounds: Rounds::Paused { until: None, spares_revokes: false }, command };
-        let paused = store.run(&transaction).await?;
-        tracing::info!(event = "partition_paused", partition = %batch.partition, outcome = ?paused);
+        pause_rounds(store, batch, command).await?;
     }
     for (operation, version) in in_a_row(store, &batch.partition).await? {
         let transaction = Recover { operation: operation.clone(), version, to: RecoverTo::Waiting, actor: Principal::muster() };

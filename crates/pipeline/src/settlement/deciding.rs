@@ -47,24 +47,19 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
             }
             Next::AskJobs if asked.jobs.is_none() => {
                 let Some(facts) = &observed.facts else { return Ok(unknown(batch)) };
-                match relay.forge.job_failure(&project_of(batch), facts).await {
-                    Ok(JobFailure::Script { runs }) => asked.jobs = Some(Jobs::Script { runs: runs.saturating_add(batch.lone_failures) }),
+                let (jobs, reasons) = match relay.forge.job_failure(&project_of(batch), facts).await {
+                    Ok(JobFailure::Script { runs }) => (Jobs::Script { runs: runs.saturating_add(batch.lone_failures) }, None),
                     // In doubt, the requests get a second batch before they are blamed.
-                    Ok(JobFailure::Unclear { reasons }) if batch.state().infra_attempts == 0 => {
-                        asked.jobs = Some(Jobs::Infrastructure);
-                        said = Some(format!("jobs failed with {reasons}"));
-                    }
+                    Ok(JobFailure::Unclear { reasons }) if batch.state().infra_attempts == 0 => (Jobs::Infrastructure, Some(reasons)),
                     // Each run of such a job needs a new batch.
                     Ok(JobFailure::ScriptWithoutRerun | JobFailure::Unclear { .. }) => {
-                        asked.jobs = Some(Jobs::Script { runs: 1 + batch.lone_failures })
+                        (Jobs::Script { runs: 1 + batch.lone_failures }, None)
                     }
-                    Ok(JobFailure::Running) => asked.jobs = Some(Jobs::Running),
-                    Ok(JobFailure::Infrastructure { reasons }) => {
-                        asked.jobs = Some(Jobs::Infrastructure);
-                        said = Some(format!("jobs failed with {reasons}"));
-                    }
+                    Ok(JobFailure::Running) => (Jobs::Running, None),
+                    Ok(JobFailure::Infrastructure { reasons }) => (Jobs::Infrastructure, Some(reasons)),
                     Err(error) => return Ok(unanswered(&error, batch)),
-                }
+                };
+                (asked.jobs, said) = (Some(jobs), reasons.map(|reasons| format!("jobs failed with {reasons}")));
             }
             Next::AskTargetPipeline if asked.target.is_none() => match &batch.start_sha {
                 // Nothing was rendered, so our content cannot have turned the pipeline red.
