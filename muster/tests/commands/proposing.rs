@@ -1,9 +1,9 @@
 //! `muster init`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use places::{Access, Attributes, Places, Wish};
+use places::{Access, Attributes, Files, Places, Wish};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -48,6 +48,57 @@ async fn the_proposed_places_find_the_accesses_of_every_layout() {
         let listed = case["accesses"].as_array().expect("a list").iter().map(|one| access(text(&one["subject"]), text(&one["target"])));
         assert_eq!(found, listed.collect(), "{}: {done:?}", case["name"]);
     }
+}
+
+/// What is wrong with the result of a case. Without `places`, `init` writes them.
+async fn faults_of(case: &Value) -> Vec<String> {
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+    let texts = |map: &Value| map.as_object().into_iter().flatten().map(|(path, one)| (path.clone(), text(one))).collect::<Vec<_>>();
+    let (given, expected, mut faults) = (texts(&case["files"]), &case["expected"], Vec::<String>::new());
+    let folder = checkout(given.iter().map(|(path, text)| (path.as_str(), text.as_str())));
+    let list = match case.get("places") {
+        Some(list) => list.clone(),
+        None => init(folder.path(), &["--json"]).await.json()["places"].take(),
+    };
+    let Ok(places) = Places::parse(&list) else { return vec![format!("{}: the places are wrong: {list}", case["name"])] };
+    let mut accesses: BTreeSet<Access> = BTreeSet::new();
+    for reading in given.iter().map(|(path, text)| places.read(path, text)) {
+        faults.extend(reading.unreadable);
+        accesses.extend(reading.entries.into_iter().map(|entry| entry.access));
+    }
+    let mut counts: BTreeMap<&String, usize> = BTreeMap::new();
+    accesses.iter().for_each(|access| *counts.entry(&access.subject).or_default() += 1);
+    faults.extend(expected.get("accesses").filter(|wanted| **wanted != json!(counts)).map(|_| format!("the accesses are {counts:?}")));
+    let mut files: Files = given.iter().map(|(path, text)| (path.clone(), Ok(text.clone()))).collect();
+    for step in case["steps"].as_array().expect("a list") {
+        let subject = text(&step["subject"]);
+        let own: Vec<Access> = accesses.iter().filter(|access| access.subject == subject).cloned().collect();
+        let changed = step.get("target").map_or(own, |target| vec![Access { subject, target: text(target) }]);
+        let attributes = (step["do"] == "grant").then(|| step["attributes"].as_object().cloned().unwrap_or_default());
+        let wishes = changed.into_iter().map(|access| Wish { access, attributes: attributes.clone(), skips_unreadable: false });
+        let written = places.write(&files, &wishes.collect::<Vec<_>>());
+        let refusals = written.outcomes.into_iter().filter_map(Result::err);
+        faults.extend(refusals.filter(|why| step["refused"].as_str().is_none_or(|words| !why.contains(words))));
+        files.extend(written.files.into_iter().map(|(path, text)| (path, Ok(text.unwrap_or_default()))));
+    }
+    let after = |path: &String| files[path].clone().unwrap_or_default();
+    let differing = texts(&expected["files_equal"]).into_iter().filter(|(path, text)| after(path) != *text);
+    let lacking = texts(&expected["contains"]).into_iter().filter(|(path, text)| !after(path).contains(text));
+    let has_gone = |path: &&String| expected["gone"].as_array().into_iter().flatten().any(|name| after(path).contains(&text(name)));
+    let wrong = differing.chain(lacking).map(|(path, _)| path).chain(files.keys().filter(has_gone).cloned());
+    faults.extend(wrong.map(|path| format!("{path} is {:?}", after(&path))));
+    faults.iter().map(|fault| format!("{}: {fault}, with {list}", case["name"])).collect()
+}
+
+/// The cases are modelled on public repositories. Their texts are model-written, with invented names.
+#[tokio::test]
+async fn the_proposed_places_need_no_correction() {
+    let cases: Vec<Value> = serde_json::from_str(include_str!("proposing.json")).expect("JSON");
+    let mut faults: Vec<String> = Vec::new();
+    for case in &cases {
+        faults.extend(faults_of(case).await);
+    }
+    assert!(cases.len() >= 25 && faults.is_empty(), "{}", faults.join("\n"));
 }
 
 #[tokio::test]

@@ -80,7 +80,7 @@ impl FirstRules {
 
     /// What the user does next, if the file was written.
     pub fn next(&self) -> Option<String> {
-        let steps = "muster migrate --fence\n  muster rules on --reason 'Require approvals'";
+        let steps = "muster rules on --reason 'Require approvals'";
         Some(format!(
             "Wrote {}. It has no effect yet. Adapt it, commit it to the target branch, and then run:\n  {steps}",
             self.output.as_ref()?

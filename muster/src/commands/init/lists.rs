@@ -1,24 +1,24 @@
-//! Finds the lists in one file that look like accesses.
+//! Finds the lists in one file that may be accesses.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use edits::{Format, Refusal, documents, documents_as_written};
 use serde_json::{Map, Value, json};
 
 use super::checkout::split;
-use super::words::{self, NAME_KEYS, PERSON_KEYS, ROLE_KEYS, is_address, is_name, most};
+use super::tables;
+use super::words::{self, NAME_KEYS, ROLE_KEYS, is_address, is_name, most};
 
 /// Stands for a part of the target's name in `at` and in `forms`.
 pub const NAME: &str = "\0name";
-const PERSON: &str = "{subject_id}";
+pub const PERSON: &str = "{subject_id}";
+pub const ROLE: &str = "{role}";
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     /// The items are persons.
     #[default]
     Persons,
-    /// The keys of a map are persons.
-    Keys,
     /// The items are the targets of the person in `at`.
     Targets,
     /// The items are the targets of the person whose file it is.
@@ -39,8 +39,20 @@ pub struct List {
     pub key: Option<String>,
     /// The form of each entry, or of each value of a map.
     pub forms: Vec<Value>,
-    /// The persons or targets in the list.
-    pub items: BTreeSet<String>,
+    /// The entries are the keys of a map.
+    pub is_map: bool,
+    /// In the order of the file. A list of targets has the person to whom it belongs.
+    pub persons: Vec<String>,
+    /// A word or the addresses say that the list has persons.
+    pub is_named: bool,
+    /// The team whose members these are.
+    pub team: Option<String>,
+    /// Its target has rights beside the list.
+    pub has_rights: bool,
+    /// In a table: the heading of the persons.
+    pub heading: Option<String>,
+    /// For a team inside a team: the position at which `at` has lost the repeated steps.
+    pub nested: Option<usize>,
 }
 
 /// Whether a file can have lists, by its name.
@@ -52,22 +64,29 @@ pub fn of(path: &str, text: &str) -> Result<Vec<List>, Refusal> {
     if text.starts_with("#!") {
         return Ok(Vec::new());
     }
-    let (folders, stem, _) = split(path);
+    let (folders, stem, extension) = split(path);
     let folder = folders.last().copied().unwrap_or_default();
     let is_map = |all: Vec<Value>| all.iter().any(Value::is_object);
     let named = Format::of(path);
     let format =
         named.unwrap_or_else(|| if documents(path, text, Some(Format::Yaml)).is_ok_and(is_map) { Format::Yaml } else { Format::Lines });
-    let root = List { path: path.to_owned(), format: named.is_none().then_some(format), ..List::default() };
+    let is_in_team = folders.iter().rev().nth(1).is_some_and(|above| words::is_groups(above));
+    let team = words::is_groups(folder).then_some(stem).or(is_in_team.then_some(folder)).map(str::to_owned);
+    let root = List { path: path.to_owned(), format: named.is_none().then_some(format), team, ..List::default() };
+    let is_named = words::is_people(stem) || words::is_people(folder) || words::is_groups(folder);
     let mut found = Vec::new();
     for document in documents(path, text, Some(format))? {
-        let is_named = words::is_people(stem) || words::is_people(folder) || words::is_groups(folder);
-        let own = document.as_object().filter(|_| words::is_people(folder));
-        let own = own.map(|map| targets(&List { kind: Kind::OwnFile, ..root.clone() }, map)).unwrap_or_default();
+        let person = List { kind: Kind::OwnFile, is_named: words::is_people(folder), ..root.clone() };
+        let own = document.as_object().map(|map| targets(&person, stem, map)).unwrap_or_default();
+        let is_own = person.is_named && !own.is_empty();
+        found.extend(own);
         match &document {
-            _ if !own.is_empty() => found.extend(own),
-            Value::Array(items) if format == Format::Lines => {
-                found.extend(statements(&root, items).or_else(|| persons(&root, items, is_named)))
+            _ if is_own => {}
+            Value::Array(lines) if extension == ".csv" => {
+                found.extend(tables::rows(&root, &texts(lines), is_named || words::is_targets(stem)))
+            }
+            Value::Array(lines) if format == Format::Lines => {
+                found.extend(tables::statements(&root, &texts(lines)).or_else(|| persons(&root, lines, is_named)));
             }
             Value::Array(items) if is_named && !items.iter().any(Value::is_object) => found.extend(persons(&root, items, true)),
             // The keys at the top of HCL are words of the language.
@@ -75,6 +94,7 @@ pub fn of(path: &str, text: &str) -> Result<Vec<List>, Refusal> {
             _ => walk(&root, stem, &document, &mut found),
         }
     }
+    found.iter_mut().for_each(List::flatten);
     Ok(found)
 }
 
@@ -87,7 +107,7 @@ impl List {
     }
 
     fn named(&self, step: Value, name: &str) -> Self {
-        let mut next = self.then(step);
+        let mut next = Self { team: None, has_rights: false, ..self.then(step) };
         next.names.push(name.to_owned());
         next
     }
@@ -96,6 +116,17 @@ impl List {
         let mut next = self.clone();
         next.at.extend(next.key.replace(key.to_owned()).map(Value::from));
         next
+    }
+
+    /// Gives a team inside a team the steps of a team at the top.
+    fn flatten(&mut self) {
+        let is_target =
+            |step: &Value| step == NAME || step.as_object().is_some_and(|selector| selector.values().any(|value| value == NAME));
+        while let Some(start) = self.at.windows(4).position(|steps| steps[..2] == steps[2..] && is_target(&steps[1])) {
+            self.names.remove(self.at[..start].iter().filter(|step| is_target(step)).count());
+            self.at.drain(start..start + 2);
+            self.nested = Some(start);
+        }
     }
 }
 
@@ -113,48 +144,70 @@ fn walk(here: &List, word: &str, value: &Value, found: &mut Vec<List>) {
     }
 }
 
+/// `members` is a word. `web-admins` is the name of a team.
+fn is_members(key: &str) -> bool {
+    words::is_people(key) && !key.contains('-')
+}
+
+fn has_members(value: &Value) -> bool {
+    value.as_object().is_some_and(|map| map.iter().any(|(key, list)| is_members(key) && list.is_array()))
+}
+
 fn walk_map(here: &List, word: &str, map: &Map<String, Value>, found: &mut Vec<List>) {
-    if most(map.keys(), is_address) || words::is_people(word) && most(map.keys(), is_name) {
-        let below = List { kind: Kind::Targets, ..here.then(json!(PERSON)) };
-        let before = found.len();
-        found.extend(map.values().filter_map(Value::as_object).flat_map(|person| targets(&below, person)));
-        if found.len() == before {
-            found.extend(keys(here, map));
-        }
-        if found.len() > before {
-            return;
+    let (is_people, is_groups, is_root) = (words::is_people(word), words::is_groups(word), here.at.is_empty() && here.key.is_none());
+    if most(map.keys(), is_address) || is_people && most(map.keys(), is_name) && !map.values().any(has_members) {
+        let below = List { kind: Kind::Targets, is_named: true, ..here.then(json!(PERSON)) };
+        let lists: Vec<List> = map.iter().filter_map(|(person, own)| Some(targets(&below, person, own.as_object()?))).flatten().collect();
+        if !lists.is_empty() {
+            return found.extend(lists);
         }
     }
-    // `members` is a word. `web-admins` is the name of a team.
-    let is_role = |key: &str| words::is_people(key) && !key.contains('-');
-    let has_people = |value: &Value| value.as_object().is_some_and(|map| map.iter().any(|(key, list)| is_role(key) && list.is_array()));
-    let has_addresses = |value: &Value| value.as_array().is_some_and(|items| most(&texts(items), is_address));
-    let are_alike = map.values().filter(|value| has_people(value)).count() > 1
-        || map.len() > 1 && map.values().all(has_addresses) && !map.keys().any(|key| words::is_people(key));
-    let is_root = here.at.is_empty() && here.key.is_none();
-    for (key, value) in map.iter().filter(|(key, value)| !(words::is_contacts(key) && value.is_object())) {
+    found.extend(keys(here, word, map));
+    let is_empty = |value: &Value| value.is_null() || *value == json!([]) || *value == json!({});
+    let has_rights = here.has_rights || map.iter().any(|(key, value)| words::is_rights(key) && !is_empty(value));
+    let (here, has_targets) = (List { has_rights, ..here.clone() }, words::is_targets(word) || are_alike(map));
+    for (key, value) in map.iter().filter(|(key, value)| !(value.is_object() && words::is_contacts(key))) {
+        let is_permission = value.is_array() && words::is_permission(key);
         // A file named teams.yaml may have the key `teams` or `members`. Below the key `teams`, every key is the name of a team.
-        let is_word = (is_root || !words::is_groups(word)) && (words::is_targets(key) || is_role(key)) && !has_people(value);
-        if (words::is_targets(word) || are_alike) && !is_word {
-            let below = here.named(json!(NAME), key);
-            match value.as_array().filter(|items| words::is_groups(word) && !items.iter().any(Value::is_object)) {
-                Some(items) => found.extend(persons(&below, items, !is_root || words::is_people(key))),
+        let may_be_word = is_root || !is_groups && !key.contains('-');
+        let is_word = || may_be_word && (words::is_targets(key) || is_members(key) || is_permission) && !has_members(value);
+        if has_targets && !is_word() {
+            let below = List { team: is_groups.then(|| key.clone()), ..here.named(json!(NAME), key) };
+            // `teams: {push: [web]}` gives a permission to a team.
+            let is_named = if is_root { words::is_people(key) } else { !is_permission || word.ends_with("roles") };
+            match value.as_array().filter(|items| is_groups && !items.iter().any(Value::is_object)) {
+                Some(items) => found.extend(persons(&below, items, is_named)),
                 None => walk(&below, "", value, found),
             }
         } else {
-            walk(&here.keyed(key), key, value, found);
+            walk(&here.keyed(key), if is_people && is_permission { word } else { key }, value, found);
         }
     }
 }
 
+/// Whether the keys of a map are names of targets: several values have the same list, or all are lists of addresses.
+fn are_alike(map: &Map<String, Value>) -> bool {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for inner in map.iter().filter_map(|(key, value)| value.as_object().filter(|_| !words::is_targets(key))) {
+        let lists = inner.iter().filter(|(_, list)| list.is_array()).map(|(key, _)| if is_members(key) { "" } else { key.as_str() });
+        lists.collect::<BTreeSet<_>>().into_iter().for_each(|key| *counts.entry(key).or_default() += 1);
+    }
+    let has_addresses = |value: &Value| value.as_array().is_some_and(|items| most(&texts(items), is_address));
+    counts.values().any(|count| *count > 1) && !map.values().any(Value::is_array)
+        || map.len() > 1 && map.values().all(has_addresses) && !map.keys().any(|key| words::is_people(key))
+}
+
 fn walk_list(here: &List, word: &str, items: &[Value], found: &mut Vec<List>) {
-    let is_named = words::is_people(word) || words::is_removed(word);
-    let before = found.len();
+    let (is_named, has_targets, before) = (words::is_people(word) || words::is_leavers(word), words::is_targets(word), found.len());
     for map in items.iter().filter_map(Value::as_object) {
-        let person = person_key(map, is_named).filter(|_| !words::is_targets(word));
-        match (person, text_key(map, &NAME_KEYS)) {
-            (Some((key, _)), _) => found.extend(targets(&List { kind: Kind::Targets, ..here.then(json!({ key: PERSON })) }, map)),
-            (None, Some((key, name))) => walk_map(&here.named(json!({ key: NAME }), name), "", map, found),
+        match (person(map, is_named).filter(|_| !has_targets), text_key(map, &NAME_KEYS)) {
+            (Some((key, name)), _) => {
+                found.extend(targets(&List { kind: Kind::Targets, is_named: true, ..here.then(json!({ key: PERSON })) }, name, map));
+            }
+            (None, Some((key, name))) => {
+                let team = words::is_groups(word).then(|| name.to_owned());
+                walk_map(&List { team, ..here.named(json!({ key: NAME }), name) }, "", map, found);
+            }
             (None, None) => {}
         }
     }
@@ -164,81 +217,87 @@ fn walk_list(here: &List, word: &str, items: &[Value], found: &mut Vec<List>) {
         let below = found.split_off(before);
         found.extend(below.into_iter().filter(|list| list.at.last() != Some(&json!("roles"))));
     }
-    if is_of_team || found.len() == before && !words::is_targets(word) {
+    if is_of_team || !has_targets && !found[before..].iter().any(|list| list.is_named) {
         found.extend(persons(here, items, is_named));
     }
 }
 
-/// A list of persons. Unless its name says so, they must have e-mail addresses.
+/// A list whose items may be persons.
 fn persons(here: &List, items: &[Value], is_named: bool) -> Option<List> {
     let entry = |item: &Value| match item {
-        Value::String(text) if text.starts_with("user:") => Some((text.clone(), json!(format!("user:{PERSON}")))),
-        Value::String(text) => Some((text.clone(), json!(PERSON))),
-        Value::Object(map) => person_key(map, is_named).map(|(key, name)| (name.to_owned(), with_role(json!({ key: PERSON }), map))),
+        Value::String(text) => Some(match text.strip_prefix("user:") {
+            Some(name) => (name.to_owned(), json!(format!("user:{PERSON}"))),
+            None => (text.clone(), json!(PERSON)),
+        }),
+        Value::Object(map) => person(map, is_named).map(|(key, name)| (name.to_owned(), object_form(map, key, PERSON))),
         _ => None,
     };
-    let (names, forms): (Vec<String>, Vec<Value>) = items.iter().filter_map(entry).unzip();
-    let is_list = most(&names, is_address) || is_named && (items.is_empty() || most(&names, is_name));
-    is_list.then(|| List { forms, items: names.into_iter().collect(), ..here.clone() })
+    let (persons, forms): (Vec<String>, Vec<Value>) = items.iter().filter_map(entry).unzip();
+    let is_named = is_named || most(&persons, is_address);
+    (is_named && persons.is_empty() || most(&persons, is_name)).then(|| List { forms, persons, is_named, ..here.clone() })
 }
 
-/// A map from persons to their roles.
-fn keys(here: &List, map: &Map<String, Value>) -> Option<List> {
-    let form = |value: &Value| match value {
-        Value::String(role) if is_name(role) && !role.contains([' ', '@']) => Some(json!("{role}")),
-        Value::Object(map) => text_key(map, &ROLE_KEYS).map(|_| with_role(json!({}), map)),
+/// A map that may lead from persons to their roles. Settings have the same shape, so a word alone does not decide.
+fn keys(here: &List, word: &str, map: &Map<String, Value>) -> Option<List> {
+    let role = |value: &Value| match value {
+        Value::String(role) if is_name(role) && !role.contains([' ', '@']) => Some((role.clone(), json!(ROLE))),
+        Value::Object(map) => text_key(map, &ROLE_KEYS).map(|(key, role)| (role.to_owned(), json!({ key: ROLE }))),
         _ => None,
     };
+    let (roles, forms): (Vec<String>, Vec<Value>) = map.values().map(role).collect::<Option<_>>()?;
     // `user: {name: ann}` describes one person.
-    let is_one = map.keys().any(|key| NAME_KEYS.iter().chain(&PERSON_KEYS).chain(&ROLE_KEYS).any(|known| known == key));
-    let forms = map.values().map(form).collect::<Option<Vec<Value>>>().filter(|_| !is_one)?;
-    Some(List { kind: Kind::Keys, forms, items: map.keys().cloned().collect(), ..here.then(json!(PERSON)) })
+    let is_one = text_key(map, &NAME_KEYS).or(text_key(map, &ROLE_KEYS)).is_some();
+    let are_roles = most(&roles, words::is_role);
+    let are_repeated = BTreeSet::from_iter(&roles).len() < roles.len() || forms.iter().all(Value::is_object);
+    let is_named = most(map.keys(), is_address) || words::is_several(word) && (are_roles || are_repeated);
+    let list = || List { is_map: true, is_named, forms, persons: map.keys().cloned().collect(), ..here.then(json!(PERSON)) };
+    (!is_one && !map.is_empty() && (is_named || are_roles || words::is_people(word))).then(list)
 }
 
-/// One list for each target that the object of a person names.
-fn targets(here: &List, person: &Map<String, Value>) -> Vec<List> {
-    let lists = person.iter().filter(|(key, _)| words::is_targets(key) && !key.ends_with("aliases"));
-    let items = lists.flat_map(|(key, list)| list.as_array().into_iter().flatten().map(move |item| (key, item)));
-    let list = |(key, item): (&String, &Value)| {
-        let (name, form) = match item {
-            Value::Object(map) => text_key(map, &NAME_KEYS).map(|(key, name)| (name, with_role(json!({ key: NAME }), map)))?,
-            other => (other.as_str()?, json!(NAME)),
-        };
-        Some(List { forms: vec![form], items: BTreeSet::from([name.to_owned()]), ..here.named(json!(key), name) })
-    };
-    items.filter_map(list).collect()
-}
-
-/// Lines such as `username = ann; expiration = 2099-01-01`.
-fn statements(here: &List, lines: &[Value]) -> Option<List> {
-    let mut list = here.clone();
-    for line in texts(lines) {
-        let Some((key, rest)) = line.split_once('=').filter(|(key, _)| PERSON_KEYS.contains(&key.trim())) else { continue };
-        let more = rest.find([';', ',']);
-        let name = rest[..more.unwrap_or(rest.len())].trim();
-        if is_name(name) {
-            list.items.insert(name.to_owned());
-            list.forms.push(json!(format!("{}={PERSON}", key.trim())));
-            list.forms.extend(more.map(|at| json!(format!("{}={PERSON}{}*", key.trim(), &rest[at..=at]))));
+/// One list for each target that the object of a person names: in a list, or as the key of a role.
+fn targets(here: &List, person: &str, own: &Map<String, Value>) -> Vec<List> {
+    let mut found = Vec::new();
+    for (key, inner) in own.iter().filter(|(key, _)| words::is_targets(key) && !key.ends_with("aliases")) {
+        let one = |form: Value, below: List| List { forms: vec![form], persons: vec![person.to_owned()], ..below };
+        for item in inner.as_array().into_iter().flatten() {
+            let object = item.as_object().and_then(|map| text_key(map, &NAME_KEYS).map(|(key, name)| (name, object_form(map, key, NAME))));
+            let entry = object.or(item.as_str().map(|name| (name, json!(NAME))));
+            found.extend(entry.map(|(name, form)| one(form, here.named(json!(key), name))));
         }
+        let roles = inner.as_object().filter(|map| map.values().any(|role| role.as_str().is_some_and(words::is_role)));
+        let names = roles.into_iter().flat_map(Map::keys);
+        found.extend(names.map(|name| one(json!(ROLE), List { is_map: true, ..here.keyed(key).named(json!(NAME), name) })));
     }
-    (!list.items.is_empty()).then_some(list)
+    found
 }
 
-/// In a list of persons, `name` and `id` are also keys of a person.
-fn person_key(map: &Map<String, Value>, is_named: bool) -> Option<(&'static str, &str)> {
-    text_key(map, &PERSON_KEYS).or_else(|| text_key(map, &["name", "id"]).filter(|(_, name)| is_named || is_address(name)))
+/// The key that names the person, and the name.
+fn person(map: &Map<String, Value>, is_named: bool) -> Option<(&str, &str)> {
+    let keys = map.iter().filter(|(_, value)| value.is_string()).map(|(key, _)| key.as_str());
+    let key = words::person_key(keys, is_named || text_key(map, &["name", "id"]).is_some_and(|(_, name)| is_address(name)))?;
+    Some((key, map[key].as_str()?))
+}
+
+/// A form with each single value of an object. The key `by` gets `capture`.
+fn object_form(map: &Map<String, Value>, by: &str, capture: &str) -> Value {
+    let role = text_key(map, &ROLE_KEYS).map(|(key, _)| key);
+    let keys = map.iter().filter(|(_, value)| value.is_string() || value.is_number() || value.is_boolean()).map(|(key, _)| key);
+    keys.map(|key| (key.clone(), if key == by { capture.to_owned() } else { attribute(key, role) })).collect()
+}
+
+/// The capture for a key or a column. It never has the name of a part of the target.
+pub fn attribute(key: &str, role: Option<&str>) -> String {
+    let name = key.replace(|letter: char| !letter.is_alphanumeric() && letter != '-', "_");
+    let is_taken = ["file", "folder", "folders", "group", "list", "role", "subject_id", "target_key"].contains(&name.as_str());
+    match name {
+        _ if Some(key) == role => ROLE.to_owned(),
+        name if is_taken || !name.starts_with(char::is_alphabetic) => format!("{{entry_{name}}}"),
+        name => format!("{{{name}}}"),
+    }
 }
 
 fn text_key<'m>(map: &'m Map<String, Value>, keys: &[&'static str]) -> Option<(&'static str, &'m str)> {
     keys.iter().find_map(|key| Some((*key, map.get(*key)?.as_str()?)))
-}
-
-fn with_role(mut form: Value, map: &Map<String, Value>) -> Value {
-    if let Some((key, _)) = text_key(map, &ROLE_KEYS) {
-        form[key] = json!("{role}");
-    }
-    form
 }
 
 fn texts(items: &[Value]) -> Vec<String> {

@@ -1,15 +1,16 @@
-//! Reads the checkout with a proposed place, as `adopt` will read the branch.
+//! Reads the checkout with a proposed place, as `adopt` will read the branch, and corrects the place by what it finds.
 
 use std::collections::BTreeSet;
 
-use edits::folded;
+use edits::{Cause, Edit, folded};
 use places::{Entry, Places};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::checkout::Checkout;
-use super::{notes, words};
-use crate::commands::look::text;
+use super::evidence::Evidence;
+use super::notes;
+use super::words::most;
 
 const EXAMPLES: usize = 3;
 
@@ -26,57 +27,98 @@ pub struct Matches {
     pub notes: Vec<String>,
     #[serde(skip)]
     pub listed: Vec<Entry>,
+    /// Also those without an entry.
+    #[serde(skip)]
+    names: BTreeSet<String>,
+    /// The targets of files that have no accesses, but something else at the steps of the place.
+    #[serde(skip)]
+    foreign: BTreeSet<String>,
 }
 
-/// Targets that look like lists of removed accounts become the place's `except`.
-pub fn of(checkout: &Checkout, mut place: Value) -> Result<Matches, String> {
-    let (found, targets) = read(checkout, &place)?;
-    let removed: Vec<&String> = targets.iter().filter(|target| target.split('/').any(words::is_removed)).collect();
-    if removed.is_empty() {
-        return Ok(found);
+/// `taken` has the entries of the earlier places, and gets those of this one. `Err`: why the place is left out.
+pub fn of(checkout: &Checkout, evidence: &Evidence, taken: &mut BTreeSet<String>, mut place: Value) -> Result<Matches, String> {
+    let mut found = read(checkout, evidence, &place)?;
+    let is_wanted = |entry: &&Entry| evidence.files.contains(&entry.path) && !taken.contains(&location(entry));
+    let wanted: BTreeSet<&String> = found.listed.iter().filter(is_wanted).map(|entry| &entry.access.target).collect();
+    let unwanted = found.listed.iter().map(|entry| &entry.access.target).chain(&found.foreign).filter(|target| !wanted.contains(target));
+    let removed = found.names.iter().filter(|target| target.split('/').any(|part| evidence.is_removed(part)));
+    let except = (json!(unwanted.chain(removed).collect::<BTreeSet<_>>()), "these lists are left out, or another place reads them");
+    let names = (json!(not_persons(evidence, &found.listed)), "these names are teams or headings");
+    let mut notes = Vec::new();
+    for (member, (patterns, why)) in [("except", except), ("not_persons", names)].into_iter().filter(|(_, one)| one.0 != json!([])) {
+        notes.push(format!("`{member}`: {why}"));
+        place[member] = patterns;
     }
-    place["except"] = json!(removed);
-    read(checkout, &place).map(|(found, _)| found)
+    if !notes.is_empty() {
+        found = read(checkout, evidence, &place)?;
+    }
+    match found.unreadable.first() {
+        Some(why) if found.unreadable.len() * 2 > found.entries => return Err(format!("it cannot read its files: {why}")),
+        _ if found.entries == 0 => return Err("it has no entry of a person that another place lacks".to_owned()),
+        _ if found.listed.iter().any(|entry| taken.contains(&location(entry))) => return Err("it reads lists of another place".to_owned()),
+        _ => taken.extend(found.listed.iter().map(location)),
+    }
+    if found.listed.chunk_by(|a, b| a.path == b.path).any(|entries| has_anchor(checkout, entries)) {
+        found.place["anchors"] = json!("edit");
+        notes.push("`anchors`: YAML aliases repeat some lists, so a change of such a list also changes the others".to_owned());
+    }
+    notes.extend(place.get("leavers").map(|_| "`leavers`: a revoke moves the name to this list".to_owned()));
+    found.notes.extend(notes);
+    Ok(found)
 }
 
-fn read(checkout: &Checkout, place: &Value) -> Result<(Matches, BTreeSet<String>), String> {
+fn read(checkout: &Checkout, evidence: &Evidence, place: &Value) -> Result<Matches, String> {
     // The place is read without the place that it requires.
     let mut alone = place.clone();
     alone.as_object_mut().and_then(|members| members.remove("requires"));
     let places = Places::parse(&json!([alone])).map_err(|problems| problems.join("; "))?;
-    let (mut found, mut targets, mut entries) = (Matches { place: place.clone(), ..Matches::default() }, BTreeSet::new(), Vec::new());
+    let (mut found, mut entries) = (Matches { place: place.clone(), ..Matches::default() }, Vec::new());
     for path in checkout.paths.iter().filter(|path| places.is_source(path, None)) {
-        match checkout.text(path).map(|text| places.read(path, &text)) {
-            Ok(reading) => {
-                found.files += usize::from(!reading.matched.is_empty());
-                found.unreadable.extend(reading.unreadable);
-                targets.extend(reading.targets.into_iter().chain(reading.entries.iter().map(|entry| entry.access.target.clone())));
-                entries.extend(reading.entries);
-            }
-            Err(why) => found.unreadable.push(format!("{path}: {why}")),
+        let Ok(text) = checkout.text(path).map_err(|why| found.unreadable.push(format!("{path}: {why}"))) else { continue };
+        let reading = places.read(path, &text);
+        // A damaged file, or one with a known person, may hide accesses. It stays, so that somebody repairs it.
+        let is_known = |word: &str| evidence.persons.contains(&folded(word));
+        let may_hide = || text.split([' ', '\n', '"', ',']).any(is_known) || edits::documents_as_written(path, &text, None).is_err();
+        if !reading.unreadable.is_empty() && !evidence.files.contains(path) && !may_hide() {
+            found.foreign.extend(places.target_of_path(path));
         }
+        found.files += usize::from(!reading.matched.is_empty());
+        found.unreadable.extend(reading.unreadable);
+        found.names.extend(reading.targets);
+        entries.extend(reading.entries);
     }
-    (found.entries, found.targets) = (entries.len(), targets.iter().map(|target| folded(target)).collect::<BTreeSet<_>>().len());
+    (found.entries, found.targets) = (entries.len(), found.names.iter().map(|target| folded(target)).collect::<BTreeSet<_>>().len());
     for entry in entries.iter().step_by(entries.len().div_ceil(EXAMPLES).max(1)) {
         let (subject, target) = (&entry.access.subject, &entry.access.target);
         found.examples.push(json!({ "subject_id": subject, "target_key": target, "attributes": entry.attributes, "path": entry.path }));
     }
     found.notes.extend(notes::free_role(place, &entries));
     found.notes.extend(notes::refused_grant(checkout, &places, &entries));
-    found.listed = entries;
-    Ok((found, targets))
+    Ok(Matches { listed: entries, ..found })
 }
 
-impl Matches {
-    /// One sentence for each list that looks like removed accounts.
-    pub fn removed(&self) -> Vec<String> {
-        let except = self.place["except"].as_array().into_iter().flatten();
-        let except = except.map(|target| format!("the target {target} looks like removed accounts, so `except` leaves it out"));
-        let leavers = self.place["leavers"]["at"].as_array().and_then(|at| at.last()).map(text);
-        except
-            .chain(
-                leavers.map(|key| format!("the list {key:?} looks like removed accounts, so `leavers` lets a revoke move the name there")),
-            )
-            .collect()
-    }
+fn location(entry: &Entry) -> String {
+    format!("{} {:?} {}", entry.path, entry.removal().map(|edit| (edit.document, edit.at)), entry.access.subject)
+}
+
+/// Patterns for the names that are no persons. If a mark such as `@` shows the teams, all names without it are persons.
+fn not_persons(evidence: &Evidence, entries: &[Entry]) -> BTreeSet<String> {
+    let names: BTreeSet<String> = entries.iter().map(|entry| folded(&entry.access.subject)).collect();
+    let is_mark = |mark: &&str| {
+        let marked: Vec<&String> = names.iter().filter(|name| name.starts_with(mark)).collect();
+        marked.len() < names.len() && most(marked, |name| *mark != "@" || evidence.is_team(name) || name.contains('/'))
+    };
+    let marks: Vec<String> =
+        ["@", "group:", "team:", "serviceaccount:"].into_iter().filter(is_mark).map(|mark| format!("{mark}*")).collect();
+    let others = names.iter().filter(|name| evidence.headings.contains(*name) || marks.is_empty() && evidence.is_team(name));
+    others.chain(&marks).cloned().collect()
+}
+
+/// Whether the editor refuses to remove one of these entries of a file because of a YAML anchor.
+fn has_anchor(checkout: &Checkout, entries: &[Entry]) -> bool {
+    let path = &entries[0].path;
+    let Some(text) = checkout.text(path).ok().filter(|text| text.contains('&') && text.contains('*')) else { return false };
+    let mut removals: Vec<Vec<Edit>> = entries.iter().filter_map(Entry::removal).map(|edit| vec![edit]).collect();
+    removals.dedup_by(|a, b| a[0].at == b[0].at);
+    edits::apply(path, Some(&text), &removals).outcomes.iter().any(|outcome| outcome.as_ref().is_err_and(|why| why.cause == Cause::Shared))
 }

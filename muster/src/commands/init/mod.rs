@@ -1,6 +1,7 @@
 //! `muster init`: proposes places for the accesses of a checkout, and first rules. It calls no server.
 
 mod checkout;
+mod evidence;
 mod families;
 mod first_rules;
 mod lists;
@@ -8,6 +9,7 @@ mod matches;
 mod naming;
 mod notes;
 mod propose;
+mod tables;
 mod words;
 
 use std::collections::BTreeSet;
@@ -28,7 +30,7 @@ use first_rules::FirstRules;
 use matches::Matches;
 
 /// The members of a place, in the order in which people read them.
-const MEMBERS: [&str; 10] = ["path", "format", "at", "entry", "value", "target", "role", "requires", "except", "leavers"];
+const MEMBERS: &str = "path format at entry value target role requires except not_persons order anchors leavers";
 /// Sentences of one kind that are printed for a place. `--json` has all.
 const SHOWN_MAX: usize = 10;
 
@@ -117,21 +119,21 @@ pub fn propose(folder: &Path) -> Result<Option<Proposal>, Failure> {
 /// The places that match entries, and sentences about everything else that looks like accesses.
 fn survey(folder: &Path) -> Result<(Checkout, Vec<Matches>, Vec<String>), Failure> {
     let checkout = Checkout::open(folder).map_err(|why| Failure::new(Kind::Usage, format!("{}: {why}", folder.display())))?;
-    let proposed = propose::places(&checkout);
+    let (lists, evidence) = evidence::gather(&checkout);
     let (mut found, mut left_out) = (Vec::new(), checkout.unlisted.clone());
-    for (why, paths) in &proposed.left_out {
+    for (why, paths) in &evidence.left_out {
         let more = if paths.len() > 1 { format!(" and {} more", paths.len() - 1) } else { String::new() };
         left_out.extend(paths.first().map(|first| format!("{first}{more}: {why}")));
     }
-    let mut has_required = true;
-    for place in proposed.places {
+    let (mut has_required, mut taken) = (true, BTreeSet::new());
+    for place in propose::places(lists, evidence.leavers.clone()) {
         let (name, requires) = (format!("{} at {}", text(&place["path"]), place["at"]), place.get("requires").is_some());
         let before = found.len();
-        match matches::of(&checkout, place) {
-            _ if requires && !has_required => left_out.push(format!("{name}: it requires a place that is left out")),
-            Ok(matches) if matches.entries > 0 => found.push(matches),
-            Ok(matches) => left_out.extend(matches.removed().iter().chain(matches.unreadable.first()).map(|why| format!("{name}: {why}"))),
-            Err(why) => left_out.push(format!("{name}: {why}")),
+        let is_possible = has_required || !requires;
+        match is_possible.then(|| matches::of(&checkout, &evidence, &mut taken, place)) {
+            Some(Ok(matches)) => found.push(matches),
+            Some(Err(why)) => left_out.push(format!("{name}: {why}")),
+            None => left_out.push(format!("{name}: it requires a place that is left out")),
         }
         has_required = if requires { has_required } else { found.len() > before };
     }
@@ -150,7 +152,7 @@ fn described(found: &Matches) -> String {
         let [subject, target, path] = ["subject_id", "target_key", "path"].map(|name| text(&one[name]));
         lines.push(format!("example: {subject} has {target}{} in {path}", attributes.unwrap_or_default()));
     }
-    lines.extend(found.removed().iter().chain(notes).map(|sentence| format!("note: {sentence}")));
+    lines.extend(notes.iter().map(|sentence| format!("note: {sentence}")));
     lines.extend(unreadable.iter().take(SHOWN_MAX).map(|sentence| format!("not read: {sentence}")));
     lines.extend((unreadable.len() > SHOWN_MAX).then(|| format!("not read: {} more; --json lists all", unreadable.len() - SHOWN_MAX)));
     format!("{}\n  {}\n", yaml(place), lines.join("\n  "))
@@ -158,7 +160,7 @@ fn described(found: &Matches) -> String {
 
 /// An item of a YAML list. Its values are written as JSON, which is also YAML.
 fn yaml(place: &Value) -> String {
-    let members: Vec<String> = MEMBERS.iter().filter_map(|name| Some(format!("{name}: {}", place.get(name)?))).collect();
+    let members: Vec<String> = MEMBERS.split(' ').filter_map(|name| Some(format!("{name}: {}", place.get(name)?))).collect();
     format!("  - {}\n", members.join("\n    "))
 }
 

@@ -56,8 +56,9 @@ pub fn of(family: &Family, taken: &BTreeSet<String>) -> Naming {
     let mut parts = folder_parts(family);
     let file = parts.len();
     parts.push(Part::of(family, "file", |list| split(&list.path).1.to_owned()));
+    let is_attribute = family.lists.iter().flat_map(|list| &list.forms).any(|form| form.to_string().contains("{name}"));
     for at in 0..first.names.len() {
-        let name = Part::of(family, "name", |list| list.names[at].clone());
+        let name = Part::of(family, if is_attribute { "group" } else { "name" }, |list| list.names[at].clone());
         // A module is often named like its file.
         let is_file = !family.has_general_name
             && name.values.iter().zip(&parts[file].values).all(|(a, b)| a.replace('_', "-") == b.replace('_', "-"));

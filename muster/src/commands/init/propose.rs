@@ -1,69 +1,83 @@
-//! Proposes places for the lists of a checkout. Lists of removed accounts and of contacts are left out, each with a sentence.
+//! Writes the places for the lists that are accesses.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::folded;
 use serde_json::{Value, json};
 
-use super::checkout::{Checkout, split};
+use super::checkout::split;
 use super::families::{self, Family};
-use super::lists::{self, Kind, List, NAME};
+use super::lists::{List, NAME, PERSON, ROLE};
 use super::naming::{self, Naming};
 use super::words;
 use crate::commands::look::text;
 
-#[derive(Default)]
-pub struct Proposed {
-    /// A place with `requires` follows the place that it requires.
-    pub places: Vec<Value>,
-    /// The files that look like accesses and have no place, by the reason.
-    pub left_out: BTreeMap<String, BTreeSet<String>>,
+const MEMBERS: &str = "members";
+
+/// How the lists of one target belong together.
+#[derive(PartialEq)]
+enum Lists {
+    /// A person is in one of them.
+    Roles,
+    /// The persons of the other lists are also in `members`.
+    AmongMembers,
+    /// A person may be in several, so each is a target.
+    Separate,
 }
 
-pub fn places(checkout: &Checkout) -> Proposed {
-    let mut proposed = Proposed::default();
-    let mut found = Vec::new();
-    for path in &checkout.paths {
-        let (folders, stem, extension) = split(path);
-        let is_table = matches!(extension, ".csv" | ".tsv");
-        let text = if is_table || lists::is_candidate(path) { checkout.text(path).unwrap_or_default() } else { String::new() };
-        let lists = if is_table || text.is_empty() { Ok(Vec::new()) } else { lists::of(path, &text) };
-        // Many files are no valid YAML, such as templates. Only a valid one that is too large is worth a note.
-        if let Some(why) = lists.as_ref().err().filter(|_| edits::documents_as_written(path, &text, None).is_ok()) {
-            proposed.leave_out(why.cause.to_string(), path);
-        }
-        let lists = lists.unwrap_or_default();
-        if is_table && text.split([',', ';', '\t', '"', '\r', '\n']).any(|cell| words::is_address(cell.trim())) {
-            proposed.leave_out("a table with e-mail addresses; if its rows are accesses, write its place by hand".to_owned(), path);
-        } else if let ([start @ .., _], true) = (&folders[..], lists.is_empty() && words::is_address(&stem.replace("%40", "@"))) {
-            let template = [start, &["{target_key}/{subject_id}"]].concat().join("/");
-            proposed.leave_out(format!("a file for each access needs no place; use --path-template '{template}{extension}'"), path);
-        }
-        for list in lists {
-            match objection(&list) {
-                Some(why) if !list.items.is_empty() => proposed.leave_out(why, path),
-                Some(_) => {}
-                None => found.push(list),
-            }
-        }
-    }
-    let mut taken = BTreeSet::new();
-    let mut named = Vec::new();
-    for family in families::of(found) {
+/// A place with `requires` follows the place that it requires.
+pub fn places(lists: Vec<List>, mut leavers: Vec<List>) -> Vec<Value> {
+    let (mut taken, mut named, mut all) = (BTreeSet::new(), Vec::new(), Vec::new());
+    for family in families::of(lists) {
         let naming = naming::of(&family, &taken);
         taken.extend(naming.targets.iter().cloned());
-        named.push((family, naming));
+        named.push((relation(&family, &naming), family, naming));
     }
-    let with_roles: Vec<&Family> =
-        named.iter().filter(|(family, naming)| keys(family).len() > 1 && !are_among_members(family, naming)).map(|one| &one.0).collect();
-    for (family, naming) in &named {
-        proposed.add(family, naming, &roles(family, &with_roles));
+    let with_roles: Vec<&Family> = named.iter().filter(|one| one.0 == Lists::Roles && keys(&one.1).len() > 1).map(|one| &one.1).collect();
+    for (relation, family, naming) in &named {
+        let mut names = naming.names.iter();
+        let at: Vec<Value> = family.at.iter().map(|step| filled(step, &mut names)).collect();
+        let at_key = |key: Option<String>| at.iter().cloned().chain(key.map(Value::from)).collect::<Value>();
+        // The place of the lists with these keys. Several keys become a capture.
+        let place = |capture: &str, keys: &[&str]| {
+            let key =
+                if keys.len() > 1 { Some(format!("{{{capture}:{}}}", keys.join("|"))) } else { keys.first().map(|key| (*key).to_owned()) };
+            let lists: Vec<&List> = family.lists.iter().filter(|list| list.key.as_deref().is_none_or(|key| keys.contains(&key))).collect();
+            place(naming, at_key(key), &lists)
+        };
+        let has_members = *relation == Lists::AmongMembers || naming.target.contains('{');
+        let (members, others): (Vec<&str>, Vec<&str>) = keys(family).into_iter().partition(|key| has_members && *key == MEMBERS);
+        let mut places = match relation {
+            Lists::Roles => vec![place("role", &Vec::from_iter(roles(family, &with_roles)))],
+            _ => Vec::from_iter(members.iter().map(|key| place("", &[*key]))),
+        };
+        if let Some((first, list)) = places.first_mut().and_then(|first| Some((first, leavers_of(family, &mut leavers)?))) {
+            first["leavers"] = json!({ "at": at_key(list.key) });
+            if family.lists.iter().all(|own| own.path != list.path) {
+                first["leavers"]["path"] = json!(list.path);
+            }
+        }
+        if *relation == Lists::Separate {
+            let mut place = place("list", &others);
+            place["target"] = json!(format!("{}/{}", naming.target, if let [only] = others[..] { only } else { "{list}" }));
+            places.push(place);
+        }
+        for key in others.iter().filter(|_| *relation == Lists::AmongMembers) {
+            let mut place = place("", &[*key]);
+            (place["role"], place["requires"]) = (json!(key), json!(naming.target));
+            places.push(place);
+        }
+        all.extend(places);
     }
-    proposed
+    all
 }
 
-/// The names of a family's lists, without those of removed accounts.
 fn keys(family: &Family) -> BTreeSet<&str> {
-    family.lists.iter().filter_map(|list| list.key.as_deref()).filter(|key| !words::is_removed(key)).collect()
+    family.lists.iter().filter_map(|list| list.key.as_deref()).collect()
+}
+
+fn has_role_in_entry(family: &Family) -> bool {
+    family.lists.iter().flat_map(|list| &list.forms).any(|form| text(form).contains(ROLE))
 }
 
 /// The names of a family's lists, and the roles that other families have below the same keys. Its files may get those lists later.
@@ -72,107 +86,93 @@ fn roles<'f>(family: &'f Family, with_roles: &[&'f Family]) -> BTreeSet<&'f str>
     // Lists at the root of different files have no key in common.
     let alike = with_roles.iter().filter(|other| !at.is_empty() && other.lists[0].at == *at);
     let all: BTreeSet<&str> = alike.flat_map(|other| keys(other)).collect();
-    let has_role_in_entry = family.lists.iter().flat_map(|list| &list.forms).any(|form| text(form).contains("{role}"));
-    if !own.is_empty() && own.is_subset(&all) && !has_role_in_entry { all } else { own }
+    if !own.is_empty() && own.is_subset(&all) && !has_role_in_entry(family) { all } else { own }
 }
 
-/// Why a list gets no place.
-fn objection(list: &List) -> Option<String> {
-    let mut fixed = split(&list.path).0.into_iter().chain(list.at.iter().filter_map(Value::as_str));
-    if let Some(name) = fixed.find(|name| words::is_removed(name)) {
-        return Some(format!("the lists below {name:?} look like removed accounts"));
+/// Compares the persons in the lists of each target. One entry in twenty may be a mistake.
+fn relation(family: &Family, naming: &Naming) -> Lists {
+    let mut entries: BTreeMap<&str, BTreeSet<(&String, String)>> = BTreeMap::new();
+    for (list, target) in family.lists.iter().zip(&naming.targets) {
+        entries.entry(list.key.as_deref().unwrap_or_default()).or_default().extend(list.persons.iter().map(|name| (target, folded(name))));
     }
-    if let Some(key) = list.key.as_ref().filter(|key| words::is_contacts(key)) {
-        return Some(format!("the list {key:?} looks like contacts"));
-    }
-    shared::paths::check_path(&list.path).err().map(|_| "Muster never changes this file".to_owned())
-}
-
-impl Proposed {
-    fn leave_out(&mut self, why: String, path: &str) {
-        self.left_out.entry(why).or_default().insert(path.to_owned());
-    }
-
-    fn add(&mut self, family: &Family, naming: &Naming, roles: &BTreeSet<&str>) {
-        let (removed, current): (Vec<&List>, Vec<&List>) =
-            family.lists.iter().partition(|list| list.key.as_deref().is_some_and(words::is_removed));
-        let keys = keys(family);
-        let mut names = naming.names.iter();
-        let at: Vec<Value> = family.at.iter().map(|step| filled(step, &mut names)).collect();
-        let at_key = |key: Option<&str>| at.iter().cloned().chain(key.map(Value::from)).collect::<Value>();
-        let place = |key: Option<&str>, lists: &[&List]| place(naming, at_key(key), lists);
-        let with_key = |key: &str| current.iter().filter(|list| list.key.as_deref() == Some(key)).copied().collect::<Vec<&List>>();
-        let start = self.places.len();
-        if current.iter().all(|list| list.items.is_empty()) {
-            // The family has only lists of removed accounts.
-        } else if roles.len() <= 1 {
-            self.places.push(place(keys.first().copied(), &current));
-        } else if are_among_members(family, naming) {
-            self.places.push(place(Some("members"), &with_key("members")));
-            for key in keys.iter().filter(|key| **key != "members") {
-                let mut place = place(Some(key), &with_key(key));
-                (place["role"], place["requires"]) = (json!(key), json!(naming.target));
-                self.places.push(place);
-            }
-        } else {
-            self.places.push(place(Some(&format!("{{role:{}}}", Vec::from_iter(roles.iter().copied()).join("|"))), &current));
-        }
-        // Only a team's own list of former members is certain to be where a revoke moves a name.
-        let is_for_leavers = |key: &&str| ["alumni", "former", "emeritus", "former_members"].contains(key) && !at.contains(&json!("**"));
-        let mut leavers = removed.iter().filter_map(|list| list.key.as_deref()).find(is_for_leavers);
-        match (self.places.get_mut(start), leavers) {
-            (Some(place), Some(_)) => place["leavers"] = json!({ "at": at_key(leavers) }),
-            _ => leavers = None,
-        }
-        for list in removed.iter().filter(|list| list.key.as_deref() != leavers && !list.items.is_empty()) {
-            self.leave_out(format!("the list {:?} looks like removed accounts", list.key.as_deref().unwrap_or_default()), &list.path);
-        }
+    let shared = |a: &str, b: &str| entries[a].intersection(&entries[b]).count();
+    let overlaps = |a: &&str, keys: &[&str]| keys.iter().any(|b| a != b && shared(a, b) * 20 > entries[*a].len());
+    let all: Vec<&str> = entries.keys().copied().collect();
+    let others: Vec<&str> = all.iter().copied().filter(|key| *key != MEMBERS).collect();
+    let is_below_people = family.at.last().and_then(Value::as_str).is_some_and(words::is_people);
+    let is_among = |key: &&str| all.contains(&MEMBERS) && shared(key, MEMBERS) * 20 >= entries[*key].len() * 19 && !overlaps(key, &others);
+    match all.len() {
+        1 => Lists::Roles,
+        _ if has_role_in_entry(family) => Lists::Separate,
+        _ if others.iter().all(is_among) && others.iter().any(|key| !entries[*key].is_empty()) => Lists::AmongMembers,
+        _ if all.iter().all(|key| (is_below_people || words::is_role(key)) && !overlaps(key, &all)) => Lists::Roles,
+        _ => Lists::Separate,
     }
 }
 
-/// Whether each person in the other lists of a target is also in its list `members`.
-fn are_among_members(family: &Family, naming: &Naming) -> bool {
-    let current = family.lists.iter().zip(&naming.targets).filter(|(list, _)| !list.key.as_deref().is_some_and(words::is_removed));
-    let (members, others): (Vec<_>, Vec<_>) = current.partition(|(list, _)| list.key.as_deref() == Some("members"));
-    let members: BTreeMap<&String, &List> = members.into_iter().map(|(list, target)| (target, list)).collect();
-    others.iter().any(|(list, _)| !list.items.is_empty())
-        && others.iter().all(|(list, target)| members.get(target).is_some_and(|members| list.items.is_subset(&members.items)))
+/// The former members in the same files. Those in a file of their own belong to the largest single list beside it, if nobody is in both.
+fn leavers_of(family: &Family, all: &mut Vec<List>) -> Option<List> {
+    let first = family.lists.first().filter(|first| first.at == family.at)?;
+    let is_alike = |list: &List| list.at == first.at && list.format == first.format;
+    let own = all.iter().find(|list| is_alike(list) && family.lists.iter().any(|own| own.path == list.path));
+    if own.is_some() || family.lists.len() > 1 || !first.names.is_empty() {
+        return own.cloned();
+    }
+    let is_beside = |list: &List| split(&list.path).0 == split(&first.path).0 && words::is_removed(split(&list.path).1);
+    let list = all.remove(all.iter().position(|list| is_alike(list) && is_beside(list))?);
+    Some(list).filter(|list| !list.persons.iter().any(|name| first.persons.contains(name)))
 }
 
 fn place(naming: &Naming, at: Value, lists: &[&List]) -> Value {
-    let mut place = json!({ "path": naming.path, "at": at });
-    let mut counts: Vec<(&Value, usize)> = Vec::new();
-    for form in lists.iter().flat_map(|list| &list.forms) {
+    let forms: Vec<Value> = forms(lists).iter().map(|form| filled(form, &mut naming.names.last().into_iter())).collect();
+    let is_map = lists.iter().any(|list| list.is_map);
+    let mut place = json!({
+        "path": naming.path,
+        "format": lists.first().and_then(|list| list.format),
+        "at": at,
+        "value": forms.first().filter(|_| is_map),
+        "entry": Some(&forms).filter(|forms| !is_map && forms.iter().any(|form| form != PERSON)),
+        "target": Some(&naming.target).filter(|target| *target != "{target_key}"),
+        "order": order(lists).filter(|_| !is_map),
+    });
+    place.as_object_mut().into_iter().for_each(|members| members.retain(|_, value| !value.is_null()));
+    place
+}
+
+/// The forms of the entries, with the keys that most objects have. The first form that fits a grant is written.
+fn forms(lists: &[&List]) -> Vec<Value> {
+    let all = || lists.iter().flat_map(|list| &list.forms);
+    let mut usual: BTreeMap<&String, usize> = BTreeMap::new();
+    all().filter_map(Value::as_object).flat_map(|form| form.keys()).for_each(|key| *usual.entry(key).or_default() += 1);
+    let objects = all().filter(|form| form.is_object()).count();
+    let mut counts: Vec<(Value, usize)> = Vec::new();
+    for mut form in all().cloned() {
+        if let Some(pairs) = form.as_object_mut() {
+            pairs.retain(|key, capture| usual[key] * 2 > objects || [PERSON, NAME, ROLE].iter().any(|known| *capture == *known));
+        }
         match counts.iter_mut().find(|(known, _)| *known == form) {
             Some((_, count)) => *count += 1,
             None => counts.push((form, 1)),
         }
     }
-    // The first form is written. One with a role comes before the same form without it, which would match it too.
     counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
-    let is_object_first = counts.first().is_some_and(|(form, _)| form.is_object());
-    counts.sort_by_key(|(form, _)| (form.is_object() != is_object_first, form.is_object() && !text(form).contains("{role}")));
-    let forms: Vec<Value> = counts.iter().map(|(form, _)| filled(form, &mut naming.names.last().into_iter())).collect();
-    match (lists.first().map(|list| list.kind), &forms[..]) {
-        (_, []) => {}
-        (Some(Kind::Keys), [form, ..]) => place["value"] = form.clone(),
-        (_, [only]) if only == "{subject_id}" => {}
-        _ => place["entry"] = json!(forms),
-    }
-    if naming.target != "{target_key}" {
-        place["target"] = json!(naming.target);
-    }
-    if let Some(format) = lists.first().and_then(|list| list.format) {
-        place["format"] = json!(format);
-    }
-    place
+    counts.into_iter().map(|(form, _)| form).collect()
+}
+
+/// Muster sees no order in a short list. Several lists show it, if nine of ten neighbours are in order.
+fn order(lists: &[&List]) -> Option<&'static str> {
+    let pairs = || lists.iter().flat_map(|list| list.persons.windows(2));
+    let (caseless, bytes) =
+        (pairs().filter(|two| folded(&two[0]) <= folded(&two[1])).count(), pairs().filter(|two| two[0] <= two[1]).count());
+    let is_sorted = lists.len() > 1 && pairs().count() > 2 && caseless.max(bytes) * 10 >= pairs().count() * 9;
+    is_sorted.then_some(if bytes > caseless { "bytes" } else { "caseless" })
 }
 
 /// Puts the next name in the place of [`NAME`].
 fn filled<'n>(step: &Value, names: &mut impl Iterator<Item = &'n String>) -> Value {
     match step {
         Value::Object(map) => Value::Object(map.iter().map(|(key, value)| (key.clone(), filled(value, names))).collect()),
-        _ if step == NAME => json!(names.next()),
+        Value::String(text) if text.contains(NAME) => json!(names.next().map(|name| text.replace(NAME, name))),
         _ => step.clone(),
     }
 }

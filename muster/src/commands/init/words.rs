@@ -1,27 +1,28 @@
-//! Guesses the meaning of keys and file names from their words.
+//! Guesses the meaning of keys and file names from their words. The values confirm or refute each guess.
 
 /// Lists of persons.
 const PEOPLE: &str = "member members owner owners admin admins administrators maintainer maintainers user users people persons lead leads \
     leaders chairs managers developers committers uploaders publishers approvers reviewers collaborators guests outsiders individuals \
     readers writers viewers editors operators employees staff principals logins usernames";
 /// Lists of names that give no access.
-const CONTACTS: &str =
-    "author authors contributors contact contacts notify notifications recipients to cc bcc email emails assignees workspace";
+const CONTACTS: &str = "author authors contact contacts notify notifications recipients to cc bcc email emails assignees workspace";
 const REMOVED: &str = "alumni alumnus former removed absent emeritus emeriti retired inactive disabled deleted departed leavers offboarded \
-    archive archived suspended revoked banned blocked denied excluded past ex";
+    archive archived suspended revoked banned blocked denied exclude excluded past ex";
 /// Maps and lists of things that have members.
 const GROUPS: &str = "teams groups aliases roles memberships";
 const OTHER_TARGETS: &str =
     "repos repositories projects orgs organizations services applications apps databases environments access module";
 /// Files whose name is not the name of a target.
 const GENERAL: &str = "org organization config settings main data values terraform locals variables index auth acl permissions team group";
+const PERMISSIONS: &str = "admin maintain push pull triage read write";
+const EXAMPLES: &str = "example examples sample samples template templates";
+const TESTS: &str = "test tests testdata fixture fixtures spec doc docs";
 /// Files of package managers. Their members and maintainers have no access.
 const MANIFESTS: [&str; 7] =
     ["Cargo.toml", "pyproject.toml", "package.json", "package-lock.json", "composer.json", "Chart.yaml", "pubspec.yaml"];
 
-/// Keys of an object that name a person, the most certain first.
-pub const PERSON_KEYS: [&str; 11] =
-    ["login", "username", "user", "github", "handle", "user_name", "user_id", "member", "email", "mail", "principal"];
+/// The last words of keys that name a person, the most certain first.
+const LOGINS: &str = "login username user github handle member";
 pub const NAME_KEYS: [&str; 7] = ["name", "slug", "team", "group", "repo", "key", "id"];
 pub const ROLE_KEYS: [&str; 5] = ["role", "permission", "access", "access_level", "level"];
 
@@ -43,6 +44,36 @@ pub fn is_people(name: &str) -> bool {
     ends_with(name, PEOPLE)
 }
 
+/// `admins` is such a word. `db_admin` may be one account or a setting.
+pub fn is_several(name: &str) -> bool {
+    is_people(name) && !is_people(&format!("{name}s"))
+}
+
+pub fn is_permission(name: &str) -> bool {
+    ends_with(name, PERMISSIONS)
+}
+
+pub fn is_role(name: &str) -> bool {
+    is_people(name) || is_people(&format!("{name}s")) || is_permission(name) || ends_with(name, "contributors")
+}
+
+/// Whether a team with this key gives something to its members.
+pub fn is_rights(name: &str) -> bool {
+    ends_with(name, OTHER_TARGETS) || ends_with(name, "roles permission permissions privileges policies")
+}
+
+/// The key or column that names a person: a login, or else an address. In a list of persons, `name` and `id` also count.
+pub fn person_key<'k>(keys: impl Iterator<Item = &'k str>, is_named: bool) -> Option<&'k str> {
+    let others = ["username", "userid", "githubid", "email", "mail", "emailaddress", "principal", "name", "id"];
+    let rank = |key: &str| {
+        let words = words(key);
+        let login = LOGINS.split(' ').position(|login| words.last().is_some_and(|last| last == login) && words.len() <= 2);
+        let other = others[..others.len() - if is_named { 0 } else { 2 }].iter().position(|other| *other == words.concat());
+        Some((login.is_none(), !words.concat().starts_with("git"), login.or(other)?))
+    };
+    keys.filter_map(|key| Some((rank(key)?, key))).min().map(|(_, key)| key)
+}
+
 pub fn is_contacts(name: &str) -> bool {
     ends_with(name, CONTACTS)
 }
@@ -59,13 +90,29 @@ pub fn is_general(stem: &str) -> bool {
     is_people(stem) || is_targets(stem) || ends_with(stem, GENERAL)
 }
 
+/// Whether a name has one of the known words, and otherwise only general ones.
+fn is_only(name: &str, known: &str) -> bool {
+    let words = words(name);
+    words.iter().any(|word| ends_with(word, known))
+        && words.iter().all(|word| ends_with(word, known) || is_general(word) || word == "accounts")
+}
+
 /// `alumni` and `former_members` are such names. `archive-service` is not.
 pub fn is_removed(name: &str) -> bool {
-    let words = words(name);
-    let is_one = |word: &String| REMOVED.split_whitespace().any(|known| known == word);
-    let is_neutral = |word: &String| is_people(word) || is_targets(word) || word == "accounts";
-    words.iter().any(is_one) && words.iter().all(|word| is_one(word) || is_neutral(word))
-        || words.iter().any(|word| ["alumni", "emeritus", "absent", "former"].contains(&word.as_str()))
+    is_only(name, REMOVED) || words(name).iter().any(|word| ["alumni", "emeritus", "absent", "former"].contains(&word.as_str()))
+}
+
+/// A list to which a revoke may move a name.
+pub fn is_leavers(name: &str) -> bool {
+    ["alumni", "former", "emeritus"].contains(&name.trim_end_matches("members").trim_end_matches(['_', '-']))
+}
+
+pub fn is_example(name: &str) -> bool {
+    is_only(name, EXAMPLES)
+}
+
+pub fn is_sample(name: &str) -> bool {
+    is_example(name) || is_only(name, TESTS)
 }
 
 pub fn is_manifest(path: &str) -> bool {
@@ -85,6 +132,6 @@ pub fn is_name(text: &str) -> bool {
 }
 
 /// Whether more than half of the texts have the property.
-pub fn most<'t>(texts: impl IntoIterator<Item = &'t String>, has: fn(&str) -> bool) -> bool {
+pub fn most<'t>(texts: impl IntoIterator<Item = &'t String>, has: impl Fn(&str) -> bool) -> bool {
     texts.into_iter().map(|text| if has(text) { 1 } else { -1 }).sum::<i64>() > 0
 }

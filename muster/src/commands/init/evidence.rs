@@ -1,0 +1,210 @@
+//! Decides which lists are accesses. The large lists that a word names show the persons and the teams. All others are compared with them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use edits::folded;
+use serde_json::{Value, json};
+
+use super::checkout::{Checkout, split};
+use super::lists::{self, Kind, List};
+use super::words::{self, most};
+
+/// A name in a list of this length is a person, even if a team has the same name.
+const ROSTER_NAMES: usize = 50;
+/// Lists show who is a person if they have at least this part of the names of the largest ones.
+const LARGE_PART: usize = 10;
+
+/// All names are folded.
+#[derive(Default)]
+pub struct Evidence {
+    /// The files that have accesses.
+    pub files: BTreeSet<String>,
+    pub persons: BTreeSet<String>,
+    teams: BTreeSet<String>,
+    pub headings: BTreeSet<String>,
+    /// Targets that give rights, whatever their name says.
+    in_use: BTreeSet<String>,
+    pub leavers: Vec<List>,
+    /// The files that look like accesses and have no place, by the reason.
+    pub left_out: BTreeMap<String, BTreeSet<String>>,
+}
+
+/// Lists with the same steps and key. They are judged together.
+#[derive(Default)]
+struct Group {
+    lists: Vec<List>,
+    objection: Option<String>,
+    names: BTreeSet<String>,
+    is_named: bool,
+    has_teams: bool,
+}
+
+/// Returns the lists that are accesses.
+pub fn gather(checkout: &Checkout) -> (Vec<List>, Evidence) {
+    let mut evidence = Evidence::default();
+    let all: Vec<List> = checkout.paths.iter().flat_map(|path| evidence.read(checkout, path)).collect();
+    evidence.learn(&all);
+    let groups = evidence.groups(all);
+    let named: Vec<&Group> = groups.iter().filter(|group| group.is_named && !group.has_teams && group.objection.is_none()).collect();
+    let least = named.iter().map(|group| group.names.len()).max().unwrap_or_default() / LARGE_PART;
+    let large = || named.iter().filter(|group| group.names.len() >= least);
+    evidence.persons = large().flat_map(|group| &group.names).filter(|name| !evidence.is_team(name)).cloned().collect();
+    let near: BTreeSet<String> = large().flat_map(|group| &group.lists).flat_map(|list| [folder(list), shape(list)]).collect();
+    let parent = |list: &List| json!([folder(list), list.at]).to_string();
+    let parents: BTreeSet<String> = named.iter().flat_map(|group| &group.lists).map(parent).collect();
+    let mut accepted: Vec<List> = Vec::new();
+    for Group { lists, objection, names, is_named, has_teams } in groups {
+        let (first, known) = (&lists[0], names.intersection(&evidence.persons).count());
+        let is_sibling = first.key.is_some() && lists.iter().any(|list| parents.contains(&parent(list)));
+        let has_persons = if is_named {
+            known * 3 >= names.len().max(1) || lists.iter().any(|list| near.contains(&folder(list)) || near.contains(&shape(list)))
+        } else {
+            known > usize::from(!is_sibling) && known * 2 >= names.len().min(evidence.persons.len())
+                || is_sibling && first.key.as_deref().is_some_and(words::is_role)
+        };
+        let why = match objection {
+            Some(why) => (is_named || is_sibling || known > 0).then_some(why),
+            None if has_teams => Some(format!("the lists {:?} have teams, not persons", label(first))),
+            None if has_persons => {
+                accepted.extend(lists);
+                continue;
+            }
+            None => {
+                (is_named || known > 0 || first.heading.is_some()).then(|| format!("too few names in {:?} are known persons", label(first)))
+            }
+        };
+        for list in lists.iter().filter(|list| !list.persons.is_empty()) {
+            why.iter().for_each(|why| evidence.leave_out(why, &list.path));
+        }
+        evidence.leavers.extend(lists.into_iter().filter(|list| list.key.as_deref().is_some_and(words::is_leavers)));
+    }
+    evidence.files = accepted.iter().map(|list| list.path.clone()).collect();
+    (accepted, evidence)
+}
+
+impl Evidence {
+    /// Also `@web` and `acme/web` name the team `web`.
+    pub fn is_team(&self, name: &str) -> bool {
+        name.rsplit('/').next().is_some_and(|last| self.teams.contains(&folded(last.trim_start_matches('@'))))
+    }
+
+    pub fn is_removed(&self, target: &str) -> bool {
+        words::is_removed(target) && !self.in_use.contains(&folded(target))
+    }
+
+    fn leave_out(&mut self, why: &str, path: &str) {
+        self.left_out.entry(why.to_owned()).or_default().insert(path.to_owned());
+    }
+
+    fn read(&mut self, checkout: &Checkout, path: &str) -> Vec<List> {
+        let (folders, stem, extension) = split(path);
+        let text = if extension == ".tsv" || lists::is_candidate(path) { checkout.text(path).unwrap_or_default() } else { String::new() };
+        let lists = if text.is_empty() { Ok(Vec::new()) } else { lists::of(path, &text) };
+        // Many files are no valid YAML, such as templates. Only a valid one that is too large is worth a note.
+        if let Some(why) = lists.as_ref().err().filter(|_| edits::documents_as_written(path, &text, None).is_ok()) {
+            self.leave_out(&why.cause.to_string(), path);
+        }
+        let lists = lists.unwrap_or_default();
+        let has_address = || text.split([',', ';', '\t', '"', '\r', '\n']).any(|cell| words::is_address(cell.trim()));
+        if matches!(extension, ".csv" | ".tsv") && lists.iter().all(|list| !list.is_named && list.heading.is_none()) && has_address() {
+            self.leave_out("a table with e-mail addresses; if its rows are accesses, write its place by hand", path);
+        } else if let ([start @ .., _], true) = (&folders[..], lists.is_empty() && words::is_address(&stem.replace("%40", "@"))) {
+            let template = [start, &["{target_key}/{subject_id}"]].concat().join("/");
+            self.leave_out(&format!("a file for each access needs no place; use --path-template '{template}{extension}'"), path);
+        }
+        lists
+    }
+
+    fn learn(&mut self, all: &[List]) {
+        let mut persons: BTreeSet<String> = BTreeSet::new();
+        for list in all {
+            let (names, team) = (list.persons.iter().map(|name| folded(name)), list.team.as_deref().filter(|_| list.is_named).map(folded));
+            let own = list.names.last().map_or(split(&list.path).1, String::as_str);
+            self.in_use.extend(list.has_rights.then(|| folded(own)));
+            if list.is_map || words::is_permission(list.key.as_deref().unwrap_or(own)) {
+                self.in_use.extend(names.clone());
+            }
+            // A person may have a team of the same name.
+            persons.extend(names.filter(|name| list.is_named && list.persons.len() >= ROSTER_NAMES || team.as_ref() == Some(name)));
+            self.teams.extend(team);
+            self.headings.extend(list.heading.as_deref().map(folded));
+        }
+        self.teams.retain(|team| !persons.contains(team));
+    }
+
+    fn groups(&self, all: Vec<List>) -> Vec<Group> {
+        let samples = samples(&all);
+        let mut groups: BTreeMap<String, Group> = BTreeMap::new();
+        for list in all {
+            let sample = || samples.contains(&list.path).then(|| "the lists look like examples or the data of tests".to_owned());
+            let objection = sample().or_else(|| self.objection(&list));
+            let folder = (list.kind == Kind::OwnFile).then(|| folder(&list));
+            let group = groups.entry(json!([shape(&list), folder, objection]).to_string()).or_default();
+            group.names.extend(list.persons.iter().map(|name| folded(name)));
+            group.objection = objection;
+            group.lists.push(list);
+        }
+        for group in groups.values_mut() {
+            group.is_named = group.lists.iter().filter(|list| list.is_named).count() * 2 >= group.lists.len();
+            // A list of `approvers` may have mostly teams, and still some persons.
+            let is_for_persons = group.lists[0].key.as_deref().is_some_and(words::is_several);
+            group.has_teams = !is_for_persons && most(&group.names, |name| self.is_team(name));
+        }
+        groups.into_values().collect()
+    }
+
+    /// Why a list of persons gives no access.
+    fn objection(&self, list: &List) -> Option<String> {
+        let (folders, stem, _) = split(&list.path);
+        let mut fixed = folders.into_iter().chain(list.at.iter().filter_map(Value::as_str)).chain(list.key.as_deref());
+        let mut targets = list.names.iter().map(String::as_str).chain((list.kind != Kind::OwnFile).then_some(stem));
+        if let Some(name) = fixed.find(|name| words::is_removed(name)).or_else(|| targets.find(|name| self.is_removed(name))) {
+            return Some(format!("{name:?} looks like removed accounts"));
+        }
+        if words::is_contacts(label(list)) && list.team.as_deref() != Some(label(list)) || !list.is_named && stem.starts_with('.') {
+            return Some(format!("{:?} looks like contacts", label(list)));
+        }
+        shared::paths::check_path(&list.path).err().map(|_| "Muster never changes this file".to_owned())
+    }
+}
+
+/// The files that a word in their path marks as samples. `teams/docs.yaml` is none if other teams are beside it.
+fn samples(all: &[List]) -> BTreeSet<String> {
+    fn parts(path: &str) -> Vec<&str> {
+        let (folders, stem, _) = split(path);
+        [folders, vec![stem]].concat()
+    }
+    let around = |parts: &[&str], at: usize| [&parts[..at], &["*"], &parts[at + 1..]].concat().join("/");
+    let (marked, others): (Vec<&List>, Vec<&List>) = all.iter().partition(|list| parts(&list.path).into_iter().any(words::is_sample));
+    let others = || others.iter().filter(|list| list.is_named);
+    let persons: BTreeSet<&String> = others().flat_map(|list| &list.persons).collect();
+    let mut beside: BTreeMap<String, usize> = BTreeMap::new();
+    for parts in others().map(|list| parts(&list.path)).collect::<BTreeSet<_>>() {
+        (0..parts.len()).for_each(|at| *beside.entry(around(&parts, at)).or_default() += 1);
+    }
+    let is_real = |list: &&&List| {
+        let (parts, is_known) = (parts(&list.path), list.persons.iter().any(|name| persons.contains(name)));
+        (0..parts.len()).filter(|at| words::is_sample(parts[*at])).all(|at| {
+            let is_one_of_many = beside.get(&around(&parts, at)).is_some_and(|count| at > 0 || *count > 1);
+            is_one_of_many && (is_known || at > 0 && !words::is_example(parts[at]))
+        })
+    };
+    let real: BTreeSet<&String> = marked.iter().filter(is_real).map(|list| &list.path).collect();
+    marked.iter().map(|list| &list.path).filter(|path| !real.contains(path)).cloned().collect()
+}
+
+fn folder(list: &List) -> String {
+    split(&list.path).0.join("/")
+}
+
+/// A list without steps has nothing in common with those of other files.
+fn shape(list: &List) -> String {
+    let file = if list.at.is_empty() && list.key.is_none() { list.path.as_str() } else { split(&list.path).2 };
+    json!([file, list.at, list.key]).to_string()
+}
+
+/// The last key above the entries, or the name of the file.
+fn label(list: &List) -> &str {
+    let keys = list.at.iter().filter_map(Value::as_str).chain(list.key.as_deref());
+    keys.rev().find(|key| key.starts_with(char::is_alphabetic)).unwrap_or(split(&list.path).1)
+}
