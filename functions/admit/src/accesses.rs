@@ -3,9 +3,8 @@
 use std::time::Instant;
 
 use adapters::problem::Problem;
+use lambda_http::Request;
 use lambda_http::http::header::ACCEPT;
-use lambda_http::http::{Response, StatusCode};
-use lambda_http::{Body, Request};
 use serde_json::json;
 use shared::ids::{PartitionKey, SubjectId, TargetKey};
 use shared::moment::Moment;
@@ -13,10 +12,11 @@ use shared::read::access_list::{self as read, AccessFilter, AccessView, Place};
 use shared::read::view::{Listed, Page};
 use shared::state::AccessStatus;
 
+use crate::answer::{self, Answered};
 use crate::caller::Caller;
-use crate::query::{self, Query};
+use crate::query::Query;
 use crate::sight::Sight;
-use crate::{AdmitState, answer, csv, problems, redact};
+use crate::{AdmitState, csv, problems, redact};
 
 const KNOWN: [&str; 11] =
     ["subject", "subject_id", "target", "target_key", "status", "partition", "expires_before", "at", "format", "cursor", "limit"];
@@ -26,27 +26,20 @@ const TABLE_BYTES_MAX: usize = 3 * 1024 * 1024;
 /// Rows of a table that are read at once.
 const TABLE_PAGE: u32 = 500;
 
-pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Result<Response<Body>, Problem> {
+pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &KNOWN);
-    let names: Vec<_> = AccessStatus::IN_FORCE.iter().map(|status| status.name()).collect();
-    let in_force = |name: &str| AccessStatus::from_name(name).filter(|status| AccessStatus::IN_FORCE.contains(status));
     let mut filter = AccessFilter {
         subject: query.either(["subject", "subject_id"], |text| SubjectId::parse(text).map_err(|why| why.to_string())),
         target: query.either(["target", "target_key"], |text| TargetKey::parse(text).map_err(|why| why.to_string())),
         partition: query.optional("partition", |text| PartitionKey::parse(text).map_err(|why| why.to_string())),
-        status: query.optional("status", |text| query::state(text, in_force, &names)),
+        status: query.one_of("status", AccessStatus::IN_FORCE),
         expires_before: query.optional("expires_before", |text| moment(text, "T00:00:00Z")),
         at: query.optional("at", |text| moment(text, "T23:59:59.999999Z")),
         scope: None,
     };
-    let format = query.optional("format", |text| match text {
-        "csv" => Ok(true),
-        "json" => Ok(false),
-        _ => Err(format!("{text:?} is not one of json, csv")),
-    });
-    let is_table = format.unwrap_or_else(|| accepts_csv(request));
+    let is_table = query.one_of("format", &["json", "csv"]).map_or_else(|| accepts_csv(request), |format| format == "csv");
     let after = query.optional("cursor", Place::parse);
-    let limit = if is_table { query.limit_to(TABLE_ROWS_MAX, TABLE_ROWS_MAX) } else { query.limit() };
+    let limit = if is_table { query.number("limit", TABLE_ROWS_MAX).unwrap_or(TABLE_ROWS_MAX) } else { query.limit() };
     query.end()?;
     let sight = Sight::of(state, caller).await?;
     filter.scope = sight.scope_of_accesses(filter.target.as_ref());
@@ -60,7 +53,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         return table(state, &sight, &filter, after, limit).await;
     }
     let Listed { items, next_cursor } = page(state, &sight, &filter, after, limit).await?;
-    answer::json(StatusCode::OK, &json!({ "accesses": items, "next_cursor": next_cursor }))
+    answer::ok(&json!({ "accesses": items, "next_cursor": next_cursor }))
 }
 
 async fn page(
@@ -75,13 +68,7 @@ async fn page(
 }
 
 /// As many rows as fit into one answer. If there are more, the last line says so.
-async fn table(
-    state: &AdmitState,
-    sight: &Sight<'_>,
-    filter: &AccessFilter,
-    mut after: Option<Place>,
-    mut rows: u32,
-) -> Result<Response<Body>, Problem> {
+async fn table(state: &AdmitState, sight: &Sight<'_>, filter: &AccessFilter, mut after: Option<Place>, mut rows: u32) -> Answered {
     let (begun, mut table) = (Instant::now(), csv::start());
     loop {
         let listed = page(state, sight, filter, after, rows.min(TABLE_PAGE)).await?;

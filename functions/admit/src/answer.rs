@@ -10,14 +10,20 @@ use serde::Serialize;
 
 use crate::problems;
 
+pub(crate) type Answered = Result<Response<Body>, Problem>;
+
+pub(crate) fn ok(body: &impl Serialize) -> Answered {
+    json(StatusCode::OK, body)
+}
+
 /// A JSON answer.
-pub(crate) fn json(status: StatusCode, body: &impl Serialize) -> Result<Response<Body>, Problem> {
+pub(crate) fn json(status: StatusCode, body: &impl Serialize) -> Answered {
     let body = serde_json::to_string(body).map_err(|why| problems::internal(&why))?;
     Ok(response(status, "application/json", body))
 }
 
 /// A JSON answer with the header `Location`.
-pub(crate) fn json_at(status: StatusCode, location: &str, body: &impl Serialize) -> Result<Response<Body>, Problem> {
+pub(crate) fn json_at(status: StatusCode, location: &str, body: &impl Serialize) -> Answered {
     let mut answer = json(status, body)?;
     set(&mut answer, LOCATION, location);
     Ok(answer)

@@ -1,8 +1,6 @@
 //! `GET /batches`, `GET /batches/{id}` and `GET /status`.
 
-use adapters::problem::Problem;
-use lambda_http::http::{Response, StatusCode};
-use lambda_http::{Body, Request};
+use lambda_http::Request;
 use serde::Serialize;
 use serde_json::json;
 use shared::ids::{BatchId, PartitionKey};
@@ -10,10 +8,11 @@ use shared::read::batches::{self as read, BatchView, MemberView};
 use shared::read::view::{Listed, Page};
 use shared::state::BatchStatus;
 
+use crate::answer::{self, Answered};
 use crate::caller::Caller;
-use crate::query::{self, Query};
+use crate::query::Query;
 use crate::sight::{About, Sight};
-use crate::{AdmitState, answer, problems, redact};
+use crate::{AdmitState, problems, redact};
 
 /// A batch with the members that the caller may see.
 #[derive(Serialize)]
@@ -23,10 +22,9 @@ struct Shown {
     members: Vec<MemberView>,
 }
 
-pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Result<Response<Body>, Problem> {
+pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["status", "partition", "cursor", "limit"]);
-    let names: Vec<_> = BatchStatus::ALL.iter().map(|status| status.name()).collect();
-    let status = query.optional("status", |text| query::state(text, BatchStatus::from_name, &names));
+    let status = query.one_of("status", BatchStatus::ALL);
     let partition = query.optional("partition", |text| PartitionKey::parse(text).map_err(|why| why.to_string()));
     let after = query.optional("cursor", |text| parse(text).ok_or_else(|| format!("{text:?} is not a batch id")));
     let page = Page { after, limit: query.limit() };
@@ -35,22 +33,22 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let Listed { items, next_cursor } = listed.map_err(|error| problems::store(&error))?;
     let sight = Sight::of(state, caller).await?;
     let items: Vec<BatchView> = items.into_iter().map(|batch| redact::batch(&sight, batch)).collect();
-    answer::json(StatusCode::OK, &json!({ "batches": items, "next_cursor": next_cursor }))
+    answer::ok(&json!({ "batches": items, "next_cursor": next_cursor }))
 }
 
-pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Result<Response<Body>, Problem> {
+pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
     let missing = || problems::not_found(&format!("batch {:?}", id.chars().take(80).collect::<String>()));
     let id = parse(id).ok_or_else(missing)?;
     let batch = read::batch(&state.store, id).await.map_err(|error| problems::store(&error))?.ok_or_else(missing)?;
     let sight = Sight::of(state, caller).await?;
     let mut members = read::members(&state.store, id).await.map_err(|error| problems::store(&error))?;
     members.retain(|member| sight.sees(&About::member(&batch, member)));
-    answer::json(StatusCode::OK, &Shown { batch: redact::batch(&sight, batch), members })
+    answer::ok(&Shown { batch: redact::batch(&sight, batch), members })
 }
 
-pub(crate) async fn status(state: &AdmitState, caller: &Caller) -> Result<Response<Body>, Problem> {
+pub(crate) async fn status(state: &AdmitState, caller: &Caller) -> Answered {
     let status = shared::read::status::status(&state.store).await.map_err(|error| problems::store(&error))?;
-    answer::json(StatusCode::OK, &redact::pauses(&Sight::of(state, caller).await?, status))
+    answer::ok(&redact::pauses(&Sight::of(state, caller).await?, status))
 }
 
 /// Accepts only the form that Muster writes.

@@ -13,11 +13,11 @@ use crate::problems;
 /// First bytes of gzip data.
 const GZIP: [u8; 2] = [0x1f, 0x8b];
 
-/// The decompressed body. `too_large` makes the problem for a body that exceeds the limit, compressed or not.
-pub(crate) fn unpacked(request: &Request, bytes_max: usize, too_large: fn(usize) -> Problem) -> Result<Cow<'_, [u8]>, Problem> {
+/// The decompressed body. The limit applies before and after the decompression.
+pub(crate) fn unpacked(request: &Request, bytes_max: usize) -> Result<Cow<'_, [u8]>, Problem> {
     let packed = request.body().as_ref();
     if packed.len() > bytes_max {
-        return Err(too_large(packed.len()));
+        return Err(problems::too_large(packed.len(), bytes_max));
     }
     let named = request.headers().get(CONTENT_ENCODING).and_then(|value| value.to_str().ok()).unwrap_or_default().trim().to_lowercase();
     // Reads one byte more than allowed, to detect a body that is too large: a small body can decompress to any size.
@@ -35,7 +35,7 @@ pub(crate) fn unpacked(request: &Request, bytes_max: usize, too_large: fn(usize)
         }
     };
     match read {
-        Ok(_) if body.len() > bytes_max => Err(too_large(body.len())),
+        Ok(_) if body.len() > bytes_max => Err(problems::too_large(body.len(), bytes_max)),
         Ok(_) => Ok(Cow::Owned(body)),
         Err(why) => {
             Err(problems::invalid(vec![format!("the compressed body cannot be read: {why}; send it again, or without compression")]))

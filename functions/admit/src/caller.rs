@@ -15,7 +15,6 @@ use shared::rules::Identity;
 use shared::transactions::admit::Member;
 use shared::transactions::called::Called;
 
-use crate::route::Route;
 use crate::{AdmitState, gateway_claims, identity, problems, standing};
 
 /// An authenticated caller.
@@ -29,10 +28,9 @@ pub(crate) struct Caller {
 
 impl Caller {
     /// The caller, unless [`standing::check`] refuses it. An admission reads the lock-outs itself, which saves a program a round trip.
-    pub async fn checked(state: &AdmitState, request: &Request, route: &Route) -> Result<Self, Problem> {
+    pub async fn checked(state: &AdmitState, request: &Request, is_admission: bool) -> Result<Self, Problem> {
         let mut caller = Self::of(state, request)?;
-        let is_admission = matches!(route, Route::PostRequest | Route::PostBatch) && caller.identity.person.is_none();
-        if !is_admission && !matches!(route, Route::GetPage | Route::GetSignIn) {
+        if !is_admission || caller.identity.person.is_some() {
             let warning = standing::check(&state.store, Arc::make_mut(&mut caller.identity)).await?;
             caller.warnings.extend(warning);
         }

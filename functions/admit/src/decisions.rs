@@ -1,8 +1,6 @@
 //! `POST /proposals/{proposal_id}/decisions`.
 
-use adapters::problem::Problem;
-use lambda_http::http::Response;
-use lambda_http::{Body, Request};
+use lambda_http::Request;
 use serde::Deserialize;
 use shared::ids::OperationId;
 use shared::request::{BODY_BYTES_MAX, check_reason, text_of};
@@ -11,6 +9,7 @@ use shared::state::OwnerVerdict;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::proposals::{Decide, DecideOutcome};
 
+use crate::answer::Answered;
 use crate::body::unpacked;
 use crate::caller::Caller;
 use crate::sight::Sight;
@@ -27,8 +26,8 @@ struct Sent {
     comment: Option<String>,
 }
 
-pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Result<Response<Body>, Problem> {
-    let (verdict, hash, comment) = parse(&unpacked(request, BODY_BYTES_MAX, problems::too_large)?).map_err(problems::invalid)?;
+pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Answered {
+    let (verdict, hash, comment) = parse(&unpacked(request, BODY_BYTES_MAX)?).map_err(problems::invalid)?;
     let sight = Sight::of(state, caller).await?;
     let proposal = proposals::seen(state, &sight, id).await?.row.proposal_id;
     let Some(person) = caller.identity.person.clone().filter(|_| caller.identity.kind == Kind::SignedIn) else {

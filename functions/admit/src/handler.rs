@@ -34,7 +34,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use adapters::config::{AdmitConfig, ClaimNames, ConfigError, OperatorRule, SignIn};
-use adapters::problem::Problem;
 use adapters::rounds::Rounds;
 use lambda_http::http::Response;
 use lambda_http::{Body, Request};
@@ -45,7 +44,6 @@ use shared::ids::Principal;
 use shared::transactions::admit::{Admissions, AdmitOutcome, Terms};
 
 use caller::Caller;
-use route::Route;
 
 /// State that all calls share.
 #[derive(Clone)]
@@ -113,9 +111,7 @@ impl AdmitState {
             call_limit: CALL_LIMIT,
         }
     }
-}
 
-impl AdmitState {
     /// Starts the round if this admission asked for one. If the start takes too long, the schedule starts the next round.
     pub(crate) async fn start_round(&self, outcome: &AdmitOutcome) {
         if let (Some(rounds), AdmitOutcome::Admitted(admission)) = (&self.rounds, outcome)
@@ -132,7 +128,7 @@ impl AdmitState {
 /// Never: each problem is an answer of type `application/problem+json`.
 pub fn handle(state: &AdmitState, request: Request) -> BoxFuture<'_, Result<Response<Body>, lambda_http::Error>> {
     Box::pin(async move {
-        let answer = answer_to(state, &request).await.unwrap_or_else(|problem| {
+        let answer = route::answer_to(state, &request).await.unwrap_or_else(|problem| {
             problems::note(&problem);
             match Caller::of(state, &request) {
                 Ok(caller) => answer::problem(&identity::explained(problem, caller.warnings())),
@@ -141,36 +137,4 @@ pub fn handle(state: &AdmitState, request: Request) -> BoxFuture<'_, Result<Resp
         });
         Ok(answer)
     })
-}
-
-async fn answer_to(state: &AdmitState, request: &Request) -> Result<Response<Body>, Problem> {
-    let route = Route::of(request)?;
-    let checked = Caller::checked(state, request, &route).await;
-    let caller = || checked.clone();
-    match route {
-        // The page contains no data, so every caller may read it.
-        Route::GetPage => Ok(page::page(state.sign_in.as_ref(), false)),
-        Route::GetSignIn => sign_in::show(state.sign_in.as_ref()),
-        Route::PostRequest => post_request::admit(state, &caller()?, request).await,
-        Route::PostBatch => post_batch::admit(state, &caller()?, request).await,
-        Route::ListRequests => requests::list(state, &caller()?, request).await,
-        Route::GetRequest(id) => requests::show(state, &caller()?, &id).await,
-        Route::DeleteRequest(id) => requests::withdraw(state, &caller()?, &id).await,
-        Route::ListProposals => proposals::list(state, &caller()?, request).await,
-        Route::GetProposal(id) => proposals::show(state, &caller()?, &id).await,
-        Route::DeleteProposal(id) => proposals::withdraw(state, &caller()?, &id).await,
-        Route::PostDecision(id) => decisions::decide(state, &caller()?, &id, request).await,
-        Route::ListHolds => holds::list(state, &caller()?).await,
-        Route::DeleteHold(id) => holds::release(state, &caller()?, &id, request).await,
-        Route::ListOffers => offers::list(state, &caller()?, request).await,
-        Route::GetMe => me::show(state, &caller()?).await,
-        Route::ListBatches => batches::list(state, &caller()?, request).await,
-        Route::GetBatch(id) => batches::show(state, &caller()?, &id).await,
-        Route::ListAccesses => accesses::list(state, &caller()?, request).await,
-        Route::GetStatus => batches::status(state, &caller()?).await,
-        Route::GetHistory => {
-            caller()?;
-            history::show(state, request).await
-        }
-    }
 }

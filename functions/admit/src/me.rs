@@ -1,19 +1,17 @@
 //! `GET /me`: the caller, as Muster knows it.
 
-use adapters::problem::Problem;
-use lambda_http::Body;
-use lambda_http::http::{Response, StatusCode};
 use serde_json::json;
 use shared::ids::PartitionKey;
 use shared::read::partitions::partitions;
 use shared::read::proposal_list::count_to_decide;
 use shared::rules::FILE;
 
+use crate::answer::{self, Answered};
 use crate::caller::Caller;
 use crate::sight::Sight;
-use crate::{AdmitState, answer, problems};
+use crate::{AdmitState, problems};
 
-pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Result<Response<Body>, Problem> {
+pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Answered {
     let sight = Sight::of(state, caller).await?;
     let waiting_for_me = match &caller.identity.person {
         Some(person) => count_to_decide(&state.store, &caller.principal, person).await.map_err(|error| problems::store(&error))?,
@@ -27,7 +25,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Result<Response
         "name": caller.principal, "person": caller.identity.person, "is_operator": caller.is_operator, "is_reader": sight.is_reader(),
         "is_owner": sight.is_owner(), "has_sign_in": state.has_company_sign_in, "warnings": warnings, "waiting_for_me": waiting_for_me,
     });
-    answer::json(StatusCode::OK, &me)
+    answer::ok(&me)
 }
 
 fn warning(state: &AdmitState, sight: &Sight<'_>, partition: &PartitionKey) -> Option<String> {

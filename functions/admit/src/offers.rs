@@ -1,8 +1,6 @@
 //! `GET /offers`: the targets that a caller may ask for, and by which rules.
 
-use adapters::problem::Problem;
-use lambda_http::http::{Response, StatusCode};
-use lambda_http::{Body, Request};
+use lambda_http::Request;
 use serde_json::{Value, json};
 use shared::ids::{PartitionKey, SubjectId, TargetKey};
 use shared::read::offers::{self as read, Candidate};
@@ -11,10 +9,11 @@ use shared::read::view::{Listed, Page};
 use shared::rules::{Kind, Rule, SELF};
 use shared::state::Action;
 
+use crate::answer::{self, Answered};
 use crate::caller::Caller;
 use crate::query::Query;
 use crate::sight::Sight;
-use crate::{AdmitState, answer, problems};
+use crate::{AdmitState, problems};
 
 /// What the offers of one call depend on.
 struct Asking<'c> {
@@ -26,7 +25,7 @@ struct Asking<'c> {
     is_for_one_target: bool,
 }
 
-pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Result<Response<Body>, Problem> {
+pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["search", "target", "subject", "cursor", "limit"]);
     let search = query.optional("search", |text| Ok(text.trim().to_owned()));
     let target = query.optional("target", |text| match search {
@@ -49,7 +48,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         let listed = read::scan(&state.store, &search.unwrap_or_default(), named, &page, |candidate| asking.offer(candidate)).await;
         listed.map_err(|error| problems::store(&error))?
     };
-    answer::json(StatusCode::OK, &json!({ "offers": items, "next_cursor": next_cursor }))
+    answer::ok(&json!({ "offers": items, "next_cursor": next_cursor }))
 }
 
 impl Asking<'_> {

@@ -1,75 +1,43 @@
 //! The answer to each outcome of an admission.
 
 use adapters::problem::Problem;
-use lambda_http::Body;
-use lambda_http::http::{Response, StatusCode};
-use serde::Serialize;
-use serde_json::json;
+use lambda_http::http::StatusCode;
+use serde_json::{Value, json};
 use shared::ids::{OperationId, ProposalId};
-use shared::state::{AccessStatus, Action, OperationStatus, ProposalStatus};
+use shared::state::{AccessStatus, Action, ProposalStatus};
 use shared::transactions::admit::{Admission, AdmitOutcome, Proposed};
 
-use crate::{answer, problems};
+use crate::problems;
 
-/// The answer's body.
-#[derive(Serialize)]
-struct Admitted<'a> {
-    operation_id: &'a OperationId,
-    status: OperationStatus,
-    duplicate: bool,
-    /// No operator has set up this target, and no request has named it before. It may be a typing error.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    target_is_new: bool,
-    created_at: &'a str,
-    /// What happens at the end of this grant.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    notice: Option<&'a str>,
+/// The answer to a request that was not refused.
+#[derive(Debug)]
+pub(crate) struct Accepted {
+    pub status: StatusCode,
+    /// The path of the request or the proposal.
+    pub location: String,
+    pub body: Value,
 }
 
 const KEY_REUSED: &str = "this Idempotency-Key was sent before with another request; nothing was done, send this one with a new key";
 
-/// The status and the body that a single request is answered with.
-pub(crate) fn answered(outcome: AdmitOutcome, action: Action) -> Result<(StatusCode, serde_json::Value), Problem> {
-    if let Some((status, _, body)) = of_proposal(&outcome) {
-        return Ok((status, body));
-    }
-    let (status, admission) = admission_of(outcome, action)?;
-    let body = serde_json::to_value(Admitted::of(status, &admission)).map_err(|why| problems::internal(&why))?;
-    Ok((status, body))
-}
-
-pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Result<Response<Body>, Problem> {
-    if let Some((status, proposal, body)) = of_proposal(&outcome) {
-        return answer::json_at(status, &format!("/proposals/{proposal}"), &body);
-    }
-    let (status, admission) = admission_of(outcome, action)?;
-    answer::json_at(status, &format!("/requests/{}", admission.operation), &Admitted { notice, ..Admitted::of(status, &admission) })
-}
-
-/// The answer if the request has opened or ended a proposal.
-fn of_proposal(outcome: &AdmitOutcome) -> Option<(StatusCode, &ProposalId, serde_json::Value)> {
+/// `notice` says what happens at the end of a grant.
+pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Result<Accepted, Problem> {
+    let of_proposal = |status, proposal: &ProposalId, body| Ok(Accepted { status, location: format!("/proposals/{proposal}"), body });
     match outcome {
+        AdmitOutcome::Admitted(admission) => Ok(of_request(StatusCode::CREATED, &admission, notice)),
+        AdmitOutcome::Replayed(admission) => Ok(of_request(StatusCode::OK, &admission, notice)),
         AdmitOutcome::Proposed(Proposed { proposal, is_duplicate, rule, approvers, needed, deadline }) => {
             let body = json!({
                 "proposal_id": proposal, "status": ProposalStatus::Open, "duplicate": is_duplicate, "rule": rule, "approvers": approvers,
                 "needed": needed, "deadline": deadline,
             });
-            Some((StatusCode::ACCEPTED, proposal, body))
+            of_proposal(StatusCode::ACCEPTED, &proposal, body)
         }
         AdmitOutcome::RevokedProposal { proposal } => {
-            Some((StatusCode::OK, proposal, json!({ "proposal_id": proposal, "status": ProposalStatus::Refused })))
+            of_proposal(StatusCode::OK, &proposal, json!({ "proposal_id": proposal, "status": ProposalStatus::Refused }))
         }
-        _ => None,
-    }
-}
-
-fn admission_of(outcome: AdmitOutcome, action: Action) -> Result<(StatusCode, Admission), Problem> {
-    match outcome {
-        AdmitOutcome::Admitted(admission) => Ok((StatusCode::CREATED, admission)),
-        AdmitOutcome::Replayed(admission) => Ok((StatusCode::OK, admission)),
         AdmitOutcome::KeyReused { operation } => Err(problems::KEY_REUSED.because(KEY_REUSED).with("operation_id", operation.as_str())),
         AdmitOutcome::KeyOfProposal { proposal } => Err(problems::KEY_REUSED.because(KEY_REUSED).with("proposal_id", proposal.as_str())),
-        AdmitOutcome::Proposed(_) | AdmitOutcome::RevokedProposal { .. } => Err(problems::internal(&"a proposal was answered as a request")),
         AdmitOutcome::NotAllowed { reason } => Err(problems::NOT_ALLOWED.because(format!("nothing was done, because {reason}"))),
         AdmitOutcome::RulesStale => Err(problems::rules_unconfirmed()),
         AdmitOutcome::ProposalOpen { proposal } => Err(problems::PROPOSAL_OPEN
@@ -128,17 +96,18 @@ fn admission_of(outcome: AdmitOutcome, action: Action) -> Result<(StatusCode, Ad
     }
 }
 
-impl<'a> Admitted<'a> {
-    fn of(status: StatusCode, admission: &'a Admission) -> Self {
-        Self {
-            operation_id: &admission.operation,
-            status: admission.status,
-            duplicate: status == StatusCode::OK,
-            target_is_new: admission.target_is_new,
-            created_at: &admission.created_at,
-            notice: None,
-        }
+fn of_request(status: StatusCode, admission: &Admission, notice: Option<&str>) -> Accepted {
+    let (operation, is_duplicate) = (&admission.operation, status == StatusCode::OK);
+    let mut body =
+        json!({ "operation_id": operation, "status": admission.status, "duplicate": is_duplicate, "created_at": admission.created_at });
+    // No operator has set up this target, and no request has named it before. It may be a typing error.
+    if admission.target_is_new {
+        body["target_is_new"] = json!(true);
     }
+    if let Some(notice) = notice {
+        body["notice"] = json!(notice);
+    }
+    Accepted { status, location: format!("/requests/{operation}"), body }
 }
 
 fn held(action: Action, status: Option<AccessStatus>, operation: Option<&OperationId>) -> Problem {
@@ -165,7 +134,7 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
         (Action::Revoke, Some(AccessStatus::Failed)) => "its last request, a revoke, is FAILED; Muster tries that revoke again".to_owned(),
         (_, Some(status)) => format!("the access is {status}: another request for it has not ended; wait for that request, or withdraw it"),
     };
-    let state = problems::binding_state(status.map(AccessStatus::name), operation.map(OperationId::as_str));
+    let state = status.map(|status| json!({ "status": status, "operation_id": operation }));
     problems::BINDING_HELD.because(format!("{meaning}. Nothing was done")).with("binding", state)
 }
 

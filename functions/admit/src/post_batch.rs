@@ -3,8 +3,7 @@
 use std::time::Instant;
 
 use adapters::problem::Problem;
-use lambda_http::http::{Response, StatusCode};
-use lambda_http::{Body, Request};
+use lambda_http::Request;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -12,10 +11,12 @@ use shared::request::{self, BATCH_BYTES_MAX, BATCH_ITEMS_MAX, BODY_BYTES_MAX, ot
 use shared::state::Action;
 use shared::transactions::admit::{Member, MemberAnswer};
 
+use crate::answer::{self, Answered};
 use crate::body::unpacked;
 use crate::bounded::bounded;
 use crate::caller::Caller;
-use crate::{AdmitState, answer, outcomes, post_request, problems, redact};
+use crate::outcomes::{Accepted, answer_for};
+use crate::{AdmitState, post_request, problems, redact};
 
 /// The items are kept as text and parsed one by one, so that each invalid item gets its own answer.
 #[derive(Deserialize)]
@@ -32,15 +33,15 @@ struct Keyed {
 }
 
 /// Result of one item: the status and the body that `POST /requests` would answer.
-type ItemAnswer = Result<(StatusCode, Value), Problem>;
+type ItemAnswer = Result<Accepted, Problem>;
 
 /// Bytes of items that are parsed and admitted together, because parsed JSON can take thirty times the memory of its text.
 const PART_BYTES: usize = 1024 * 1024;
 
-pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request) -> Result<Response<Body>, Problem> {
+pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let api_request = post_request::api_request_of(request);
     let until = Instant::now() + state.call_limit;
-    let body = unpacked(request, BATCH_BYTES_MAX, problems::batch_too_large)?;
+    let body = unpacked(request, BATCH_BYTES_MAX)?;
     let text = text_of(&body).map_err(|why| problems::invalid(vec![why]))?;
     let items = read(&text)?;
     let mut results: Vec<Value> = Vec::with_capacity(items.len());
@@ -51,7 +52,7 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
         results.extend(part.iter().zip(answers).map(|(item, answer)| result(answer, key_in(item))));
         rest = after;
     }
-    answer::json(StatusCode::OK, &json!({ "results": bounded(results) }))
+    answer::ok(&json!({ "results": bounded(results) }))
 }
 
 /// Number of items for the next part; at least one.
@@ -133,7 +134,7 @@ fn read(text: &str) -> Result<Vec<&RawValue>, Problem> {
 fn member(caller: &Caller, item: &RawValue) -> Result<Member, Problem> {
     let text = item.get().as_bytes();
     if text.len() > BODY_BYTES_MAX {
-        return Err(problems::too_large(text.len()));
+        return Err(problems::too_large(text.len(), BODY_BYTES_MAX));
     }
     let (key, request) = request::Request::parse_item(text).map_err(problems::invalid)?;
     Ok(caller.member(key, request))
@@ -143,14 +144,14 @@ async fn of_outcome(state: &AdmitState, caller: &Caller, outcome: MemberAnswer, 
     let outcome = outcome.map_err(|error| problems::store(&error))?;
     let outcome = redact::holder(state, caller, action, outcome).await?;
     post_request::note(&outcome, api_request);
-    outcomes::answered(outcome, action)
+    answer_for(outcome, action, None)
 }
 
 fn result(answer: Option<ItemAnswer>, key: Option<String>) -> Value {
     // Each item has an answer, because it was either refused or admitted.
     let answer = answer.unwrap_or_else(|| Err(problems::internal(&"an item of a batch without an answer")));
     match answer {
-        Ok((status, request)) => json!({ "idempotency_key": key, "http_status": status.as_u16(), "request": request }),
+        Ok(Accepted { status, body, .. }) => json!({ "idempotency_key": key, "http_status": status.as_u16(), "request": body }),
         Err(problem) => {
             problems::note(&problem);
             let mut result = json!({ "idempotency_key": key, "http_status": problem.kind.status, "problem": problem.to_json() });

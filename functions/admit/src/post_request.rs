@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use adapters::problem::Problem;
 use lambda_http::http::header::HeaderName;
-use lambda_http::http::{HeaderMap, HeaderValue, Response};
+use lambda_http::http::{HeaderMap, HeaderValue};
 use lambda_http::request::RequestContext;
-use lambda_http::{Body, Request, RequestExt};
+use lambda_http::{Request, RequestExt};
 use shared::StoreError;
 use shared::hot_row::Unanswered;
 use shared::ids::RequestKey;
@@ -14,9 +14,10 @@ use shared::request::{self, BODY_BYTES_MAX};
 use shared::transactions::admit::{AdmitOutcome, Member};
 
 use crate::AdmitState;
+use crate::answer::{self, Answered};
 use crate::body::unpacked;
 use crate::caller::Caller;
-use crate::outcomes::answer_for;
+use crate::outcomes::{Accepted, answer_for};
 use crate::{problems, redact};
 
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
@@ -32,8 +33,8 @@ fn notice(request: &request::Request) -> Option<&'static str> {
     (request.expires_at.is_some() || request.duration_s.is_some()).then_some(if request.is_temporary { EARLIER_RETURNS } else { ALL_ENDS })
 }
 
-pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request) -> Result<Response<Body>, Problem> {
-    let body = unpacked(request, BODY_BYTES_MAX, problems::too_large)?;
+pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
+    let body = unpacked(request, BODY_BYTES_MAX)?;
     let api_request = api_request_of(request);
     let (key, request) = match (key_of(request.headers()), request::Request::parse(&body)) {
         (Ok(key), Ok(request)) => (key, request),
@@ -43,7 +44,8 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
     let outcome = redact::holder(state, caller, action, decide(state, caller.member(key, request)).await?).await?;
     note(&outcome, api_request.as_deref());
     state.start_round(&outcome).await;
-    answer_for(outcome, action, notice)
+    let Accepted { status, location, body } = answer_for(outcome, action, notice)?;
+    answer::json_at(status, &location, &body)
 }
 
 /// Simultaneous requests for one target are admitted together.

@@ -4,9 +4,8 @@ use std::fmt::Display;
 
 use adapters::problem::{Problem, ProblemType};
 use lambda_http::http::Method;
-use serde_json::json;
 use shared::StoreError;
-use shared::request::{BATCH_BYTES_MAX, BODY_BYTES_MAX};
+use shared::request::BATCH_BYTES_MAX;
 
 const fn kind(status: u16, name: &'static str, title: &'static str) -> ProblemType {
     ProblemType { name, title, status }
@@ -100,22 +99,10 @@ pub(crate) fn method_not_allowed(method: &Method, path: &str, allow: &'static st
     METHOD_NOT_ALLOWED.because(format!("{path} does not support {method}; use {allow}")).with("allow", allow)
 }
 
-pub(crate) fn too_large(bytes: usize) -> Problem {
-    TOO_LARGE
-        .because(format!(
-            "nothing was done, because the body has {bytes} bytes and the limit is {BODY_BYTES_MAX}; split it into several requests"
-        ))
-        .with("bytes", bytes)
-        .with("bytes_max", BODY_BYTES_MAX)
-}
-
-pub(crate) fn batch_too_large(bytes: usize) -> Problem {
-    TOO_LARGE
-        .because(format!(
-            "nothing was done, because the body has {bytes} bytes and the limit is {BATCH_BYTES_MAX}; split it into several calls"
-        ))
-        .with("bytes", bytes)
-        .with("bytes_max", BATCH_BYTES_MAX)
+pub(crate) fn too_large(bytes: usize, bytes_max: usize) -> Problem {
+    let parts = if bytes_max == BATCH_BYTES_MAX { "calls" } else { "requests" };
+    let why = format!("nothing was done, because the body has {bytes} bytes and the limit is {bytes_max}; split it into several {parts}");
+    TOO_LARGE.because(why).with("bytes", bytes).with("bytes_max", bytes_max)
 }
 
 /// Another transaction changed the state first. The same request will probably succeed at once.
@@ -167,11 +154,6 @@ pub(crate) fn internal(error: &dyn Display) -> Problem {
     INTERNAL_ERROR.because(
         "the stored data contradict each other, or the code does not match the schema; nothing was done; ask an operator to read the log",
     )
-}
-
-/// The status of an access in a problem; two problems contain it.
-pub(crate) fn binding_state(status: Option<&str>, operation: Option<&str>) -> serde_json::Value {
-    status.map_or(serde_json::Value::Null, |status| json!({ "status": status, "operation_id": operation }))
 }
 
 #[cfg(test)]

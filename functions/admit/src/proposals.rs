@@ -3,8 +3,7 @@
 mod shown;
 
 use adapters::problem::Problem;
-use lambda_http::http::{Response, StatusCode};
-use lambda_http::{Body, Request};
+use lambda_http::Request;
 use serde::Serialize;
 use shared::StoreError;
 use shared::ids::ProposalId;
@@ -14,10 +13,11 @@ use shared::read::view::{Listed, Page};
 use shared::state::ProposalStatus;
 use shared::transactions::proposals::{EndOutcome, EndProposal, Ending};
 
+use crate::answer::{self, Answered};
 use crate::caller::Caller;
-use crate::query::{self, Query};
+use crate::query::Query;
 use crate::sight::{About, Sight};
-use crate::{AdmitState, answer, problems};
+use crate::{AdmitState, problems};
 use shown::Shown;
 
 #[derive(Serialize)]
@@ -26,58 +26,45 @@ struct ShownPage {
     next_cursor: Option<String>,
 }
 
-#[derive(Clone, Copy)]
-enum View {
-    Mine,
-    Inbox,
-    All,
-}
-
-pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Result<Response<Body>, Problem> {
+pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["view", "status", "cursor", "limit"]);
-    let view = query.optional("view", |text| match text {
-        "mine" => Ok(View::Mine),
-        "inbox" => Ok(View::Inbox),
-        "all" => Ok(View::All),
-        _ => Err(format!("{text:?} is not one of mine, inbox, all")),
-    });
-    let names: Vec<_> = ProposalStatus::ALL.iter().map(|status| status.name()).collect();
-    let status = query.optional("status", |text| query::state(text, ProposalStatus::from_name, &names));
+    let view = query.one_of("view", &["mine", "inbox", "all"]).unwrap_or("all");
+    let status = query.one_of("status", ProposalStatus::ALL);
     let after = query.optional("cursor", |text| ProposalId::parse(text).map_err(|why| why.to_string()));
     let page = Page { after, limit: query.limit() };
     query.end()?;
     let sight = Sight::of(state, caller).await?;
-    let ids = find(state, &sight, view.unwrap_or(View::All), status, &page).await.map_err(|error| problems::store(&error))?;
+    let ids = find(state, &sight, view, status, &page).await.map_err(|error| problems::store(&error))?;
     let Listed { items, next_cursor } = proposal_view::page(&state.store, ids).await.map_err(|error| problems::store(&error))?;
     let proposals = items.into_iter().map(|proposal| Shown::to(&sight, proposal)).collect();
-    answer::json(StatusCode::OK, &ShownPage { proposals, next_cursor })
+    answer::ok(&ShownPage { proposals, next_cursor })
 }
 
 async fn find(
     state: &AdmitState,
     sight: &Sight<'_>,
-    view: View,
+    view: &str,
     status: Option<ProposalStatus>,
     page: &Page<ProposalId>,
 ) -> Result<Listed<ProposalId>, StoreError> {
     let (store, caller) = (&state.store, sight.identity);
     match (view, &caller.person) {
-        (View::All, _) if caller.is_operator || sight.is_reader() || sight.is_owner() => {
+        ("all", _) if caller.is_operator || sight.is_reader() || sight.is_owner() => {
             proposal_list::scan(store, status, page, |parties| sight.sees(&About::parties(parties))).await
         }
-        (View::Mine | View::All, person) => proposal_list::own(store, &caller.principal, person.as_ref(), status, page).await,
-        (View::Inbox, Some(person)) if status.is_none_or(|status| status == ProposalStatus::Open) => {
+        ("inbox", Some(person)) if status.is_none_or(|status| status == ProposalStatus::Open) => {
             proposal_list::to_decide(store, &caller.principal, person, page).await
         }
-        (View::Inbox, _) => Ok(Listed { items: Vec::new(), next_cursor: None }),
+        ("inbox", _) => Ok(Listed { items: Vec::new(), next_cursor: None }),
+        (_, person) => proposal_list::own(store, &caller.principal, person.as_ref(), status, page).await,
     }
 }
 
-pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Result<Response<Body>, Problem> {
+pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
     current(state, &Sight::of(state, caller).await?, id).await
 }
 
-pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> Result<Response<Body>, Problem> {
+pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
     let sight = Sight::of(state, caller).await?;
     let proposal = seen(state, &sight, id).await?.row;
     if !sight.may_withdraw_proposal(&proposal) {
@@ -92,8 +79,8 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> R
 }
 
 /// The answer with the proposal as it is now.
-pub(crate) async fn current(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Result<Response<Body>, Problem> {
-    answer::json(StatusCode::OK, &Shown::to(sight, seen(state, sight, id).await?))
+pub(crate) async fn current(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Answered {
+    answer::ok(&Shown::to(sight, seen(state, sight, id).await?))
 }
 
 /// A proposal that this caller may see. Any other proposal is answered as not found.

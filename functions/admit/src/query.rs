@@ -1,5 +1,7 @@
 //! Parses the query of a list. Unknown, repeated and malformed parameters are errors.
 
+use std::fmt::Display;
+
 use adapters::problem::Problem;
 use lambda_http::{Request, RequestExt};
 
@@ -57,26 +59,26 @@ impl Query {
         }
     }
 
-    pub fn limit(&mut self) -> u32 {
-        self.limit_to(LIMIT_DEFAULT, LIMIT_MAX)
+    /// The one of `choices` that the parameter names, such as a state.
+    pub fn one_of<T: Copy + Display>(&mut self, name: &str, choices: &[T]) -> Option<T> {
+        let names: Vec<String> = choices.iter().map(T::to_string).collect();
+        let position =
+            |text: &str| names.iter().position(|one| one == text).ok_or_else(|| format!("{text:?} is not one of {}", names.join(", ")));
+        self.optional(name, position).map(|at| choices[at])
     }
 
-    pub fn limit_to(&mut self, default: u32, max: u32) -> u32 {
-        let parse = |text: &str| match text.parse() {
-            Ok(limit) if (1..=max).contains(&limit) => Ok(limit),
-            _ => Err(format!("{text:?} is not a number from 1 to {max}")),
-        };
-        self.optional("limit", parse).unwrap_or(default)
+    pub fn number(&mut self, name: &str, max: u32) -> Option<u32> {
+        let parse = |text: &str| text.parse().ok().filter(|number| (1..=max).contains(number));
+        self.optional(name, |text| parse(text).ok_or_else(|| format!("{text:?} is not a number from 1 to {max}")))
+    }
+
+    pub fn limit(&mut self) -> u32 {
+        self.number("limit", LIMIT_MAX).unwrap_or(LIMIT_DEFAULT)
     }
 
     pub fn end(self) -> Result<(), Problem> {
         if self.errors.is_empty() { Ok(()) } else { Err(problems::invalid(self.errors)) }
     }
-}
-
-/// One of the names of a state.
-pub(crate) fn state<T: Copy>(text: &str, from_name: impl Fn(&str) -> Option<T>, names: &[&'static str]) -> Result<T, String> {
-    from_name(text).ok_or_else(|| format!("{text:?} is not one of {}", names.join(", ")))
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! `GET /requests`, `GET` and `DELETE /requests/{operation_id}`.
 
 use adapters::problem::Problem;
-use lambda_http::http::{Response, StatusCode};
-use lambda_http::{Body, Request};
+use lambda_http::Request;
+use lambda_http::http::StatusCode;
 use serde::Serialize;
 use serde_json::json;
 use shared::decide::words::asked;
@@ -16,10 +16,11 @@ use shared::read::waits::waits_for;
 use shared::state::{Action, OperationStatus};
 use shared::transactions::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 
+use crate::answer::{self, Answered};
 use crate::caller::Caller;
-use crate::query::{self, Query};
+use crate::query::Query;
 use crate::sight::{About, Sight};
-use crate::{AdmitState, answer, problems, redact};
+use crate::{AdmitState, problems, redact};
 
 /// A request as one caller sees it.
 #[derive(Serialize)]
@@ -36,9 +37,8 @@ impl Shown {
     }
 }
 
-pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Result<Response<Body>, Problem> {
+pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["subject", "target", "status", "adopted", "break_glass", "cursor", "limit"]);
-    let names: Vec<_> = OperationStatus::ALL.iter().map(|status| status.name()).collect();
     let only = |word: &'static str| move |text: &str| if text == word { Ok(()) } else { Err(format!("the only value is {word}")) };
     let mut filter = RequestFilter {
         without_adopted: query.optional("adopted", only("false")).is_some(),
@@ -46,7 +46,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         scope: None,
         subject: query.optional("subject", |text| SubjectId::parse(text).map_err(|why| why.to_string())),
         target: query.optional("target", |text| TargetKey::parse(text).map_err(|why| why.to_string())),
-        status: query.optional("status", |text| query::state(text, OperationStatus::from_name, &names)),
+        status: query.one_of("status", OperationStatus::ALL),
     };
     let after = query.optional("cursor", |text| OperationId::parse(text).map_err(|why| why.to_string()));
     let limit = query.limit();
@@ -64,21 +64,21 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         items.truncate(limit as usize);
     }
     let items: Vec<Shown> = items.into_iter().map(|request| Shown::to(&sight, request)).collect();
-    answer::json(StatusCode::OK, &json!({ "requests": items, "next_cursor": next_cursor }))
+    answer::ok(&json!({ "requests": items, "next_cursor": next_cursor }))
 }
 
-pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Result<Response<Body>, Problem> {
+pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
     let (request, sight) = (stored(state, id).await?, Sight::of(state, caller).await?);
     if !sight.sees(&About::request(&request))
         && !read::shares_pair(&state.store, &request.operation_id, &caller.principal).await.map_err(|error| problems::store(&error))?
     {
         return Err(missing(id));
     }
-    answer::json(StatusCode::OK, &Shown::to(&sight, with_details(state, request).await?))
+    answer::ok(&Shown::to(&sight, with_details(state, request).await?))
 }
 
 /// Withdraws a request: at once if it waits, otherwise when its batch fails or its failure is closed.
-pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> Result<Response<Body>, Problem> {
+pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
     let (request, sight) = (stored(state, id).await?, Sight::of(state, caller).await?);
     if !sight.sees(&About::request(&request)) {
         return Err(missing(id));

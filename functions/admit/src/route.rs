@@ -1,81 +1,66 @@
-//! Finds the API route of a request.
+//! Finds the API route of a request, and calls its handler.
 
 use adapters::problem::Problem;
 use lambda_http::http::Method;
 use lambda_http::{Request, RequestExt};
 use percent_encoding::percent_decode_str;
 
-use crate::problems;
+use crate::answer::Answered;
+use crate::caller::Caller;
+use crate::{AdmitState, accesses, batches, decisions, history, holds, me, offers, page};
+use crate::{post_batch, post_request, problems, proposals, requests, sign_in};
 
-/// A route with the ids from its path, which are not checked yet.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Route {
-    PostRequest,
-    PostBatch,
-    ListRequests,
-    GetRequest(String),
-    DeleteRequest(String),
-    ListProposals,
-    GetProposal(String),
-    DeleteProposal(String),
-    PostDecision(String),
-    ListHolds,
-    DeleteHold(String),
-    ListOffers,
-    GetMe,
-    ListAccesses,
-    ListBatches,
-    GetBatch(String),
-    GetStatus,
-    GetHistory,
-    /// The web page.
-    GetPage,
-    GetSignIn,
+pub(crate) async fn answer_to(state: &AdmitState, request: &Request) -> Answered {
+    let path = Some(request.raw_http_path()).filter(|raw| !raw.is_empty()).unwrap_or_else(|| request.uri().path());
+    let parts = checked_parts(request.method(), path)?;
+    let route = (request.method().as_str(), parts.as_slice());
+    let caller = &match route {
+        // These contain no data, so every caller may read them.
+        (_, []) => return Ok(page::page(state.sign_in.as_ref(), false)),
+        (_, ["sign-in"]) => return sign_in::show(state.sign_in.as_ref()),
+        _ => Caller::checked(state, request, matches!(route, ("POST", ["requests", ..]))).await?,
+    };
+    match route {
+        ("POST", ["requests"]) => post_request::admit(state, caller, request).await,
+        ("POST", ["requests", "batch"]) => post_batch::admit(state, caller, request).await,
+        ("GET", ["requests"]) => requests::list(state, caller, request).await,
+        ("GET", ["requests", id]) => requests::show(state, caller, &decoded(id)).await,
+        ("DELETE", ["requests", id]) => requests::withdraw(state, caller, &decoded(id)).await,
+        ("GET", ["proposals"]) => proposals::list(state, caller, request).await,
+        ("GET", ["proposals", id]) => proposals::show(state, caller, &decoded(id)).await,
+        ("DELETE", ["proposals", id]) => proposals::withdraw(state, caller, &decoded(id)).await,
+        ("POST", ["proposals", id, "decisions"]) => decisions::decide(state, caller, &decoded(id), request).await,
+        ("GET", ["holds"]) => holds::list(state, caller).await,
+        ("DELETE", ["holds", id]) => holds::release(state, caller, &decoded(id), request).await,
+        ("GET", ["offers"]) => offers::list(state, caller, request).await,
+        ("GET", ["me"]) => me::show(state, caller).await,
+        ("GET", ["accesses"]) => accesses::list(state, caller, request).await,
+        ("GET", ["batches"]) => batches::list(state, caller, request).await,
+        ("GET", ["batches", id]) => batches::show(state, caller, &decoded(id)).await,
+        ("GET", ["status"]) => batches::status(state, caller).await,
+        ("GET", ["history"]) => history::show(state, request).await,
+        _ => Err(problems::no_such_path(path)),
+    }
 }
 
-impl Route {
-    pub fn of(request: &Request) -> Result<Self, Problem> {
-        let raw = request.raw_http_path();
-        Self::matching(request.method(), if raw.is_empty() { request.uri().path() } else { raw })
-    }
-
-    fn matching(method: &Method, path: &str) -> Result<Self, Problem> {
-        let parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
-        let id = |raw: &str| percent_decode_str(raw).decode_utf8_lossy().into_owned();
-        match (parts.as_slice(), method.as_str()) {
-            (["requests"], "POST") => Ok(Self::PostRequest),
-            (["requests"], "GET") => Ok(Self::ListRequests),
-            (["requests"], _) => Err(problems::method_not_allowed(method, path, "GET, POST")),
-            (["requests", "batch"], "POST") => Ok(Self::PostBatch),
-            (["requests", "batch"], _) => Err(problems::method_not_allowed(method, path, "POST")),
-            (["requests", raw], "GET") => Ok(Self::GetRequest(id(raw))),
-            (["requests", raw], "DELETE") => Ok(Self::DeleteRequest(id(raw))),
-            (["proposals"], "GET") => Ok(Self::ListProposals),
-            (["proposals", raw], "GET") => Ok(Self::GetProposal(id(raw))),
-            (["proposals", raw], "DELETE") => Ok(Self::DeleteProposal(id(raw))),
-            (["requests" | "proposals", _], _) => Err(problems::method_not_allowed(method, path, "GET, DELETE")),
-            (["proposals", raw, "decisions"], "POST") => Ok(Self::PostDecision(id(raw))),
-            (["proposals", _, "decisions"], _) => Err(problems::method_not_allowed(method, path, "POST")),
-            (["holds"], "GET") => Ok(Self::ListHolds),
-            (["holds", raw], "DELETE") => Ok(Self::DeleteHold(id(raw))),
-            (["holds", _], _) => Err(problems::method_not_allowed(method, path, "DELETE")),
-            (["offers"], "GET") => Ok(Self::ListOffers),
-            (["me"], "GET") => Ok(Self::GetMe),
-            (["proposals" | "holds" | "offers" | "me"], _) => Err(problems::method_not_allowed(method, path, "GET")),
-            (["accesses"], "GET") => Ok(Self::ListAccesses),
-            (["batches"], "GET") => Ok(Self::ListBatches),
-            (["batches", raw], "GET") => Ok(Self::GetBatch(id(raw))),
-            (["status"], "GET") => Ok(Self::GetStatus),
-            (["history"], "GET") => Ok(Self::GetHistory),
-            (["sign-in"], "GET") => Ok(Self::GetSignIn),
-            (["sign-in"], _) => Err(problems::method_not_allowed(method, path, "GET")),
-            ([], "GET") => Ok(Self::GetPage),
-            ([] | ["accesses" | "batches" | "status" | "history"] | ["batches", _], _) => {
-                Err(problems::method_not_allowed(method, path, "GET"))
-            }
-            _ => Err(problems::no_such_path(path)),
+/// The parts of the path, if the API has this path with this method. Every caller may learn that.
+fn checked_parts<'p>(method: &Method, path: &'p str) -> Result<Vec<&'p str>, Problem> {
+    let parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
+    let allowed = match parts[..] {
+        ["requests"] => "GET, POST",
+        ["requests", "batch"] | ["proposals", _, "decisions"] => "POST",
+        ["requests" | "proposals", _] => "GET, DELETE",
+        ["holds", _] => "DELETE",
+        [] | ["proposals" | "holds" | "offers" | "me" | "accesses" | "batches" | "status" | "history" | "sign-in"] | ["batches", _] => {
+            "GET"
         }
-    }
+        _ => return Err(problems::no_such_path(path)),
+    };
+    if allowed.split(", ").any(|one| one == method.as_str()) { Ok(parts) } else { Err(problems::method_not_allowed(method, path, allowed)) }
+}
+
+fn decoded(id: &str) -> String {
+    percent_decode_str(id).decode_utf8_lossy().into_owned()
 }
 
 #[cfg(test)]
@@ -85,24 +70,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_route_of_the_contract_is_found() {
-        for (method, path, route) in [
-            (Method::POST, "/requests", Route::PostRequest),
-            (Method::POST, "/requests/", Route::PostRequest),
-            (Method::POST, "/requests/batch", Route::PostBatch),
-            (Method::GET, "/requests", Route::ListRequests),
-            (Method::GET, "/requests/a%2Fb", Route::GetRequest("a/b".into())),
-            (Method::DELETE, "/requests/a%20b", Route::DeleteRequest("a b".into())),
-            (Method::GET, "/accesses", Route::ListAccesses),
-            (Method::GET, "/batches", Route::ListBatches),
-            (Method::GET, "/batches/7", Route::GetBatch("7".into())),
-            (Method::GET, "/status", Route::GetStatus),
-            (Method::GET, "/history", Route::GetHistory),
-            (Method::GET, "/", Route::GetPage),
-            (Method::GET, "", Route::GetPage),
-        ] {
-            assert_eq!(Route::matching(&method, path).unwrap(), route, "{method} {path}");
+    fn extra_slashes_do_not_count_and_an_id_is_decoded() {
+        for (path, parts) in
+            [("", vec![]), ("/", vec![]), ("/requests/", vec!["requests"]), ("//requests/a%2Fb", vec!["requests", "a%2Fb"])]
+        {
+            assert_eq!(checked_parts(&Method::GET, path).unwrap(), parts, "{path}");
         }
+        assert_eq!(decoded("a%2Fb%20c"), "a/b c");
     }
 
     #[test]
@@ -117,11 +91,11 @@ mod tests {
             (Method::POST, "/status", "GET"),
             (Method::POST, "/accesses", "GET"),
         ] {
-            let problem = Route::matching(&method, path).unwrap_err();
+            let problem = checked_parts(&method, path).unwrap_err();
             assert_eq!((problem.kind.status, problem.to_json()["allow"].as_str()), (405, Some(allow)), "{method} {path}");
         }
         for path in ["/nothing", "/index.html", "/requests/a/b", "/webhooks/gitlab"] {
-            assert_eq!(Route::matching(&Method::GET, path).unwrap_err().kind.status, 404, "{path}");
+            assert_eq!(checked_parts(&Method::GET, path).unwrap_err().kind.status, 404, "{path}");
         }
     }
 }

@@ -1,15 +1,12 @@
 //! `GET /sign-in`: the settings with which `muster login` gets a token. They are public.
 
 use adapters::config::SignIn;
-use adapters::problem::Problem;
-use lambda_http::Body;
-use lambda_http::http::{Response, StatusCode};
 use serde_json::json;
 
-use crate::answer;
+use crate::answer::{self, Answered};
 use crate::problems::NOT_FOUND;
 
-pub(crate) fn show(sign_in: Option<&SignIn>) -> Result<Response<Body>, Problem> {
+pub(crate) fn show(sign_in: Option<&SignIn>) -> Answered {
     let sign_in =
         sign_in.ok_or_else(|| NOT_FOUND.because("this server has no sign-in for people, because its setting PAGE_CLIENT_ID is not set"))?;
     let settings = json!({
@@ -21,5 +18,5 @@ pub(crate) fn show(sign_in: Option<&SignIn>) -> Result<Response<Body>, Problem> 
         "token": sign_in.token(),
         "port": sign_in.login_port,
     });
-    answer::json(StatusCode::OK, &settings)
+    answer::ok(&settings)
 }
