@@ -68,8 +68,8 @@ impl Screen {
     }
 
     /// Rows below their headings. Other programs get tabs between the cells, and no headings.
-    pub fn table(&self, headings: &[&str], rows: &[Vec<String>]) {
-        let rows: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| one_line(cell)).collect()).collect();
+    pub fn table(&self, headings: &[&str], rows: impl IntoIterator<Item = impl AsRef<[String]>>) {
+        let rows: Vec<Vec<String>> = rows.into_iter().map(|row| row.as_ref().iter().map(|cell| one_line(cell)).collect()).collect();
         if !self.is_terminal {
             rows.iter().for_each(|row| put(&format!("{}\n", row.join("\t"))));
             return;

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Command, CommandFactory, FromArgMatches};
+use serde_json::{Map, Value};
 
 /// Arguments that may have several lines: a reason, a comment, and settings such as a template or a JSON value.
 const WITH_LINES: [&str; 3] = ["reason", "comment", "settings"];
@@ -27,6 +28,16 @@ pub fn trimmed(text: &str) -> &str {
 /// Splits `NAME=VALUE`.
 pub fn pair(text: &str) -> Option<(&str, &str)> {
     text.split_once('=').map(|(name, value)| (trimmed(name), trimmed(value))).filter(|(name, _)| !name.is_empty())
+}
+
+/// As [`pair`], for the value of an option.
+pub fn pair_of<'t>(option: &str, text: &'t str) -> Result<(&'t str, &'t str), String> {
+    pair(text).ok_or_else(|| format!("{option} {text} is not of the form NAME=VALUE"))
+}
+
+/// The values of an option that is repeated with `NAME=VALUE`.
+pub fn pairs(option: &str, written: &[String]) -> Result<Map<String, Value>, String> {
+    written.iter().map(|text| pair_of(option, text).map(|(name, value)| (name.to_owned(), value.into()))).collect()
 }
 
 /// Names the first control character of the text. The text itself is not repeated, because it may be a secret.

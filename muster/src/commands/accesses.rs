@@ -55,8 +55,7 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
     }
     let found = pages(client, "/accesses", "accesses", &filters, usize::MAX).await?;
     screen.answer(&Value::Array(found.clone()), |screen| {
-        let rows: Vec<Vec<String>> = found.iter().map(row).collect();
-        screen.table(&HEADINGS, &rows);
+        screen.table(&HEADINGS, found.iter().map(row));
         if found.is_empty() && screen.is_terminal() {
             screen.say("No accesses found. Unless you are an operator, you see only your own accesses and those that you requested.");
         }

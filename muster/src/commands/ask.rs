@@ -10,6 +10,7 @@ use shared::moment::{Moment, Span};
 use uuid::Uuid;
 
 use super::look::{given, pages, text};
+use super::operate::{flag, object};
 use super::proposals;
 use super::watch::{self, Watch};
 use crate::client::failure::{Failure, Kind};
@@ -83,27 +84,15 @@ pub struct Sending {
 }
 
 pub async fn grant(client: &Client, grant: Grant, screen: &Screen) -> Result<(), Failure> {
-    let mut body = Map::new();
-    let mut attributes = Map::new();
-    for pair in &grant.attributes {
-        let Some((name, value)) = typed::pair(pair) else {
-            return Err(Failure::new(Kind::Usage, format!("--attribute {pair} is not of the form NAME=VALUE")));
-        };
-        attributes.insert(name.to_owned(), json!(value));
-    }
-    if let Some(role) = grant.role {
-        attributes.insert("role".to_owned(), json!(role));
-    }
-    if !attributes.is_empty() {
-        body.insert("attributes".to_owned(), Value::Object(attributes));
-    }
-    if let Some(length) = grant.length {
-        body.insert("temporary".to_owned(), json!(true));
-        body.insert("duration_s".to_owned(), json!(length.as_secs()));
-    }
-    if let Some(when) = grant.until {
-        body.insert("expires_at".to_owned(), json!(until(&when).map_err(|why| Failure::new(Kind::Usage, format!("--until {why}")))?));
-    }
+    let mut attributes = typed::pairs("--attribute", &grant.attributes).map_err(|why| Failure::new(Kind::Usage, why))?;
+    attributes.extend(grant.role.map(|role| ("role".to_owned(), json!(role))));
+    let end = grant.until.as_deref().map(until).transpose().map_err(|why| Failure::new(Kind::Usage, format!("--until {why}")))?;
+    let body = object(&[
+        ("attributes", json!((!attributes.is_empty()).then_some(attributes))),
+        ("temporary", flag(grant.length.is_some())),
+        ("duration_s", json!(grant.length.map(|length| length.as_secs()))),
+        ("expires_at", json!(end)),
+    ]);
     ask(client, "grant", grant.subject, grant.target, body, grant.asking, screen).await
 }
 
@@ -180,17 +169,15 @@ pub fn has_ended_proposal(admitted: &Value) -> bool {
 impl Sending {
     /// The body of a request: these members, and those that every request has.
     pub fn body(&self, action: &str, subject: &str, target: &str, mut members: Map<String, Value>) -> Value {
-        members.insert("subject_id".to_owned(), json!(subject));
-        members.insert("target_key".to_owned(), json!(target));
-        members.insert("action".to_owned(), json!(action));
-        if let Some(approval) = &self.approval {
-            members.insert("approval_ref".to_owned(), json!(approval));
-        }
-        members.extend(self.reason.as_ref().map(|reason| ("reason".to_owned(), json!(reason))));
-        members.extend(self.break_glass.then(|| ("break_glass".to_owned(), json!(true))));
-        if let Some(priority) = self.priority {
-            members.insert("priority".to_owned(), json!(priority));
-        }
+        members.extend(object(&[
+            ("subject_id", json!(subject)),
+            ("target_key", json!(target)),
+            ("action", json!(action)),
+            ("approval_ref", json!(self.approval)),
+            ("reason", json!(self.reason)),
+            ("break_glass", flag(self.break_glass)),
+            ("priority", json!(self.priority)),
+        ]));
         Value::Object(members)
     }
 

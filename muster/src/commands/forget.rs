@@ -42,9 +42,8 @@ pub async fn forget(client: &Client, forget: Forget, screen: &Screen) -> Result<
             "already" => format!("No row contains the name {subject}. Check its spelling in your directory."),
             _ => format!("The pseudonym {pseudonym} replaces the name {subject}. Changed rows:"),
         });
-        let table: Vec<Vec<String>> = rows.iter().map(|(table, count)| vec![table.clone(), count.to_string()]).collect();
-        if !table.is_empty() {
-            screen.table(&["TABLE", "ROWS"], &table);
+        if !rows.is_empty() {
+            screen.table(&["TABLE", "ROWS"], rows.iter().map(|(table, count)| [table.clone(), count.to_string()]));
         }
         super::report::proposals(&answer, screen);
         let kept: Vec<String> = answer["kept"].as_array().into_iter().flatten().map(text).collect();

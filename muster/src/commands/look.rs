@@ -63,8 +63,7 @@ pub async fn list(client: &Client, list: List, screen: &Screen) -> Result<(), Fa
             }
             row
         };
-        let rows: Vec<Vec<String>> = found.iter().map(row).collect();
-        screen.table(&["REQUEST", "STATUS", "ACTION", "SUBJECT", "TARGET", "ASKED"], &rows);
+        screen.table(&["REQUEST", "STATUS", "ACTION", "SUBJECT", "TARGET", "ASKED"], found.iter().map(row));
         if found.is_empty() && screen.is_terminal() {
             screen.say("No requests found. Unless you are an operator, you see only your own requests.");
         }
@@ -81,8 +80,7 @@ pub async fn batches(client: &Client, batches: Batches, screen: &Screen) -> Resu
             row.push(text(&one["merge_request"]["url"]));
             row
         };
-        let rows: Vec<Vec<String>> = found.iter().map(row).collect();
-        screen.table(&["BATCH", "STATUS", "PARTITION", "REQUESTS", "STEP", "STARTED", "MERGE REQUEST"], &rows);
+        screen.table(&["BATCH", "STATUS", "PARTITION", "REQUESTS", "STEP", "STARTED", "MERGE REQUEST"], found.iter().map(row));
     });
     Ok(())
 }
@@ -189,10 +187,9 @@ fn show_batch(one: &Value, screen: &Screen) {
     ]);
     let members = one["members"].as_array().cloned().unwrap_or_default();
     if !members.is_empty() {
-        let rows: Vec<Vec<String>> =
-            members.iter().map(|one| cells(one, &["operation_id", "status", "action", "subject_id", "target_key", "evidence"])).collect();
         screen.say("");
-        screen.table(&["REQUEST", "STATUS", "ACTION", "SUBJECT", "TARGET", "EVIDENCE"], &rows);
+        let rows = members.iter().map(|one| cells(one, &["operation_id", "status", "action", "subject_id", "target_key", "evidence"]));
+        screen.table(&["REQUEST", "STATUS", "ACTION", "SUBJECT", "TARGET", "EVIDENCE"], rows);
     }
 }
 

@@ -18,22 +18,28 @@ use crate::{input, typed};
 
 type Done = Result<(), Failure>;
 
-/// An event for the function `ops`, without members that have no value.
+/// An event for the function `ops`.
 pub(super) fn event(action: &str, members: &[(&str, Value)]) -> Map<String, Value> {
-    let given = members.iter().filter(|(_, value)| !value.is_null()).map(|(name, value)| ((*name).to_owned(), value.clone()));
-    std::iter::once(("action".to_owned(), json!(action))).chain(given).collect()
+    object(&[&[("action", json!(action))][..], members].concat())
+}
+
+/// Leaves out the members that have no value.
+pub(super) fn object(members: &[(&str, Value)]) -> Map<String, Value> {
+    members.iter().filter(|(_, value)| !value.is_null()).map(|(name, value)| ((*name).to_owned(), value.clone())).collect()
+}
+
+/// A member that is sent only if it is true.
+pub(super) fn flag(is_set: bool) -> Value {
+    json!(is_set.then_some(true))
 }
 
 pub(super) fn with(mut event: Map<String, Value>, signed: &Signed) -> Map<String, Value> {
-    event.insert("reason".to_owned(), json!(signed.reason));
-    if signed.dry_run {
-        event.insert("dry_run".to_owned(), json!(true));
-    }
+    event.extend(object(&[("reason", json!(signed.reason)), ("dry_run", flag(signed.dry_run))]));
     event
 }
 
 /// Sends an order that writes, and shows its changes.
-async fn order(client: &Client, event: Map<String, Value>, signed: &Signed, screen: &Screen) -> Done {
+pub(super) async fn order(client: &Client, event: Map<String, Value>, signed: &Signed, screen: &Screen) -> Done {
     let answer = client.order(with(event, signed)).await?;
     screen.answer(&answer, |screen| report::change(&answer, screen));
     Ok(())
@@ -97,8 +103,7 @@ pub async fn accept(client: &Client, accept: Accept, screen: &Screen) -> Done {
 pub async fn end(client: &Client, action: &str, ending: Ending, screen: &Screen) -> Done {
     let question = if action == "abort" { "Reject all requests, and end" } else { "Let all requests wait again, and end" };
     confirm(client, &ending.batch_id, question, ending.yes || ending.signed.dry_run).await?;
-    let confirmed = if ending.confirm_not_merged { json!(true) } else { Value::Null };
-    let members = [("batch_id", json!(ending.batch_id)), ("confirm_not_merged", confirmed)];
+    let members = [("batch_id", json!(ending.batch_id)), ("confirm_not_merged", flag(ending.confirm_not_merged))];
     order(client, event(action, &members), &ending.signed, screen).await
 }
 
@@ -146,7 +151,6 @@ pub async fn doctor(client: &Client, screen: &Screen) -> Done {
 }
 
 pub async fn audit(client: &Client, audit: Audit, screen: &Screen) -> Done {
-    let flag = |set: bool| if set { json!(true) } else { Value::Null };
     let members = [
         ("newest", flag(audit.newest)),
         ("after", json!(audit.after)),
@@ -195,9 +199,7 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
     ];
     let mut event = event("set_partition", &members);
     for pair in &set.settings {
-        let Some((name, value)) = typed::pair(pair) else {
-            return Err(Failure::new(Kind::Usage, format!("--set {pair} is not of the form NAME=VALUE")));
-        };
+        let (name, value) = typed::pair_of("--set", pair).map_err(|why| Failure::new(Kind::Usage, why))?;
         // Numbers and truth values keep their type; everything else is text.
         event.insert(name.to_owned(), serde_json::from_str(value).unwrap_or_else(|_| json!(value)));
     }

@@ -11,17 +11,12 @@ use crate::screen::Screen;
 pub fn change(answer: &Value, screen: &Screen) {
     let differing = differences(&answer["before"], &answer["after"]);
     screen.state(headline(&text(&answer["outcome"]), differing.is_empty()));
-    let rows: Vec<Vec<String>> = differing.iter().map(|(name, was, is)| vec![name.clone(), was.clone(), is.clone()]).collect();
-    if !rows.is_empty() {
-        screen.table(&["", "BEFORE", "AFTER"], &rows);
+    if !differing.is_empty() {
+        screen.table(&["", "BEFORE", "AFTER"], differing);
     }
     proposals(answer, screen);
-    for warning in answer["warnings"].as_array().into_iter().flatten() {
-        screen.say(&format!("Warning: {}", text(warning)));
-    }
-    for note in answer["notes"].as_array().into_iter().flatten() {
-        screen.say(&format!("Note: {}", text(note)));
-    }
+    sentences("Warning", &answer["warnings"], screen);
+    sentences("Note", &answer["notes"], screen);
 }
 
 /// Prints the lock-out and the ended proposals of an order, and the partitions whose rules still name a person.
@@ -50,7 +45,7 @@ fn headline(outcome: &str, is_same: bool) -> &'static str {
     }
 }
 
-fn differences(before: &Value, after: &Value) -> Vec<(String, String, String)> {
+fn differences(before: &Value, after: &Value) -> Vec<[String; 3]> {
     let none = Map::new();
     let (was, is) = (before.as_object().unwrap_or(&none), after.as_object().unwrap_or(&none));
     let names: std::collections::BTreeSet<&String> = was.keys().chain(is.keys()).collect();
@@ -62,7 +57,7 @@ fn differences(before: &Value, after: &Value) -> Vec<(String, String, String)> {
     names
         .into_iter()
         .filter(|name| is_shown(name) && was.get(*name) != is.get(*name))
-        .map(|name| (name.clone(), of(was, name), of(is, name)))
+        .map(|name| [name.clone(), of(was, name), of(is, name)])
         .collect()
 }
 
@@ -72,8 +67,7 @@ pub fn rounds(answer: &Value, screen: &Screen) {
         let reason = given(&round["reason"]).or_else(|| given(&round["error"])).or_else(|| given(&round["merge_request"]["url"]));
         vec![text(&round["partition"]), text(&round["outcome"]), text(&round["batch_id"]), count(round), reason.unwrap_or_default()]
     };
-    let rows: Vec<Vec<String>> = answer["rounds"].as_array().into_iter().flatten().map(row).collect();
-    screen.table(&["PARTITION", "OUTCOME", "BATCH", "REQUESTS", ""], &rows);
+    screen.table(&["PARTITION", "OUTCOME", "BATCH", "REQUESTS", ""], items(&answer["rounds"]).iter().map(row));
 }
 
 pub fn plan(plan: &Value, screen: &Screen) {
@@ -84,8 +78,8 @@ pub fn plan(plan: &Value, screen: &Screen) {
         text(&plan["partition"]),
         members.len()
     ));
-    let rows: Vec<Vec<String>> = members.iter().map(|one| cells(one, &["operation_id", "files", "bytes", "waited_s"])).collect();
-    screen.table(&["REQUEST", "FILES", "BYTES", "WAITED (S)"], &rows);
+    let rows = members.iter().map(|one| cells(one, &["operation_id", "files", "bytes", "waited_s"]));
+    screen.table(&["REQUEST", "FILES", "BYTES", "WAITED (S)"], rows);
     let changes = &plan["changes"];
     if let Some(why) = given(&changes["unknown"]) {
         screen.say(&format!("The changes on the branch are not known: {why}"));
@@ -104,9 +98,8 @@ pub fn plan(plan: &Value, screen: &Screen) {
 }
 
 pub fn reopened(requests: &Value, screen: &Screen) {
-    let rows: Vec<Vec<String>> =
-        requests.as_array().into_iter().flatten().map(|one| cells(one, &["operation_id", "status", "outcome", "rejected"])).collect();
-    screen.table(&["REQUEST", "", "", "REJECTED AS"], &rows);
+    let rows = items(requests).iter().map(|one| cells(one, &["operation_id", "status", "outcome", "rejected"]));
+    screen.table(&["REQUEST", "", "", "REJECTED AS"], rows);
 }
 
 pub fn why(WhyAnswer { why }: WhyAnswer, screen: &Screen) {
@@ -134,8 +127,7 @@ pub fn doctor(found: &Value, screen: &Screen) {
         let todo = given(&check["todo"]).map(|todo| format!("; {todo}")).unwrap_or_default();
         vec![state.to_owned(), text(&check["name"]), format!("{}{todo}", text(&check["problem"]))]
     };
-    let rows: Vec<Vec<String>> = found["checks"].as_array().into_iter().flatten().map(row).collect();
-    screen.table(&["", "CHECK", "PROBLEM"], &rows);
+    screen.table(&["", "CHECK", "PROBLEM"], items(&found["checks"]).iter().map(row));
 }
 
 pub fn audit(answer: &Value, screen: &Screen) {
@@ -143,7 +135,7 @@ pub fn audit(answer: &Value, screen: &Screen) {
     let forge = &answer["forge"];
     screen.say(&format!("{} invariants checked, {} broken", text(&answer["checked"]), breaches.len()));
     for breach in &breaches {
-        let ids: Vec<String> = breach["ids"].as_array().into_iter().flatten().map(text).collect();
+        let ids: Vec<String> = items(&breach["ids"]).iter().map(text).collect();
         screen.say(&format!("{} {}: {}", text(&breach["invariant"]), text(&breach["sentence"]), ids.join(", ")));
     }
     let found = &answer["accesses"];
@@ -165,16 +157,14 @@ pub fn audit(answer: &Value, screen: &Screen) {
 }
 
 pub fn accesses(list: &Value, screen: &Screen) {
-    let rows: Vec<Vec<String>> = items(list).iter().map(|one| cells(one, &["subject_id", "target_key"])).collect();
-    if !rows.is_empty() {
-        screen.table(&["PERSON", "TARGET"], &rows);
+    if !items(list).is_empty() {
+        screen.table(&["PERSON", "TARGET"], items(list).iter().map(|one| cells(one, &["subject_id", "target_key"])));
     }
 }
 
 pub fn differing(list: &Value, screen: &Screen) {
-    let rows: Vec<Vec<String>> = items(list).iter().map(|one| cells(one, &["subject_id", "target_key", "reason"])).collect();
-    if !rows.is_empty() {
-        screen.table(&["PERSON", "TARGET", "REASON"], &rows);
+    if !items(list).is_empty() {
+        screen.table(&["PERSON", "TARGET", "REASON"], items(list).iter().map(|one| cells(one, &["subject_id", "target_key", "reason"])));
     }
 }
 
@@ -200,8 +190,7 @@ pub fn partitions(found: &Value, screen: &Screen) {
         );
         row
     };
-    let rows: Vec<Vec<String>> = found.as_array().into_iter().flatten().map(row).collect();
-    screen.table(&["PARTITION", "PROJECT", "BRANCH", "PATH", "MAX REQUESTS", ""], &rows);
+    screen.table(&["PARTITION", "PROJECT", "BRANCH", "PATH", "MAX REQUESTS", ""], items(found).iter().map(row));
 }
 
 pub fn targets(found: &Value, screen: &Screen) {
@@ -210,8 +199,7 @@ pub fn targets(found: &Value, screen: &Screen) {
         let closed = given(&one["closed_at"]).map(|_| "closed".to_owned()).unwrap_or_default();
         vec![text(&one["target_key"]), text(&one["partition"]), seats, closed]
     };
-    let rows: Vec<Vec<String>> = found.as_array().into_iter().flatten().map(row).collect();
-    screen.table(&["TARGET", "PARTITION", "SEATS", ""], &rows);
+    screen.table(&["TARGET", "PARTITION", "SEATS", ""], items(found).iter().map(row));
 }
 
 #[cfg(test)]

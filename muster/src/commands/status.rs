@@ -19,8 +19,7 @@ pub async fn status(client: &Client, screen: &Screen) -> Result<(), Failure> {
 }
 
 fn show(StatusView { partitions, outbox, forges }: StatusView, screen: &Screen) {
-    let rows: Vec<Vec<String>> = partitions.iter().map(partition_row).collect();
-    screen.table(&["PARTITION", "WAITING", "SINCE", "BATCH", "STEP", "SINCE", "LANDS ON", ""], &rows);
+    screen.table(&["PARTITION", "WAITING", "SINCE", "BATCH", "STEP", "SINCE", "LANDS ON", ""], partitions.iter().map(partition_row));
     if outbox.lag_s > LATE_S {
         screen.say(&format!("Calls to the forge or messages to other programs are {} late", ago(outbox.lag_s)));
     }

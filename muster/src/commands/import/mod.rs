@@ -68,10 +68,7 @@ pub async fn import(client: &Client, import: Import, screen: &Screen) -> Result<
     rows.iter().for_each(|row| *counts.entry(row.result).or_default() += 1);
     let answer = json!({ "dry_run": import.dry_run, "counts": counts, "notes": notes, "rows": rows, "error": done.as_ref().err().map(Failure::message) });
     screen.answer(&answer, |screen| {
-        screen.table(
-            &["ROW", "RESULT", "ACTION", "PERSON", "TARGET", "ATTRIBUTES", "UNTIL", "REQUEST", ""],
-            &rows.iter().map(cells).collect::<Vec<_>>(),
-        );
+        screen.table(&["ROW", "RESULT", "ACTION", "PERSON", "TARGET", "ATTRIBUTES", "UNTIL", "REQUEST", ""], rows.iter().map(cells));
         let counts: String = counts.iter().map(|(result, count)| format!(", {}: {count}", words(*result))).collect();
         screen.progress(&format!("{}Rows: {}{counts}", if import.dry_run { "Nothing was changed. " } else { "" }, rows.len()));
     });
@@ -108,7 +105,7 @@ async fn wait(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(), 
         }
     }
     let ids: Vec<String> = rows.iter().filter_map(|row| row.operation_id.clone()).collect();
-    let ended = watch::all(client, &ids, None, screen).await?;
+    let ended = watch::all(client, &ids, screen).await?;
     for (row, request) in rows.iter_mut().filter(|row| row.operation_id.is_some()).zip(ended) {
         let why = super::look::reason(&request);
         if request["status"] == "MERGED" {

@@ -23,9 +23,10 @@ pub enum Action {
     Revoke,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
+    #[default]
     NotSent,
     WouldRequest,
     Requested,
@@ -41,7 +42,7 @@ pub enum Outcome {
     Failed,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub struct Row {
     pub row: usize,
     pub result: Outcome,
@@ -89,20 +90,7 @@ pub fn of(sheet: &Sheet, action: Option<Action>, order: Option<Order>) -> Vec<Ro
 }
 
 fn row(sheet: &Sheet, line: &Line, action: Option<Action>, order: Option<Order>) -> Row {
-    let mut row = Row {
-        row: line.number,
-        result: Outcome::NotSent,
-        action,
-        subject_id: String::new(),
-        target_key: String::new(),
-        attributes: Map::new(),
-        expires_at: None,
-        operation_id: None,
-        proposal_id: None,
-        message: None,
-        body: json!({}),
-        follows_grant: false,
-    };
+    let mut row = Row { row: line.number, action, body: json!({}), ..Row::default() };
     let mut problems = Vec::new();
     if line.cells.iter().skip(sheet.columns.len()).any(|cell| !cell.is_empty()) {
         problems.push("the row has more cells than headings; put a value that contains the separator in quotes".to_owned());

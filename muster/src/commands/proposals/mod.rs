@@ -45,7 +45,7 @@ pub async fn inbox(client: &Client, inbox: &Inbox, screen: &Screen) -> Result<()
             [cells(one, &["proposal_id", "status", "action", "subject_id", "target_key"]), more, cells(one, &["created_at"])].concat()
         };
         let headings = ["PROPOSAL", "STATUS", "ACTION", "SUBJECT", "TARGET", "ATTRIBUTES", "ASKED BY", "APPROVALS", "ASKED"];
-        screen.table(&headings, &found.iter().map(row).collect::<Vec<_>>());
+        screen.table(&headings, found.iter().map(row));
         match (screen.is_terminal(), found.is_empty(), inbox.mine) {
             (true, true, true) => screen.say("You have no proposals."),
             (true, true, false) => screen.say("No proposal waits for your decision."),

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::{Map, Value};
 use shared::ids::{Principal, SubjectId, TargetKey};
 use shared::moment::Moment;
 use shared::request::{Change, FileChange, Request};
@@ -11,7 +10,7 @@ use shared::rules::{Identity, Kind};
 use shared::state::Action;
 
 use crate::moment::duration;
-use crate::typed;
+use crate::typed::pairs;
 
 /// A request with a duration gets the same answer at any time.
 const ANY_TIME: &str = "2000-01-01T00:00:00Z";
@@ -117,12 +116,4 @@ impl Example {
 
 fn action(name: &str) -> Result<Action, &'static str> {
     Action::from_name(&name.to_lowercase()).ok_or("write grant, revoke or change")
-}
-
-fn pairs(option: &str, written: &[String]) -> Result<Map<String, Value>, String> {
-    let pair = |text: &String| {
-        let (name, value) = typed::pair(text).ok_or_else(|| format!("{option} {text} is not of the form NAME=VALUE"))?;
-        Ok((name.to_owned(), value.into()))
-    };
-    written.iter().map(pair).collect()
 }

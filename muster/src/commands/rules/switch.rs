@@ -5,11 +5,10 @@ use serde_json::{Value, json};
 
 use crate::client::Client;
 use crate::client::failure::Failure;
-use crate::commands::look::{given, text};
-use crate::commands::operate::{event, with};
+use crate::commands::look::{given, names, text};
+use crate::commands::operate::{self, event};
 use crate::commands::orders::Signed;
 use crate::commands::paged::items;
-use crate::commands::report;
 use crate::screen::Screen;
 
 #[derive(Debug, Subcommand)]
@@ -46,9 +45,7 @@ pub async fn run(client: &Client, switch: Switch, screen: &Screen) -> Result<(),
         }
     };
     let members = [("partition", json!(order.partition)), ("on", json!(on))];
-    let answer = client.order(with(event("set_rules", &members), &order.signed)).await?;
-    screen.answer(&answer, |screen| report::change(&answer, screen));
-    Ok(())
+    operate::order(client, event("set_rules", &members), &order.signed, screen).await
 }
 
 fn show(sets: &[Value], partition: Option<&str>, screen: &Screen) {
@@ -66,14 +63,9 @@ fn show(sets: &[Value], partition: Option<&str>, screen: &Screen) {
         ]);
         let row = |rule: &Value| {
             let mut cells = vec![text(&rule["name"])];
-            cells.extend(["actions", "targets", "callers", "roles", "approvers"].map(|name| joined(&rule[name])));
+            cells.extend(["actions", "targets", "callers", "roles", "approvers"].map(|name| names(&rule[name]).unwrap_or_default()));
             cells
         };
-        let rows: Vec<Vec<String>> = items(&set["rules"]).iter().map(row).collect();
-        screen.table(&["RULE", "ACTIONS", "TARGETS", "CALLERS", "ROLES", "APPROVERS"], &rows);
+        screen.table(&["RULE", "ACTIONS", "TARGETS", "CALLERS", "ROLES", "APPROVERS"], items(&set["rules"]).iter().map(row));
     }
-}
-
-fn joined(list: &Value) -> String {
-    items(list).iter().map(text).collect::<Vec<_>>().join(", ")
 }
