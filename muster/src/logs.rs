@@ -13,7 +13,7 @@ pub fn init(for_a_person: bool, metrics: Metrics) {
     // Metrics do not depend on the log level.
     let counting = metrics.with_filter(LevelFilter::INFO).boxed();
     if !for_a_person {
-        return adapters::telemetry::init_with(Some(counting));
+        return adapters::telemetry::init(Some(counting));
     }
     let wished = variable("RUST_LOG").and_then(|text| Targets::from_str(&text).ok());
     let filter = wished.unwrap_or_else(|| Targets::new().with_default(LevelFilter::WARN));

@@ -15,7 +15,7 @@ use crate::telemetry;
 /// # Errors
 /// Why the function cannot start. It is also logged.
 pub fn start<C, S>(read: fn(&Lookup<'_>) -> Result<C, ConfigError>, build: impl FnOnce(C) -> Result<S, String>) -> Result<S, String> {
-    telemetry::init();
+    telemetry::init(None);
     read(&variable).map_err(|why| why.to_string()).and_then(build).inspect_err(|why| telemetry::start_refused(why))
 }
 

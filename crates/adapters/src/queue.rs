@@ -195,7 +195,7 @@ fn client(config: &SdkConfig) -> Client {
 }
 
 /// The error and its causes, each text once.
-pub(crate) fn causes(error: &dyn std::error::Error) -> String {
+pub fn causes(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(error) = cause {

@@ -25,12 +25,8 @@ static KEPT: OnceLock<Arc<emf::Kept>> = OnceLock::new();
 ///
 /// `AWS_LAMBDA_LOG_LEVEL` (Lambda's own setting) decides the level, else `RUST_LOG` (`shared=debug,warn`; no spans),
 /// else INFO. Lines are JSON unless `AWS_LAMBDA_LOG_FORMAT` is `Text`.
-pub fn init() {
-    init_with(None);
-}
-
-/// As [`init`], with another reader of the logged lines.
-pub fn init_with(reader: Option<Box<dyn Layer<Registry> + Send + Sync>>) {
+/// `reader` also gets the logged lines.
+pub fn init(reader: Option<Box<dyn Layer<Registry> + Send + Sync>>) {
     let lines = tracing_subscriber::fmt::layer::<Registry>().with_ansi(false).with_writer(std::io::stdout);
     let lines = if wants_text(&variable) {
         // Lambda adds its own time stamp to a line of text.
@@ -125,7 +121,7 @@ mod tests {
 
     #[test]
     fn telemetry_can_be_initialized_twice() {
-        init();
-        init();
+        init(None);
+        init(None);
     }
 }

@@ -4,10 +4,9 @@
 //! functions contain their users. The function creates each of these users with its password and the rights in docs/sql/grants.sql.
 
 use std::collections::BTreeMap;
-use std::error::Error as _;
 
 use adapters::config::{Addresses, MigrateConfig, secret_of};
-use adapters::queue::SdkConfig;
+use adapters::queue::{SdkConfig, causes};
 use adapters::secret::DatabaseSecret;
 use migrations::Fenced;
 use serde_json::{Value, json};
@@ -100,17 +99,6 @@ async fn from_secrets(migrator: &Migrator, name: &str, fence: Option<Fenced>) ->
     Ok((applied, users))
 }
 
-/// An error's message and the messages of its causes. Each text appears once, because some messages contain that of their cause.
 fn with_causes(why: migrations::MigrationError) -> String {
-    let mut text = why.to_string();
-    let mut cause = why.source();
-    while let Some(next) = cause {
-        let next_text = next.to_string();
-        if !text.contains(&next_text) {
-            text.push_str(": ");
-            text.push_str(&next_text);
-        }
-        cause = next.source();
-    }
-    text
+    causes(&why)
 }
