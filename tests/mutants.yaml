@@ -2562,15 +2562,17 @@
 - id: R-claim-rows-count
   what: "as many rows as were read"
   file: shared/src/transactions/claim.rs
-  text: "writes.extend([(CLAIM_WAITING_ROWS, (json!(chunk).to_string(), batch).into()), (EXPECT_CHANGED, (chunk.len(),).into())])"
-  replacement: "writes.push((CLAIM_WAITING_ROWS, (json!(chunk).to_string(), batch).into()))"
+  within: "CLAIM_WAITING_ROWS, rows, |rows| (rows, batch), Some(EXPECT_CHANGED)"
+  text: "Some(EXPECT_CHANGED)"
+  replacement: "None"
   killers: [claim_races::a_row_claimed_after_the_read_is_not_taken_again]
 
 - id: R-claim-operations-count
   what: "as many operations as were read"
   file: shared/src/transactions/claim.rs
-  text: "writes.extend([(MOVE_WAITING_OPERATIONS, (json!(chunk).to_string(), batch).into()), (EXPECT_CHANGED, (chunk.len(),).into())])"
-  replacement: "writes.push((MOVE_WAITING_OPERATIONS, (json!(chunk).to_string(), batch).into()))"
+  within: "MOVE_WAITING_OPERATIONS, operations, |rows| (rows, batch), Some(EXPECT_CHANGED)"
+  text: "Some(EXPECT_CHANGED)"
+  replacement: "None"
   killers: [claim_races::a_row_of_a_manually_ended_request_is_not_claimed]
 
 - id: R-claim-empty
@@ -2620,7 +2622,7 @@
 - id: R-claim-paused
   what: "a paused partition is not claimed"
   file: shared/src/transactions/claim.rs
-  text: "!spares_revokes"
+  text: "!gate.spares_revokes"
   replacement: "false"
   killers: [revokes::a_pause_except_for_revokes_claims_only_revokes]
 
@@ -2634,8 +2636,8 @@
 - id: R-claim-frozen
   what: "of a frozen partition only revokes are claimed"
   file: shared/src/transactions/claim.rs
-  text: "pause.or(frozen.map(|frozen| frozen.reason()))"
-  replacement: "pause.or(frozen.and(None))"
+  text: "frozen.map(|frozen| frozen.reason())"
+  replacement: "frozen.and(None)"
   killers: [freezes::a_claim_takes_only_revokes_from_the_first_to_the_last_second_of_a_window]
 
 - id: S-revoke-urgent
@@ -2714,7 +2716,7 @@
 - id: R-alone-is-open
   what: "a statement by itself may have been done when its answer is lost"
   file: shared/src/tx.rs
-  within: "phase: Phase::Committing, ..self"
+  within: "(Phase::Committing, Commits::ByItself)"
   text: "Phase::Committing"
   replacement: "Phase::Open"
   killers: [runner::a_single_statement_returns_the_real_outcome_after_a_lost_response]
@@ -2821,15 +2823,17 @@
 - id: R-rows-left-count
   what: "as many rows leave as were read"
   file: shared/src/transactions/members.rs
-  text: "writes.extend([(sql, params), (EXPECT_CHANGED, (chunk.len(),).into())])"
-  replacement: "writes.push((sql, params))"
+  within: "filter_map(suspect), Some(EXPECT_CHANGED)"
+  text: "Some(EXPECT_CHANGED)"
+  replacement: "None"
   killers: [guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]
 
 - id: R-operations-moved-count
   what: "as many operations end as were read"
   file: shared/src/transactions/members.rs
-  text: "writes.extend([(MOVE_BATCHED_OPERATIONS, (rows, batch.id).into()), (EXPECT_CHANGED, (chunk.len(),).into())])"
-  replacement: "writes.push((MOVE_BATCHED_OPERATIONS, (rows, batch.id).into()))"
+  within: "ends.iter().map(operation_row), |rows| (rows, batch.id), Some(EXPECT_CHANGED)"
+  text: "Some(EXPECT_CHANGED)"
+  replacement: "None"
   killers: [guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
 
 - id: S-kept
@@ -2955,7 +2959,7 @@
 
 - id: S-blame-cleared-count
   what: "a failure also counts for the members that the errors do not name"
-  statement: marks.clear_claimed_rows
+  statement: fail.clear_claimed_rows
   text: ", r.content_attempts = r.content_attempts + 1"
   replacement: ""
   killers: [failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
@@ -2969,7 +2973,7 @@
 
 - id: S-blame-lone-count
   what: "a request that fails alone gets only job_retries more batches"
-  statement: marks.count_lone_failure
+  statement: fail.count_lone_failure
   text: "r.lone_failures + 1"
   replacement: "0"
   killers: [github::journeys::a_status_that_fails_a_single_request_gets_a_second_batch]
@@ -2990,7 +2994,7 @@
 
 - id: S-blame-red-noted
   what: "requests that failed on a red target branch go last"
-  statement: marks.note_red_target
+  statement: fail.note_red_target
   text: "r.failed_on_red = 1"
   replacement: "r.failed_on_red = 0"
   killers: [red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
@@ -3091,43 +3095,44 @@
 - id: R-recorded-begin-fail
   what: "what is in the audit already is no obstacle"
   file: shared/src/transactions/begin_fail.rs
-  text: "tx.insert_new(RECORD_AUDIT, audit).await?"
-  replacement: "{ tx.write_exactly(1, RECORD_AUDIT, audit).await?; Inserted::New(0) }"
+  text: "tx.record_once(RECORD_AUDIT, audit).await"
+  replacement: "tx.write_exactly(1, RECORD_AUDIT, audit).await"
   killers: [already_recorded::a_rerun_command_writes_no_second_audit_record]
 
 - id: R-recorded-withdraw
   what: "what is in the audit already is no obstacle"
   file: shared/src/transactions/withdraw.rs
-  text: "tx.insert_new(INSERT_AUDIT, (key, action, &self.actor, &operation.partition, &self.operation, before, after)).await?"
-  replacement: "{ tx.write_exactly(1, INSERT_AUDIT, (key, action, &self.actor, &operation.partition, &self.operation, before, after)).await?; Inserted::New(0) }"
+  text: "tx.record_once(INSERT_AUDIT, (key, action, &self.actor, &operation.partition, &self.operation, before, after)).await"
+  replacement: "tx.write_exactly(1, INSERT_AUDIT, (key, action, &self.actor, &operation.partition, &self.operation, before, after)).await"
   killers: [already_recorded::a_rerun_command_writes_no_second_audit_record]
 
 - id: R-recorded-close
   what: "what is in the audit already is no obstacle"
   file: shared/src/transactions/close_failed.rs
-  text: "tx.insert_new(INSERT_AUDIT, audit).await?"
-  replacement: "{ tx.write_exactly(1, INSERT_AUDIT, audit).await?; Inserted::New(0) }"
+  text: "tx.record_once(INSERT_AUDIT, audit).await"
+  replacement: "tx.write_exactly(1, INSERT_AUDIT, audit).await"
   killers: [already_recorded::a_rerun_command_writes_no_second_audit_record]
 
 - id: R-recorded-late
   what: "what is in the audit already is no obstacle"
   file: shared/src/transactions/reconcile_late_merge.rs
-  text: "tx.insert_new(INSERT_AUDIT, audit).await?"
-  replacement: "{ tx.write_exactly(1, INSERT_AUDIT, audit).await?; Inserted::New(0) }"
+  text: "tx.record_once(INSERT_AUDIT, audit).await"
+  replacement: "tx.write_exactly(1, INSERT_AUDIT, audit).await"
   killers: [already_recorded::a_rerun_command_writes_no_second_audit_record]
 
 - id: R-recorded-command
   what: "what is in the audit already is no obstacle"
   file: shared/src/transactions/command.rs
-  text: "tx.insert_new(RECORD_COMMAND, row).await?"
-  replacement: "{ tx.write_exactly(1, RECORD_COMMAND, row).await?; Inserted::New(0) }"
+  text: "tx.record_once(RECORD_COMMAND, row).await"
+  replacement: "tx.write_exactly(1, RECORD_COMMAND, row).await"
   killers: [already_recorded::a_rerun_command_writes_no_second_audit_record]
 
 - id: R-chunks-claim
   what: "a claim's rows are written by chunks"
-  file: shared/src/transactions/claim.rs
-  text: "operations.chunks(CHUNK)"
-  replacement: "operations.chunks(1)"
+  file: shared/src/packet.rs
+  within: "Vec::from_iter(items).chunks(CHUNK)"
+  text: "CHUNK"
+  replacement: "1"
   killers: [claim::the_statements_of_a_claim_grow_with_chunks_not_requests]
 
 - id: R-chunks-settlement
@@ -3696,9 +3701,9 @@
 
 - id: R-gitea-hook-fork
   what: "a pull request from a fork causes no hint"
-  file: crates/adapters/src/forge/gitea/webhook.rs
-  text: "head[\"repo_id\"] != project_id"
-  replacement: "false"
+  file: crates/adapters/src/forge/webhook.rs
+  text: "*source == event.project_id"
+  replacement: "true"
   killers: [hints::gitea::an_event_that_is_not_about_a_batch_causes_no_hint]
 
 - id: R-status-hint-project
@@ -3818,7 +3823,7 @@
 - id: R-checks-gitlab-names
   what: "on GitLab, a partition that names checks never merges without a pipeline"
   file: crates/adapters/src/forge/gitlab/arming.rs
-  text: "project.has_no_checks()"
+  text: "self.project.has_no_checks()"
   replacement: "true"
   killers: [contract::gitlab::the_checks_that_a_partition_names_must_pass]
 
@@ -3927,3 +3932,66 @@
   text: "call < CONFIRMATIONS_MAX"
   replacement: "true"
   killers: [github::trial::later_calls_wait_for_the_close_and_then_clean_up]
+
+- id: R-places-not-persons
+  what: "a name in not_persons is no access"
+  file: crates/places/src/scan.rs
+  text: "place.is_person(name)"
+  replacement: "place.is_person(name) || true"
+  killers: [language::a_name_that_is_no_person_is_neither_read_nor_granted]
+
+- id: R-places-leavers-read
+  what: "the file of leavers is none that its place reads"
+  file: crates/places/src/parse/beside.rs
+  text: "is_read && place.at == of.at"
+  replacement: "is_read && false"
+  killers: [language::a_line_moves_to_the_leavers_with_its_columns]
+
+- id: R-places-leavers-file
+  what: "a round reads the file of leavers before it writes it"
+  file: crates/places/src/sources.rs
+  text: "self.all[*leavers].has_own_path"
+  replacement: "self.all[*leavers].has_own_path && false"
+  killers: [language::leavers_in_another_file_get_the_name_and_give_it_back]
+
+- id: R-fence-all
+  what: "the fence for all older releases drops the default of passes_fence"
+  file: migrations/src/fence.rs
+  text: "\"DROP DEFAULT\""
+  replacement: "\"SET DEFAULT 0\""
+  killers: [fence::the_fence_for_all_older_releases_refuses_their_rows_until_it_is_lifted]
+
+- id: R-read-many-size
+  what: "a file that is read with many others has the same limit on its size"
+  file: crates/pipeline/src/contents.rs
+  text: "text.len() <= EDITED_BYTES_MAX"
+  replacement: "text.len() < usize::MAX"
+  killers: [contract::gitlab::many_files_are_read_in_one_call_and_none_is_lost_or_changed]
+
+- id: R-adopt-settled
+  what: "an ended access is adopted only if no commit was added while the branch was read"
+  file: functions/ops/src/branch.rs
+  text: "!known.values().any(has_ended)"
+  replacement: "true"
+  killers: [ops::adopting::an_access_whose_revoke_merges_during_the_read_is_not_adopted_again]
+
+- id: R-adopt-preempted
+  what: "accesses that a transaction did not store are read again, and reported in the end"
+  file: functions/ops/src/adoption.rs
+  text: "doubtful.len() + count"
+  replacement: "doubtful.len()"
+  killers: [ops::adopting::accesses_that_no_try_can_store_are_reported_with_the_cause]
+
+- id: R-samples-new-database
+  what: "the samples refuse a database that has Muster's tables"
+  file: muster/src/serve/demo.rs
+  text: "!samples"
+  replacement: "true"
+  killers: [samples::the_samples_need_the_demo_and_a_new_database]
+
+- id: R-samples-own-name
+  what: "a token names one sample person"
+  file: muster/src/serve/sign_in/mod.rs
+  text: "one.is(name)"
+  replacement: "(one.is(name) || true)"
+  killers: [samples::the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change]
