@@ -15,7 +15,7 @@ use shared::paths::folders_above;
 use shared::request::{Base, Change, blob_id};
 use shared::transactions::record_render::Expelled;
 
-use crate::forge::{Depth, EDITED_BYTES_MAX, FileContent, Forge, ForgeResult, PathQuery, ProjectRef};
+use crate::forge::{At, Depth, EDITED_BYTES_MAX, FileContent, ForgeResult, PathQuery};
 use crate::sources;
 
 /// Single reads that run at once. For so few files, a call for many files saves no time.
@@ -26,10 +26,7 @@ pub type Text = Result<String, String>;
 
 /// Reads the files and folders at a commit that the members' changes depend on, with the text of each file that is edited or may contain an
 /// entry of their accesses.
-///
-/// # Errors
-/// The forge could not be asked.
-pub async fn base(forge: &dyn Forge, project: &ProjectRef, commit: &str, places: &Places, members: &Members) -> ForgeResult<BaseFiles> {
+pub async fn base(at: At<'_>, places: &Places, members: &Members) -> ForgeResult<BaseFiles> {
     let changes = || members.iter().map(|(_, change)| change);
     let whole = changes().flat_map(Change::all_files);
     let mut queries: Vec<PathQuery> =
@@ -40,12 +37,12 @@ pub async fn base(forge: &dyn Forge, project: &ProjectRef, commit: &str, places:
     // A temporary grant must know the entries that its access has before it.
     let present = |change: &Change| Change { purpose: change.own_temporary().cloned(), ..Change::listed(places::Attributes::new()) }.wish();
     let wishes: Vec<Wish> = changes().filter_map(|change| change.wish().or_else(|| present(change))).collect();
-    let sources = sources::of_wishes(forge, project, commit, places, &wishes).await?;
+    let sources = sources::of_wishes(at, places, &wishes).await?;
     let named: BTreeSet<&str> = queries.iter().map(|query| query.path.as_str()).collect();
     let more: BTreeSet<&str> = sources.paths.iter().flat_map(|path| folders_above(path).chain([path.as_str()])).collect();
     let more: Vec<PathQuery> = more.difference(&named).map(|path| PathQuery { path: (*path).to_owned(), hash: false }).collect();
     queries.extend(more);
-    let mut found = exist(forge, project, commit, &queries).await?;
+    let mut found = exist(at, &queries).await?;
     let of_entries = sources.add_to(&mut found);
     if places.needs_texts() {
         edited.extend(of_entries);
@@ -55,31 +52,25 @@ pub async fn base(forge: &dyn Forge, project: &ProjectRef, commit: &str, places:
     }
     let unexplained = unexplained(members, &found);
     let hashed: Vec<PathQuery> = unexplained.into_iter().map(|path| PathQuery { path, hash: true }).collect();
-    found.extend(exist(forge, project, commit, &hashed).await?);
-    read_texts(forge, project, commit, &mut found, &edited).await?;
+    found.extend(exist(at, &hashed).await?);
+    read_texts(at, &mut found, &edited).await?;
     Ok(found)
 }
 
-async fn exist(forge: &dyn Forge, project: &ProjectRef, commit: &str, queries: &[PathQuery]) -> ForgeResult<BaseFiles> {
+async fn exist(at: At<'_>, queries: &[PathQuery]) -> ForgeResult<BaseFiles> {
     if queries.is_empty() {
         return Ok(BaseFiles::new());
     }
-    let existing = forge.existing_paths(project, commit, queries).await?;
+    let existing = at.forge.existing_paths(at.project, at.commit, queries).await?;
     let file = |found: crate::forge::ExistingFile| BaseFile { kind: found.kind, blob_id: found.blob_id, sha256: found.sha256, text: None };
     Ok(existing.into_iter().map(|(path, found)| (path, file(found))).collect())
 }
 
 /// Reads the texts of the paths that are files.
-async fn read_texts(
-    forge: &dyn Forge,
-    project: &ProjectRef,
-    commit: &str,
-    files: &mut BaseFiles,
-    paths: &BTreeSet<String>,
-) -> ForgeResult<()> {
+async fn read_texts(at: At<'_>, files: &mut BaseFiles, paths: &BTreeSet<String>) -> ForgeResult<()> {
     let unread = |path: &String| files.get(path).filter(|file| file.kind == Kind::File && file.text.is_none());
     let wanted: Vec<(String, String)> = paths.iter().filter_map(|path| Some((path.clone(), unread(path)?.blob_id.clone()))).collect();
-    for ((path, _), text) in wanted.iter().zip(texts(forge, project, commit, &wanted).await?) {
+    for ((path, _), text) in wanted.iter().zip(texts(at, &wanted).await?) {
         if let Some(file) = files.get_mut(path) {
             file.text = Some(text);
         }
@@ -88,49 +79,34 @@ async fn read_texts(
 }
 
 /// The text of each file, which is given by its path and its blob id.
-///
-/// # Errors
-/// The forge could not be asked.
-pub async fn texts(forge: &dyn Forge, project: &ProjectRef, commit: &str, files: &[(String, String)]) -> ForgeResult<Vec<Text>> {
+pub async fn texts(at: At<'_>, files: &[(String, String)]) -> ForgeResult<Vec<Text>> {
     let mut texts = Vec::with_capacity(files.len());
-    each_text(forge, project, commit, files, |_, text| texts.push(text)).await?;
+    each_text(at, files, |_, text| texts.push(text)).await?;
     Ok(texts)
 }
 
 /// As [`texts`], but gives each text to `take` with the number of its file. So only the texts of one call are in memory.
-pub(crate) async fn each_text(
-    forge: &dyn Forge,
-    project: &ProjectRef,
-    commit: &str,
-    files: &[(String, String)],
-    mut take: impl FnMut(usize, Text) + Send,
-) -> ForgeResult<()> {
+pub(crate) async fn each_text(at: At<'_>, files: &[(String, String)], mut take: impl FnMut(usize, Text) + Send) -> ForgeResult<()> {
     let mut numbers = 0..;
-    for some in files.chunks(forge.features().files_a_call) {
-        let many = if some.len() > FILES_AT_ONCE { forge.read_many(project, commit, some).await } else { Ok(Vec::new()) };
+    for some in files.chunks(at.forge.features().files_a_call) {
+        let many = if some.len() > FILES_AT_ONCE { at.forge.read_many(at.project, at.commit, some).await } else { Ok(Vec::new()) };
         // If the forge is down, the single reads report that.
         let many = many.inspect_err(|error| tracing::warn!(event = "files_read_singly", %error)).unwrap_or_default();
         let by_id: BTreeMap<String, String> =
             many.into_iter().filter(|text| text.len() <= EDITED_BYTES_MAX).map(|text| (blob_id(&text), text)).collect();
         for few in some.chunks(FILES_AT_ONCE) {
-            let reads: Vec<_> = few.iter().map(|file| text_of(forge, project, commit, file, by_id.get(&file.1))).collect();
+            let reads: Vec<_> = few.iter().map(|file| text_of(at, file, by_id.get(&file.1))).collect();
             try_join_all(reads).await?.into_iter().zip(&mut numbers).for_each(|(text, number)| take(number, text));
         }
     }
     Ok(())
 }
 
-async fn text_of(
-    forge: &dyn Forge,
-    project: &ProjectRef,
-    commit: &str,
-    file: &(String, String),
-    known: Option<&String>,
-) -> ForgeResult<Text> {
+async fn text_of(at: At<'_>, file: &(String, String), known: Option<&String>) -> ForgeResult<Text> {
     if let Some(text) = known {
         return Ok(Ok(text.clone()));
     }
-    Ok(match forge.read_file(project, commit, &file.0, &file.1).await? {
+    Ok(match at.forge.read_file(at.project, at.commit, &file.0, &file.1).await? {
         FileContent::Text(text) => Ok(text),
         FileContent::NotText => Err("the file is not UTF-8 text, so its entries cannot be changed".to_owned()),
         FileContent::TooLarge => Err(format!("the file has more than {EDITED_BYTES_MAX} bytes, so its entries cannot be changed")),
@@ -145,23 +121,18 @@ const NAMES_A_CALL: usize = 100;
 
 /// Renders the members on this commit for the first time. Only the first rendering looks for names that differ only in letter case. Also
 /// returns the files that the changes depend on.
-///
-/// # Errors
-/// The forge could not be asked.
 pub async fn first_rendering(
-    forge: &dyn Forge,
-    project: &ProjectRef,
-    commit: &str,
+    at: At<'_>,
     places: &Places,
     members: &Members,
     allowed_prefixes: &[String],
 ) -> ForgeResult<(BaseFiles, Rendered)> {
-    let mut base = base(forge, project, commit, places, members).await?;
+    let mut base = base(at, places, members).await?;
     let mismatched = mismatched(members, &base);
-    read_texts(forge, project, commit, &mut base, &mismatched).await?;
+    read_texts(at, &mut base, &mismatched).await?;
     let rendered = render_with_places(places, members, &base, allowed_prefixes);
     let left = without(members, &rendered.expelled);
-    let names = names(forge, project, commit, folders_of_new_names(&left, &base)).await?;
+    let names = names(at, folders_of_new_names(&left, &base)).await?;
     let twins = twins(&left, &base, &names);
     if twins.is_empty() {
         return Ok((base, rendered));
@@ -180,13 +151,13 @@ fn without<'m>(members: &'m Members, expelled: &[Expelled]) -> Cow<'m, Members> 
     Cow::Owned(left.collect())
 }
 
-async fn names(forge: &dyn Forge, project: &ProjectRef, commit: &str, folders: Vec<String>) -> ForgeResult<Names> {
+async fn names(at: At<'_>, folders: Vec<String>) -> ForgeResult<Names> {
     let (mut names, mut calls_left) = (Names::new(), LISTING_CALLS_MAX);
     for folder in folders {
         if calls_left == 0 {
             break;
         }
-        let found = forge.list_folder(project, commit, &folder, Depth::Calls(calls_left)).await?;
+        let found = at.forge.list_folder(at.project, at.commit, &folder, Depth::Calls(calls_left)).await?;
         calls_left = calls_left.saturating_sub(found.len().div_ceil(NAMES_A_CALL).max(1));
         names.extend(found.into_iter().map(|entry| entry.path));
     }
@@ -194,19 +165,8 @@ async fn names(forge: &dyn Forge, project: &ProjectRef, commit: &str, folders: V
 }
 
 /// The members with a change that is missing at `landed_by`, the commit that brought the batch to the target branch.
-///
-/// # Errors
-/// The forge could not be asked.
-pub async fn missing(
-    forge: &dyn Forge,
-    project: &ProjectRef,
-    start: &str,
-    landed_by: &str,
-    places: &Places,
-    members: &Members,
-    judged: Judged,
-) -> ForgeResult<Vec<Expelled>> {
-    let mut now = base(forge, project, landed_by, places, members).await?;
+pub async fn missing(landed_by: At<'_>, start: &str, places: &Places, members: &Members, judged: Judged) -> ForgeResult<Vec<Expelled>> {
+    let mut now = base(landed_by, places, members).await?;
     let mut unheld = landed::unheld_wishes(places, members, &now);
     let listed = Listed::read(places, &texts_of(places, &now));
     let members: Members = members.iter().map(|(operation, change)| (operation.clone(), explicit_part(change, &listed, &now))).collect();
@@ -215,12 +175,12 @@ pub async fn missing(
     now.retain(|_, found| found.kind != Kind::Folder);
     let whole: Vec<PathQuery> =
         members.iter().flat_map(|(_, change)| &change.files).map(|file| PathQuery { path: file.path.clone(), hash: false }).collect();
-    let mut before = BaseFiles::new();
+    let (start, mut before) = (At { commit: start, ..landed_by }, BaseFiles::new());
     if !landed::missing(members, &before, &now, Judged::AsRendered).is_empty() {
-        before = exist(forge, project, start, &whole).await?;
+        before = exist(start, &whole).await?;
         let doubtful = landed::in_doubt(members, &before, &now);
-        read_texts(forge, project, start, &mut before, &doubtful).await?;
-        read_texts(forge, project, landed_by, &mut now, &doubtful).await?;
+        read_texts(start, &mut before, &doubtful).await?;
+        read_texts(landed_by, &mut now, &doubtful).await?;
     }
     let mut missing = landed::missing(members, &before, &now, judged);
     unheld.retain(|one| missing.iter().all(|other| other.operation != one.operation));

@@ -63,7 +63,7 @@ impl<'h> History<'h> {
             return Ok((file.content.as_deref().map(blob_id) != blob).then(|| json!(blob)));
         }
         if let Some(blob) = blob.as_ref().filter(|blob| !self.texts.contains_key(*blob)) {
-            let text = texts(self.forge, self.project, commit, &[(path.to_owned(), blob.clone())]).await?.pop().and_then(Result::ok);
+            let text = texts(self.project.at(self.forge, commit), &[(path.to_owned(), blob.clone())]).await?.pop().and_then(Result::ok);
             self.texts.insert(blob.clone(), text);
         }
         let text = blob.and_then(|blob| self.texts.get(&blob)?.as_deref());

@@ -41,7 +41,7 @@ async fn read(forge: &dyn Forge, partition: &Partition, set: &RuleSet) -> ForgeR
         return Ok((source, None));
     }
     let only = Only { prefixes: &partition.settings.allowed_prefixes, ..Only::default() };
-    let survey = Survey::begin(forge, &project, commit, &listing.places, only).await?;
+    let survey = Survey::begin(project.at(forge, &commit), &listing.places, only).await?;
     let list = survey.possible_targets().map(|names| names.fold("\n".to_owned(), |list, name| list + name + "\n"));
     Ok((source, list.filter(|list| list.len() <= LIST_BYTES_MAX)))
 }

@@ -22,9 +22,6 @@ pub enum Found {
 }
 
 /// Makes one call if the branch is still at the stored commit, two if the file has not changed, and else three.
-///
-/// # Errors
-/// The forge could not be asked.
 pub async fn read(forge: &dyn Forge, project: &ProjectRef, stored: Option<&RulesFile>) -> ForgeResult<Found> {
     let unusable = |problem: String| Ok(Found::Unusable(vec![problem]));
     let commit_sha = forge.target_head(project).await?;

@@ -6,7 +6,7 @@ use places::{Places, Wish};
 use shared::decide::render::{BaseFile, BaseFiles};
 use shared::paths::{check_names, folders_above};
 
-use crate::forge::{Depth, FolderEntry, Forge, ForgeError, ForgeResult, Kind, ProjectRef};
+use crate::forge::{At, Depth, FolderEntry, ForgeError, ForgeResult, Kind};
 
 /// Most files whose path does not show their target. Each round and each part of a survey reads all of them, in one invocation.
 pub const SEARCHED_FILES_MAX: usize = 1_000;
@@ -19,13 +19,7 @@ pub(crate) struct Sources {
     listed: Vec<FolderEntry>,
 }
 
-pub(crate) async fn of_wishes(
-    forge: &dyn Forge,
-    project: &ProjectRef,
-    commit: &str,
-    places: &Places,
-    wishes: &[Wish],
-) -> ForgeResult<Sources> {
+pub(crate) async fn of_wishes(at: At<'_>, places: &Places, wishes: &[Wish]) -> ForgeResult<Sources> {
     let (mut paths, mut folders) = (BTreeSet::new(), BTreeMap::new());
     for wish in wishes {
         let sources = places.sources(Some(wish));
@@ -34,7 +28,7 @@ pub(crate) async fn of_wishes(
             *folders.entry(folder).or_default() |= is_deep;
         }
     }
-    let mut listed = list(forge, project, commit, &folders).await?;
+    let mut listed = list(at, &folders).await?;
     listed.retain(|file| places.is_source(&file.path, None) && wishes.iter().any(|wish| places.is_source(&file.path, Some(wish))));
     refuse_too_many(listed.iter().filter(|file| places.target_of_path(&file.path).is_none()).count())?;
     Ok(Sources { paths, listed })
@@ -46,18 +40,13 @@ pub(crate) fn is_possible(path: &str) -> bool {
 }
 
 /// The entries of these folders, without the folders among them. `true`: also the entries of all subfolders.
-pub(crate) async fn list(
-    forge: &dyn Forge,
-    project: &ProjectRef,
-    commit: &str,
-    folders: &BTreeMap<String, bool>,
-) -> ForgeResult<Vec<FolderEntry>> {
+pub(crate) async fn list(at: At<'_>, folders: &BTreeMap<String, bool>) -> ForgeResult<Vec<FolderEntry>> {
     let is_covered = |folder: &str| {
         !folder.is_empty() && std::iter::once("").chain(folders_above(folder)).any(|above| folders.get(above) == Some(&true))
     };
     let mut all = Vec::new();
     for (folder, is_deep) in folders.iter().filter(|(folder, _)| !is_covered(folder) && (folder.is_empty() || is_possible(folder))) {
-        let entries = forge.list_folder(project, commit, folder, if *is_deep { Depth::All } else { Depth::One }).await?;
+        let entries = at.forge.list_folder(at.project, at.commit, folder, if *is_deep { Depth::All } else { Depth::One }).await?;
         all.extend(entries.into_iter().filter(|entry| entry.kind != Kind::Folder));
     }
     Ok(all)

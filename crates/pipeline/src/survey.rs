@@ -12,7 +12,7 @@ use shared::paths::is_excluded;
 use shared::request::{Change, FileChange};
 
 use crate::contents::{each_text, texts};
-use crate::forge::{FolderEntry, Forge, ForgeResult, Kind, PathQuery, ProjectRef};
+use crate::forge::{At, FolderEntry, Forge, ForgeResult, Kind, PathQuery, ProjectRef};
 use crate::sources::{is_possible, list, refuse_too_many};
 use part::Findings;
 pub use part::{Accesses, Found, Mention, Part};
@@ -47,14 +47,15 @@ impl<'s> Survey<'s> {
     ///
     /// # Errors
     /// The forge could not be asked, or the layout has too many such files.
-    pub async fn begin(forge: &dyn Forge, project: &ProjectRef, commit: String, places: &'s Places, only: Only<'s>) -> ForgeResult<Self> {
+    pub async fn begin(at: At<'_>, places: &'s Places, only: Only<'s>) -> ForgeResult<Self> {
         let sources = places.sources(None);
         let mut files: BTreeMap<String, FolderEntry> =
-            list(forge, project, &commit, &sources.folders).await?.into_iter().map(|file| (file.path.clone(), file)).collect();
+            list(at, &sources.folders).await?.into_iter().map(|file| (file.path.clone(), file)).collect();
         let named = sources.paths.into_iter().filter(|path| is_possible(path) && !files.contains_key(path));
         let named: Vec<PathQuery> = named.map(|path| PathQuery { path, hash: false }).collect();
         if !named.is_empty() {
-            let found = forge.existing_paths(project, &commit, &named).await?.into_iter().filter(|(_, file)| file.kind != Kind::Folder);
+            let found =
+                at.forge.existing_paths(at.project, at.commit, &named).await?.into_iter().filter(|(_, file)| file.kind != Kind::Folder);
             files.extend(found.map(|(path, file)| (path.clone(), FolderEntry { path, kind: file.kind, blob_id: file.blob_id })));
         }
         let (mut by_target, mut others) = (BTreeMap::<String, Vec<FolderEntry>>::new(), Vec::new());
@@ -69,8 +70,8 @@ impl<'s> Survey<'s> {
         if places.needs_texts() {
             refuse_too_many(others.len())?;
         }
-        let mut survey = Self { commit, places, only, by_target, shared: Findings::default() };
-        survey.shared = survey.read(forge, project, others.iter().collect()).await?;
+        let mut survey = Self { commit: at.commit.to_owned(), places, only, by_target, shared: Findings::default() };
+        survey.shared = survey.read(at, others.iter().collect()).await?;
         Ok(survey)
     }
 
@@ -80,9 +81,6 @@ impl<'s> Survey<'s> {
     }
 
     /// The next targets after the one with this folded name. `None`: from the first target.
-    ///
-    /// # Errors
-    /// The forge could not be asked.
     pub async fn part(&self, forge: &dyn Forge, project: &ProjectRef, after: Option<&str>) -> ForgeResult<Part> {
         let (mut files, mut last) = (Vec::new(), None);
         let mut rest = self.by_target.range::<str, _>((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
@@ -94,12 +92,12 @@ impl<'s> Survey<'s> {
             }
         }
         let files_left = rest.map(|(_, some)| some.len()).sum();
-        let own = self.read(forge, project, files).await?;
+        let own = self.read(project.at(forge, &self.commit), files).await?;
         let range = (after.map(str::to_owned), last.filter(|_| files_left > 0));
         Ok(Part::of(self.places, own, &self.shared, range, files_left))
     }
 
-    async fn read(&self, forge: &dyn Forge, project: &ProjectRef, files: Vec<&FolderEntry>) -> ForgeResult<Findings> {
+    async fn read(&self, at: At<'_>, files: Vec<&FolderEntry>) -> ForgeResult<Findings> {
         let mut findings = Findings::default();
         let (files, links): (Vec<&FolderEntry>, Vec<&FolderEntry>) = files.into_iter().partition(|file| file.kind == Kind::File);
         for link in links {
@@ -107,7 +105,7 @@ impl<'s> Survey<'s> {
         }
         if self.places.needs_texts() {
             let blobs: Vec<(String, String)> = files.iter().map(|file| (file.path.clone(), file.blob_id.clone())).collect();
-            each_text(forge, project, &self.commit, &blobs, |at, text| findings.add(self.places, self.only, files[at], text)).await?;
+            each_text(at, &blobs, |number, text| findings.add(self.places, self.only, files[number], text)).await?;
         } else {
             for file in files {
                 findings.add(self.places, self.only, file, Ok(String::new()));
@@ -118,21 +116,13 @@ impl<'s> Survey<'s> {
 }
 
 /// The grant that describes each access, in their order; own files are read now.
-///
-/// # Errors
-/// The forge could not be asked.
-pub async fn changes(
-    forge: &dyn Forge,
-    project: &ProjectRef,
-    commit: &str,
-    accesses: &[&Found],
-) -> ForgeResult<Vec<Result<Change, String>>> {
+pub async fn changes(at: At<'_>, accesses: &[&Found]) -> ForgeResult<Vec<Result<Change, String>>> {
     let own = |found: &&Found| match found {
         Found::File { path, blob_id } => Some((path.clone(), blob_id.clone())),
         Found::Entries(_) => None,
     };
     let files: Vec<(String, String)> = accesses.iter().filter_map(own).collect();
-    let mut texts = texts(forge, project, commit, &files).await?.into_iter();
+    let mut texts = texts(at, &files).await?.into_iter();
     let change = |found: &&Found| match found {
         Found::Entries(granted) => Ok((**granted).clone()),
         Found::File { path, .. } => {

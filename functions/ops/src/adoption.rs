@@ -50,10 +50,11 @@ impl Adoption {
         let (at_start, mut tries) = (self.adopted, 0);
         while let Some(branch) = reader.read(relay).await? {
             let before = self.adopted;
-            let found: Vec<(&Key, &Found)> = branch.without_access().collect();
+            let mut found: Vec<(&Key, &Found)> = branch.without_access().collect();
             let held = (branch.found.accesses.len() - found.len()).saturating_sub(before - at_start);
-            self.left = if command.dry_run { 0 } else { found.len() };
-            for (at, some) in found.chunks(AT_ONCE).enumerate().filter(|_| !command.dry_run) {
+            found.retain(|_| !command.dry_run);
+            self.left = found.len();
+            for (at, some) in found.chunks(AT_ONCE).enumerate() {
                 if at > 0 && Instant::now() + TIME_FOR_ONE > stop_at {
                     return Ok(None);
                 }
@@ -92,7 +93,8 @@ impl Adoption {
             found.iter().copied().partition(|(key, _)| branch.is_settled || !branch.known.contains_key(*key));
         let files: Vec<&Found> = certain.iter().map(|(_, found)| *found).collect();
         let mut accesses = Vec::with_capacity(certain.len());
-        for ((key, _), change) in certain.iter().zip(changes(&*relay.forge, &reader.scope.project(), &branch.commit, &files).await?) {
+        let changes = changes(reader.scope.project().at(&*relay.forge, &branch.commit), &files).await?;
+        for ((key, _), change) in certain.iter().zip(changes) {
             match change.and_then(|change| present(key, change, branch)) {
                 Ok(present) => accesses.push(present),
                 Err(why) => drop(self.refused.insert(format!("{} {}", key.0, key.1), format!("{} on {}: {why}", key.0, key.1))),

@@ -165,7 +165,7 @@ impl Reader<'_> {
             reads += 1;
             let survey = match self.survey.take() {
                 Some(survey) => survey,
-                None => Survey::begin(forge, &project, forge.target_head(&project).await?, &scope.places, only).await?,
+                None => Survey::begin(project.at(forge, &forge.target_head(&project).await?), &scope.places, only).await?,
             };
             let (commit, mut found) = (survey.commit.clone(), survey.part(forge, &project, self.cursor.target.as_deref()).await?);
             found.accesses = spellings::as_stored(&relay.store, found.accesses).await?;

@@ -59,7 +59,7 @@ pub(crate) async fn compared(
     };
     let members: Members = accesses.iter().map(member).collect();
     let head = forge.target_head(project).await?;
-    let files = base(forge, project, &head, places, &members).await?;
+    let files = base(project.at(forge, &head), places, &members).await?;
     let rendered = render(&members, &files, &[String::new()]);
     let mut differing: Differing = members.iter().map(|(operation, _)| (operation.clone(), Difference::Gone)).collect();
     for idle in &rendered.idle {

@@ -56,7 +56,7 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
     }
     let members = vec![(OperationId::new(), Change { edits: vec![file.clone()], ..Change::default() })];
     let read = match relay.forge.target_head(&project).await {
-        Ok(head) => base(&*relay.forge, &project, &head, &places, &members).await.map(|mut files| (head, files.remove(path))),
+        Ok(head) => base(project.at(&*relay.forge, &head), &places, &members).await.map(|mut files| (head, files.remove(path))),
         Err(error) => Err(error),
     };
     Ok(match read.map(|(head, found)| (head, found.and_then(|found| found.text))) {

@@ -88,7 +88,7 @@ async fn changes(forge: &dyn Forge, plan: &Plan, members: &Members) -> Result<Va
     let project = ProjectRef::of(settings);
     let start_sha = forge.target_head(&project).await?;
     let (_, rendered) =
-        first_rendering(forge, &project, &start_sha, &settings.layout().places(), members, &settings.allowed_prefixes).await?;
+        first_rendering(project.at(forge, &start_sha), &settings.layout().places(), members, &settings.allowed_prefixes).await?;
     Ok(summary(&start_sha, &rendered))
 }
 

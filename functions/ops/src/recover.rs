@@ -106,7 +106,7 @@ async fn find_on_target(relay: &Relay, operation: &OperationId, known: &failed::
         else {
             continue;
         };
-        if missing(&*relay.forge, &project, &start_sha, &commit, &batch.layout.places(), &member, Judged::AsRendered).await?.is_empty() {
+        if missing(project.at(&*relay.forge, &commit), &start_sha, &batch.layout.places(), &member, Judged::AsRendered).await?.is_empty() {
             return Ok(Containment::Yes { commit });
         }
         found = Containment::OtherContent { commit, paths: paths_of(&member[0].1) };

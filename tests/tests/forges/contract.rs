@@ -108,7 +108,7 @@ async fn many_files_are_read_in_one_call_and_none_is_lost_or_changed(kind: Forge
 
     let asked: Vec<(String, String)> = files.iter().map(|(path, text)| (path.clone(), blob_id(text))).collect();
     let before = forge.calls();
-    let mut texts = pipeline::contents::texts(&**forge, project, &commit, &asked).await.expect("an answer");
+    let mut texts = pipeline::contents::texts(project.at(&**forge, &commit), &asked).await.expect("an answer");
     let calls = forge.calls() - before;
     assert!(texts.pop().is_some_and(|large| large.is_err_and(|why| why.contains("more than 4194304 bytes"))));
     assert_eq!(texts, files[..files.len() - 1].iter().map(|(_, text)| Ok(text.clone())).collect::<Vec<_>>());

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use adapters::forge::Depth;
+use adapters::forge::{Depth, ProjectRef};
 use local::gitea::{Ci, TARGET_BRANCH, User};
 use serde_json::json;
 
@@ -79,7 +79,7 @@ async fn a_long_folder_is_read_in_few_calls_and_also_without_git_over_http() {
     assert_eq!(found["drift"]["without_access"]["count"], accesses(FILES), "{}", found["reason"]);
     assert!(site.relay.forge.calls() - before < 20, "{} calls", site.relay.forge.calls() - before);
 
-    let project = adapters::forge::ProjectRef::new(site.repository.project(), None, TARGET_BRANCH);
+    let project = ProjectRef::new(site.repository.project(), None, TARGET_BRANCH);
     let commit = site.relay.forge.target_head(&project).await.expect("a head");
     let mut answers = Vec::new();
     for (call, is_few) in [(Call::Answered, true), (Call::Lost, false)] {
@@ -89,7 +89,7 @@ async fn a_long_folder_is_read_in_few_calls_and_also_without_git_over_http() {
         assert_eq!(forge.calls() <= 3, is_few, "the repository, the first page and the trees, or more pages: {}", forge.calls());
         entries.sort_by(|one, other| one.path.cmp(&other.path));
         let files: Vec<(String, String)> = entries.iter().rev().take(6).map(|file| (file.path.clone(), file.blob_id.clone())).collect();
-        answers.push((entries, pipeline::contents::texts(forge, &project, &commit, &files).await.expect("the texts")));
+        answers.push((entries, pipeline::contents::texts(project.at(forge, &commit), &files).await.expect("the texts")));
     }
     assert!(answers[0].0.len() > FILES && answers[0] == answers[1]);
 }

@@ -18,7 +18,6 @@ pub(super) mod webhook;
 mod wire;
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
@@ -76,12 +75,6 @@ impl Gitea {
     #[must_use]
     pub fn with_close_delay(self, close_delay: Duration) -> Self {
         Self { close_delay, ..self }
-    }
-}
-
-impl fmt::Debug for Gitea {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Gitea").field("base", &self.client.base()).finish_non_exhaustive()
     }
 }
 

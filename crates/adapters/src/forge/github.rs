@@ -22,7 +22,6 @@ mod sign_in;
 pub(super) mod webhook;
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::time::Instant;
 
 use super::git::{self, Git};
@@ -75,12 +74,6 @@ impl GitHub {
         let (base_url, roots) = address::of_api(&options.base_url)?;
         let client = Client::without_token(API, &ForgeOptions { base_url, ..options })?;
         Ok(Self { client, roots, sign_in, limits: limits::Limits::default(), repositories: Remembered::default() })
-    }
-}
-
-impl fmt::Debug for GitHub {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("GitHub").field("base", &self.client.base()).finish_non_exhaustive()
     }
 }
 

@@ -48,6 +48,10 @@ impl ProjectRef {
         Self { required_checks: settings.required_checks.clone(), ..project }
     }
 
+    pub fn at<'a>(&'a self, forge: &'a dyn Forge, commit: &'a str) -> At<'a> {
+        At { forge, project: self, commit }
+    }
+
     /// The checks that the partition adds to those of the forge.
     pub fn named_checks(&self) -> &[String] {
         self.required_checks.as_deref().unwrap_or_default()
@@ -57,6 +61,14 @@ impl ProjectRef {
     pub fn has_no_checks(&self) -> bool {
         self.required_checks.as_ref().is_some_and(Vec::is_empty)
     }
+}
+
+/// The files of a project at one commit.
+#[derive(Clone, Copy)]
+pub struct At<'a> {
+    pub forge: &'a dyn Forge,
+    pub project: &'a ProjectRef,
+    pub commit: &'a str,
 }
 
 /// A commit of the repository.

@@ -122,7 +122,7 @@ impl Relay {
         let mut members = batch::contents(&self.store, batch.id).await?;
         let places = batch.layout.places();
         let (start_sha, base) = match &batch.start_sha {
-            Some(start_sha) => (start_sha.clone(), base(&*self.forge, project, start_sha, &places, &members).await?),
+            Some(start_sha) => (start_sha.clone(), base(project.at(&*self.forge, start_sha), &places, &members).await?),
             None => {
                 let head = self.forge.target_head(project).await?;
                 let (mut refused, rebased) = Box::pin(self.check_order(batch, project, &head, &mut members)).await?;
@@ -131,7 +131,8 @@ impl Relay {
                     left.to_mut().retain(|(operation, _)| refused.iter().all(|gone| gone.operation != *operation));
                 }
                 let (base, first) = loop {
-                    let (base, mut first) = first_rendering(&*self.forge, project, &head, &places, &left, &batch.allowed_prefixes).await?;
+                    let (base, mut first) =
+                        first_rendering(project.at(&*self.forge, &head), &places, &left, &batch.allowed_prefixes).await?;
                     let more = requirements::refused(&self.store, &first.learnt).await?;
                     if more.is_empty() {
                         first.expelled.append(&mut refused);

@@ -143,7 +143,7 @@ pub(super) async fn ask_target(relay: &Relay, batch: &Batch, facts: Option<&MrFa
         let missing = if is_exact {
             Vec::new()
         } else {
-            missing(&*relay.forge, &project, start_sha, &commit, &batch.layout.places(), &members, Judged::AsRendered).await?
+            missing(project.at(&*relay.forge, &commit), start_sha, &batch.layout.places(), &members, Judged::AsRendered).await?
         };
         if !missing.is_empty() {
             // The log does not contain the paths, because they contain names of people.
@@ -177,7 +177,7 @@ pub async fn held_now(relay: &Relay, batch: &Batch) -> Result<Result<Held, Forge
     let held = async {
         let head_sha = relay.forge.target_head(&project).await?;
         let start = batch.start_sha.as_deref().unwrap_or(&head_sha);
-        let missing = missing(&*relay.forge, &project, start, &head_sha, &batch.layout.places(), &members, Judged::AsItIs).await?;
+        let missing = missing(project.at(&*relay.forge, &head_sha), start, &batch.layout.places(), &members, Judged::AsItIs).await?;
         Ok(Held { head_sha, missing })
     };
     Ok(held.await)
