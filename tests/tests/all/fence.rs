@@ -77,13 +77,13 @@ async fn an_incomplete_fence_does_not_count_and_is_repaired() {
     }
 }
 
-/// The columns that release a482c83 writes in each table behind the fence.
+/// Columns that release a482c83 writes in each table behind the fence. The status of a batch has its default.
 const RELEASED_COLUMNS: [(&str, &str); 4] = [
     (
         "merge_batch_request",
         "operation_id, partition_key, created_at, rank_at, bytes, expires_at, requested_by, turn, admitted_at, cleared",
     ),
-    ("merge_batch", "partition_key, claim_token, status, trigger_kind, requested_by"),
+    ("merge_batch", "partition_key, claim_token, trigger_kind, requested_by"),
     ("decision", "proposal_id, person, verdict, comment, content_hash, commit_sha, folded_requester, folded_subject"),
     (
         "proposal",
