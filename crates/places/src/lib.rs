@@ -66,6 +66,8 @@ pub struct Reading {
     pub possible_targets: BTreeSet<String>,
     /// The file, or single entries, that cannot be read: one sentence each, which starts with the path.
     pub unreadable: Vec<String>,
+    /// For each part of a valid file that cannot be read: its target, if that is known, and its folded keys and values.
+    pub unreadable_parts: Vec<(String, String)>,
     /// Numbers, from 0, of the places that found a list or an entry in this file.
     pub matched: BTreeSet<usize>,
 }
@@ -172,6 +174,9 @@ impl Places {
             let removal = plan::removal(&self.all[found.node.place], found, true);
             reading.entries.push(Entry { access, attributes, place: found.node.place, path: path.to_owned(), removal });
         }
+        let parts = scan.problems.iter().filter(|problem| !problem.location.is_empty());
+        let part = |one: &scan::Problem| Some((self.all[one.place].target.fill(&one.marks).ok()?, one.text.as_deref()?.to_owned()));
+        reading.unreadable_parts = parts.filter_map(part).collect();
         let mut seen = BTreeSet::new();
         reading.unreadable = scan.problems.iter().map(|problem| &problem.sentence).filter(|one| seen.insert(*one)).cloned().collect();
         reading

@@ -29,7 +29,7 @@ pub struct Evidence {
     pub left_out: BTreeMap<String, BTreeSet<String>>,
 }
 
-/// Lists with the same steps and key. They are judged together.
+/// Lists with the same steps and key, in files with similar paths. They are judged together.
 #[derive(Default)]
 struct Group {
     lists: Vec<List>,
@@ -49,22 +49,22 @@ pub fn gather(checkout: &Checkout) -> (Vec<List>, Evidence) {
     let least = named.iter().map(|group| group.names.len()).max().unwrap_or_default() / LARGE_PART;
     let large = || named.iter().filter(|group| group.names.len() >= least);
     evidence.persons = large().flat_map(|group| &group.names).filter(|name| !evidence.is_team(name)).cloned().collect();
-    let near: BTreeSet<String> = large().flat_map(|group| &group.lists).flat_map(|list| [folder(list), shape(list)]).collect();
-    let parent = |list: &List| json!([folder(list), list.at]).to_string();
+    let near: BTreeSet<String> = large().flat_map(|group| &group.lists).flat_map(surroundings).collect();
+    let parent = |list: &List| json!([split(&list.path).0, list.at]).to_string();
     let parents: BTreeSet<String> = named.iter().flat_map(|group| &group.lists).map(parent).collect();
     let mut accepted: Vec<List> = Vec::new();
     for Group { lists, objection, names, is_named, has_teams } in groups {
         let (first, known) = (&lists[0], names.intersection(&evidence.persons).count());
         let is_sibling = first.key.is_some() && lists.iter().any(|list| parents.contains(&parent(list)));
         let has_persons = if is_named {
-            known * 3 >= names.len().max(1) || lists.iter().any(|list| near.contains(&folder(list)) || near.contains(&shape(list)))
+            known * 3 >= names.len().max(1) || lists.iter().flat_map(surroundings).any(|one| near.contains(&one))
         } else {
             known > usize::from(!is_sibling) && known * 2 >= names.len().min(evidence.persons.len())
                 || is_sibling && first.key.as_deref().is_some_and(words::is_role)
         };
         let why = match objection {
             Some(why) => (is_named || is_sibling || known > 0).then_some(why),
-            None if has_teams => Some(format!("the lists {:?} have teams, not persons", label(first))),
+            None if has_teams => (first.kind != Kind::OwnFile).then(|| format!("the lists {:?} have teams, not persons", label(first))),
             None if has_persons => {
                 accepted.extend(lists);
                 continue;
@@ -138,8 +138,11 @@ impl Evidence {
         for list in all {
             let sample = || samples.contains(&list.path).then(|| "the lists look like examples or the data of tests".to_owned());
             let objection = sample().or_else(|| self.objection(&list));
-            let folder = (list.kind == Kind::OwnFile).then(|| folder(&list));
-            let group = groups.entry(json!([shape(&list), folder, objection]).to_string()).or_default();
+            let (folders, stem, _) = split(&list.path);
+            // A list without steps has nothing in common with those of other files.
+            let file = (list.at.is_empty() && list.key.is_none()).then_some(stem);
+            let above = &folders[..if list.kind == Kind::OwnFile { folders.len() } else { folders.len().min(1) }];
+            let group = groups.entry(json!([above, folders.len(), file, list.at, list.key, objection]).to_string()).or_default();
             group.names.extend(list.persons.iter().map(|name| folded(name)));
             group.objection = objection;
             group.lists.push(list);
@@ -193,14 +196,10 @@ fn samples(all: &[List]) -> BTreeSet<String> {
     marked.iter().map(|list| &list.path).filter(|path| !real.contains(path)).cloned().collect()
 }
 
-fn folder(list: &List) -> String {
-    split(&list.path).0.join("/")
-}
-
-/// A list without steps has nothing in common with those of other files.
-fn shape(list: &List) -> String {
-    let file = if list.at.is_empty() && list.key.is_none() { list.path.as_str() } else { split(&list.path).2 };
-    json!([file, list.at, list.key]).to_string()
+/// Two lists are near each other if they have the same folder, or the same steps in files of the same name.
+fn surroundings(list: &List) -> [String; 2] {
+    let (folders, stem, _) = split(&list.path);
+    [folders.join("/"), json!([stem, list.at, list.key]).to_string()]
 }
 
 /// The last key above the entries, or the name of the file.

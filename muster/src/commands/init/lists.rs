@@ -155,7 +155,8 @@ fn has_members(value: &Value) -> bool {
 
 fn walk_map(here: &List, word: &str, map: &Map<String, Value>, found: &mut Vec<List>) {
     let (is_people, is_groups, is_root) = (words::is_people(word), words::is_groups(word), here.at.is_empty() && here.key.is_none());
-    if most(map.keys(), is_address) || is_people && most(map.keys(), is_name) && !map.values().any(has_members) {
+    let has_teams = map.values().any(has_members);
+    if most(map.keys(), is_address) || is_people && most(map.keys(), is_name) && !has_teams {
         let below = List { kind: Kind::Targets, is_named: true, ..here.then(json!(PERSON)) };
         let lists: Vec<List> = map.iter().filter_map(|(person, own)| Some(targets(&below, person, own.as_object()?))).flatten().collect();
         if !lists.is_empty() {
@@ -174,7 +175,7 @@ fn walk_map(here: &List, word: &str, map: &Map<String, Value>, found: &mut Vec<L
         if has_targets && !is_word() {
             let below = List { team: is_groups.then(|| key.clone()), ..here.named(json!(NAME), key) };
             // `teams: {push: [web]}` gives a permission to a team.
-            let is_named = if is_root { words::is_people(key) } else { !is_permission || word.ends_with("roles") };
+            let is_named = if is_root { words::is_people(key) } else { !has_teams && (!is_permission || word.ends_with("roles")) };
             match value.as_array().filter(|items| is_groups && !items.iter().any(Value::is_object)) {
                 Some(items) => found.extend(persons(&below, items, is_named)),
                 None => walk(&below, "", value, found),
@@ -237,13 +238,17 @@ fn persons(here: &List, items: &[Value], is_named: bool) -> Option<List> {
     (is_named && persons.is_empty() || most(&persons, is_name)).then(|| List { forms, persons, is_named, ..here.clone() })
 }
 
-/// A map that may lead from persons to their roles. Settings have the same shape, so a word alone does not decide.
-fn keys(here: &List, word: &str, map: &Map<String, Value>) -> Option<List> {
-    let role = |value: &Value| match value {
+/// The role in the value of a map, and the form of that value.
+fn role(value: &Value) -> Option<(String, Value)> {
+    match value {
         Value::String(role) if is_name(role) && !role.contains([' ', '@']) => Some((role.clone(), json!(ROLE))),
         Value::Object(map) => text_key(map, &ROLE_KEYS).map(|(key, role)| (role.to_owned(), json!({ key: ROLE }))),
         _ => None,
-    };
+    }
+}
+
+/// A map that may lead from persons to their roles. Settings have the same shape, so a word alone does not decide.
+fn keys(here: &List, word: &str, map: &Map<String, Value>) -> Option<List> {
     let (roles, forms): (Vec<String>, Vec<Value>) = map.values().map(role).collect::<Option<_>>()?;
     // `user: {name: ann}` describes one person.
     let is_one = text_key(map, &NAME_KEYS).or(text_key(map, &ROLE_KEYS)).is_some();
@@ -264,9 +269,10 @@ fn targets(here: &List, person: &str, own: &Map<String, Value>) -> Vec<List> {
             let entry = object.or(item.as_str().map(|name| (name, json!(NAME))));
             found.extend(entry.map(|(name, form)| one(form, here.named(json!(key), name))));
         }
-        let roles = inner.as_object().filter(|map| map.values().any(|role| role.as_str().is_some_and(words::is_role)));
-        let names = roles.into_iter().flat_map(Map::keys);
-        found.extend(names.map(|name| one(json!(ROLE), List { is_map: true, ..here.keyed(key).named(json!(NAME), name) })));
+        let pairs = || inner.as_object().into_iter().flatten().filter_map(|(name, value)| Some((name, role(value)?)));
+        if pairs().any(|(_, (role, _))| words::is_role(&role)) {
+            found.extend(pairs().map(|(name, (_, form))| one(form, List { is_map: true, ..here.keyed(key).named(json!(NAME), name) })));
+        }
     }
     found
 }

@@ -30,7 +30,7 @@ pub struct Matches {
     /// Also those without an entry.
     #[serde(skip)]
     names: BTreeSet<String>,
-    /// The targets of files that have no accesses, but something else at the steps of the place.
+    /// The targets that have something else where the place expects a list.
     #[serde(skip)]
     foreign: BTreeSet<String>,
 }
@@ -42,7 +42,8 @@ pub fn of(checkout: &Checkout, evidence: &Evidence, taken: &mut BTreeSet<String>
     let wanted: BTreeSet<&String> = found.listed.iter().filter(is_wanted).map(|entry| &entry.access.target).collect();
     let unwanted = found.listed.iter().map(|entry| &entry.access.target).chain(&found.foreign).filter(|target| !wanted.contains(target));
     let removed = found.names.iter().filter(|target| target.split('/').any(|part| evidence.is_removed(part)));
-    let except = (json!(unwanted.chain(removed).collect::<BTreeSet<_>>()), "these lists are left out, or another place reads them");
+    let except =
+        (json!(unwanted.chain(removed).collect::<BTreeSet<_>>()), "these targets are left out, have no list, or belong to another place");
     let names = (json!(not_persons(evidence, &found.listed)), "these names are teams or headings");
     let mut notes = Vec::new();
     for (member, (patterns, why)) in [("except", except), ("not_persons", names)].into_iter().filter(|(_, one)| one.0 != json!([])) {
@@ -76,12 +77,9 @@ fn read(checkout: &Checkout, evidence: &Evidence, place: &Value) -> Result<Match
     for path in checkout.paths.iter().filter(|path| places.is_source(path, None)) {
         let Ok(text) = checkout.text(path).map_err(|why| found.unreadable.push(format!("{path}: {why}"))) else { continue };
         let reading = places.read(path, &text);
-        // A damaged file, or one with a known person, may hide accesses. It stays, so that somebody repairs it.
-        let is_known = |word: &str| evidence.persons.contains(&folded(word));
-        let may_hide = || text.split([' ', '\n', '"', ',']).any(is_known) || edits::documents_as_written(path, &text, None).is_err();
-        if !reading.unreadable.is_empty() && !evidence.files.contains(path) && !may_hide() {
-            found.foreign.extend(places.target_of_path(path));
-        }
+        // A part with a known person may hide an access. It stays in the place, so that somebody repairs it.
+        let may_hide = |words: &str| words.split([' ', '\n', '"', ',']).any(|word| evidence.persons.contains(word));
+        found.foreign.extend(reading.unreadable_parts.into_iter().filter(|(_, words)| !may_hide(words)).map(|(target, _)| target));
         found.files += usize::from(!reading.matched.is_empty());
         found.unreadable.extend(reading.unreadable);
         found.names.extend(reading.targets);
@@ -106,10 +104,11 @@ fn not_persons(evidence: &Evidence, entries: &[Entry]) -> BTreeSet<String> {
     let names: BTreeSet<String> = entries.iter().map(|entry| folded(&entry.access.subject)).collect();
     let is_mark = |mark: &&str| {
         let marked: Vec<&String> = names.iter().filter(|name| name.starts_with(mark)).collect();
-        marked.len() < names.len() && most(marked, |name| *mark != "@" || evidence.is_team(name) || name.contains('/'))
+        let has_unmarked = marked.len() < names.len();
+        most(marked, |name| *mark != "@" || has_unmarked && (evidence.is_team(name) || name.contains('/')))
     };
     let marks: Vec<String> =
-        ["@", "group:", "team:", "serviceaccount:"].into_iter().filter(is_mark).map(|mark| format!("{mark}*")).collect();
+        ["@", "group:", "team:", "serviceaccount:", "system:"].into_iter().filter(is_mark).map(|mark| format!("{mark}*")).collect();
     let others = names.iter().filter(|name| evidence.headings.contains(*name) || marks.is_empty() && evidence.is_team(name));
     others.chain(&marks).cloned().collect()
 }
