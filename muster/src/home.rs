@@ -1,7 +1,8 @@
 //! The user's folders for configuration, data and cache.
 
-use std::fs;
-use std::path::PathBuf;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
@@ -27,6 +28,22 @@ pub fn profiles() -> Option<PathBuf> {
 /// The folder that contains the folders of `muster setup`.
 pub fn data() -> Option<PathBuf> {
     Some(user_folder("XDG_DATA_HOME", ".local/share")?.join("muster"))
+}
+
+/// Opens a file for locks, in a folder that only the user can enter. It creates both.
+pub fn lock_file(folder: &Path, name: &str) -> io::Result<File> {
+    fs::create_dir_all(folder)?;
+    #[cfg(unix)]
+    fs::set_permissions(folder, std::os::unix::fs::PermissionsExt::from_mode(0o700))?;
+    File::create(folder.join(name))
+}
+
+/// Replaces a file in one step. The new file has the mode 0600 from its start.
+pub fn write_private(folder: &Path, name: &str, text: &str) -> io::Result<File> {
+    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    file.write_all(text.as_bytes())?;
+    file.as_file().sync_all()?;
+    Ok(file.persist(folder.join(name))?)
 }
 
 fn user_folder(variable_name: &str, below_home: &str) -> Option<PathBuf> {

@@ -1,7 +1,6 @@
 //! The folder that `muster setup` makes for a repository. It is outside the checkout, and only its owner can enter it.
 
 use std::fs::{self, File, TryLockError};
-use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
@@ -52,15 +51,9 @@ impl Installation {
 
     /// Creates the folder, and reserves it until the returned file is closed.
     pub fn lock(&self) -> Result<File> {
-        let opened = || -> std::io::Result<File> {
-            fs::create_dir_all(&self.folder)?;
-            #[cfg(unix)]
-            fs::set_permissions(&self.folder, std::os::unix::fs::PermissionsExt::from_mode(0o700))?;
-            // The home folder may be a checkout, too.
-            fs::write(self.folder.join(".gitignore"), "*\n")?;
-            File::create(self.folder.join("lock"))
-        };
-        let file = opened().with_context(|| format!("cannot write in {}", self.folder.display()))?;
+        // The home folder may be a checkout, too.
+        let file = home::lock_file(&self.folder, "lock").and_then(|file| fs::write(self.folder.join(".gitignore"), "*\n").map(|()| file));
+        let file = file.with_context(|| format!("cannot write in {}", self.folder.display()))?;
         match file.try_lock() {
             Err(TryLockError::WouldBlock) => {
                 bail!("another `muster serve` or `muster setup` uses {}; stop it first", self.folder.display())
@@ -69,21 +62,11 @@ impl Installation {
         }
     }
 
-    /// Replaces a file in one step. The new file has the mode 0600, and is locked until it is closed.
-    pub fn write(&self, name: &str, text: &str) -> Result<File> {
-        let written = || -> std::io::Result<File> {
-            let mut file = tempfile::NamedTempFile::new_in(&self.folder)?;
-            file.write_all(text.as_bytes())?;
-            file.as_file().sync_all()?;
-            file.as_file().lock()?;
-            Ok(file.persist(self.folder.join(name))?)
-        };
-        written().with_context(|| format!("cannot write {name} in {}", self.folder.display()))
-    }
-
     /// Commands find this server until the returned file is closed.
     pub fn announce(&self, url: &str, token: &str) -> Result<File> {
-        self.write(SERVER, &format!("{} {token}", url.replace("//0.0.0.0:", "//127.0.0.1:")))
+        let text = format!("{} {token}", url.replace("//0.0.0.0:", "//127.0.0.1:"));
+        let file = home::write_private(&self.folder, SERVER, &text).and_then(|file| file.lock().map(|()| file));
+        file.with_context(|| format!("cannot write in {}", self.folder.display()))
     }
 
     /// Address and token of the running server. The port of a killed server may belong to another program, so its file does not count.

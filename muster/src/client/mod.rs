@@ -196,9 +196,9 @@ pub fn http_client(address: &str, redirects: Policy) -> Result<reqwest::Client, 
 
 /// The first cause of a failed call.
 pub fn cause(why: &reqwest::Error) -> String {
-    let mut cause: &dyn std::error::Error = why;
-    while let Some(deeper) = cause.source() {
-        cause = deeper;
-    }
-    if why.is_timeout() { "no answer in time".to_owned() } else { cause.to_string() }
+    if why.is_timeout() { "no answer in time".to_owned() } else { first_cause(why) }
+}
+
+fn first_cause(why: &(dyn std::error::Error + 'static)) -> String {
+    why.source().map_or_else(|| why.to_string(), first_cause)
 }

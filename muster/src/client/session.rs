@@ -1,7 +1,7 @@
 //! Stores the tokens of `muster login`, in one file for each profile and server. Only the user can read it.
 
-use std::fs::{self, DirBuilder, File};
-use std::io::{ErrorKind, Write};
+use std::fs::{self, File};
+use std::io::ErrorKind;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
@@ -22,6 +22,7 @@ pub struct Session {
 #[derive(Debug)]
 pub struct SessionFile {
     folder: PathBuf,
+    name: String,
     path: PathBuf,
 }
 
@@ -31,7 +32,7 @@ impl SessionFile {
         let folder = home::profiles()?.with_file_name("sessions");
         let url = reqwest::Url::parse(url).ok()?;
         let name = hex::encode(Sha256::digest(format!("{url} {}", profile.unwrap_or_default())));
-        Some(Self { path: folder.join(format!("{name}.json")), folder })
+        Some(Self { path: folder.join(format!("{name}.json")), folder, name })
     }
 
     pub fn exists(&self) -> bool {
@@ -81,29 +82,15 @@ impl SessionFile {
         serde_json::from_slice(&bytes).map_err(|_| ended(&format!("{} is damaged", self.path.display())))
     }
 
-    /// A temporary file has the mode 0600 from its start, and replaces the old file in one step.
     fn write(&self, session: &Session) -> Result<(), Failure> {
-        let written = || -> std::io::Result<()> {
-            let mut file = tempfile::NamedTempFile::new_in(&self.folder)?;
-            file.write_all(&serde_json::to_vec(session)?)?;
-            file.persist(&self.path)?;
-            Ok(())
-        };
-        written().map_err(|why| self.unwritable(&why))
+        let text = serde_json::json!(session).to_string();
+        home::write_private(&self.folder, &format!("{}.json", self.name), &text).map(drop).map_err(|why| self.unwritable(&why))
     }
 
     /// Creates the folder, and waits until no other command changes this session. The lock ends with the returned file.
     async fn lock(&self) -> Result<File, Failure> {
-        let (folder, path) = (self.folder.clone(), self.path.with_extension("lock"));
-        let locked = tokio::task::spawn_blocking(move || -> std::io::Result<File> {
-            let mut builder = DirBuilder::new();
-            #[cfg(unix)]
-            std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-            builder.recursive(true).create(folder)?;
-            let file = File::create(path)?;
-            file.lock()?;
-            Ok(file)
-        });
+        let file = home::lock_file(&self.folder, &format!("{}.lock", self.name)).map_err(|why| self.unwritable(&why))?;
+        let locked = tokio::task::spawn_blocking(move || file.lock().map(|()| file));
         locked.await.unwrap_or_else(|why| Err(why.into())).map_err(|why| self.unwritable(&why))
     }
 

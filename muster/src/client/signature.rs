@@ -75,13 +75,9 @@ impl Signer {
             return Ok(credentials.clone());
         }
         let credentials = self.provider.provide_credentials().await.map_err(|why| {
-            let mut cause: &dyn std::error::Error = &why;
-            while let Some(deeper) = cause.source() {
-                cause = deeper;
-            }
             let next = "sign in to AWS, for example with `aws sso login`, then try again. If only the aws command has credentials, run\n  \
                         eval \"$(aws configure export-credentials --format env)\"";
-            Failure::new(Kind::SignIn, format!("there are no AWS credentials ({cause}): {next}"))
+            Failure::new(Kind::SignIn, format!("there are no AWS credentials ({}): {next}", super::first_cause(&why)))
         })?;
         Ok(fetched.insert(credentials).clone())
     }

@@ -103,11 +103,8 @@ impl Sources {
 
     pub fn get(&self, name: &str) -> Option<String> {
         self.asked.borrow_mut().insert(name.to_lowercase());
-        let given = self
-            .options
-            .get(name)
-            .cloned()
-            .or_else(|| variable(name).filter(|_| !self.ignored.iter().any(|start| name.starts_with(start))));
+        let is_ignored = self.ignored.iter().any(|start| name.starts_with(start));
+        let given = self.options.get(name).cloned().or_else(|| variable(name).filter(|_| !is_ignored));
         given.or_else(|| self.file.values.get(&name.to_lowercase()).map(text_of)).filter(|value| !value.trim().is_empty())
     }
 

@@ -68,6 +68,12 @@ async fn a_setup_that_cannot_work_names_the_cause_and_writes_nothing() {
     refused(TOKEN, &["--yes", "--project", "acme/other"], "--project").await;
     refused(TOKEN, &["--yes", "--branch", "other"], "no branch other").await;
     refused(TOKEN, &["--yes", "--forge-url", &format!("{url}/wiki")], "no forge was recognized").await;
+    checkout.git(&["remote", "set-url", "origin", &format!("{url}/acme/team/access")]).await;
+    refused(TOKEN, &["--yes"], "acme/team/access").await;
+    let github = local::github::StandIn::start().await.expect("the stand-in starts");
+    checkout.git(&["remote", "set-url", "origin", &format!("{}/{}.git", github.url(), local::github::PROJECT)]).await;
+    refused("", &[], "the scope repo").await;
+    refused(local::github::TOKEN, &[], "add --yes").await;
     checkout.git(&["remote", "remove", "origin"]).await;
     refused(TOKEN, &["--yes"], "git remote add origin").await;
 }

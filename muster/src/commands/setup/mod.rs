@@ -22,17 +22,13 @@ use crate::installation::{CONFIGURATION, Installation};
 use crate::remote::Remote;
 use crate::screen::Screen;
 use crate::serve::{Installed, forge_kind};
-use crate::{input, typed};
+use crate::{home, input, typed};
 
 const REASON: &str = "--reason=muster setup";
 const NEW_FILE: &str =
     "# Settings of `muster serve`. Without a webhook, it asks the forge at each sweep.\nsweep_every_s = 10\nround_every_s = 10\n";
-const NEXT: &str = "
-Muster is set up. Start it with `muster serve`, and use `muster grant` or `muster set` in another terminal.
-Next steps for a team, in docs/guides/INSTALL.md:
-  sign-in   lets other people call Muster
-  rules     say who may ask for what, and who approves
-  webhook   tells Muster at once when a pipeline ends";
+const NEXT: &str = "\nMuster is set up. Start it with `muster serve`, and use `muster grant` or `muster set` in another terminal.
+Next steps for a team: sign-in for other people, rules for approvals, and a webhook. See docs/guides/INSTALL.md#next-steps.";
 
 #[derive(Debug, Args)]
 #[command(after_help = "The command asks for a token of your forge, unless FORGE_TOKEN is set.")]
@@ -138,7 +134,8 @@ fn store(installation: &Installation, changes: &BTreeMap<&'static str, String>) 
     let edits = changes.iter().map(|(name, value)| serde_json::from_value(json!({ "at": [name.to_lowercase()], "set": value })));
     let applied = edits::apply(CONFIGURATION, Some(&before), &[edits.collect::<Result<Vec<edits::Edit>, _>>().map_err(wrong)?]);
     applied.outcomes.into_iter().try_for_each(|outcome| outcome.map(drop)).map_err(wrong)?;
-    installation.write(CONFIGURATION, &applied.text.unwrap_or(before)).map(drop).map_err(wrong)
+    let written = home::write_private(&installation.folder, CONFIGURATION, &applied.text.unwrap_or(before));
+    written.map(drop).map_err(|why| wrong(format!("cannot write {}: {why}", path.display())))
 }
 
 fn confirm(options: &Setup) -> Result<(), Failure> {
