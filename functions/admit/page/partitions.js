@@ -70,12 +70,17 @@ function batchMark(batch) {
   return element("li", {}, link(`#/batch/${batch.batch_id}`, mark, { class: colour, title: says, "aria-label": says }));
 }
 
+/** A line breaks only before an option. @param {string} text */
+function command(text) {
+  return element("code", {}, text.split(/ (?=--)/).flatMap((part, at) => [at > 0 && " ", element("span", { class: "unbroken" }, part)]));
+}
+
 /** @param {Hold[]} holds */
 function heldPlaces(holds) {
   const entries = holds.map((hold) => row(link(`#/request/${hold.operation_id}`, `${hold.path} ${hold.keys.join(", ")}`.trim()),
     [`held by ${hold.holder}`, ago(hold.created_at), hold.reason && quoted(hold.reason)]));
   return entries.length > 0
-    && panel("Holds", element("span", { class: "quiet" }, "To end one: ", element("code", {}, "muster release")), rows(entries));
+    && panel("Holds", element("span", { class: "quiet" }, "To end one: ", command("muster release")), rows(entries));
 }
 
 /** @param {Status} status */
@@ -104,10 +109,10 @@ export async function installation(few) {
     partitionCard(partition, batches.filter((batch) => batch.partition === partition.partition).slice(0, 12)));
   const newest = requests.map((one) => row(change(one), [ago(one.created_at), mergeRequestLink(one.merge_request)], requestState(one)));
   const noPartition = ["There is no partition yet, so Muster knows no repository. An operator creates one:",
-    element("code", {}, 'muster partition set default --project GROUP/NAME --branch main --allow FOLDER/ --reason "first partition"')];
+    command('muster partition set default --project GROUP/NAME --branch main --allow FOLDER/ --reason "first partition"')];
   const noRequest = cards.length === 0 ? "There are no requests yet. They need a partition." : [
     "There are no requests yet. ", link("#/ask", "Ask for access"), ", or send one from a terminal:",
-    element("code", {}, "muster grant PERSON TARGET --wait"), element("code", {}, "muster set FILE KEY=VALUE --wait")];
+    command("muster grant PERSON TARGET --wait"), command("muster set FILE KEY=VALUE --wait")];
   const now = element("div", {}, troubles(status),
     element("div", { class: "columns" },
       element("div", {},

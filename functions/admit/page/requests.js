@@ -11,6 +11,9 @@ import { attributesInWords, BATCH_STATES, breakGlass, counted, forgeWords, label
 /** @import { Batch, Member, Request } from "muster/answers.js" */
 /** @import { Part } from "muster/elements.js" */
 
+/** Parts of the advice of the API that mean nothing on a page. */
+const API_WORDS = / in message| with DELETE| with a new Idempotency-Key/g;
+
 /** @param {Batch[]} batches */
 export function batchTable(batches) {
   if (batches.length === 0) return element("p", {}, "There are no batches yet.");
@@ -21,9 +24,14 @@ export function batchTable(batches) {
   return table(["Batch", "State", "Requests", "Claimed", "Took", "Link", "Reason"], rows, "Batches");
 }
 
+/** A change without a target has the target `default`, which says nothing. @param {Request | Member} one */
+function titleOf({ action, subject_id, target_key }) {
+  return action === "change" && target_key === "default" ? `change ${subject_id}` : `${action} ${subject_id} on ${target_key}`;
+}
+
 /** @param {Request | Member} one */
 export function change(one) {
-  return element("a", { href: `#/request/${one.operation_id}` }, `${one.action} ${one.subject_id} on ${one.target_key}`);
+  return element("a", { href: `#/request/${one.operation_id}` }, titleOf(one));
 }
 
 /** @param {Request} request */
@@ -91,11 +99,11 @@ export async function requestView(id) {
   const reason = reasonOf(request);
   const { waits } = request;
   const approvers = request.approvers?.join(", ");
-  return screenOf([`${request.action} ${request.subject_id} on ${request.target_key} `, requestState(request)], withdrawRequest(request),
+  return screenOf([`${titleOf(request)} `, requestState(request)], withdrawRequest(request),
     reason && element("p", { class: "notice" }, reason),
-    request.failed_job && element("div", { class: "card" },
+    request.failed_job && element("div", { class: "card fields" },
       element("p", {}, "Failed job: ", outside(request.failed_job.url, request.failed_job.name)), changeList(request.failed_job.lines)),
-    request.next && element("p", {}, `What you can do: ${request.next}.`),
+    request.next && element("p", {}, `What you can do: ${request.next.replace(API_WORDS, "")}.`),
     element("div", { class: "card" }, factList([
       ["Role", attributesInWords(request.attributes)], ["Ends", time(request.expires_at)], ["Changes", changeList(request.changes ?? [])],
       ["Requested by", request.requester ?? request.requested_by], ["Reason", linked(request.reason)],
@@ -113,6 +121,7 @@ export async function requestView(id) {
       [batch?.created_at, `Claimed by batch ${request.batch_id}`, "run", link(`#/batch/${request.batch_id}`, "Show the batch")],
       [request.status === "IN_BATCH" && batch?.progress_at, `Now ${stepInWords(batch?.step ?? "", request.merge_request)}`, "run"],
       [request.withdraw_requested_at, "The requester asked to withdraw it", "wait"],
+      [request.status === "FAILED" && !request.settled_at && batch?.settled_at, "Failed", colour],
       [request.settled_at, `Ended: ${text}`, colour],
     ]),
     waits && element("p", {}, `It waits: ${waits.reason}${waits.about_s === null ? "" : `, about ${duration(waits.about_s)}`}.`));

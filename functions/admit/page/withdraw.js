@@ -9,7 +9,7 @@ import { isMe } from "muster/header.js";
 
 /** @param {Intent} one a request or a proposal @returns {string} */
 export function ownTitle(one) {
-  if (one.action === "change") return `Change of ${one.subject_id} in ${one.target_key}`;
+  if (one.action === "change") return `Change of ${one.subject_id}${one.target_key === "default" ? "" : ` in ${one.target_key}`}`;
   const forWhom = isMe(one.subject_id) ? "" : ` for ${one.subject_id}`;
   return `${one.action === "grant" ? "Access" : "End of access"} to ${one.target_key}${forWhom}`;
 }

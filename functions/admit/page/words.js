@@ -104,12 +104,15 @@ export function sentence(text) {
  * @returns {HTMLElement | null}
  */
 export function reasonOf(one) {
-  // After a merge, the message is only the address of the merge request, which has its own link.
-  const texts = [one.explanation ?? "", one.message ?? ""].filter((text) => text && text !== one.merge_request?.url);
-  const told = [...new Set(texts.map(sentence))];
   const code = one.code ?? one.fail_code;
+  // A message can begin with the code, and the addresses of the merge request and its pipeline. The merge request has its own link.
+  const [, address, pipeline, rest] = one.message?.match(/^(?:\w+: )?(\S+?)(?:, pipeline (\S+?))?(?:, (.*))?$/s) ?? [];
+  const isKnown = address && address === one.merge_request?.url && (one.explanation || address === one.message);
+  const texts = [one.explanation ?? "", (isKnown ? rest : one.message) ?? ""].filter(Boolean);
+  const told = [...new Set(texts.map(sentence))];
   if (told.length === 0 && code && !one.message) told.push(`Muster gives the code ${code}.`);
-  return told.length > 0 ? linked(told.join(" ")) : null;
+  if (told.length === 0) return null;
+  return element("span", {}, linked(told.join(" ")), isKnown && pipeline ? [" ", outside(pipeline, "Show the pipeline")] : null);
 }
 
 /**

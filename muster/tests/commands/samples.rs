@@ -57,7 +57,7 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
     let requests = until("the end of all sample requests", async || {
         tokio::time::sleep(LOOK_EVERY).await;
         let all = demo.get("olga", "requests?adopted=false").await["requests"].as_array().expect("a list").clone();
-        all.iter().all(|one| one["settled_at"].is_string()).then_some(all)
+        all.iter().all(|one| one["status"] != "WAITING" && one["status"] != "IN_BATCH").then_some(all)
     })
     .await;
     let (merged, others): (Vec<_>, Vec<_>) = requests.iter().partition(|one| one["status"] == "MERGED");
@@ -89,7 +89,7 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
     assert_eq!(foreign.bearer_auth("bob@example.com").send().await.expect("an answer").status(), 403);
 
     let commands: Vec<_> = demo.printed.iter().filter_map(|line| line.split_once(" muster ")).collect();
-    assert_eq!(commands.len(), 4, "{:#?}", demo.printed);
+    assert_eq!(commands.len(), 5, "{:#?}", demo.printed);
     for (variable, words) in commands {
         let mut command = muster(&[vec!["--url", demo.server.url.as_str()], words.split(' ').collect()].concat());
         command.envs(variable.trim().split_once('=')).current_dir(local::places::checkout());

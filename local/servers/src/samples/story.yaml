@@ -11,6 +11,7 @@ commands:
   - muster grant alice@example.com billing-db --role reader --for 8h --wait
   - muster set apps/shop.yaml image.tag=v42 --sequence 42 --wait
   - MUSTER_TOKEN=bob@example.com muster inbox
+  - muster rules show
   - muster status
 
 # Calls of the API, in this order. The pause lets all requests of a partition wait for one round.
@@ -37,7 +38,7 @@ steps:
       - {action: grant, subject_id: farid@example.com, target_key: billing-db, attributes: {role: admin}, approval_ref: CHG-1041}
       - {action: grant, subject_id: greta@example.com, target_key: wiki, attributes: {role: writer}, approval_ref: CHG-1042}
       - {action: grant, subject_id: greta@example.com, target_key: dashboards, attributes: {role: reader}, approval_ref: CHG-1042}
-      - {action: revoke, subject_id: emil@example.com, target_key: warehouse, approval_ref: CHG-1043, reason: Emil has changed his team}
+      - {action: revoke, subject_id: emil@example.com, target_key: warehouse, approval_ref: CHG-1043, reason: Emil has moved to another team}
 
   - by: ann@example.com
     path: requests
