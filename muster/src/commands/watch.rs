@@ -90,7 +90,8 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
 }
 
 /// Waits until all these requests have ended, and returns them in the same order.
-pub async fn all(client: &Client, ids: &[String], screen: &Screen) -> Result<Vec<Value>, Failure> {
+pub async fn all(client: &Client, ids: &[String], timeout: Option<Duration>, screen: &Screen) -> Result<Vec<Value>, Failure> {
+    let until = timeout.map(|limit| Instant::now() + limit);
     let (mut ended, mut shown, mut pause) = (Vec::new(), String::new(), LOOK_EVERY);
     while let Some(id) = ids.get(ended.len()) {
         let request = client.call(Call::get(format!("/requests/{}", encoded(id)))).await?;
@@ -102,6 +103,10 @@ pub async fn all(client: &Client, ids: &[String], screen: &Screen) -> Result<Vec
         if now != shown {
             screen.progress(&now);
             (shown, pause) = (now, LOOK_EVERY);
+        }
+        if until.is_some_and(|until| Instant::now() + pause > until) {
+            let message = format!("request {id} has not ended, and Muster continues with it. Run the command again to see the result");
+            return Err(Failure::new(Kind::TimeOver, message).with(request));
         }
         sleep(pause).await;
         pause = (pause + LOOK_EVERY / 4).min(LOOK_EVERY_MAX);

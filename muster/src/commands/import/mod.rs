@@ -105,7 +105,7 @@ async fn wait(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(), 
         }
     }
     let ids: Vec<String> = rows.iter().filter_map(|row| row.operation_id.clone()).collect();
-    let ended = watch::all(client, &ids, screen).await?;
+    let ended = watch::all(client, &ids, None, screen).await?;
     for (row, request) in rows.iter_mut().filter(|row| row.operation_id.is_some()).zip(ended) {
         let why = super::look::reason(&request);
         if request["status"] == "MERGED" {
