@@ -53,6 +53,8 @@ impl Adoption {
             let mut found: Vec<(&Key, &Found)> = branch.without_access().collect();
             let held = (branch.found.accesses.len() - found.len()).saturating_sub(before - at_start);
             found.retain(|_| !command.dry_run);
+            // A transaction then locks few targets.
+            found.sort_by(|(one, _), (other, _)| one.1.cmp(&other.1));
             self.left = found.len();
             for (at, some) in found.chunks(AT_ONCE).enumerate() {
                 if at > 0 && Instant::now() + TIME_FOR_ONE > stop_at {

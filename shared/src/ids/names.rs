@@ -36,6 +36,10 @@ pub(crate) fn composed(text: &str) -> Cow<'_, str> {
 /// Whether a character is invisible, or has no meaning in Unicode.
 fn is_hidden(c: char) -> bool {
     use GeneralCategory::{Control, Format, LineSeparator, ParagraphSeparator, PrivateUse, Surrogate, Unassigned};
+    // The search in Unicode's tables would take a fifth of the time of `adopt`.
+    if c.is_ascii() {
+        return c.is_ascii_control();
+    }
     let category = CodePointMapData::<GeneralCategory>::new().get(c);
     matches!(category, Control | Format | LineSeparator | ParagraphSeparator | PrivateUse | Surrogate | Unassigned)
         || CodePointSetData::new::<DefaultIgnorableCodePoint>().contains(c)
