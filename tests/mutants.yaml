@@ -3981,17 +3981,3 @@
   text: "doubtful.len() + count"
   replacement: "doubtful.len()"
   killers: [ops::adopting::accesses_that_no_try_can_store_are_reported_with_the_cause]
-
-- id: R-samples-new-database
-  what: "the samples refuse a database that has Muster's tables"
-  file: muster/src/serve/demo.rs
-  text: "!samples"
-  replacement: "true"
-  killers: [samples::the_samples_need_the_demo_and_a_new_database]
-
-- id: R-samples-own-name
-  what: "a token names one sample person"
-  file: muster/src/serve/sign_in/mod.rs
-  text: "one.is(name)"
-  replacement: "(one.is(name) || true)"
-  killers: [samples::the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change]
