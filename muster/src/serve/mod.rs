@@ -131,7 +131,9 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
         given.insert("MIGRATE", "true".to_owned());
     }
     let find = || options.config.as_deref().map_or_else(Installation::of_checkout, Installation::with_configuration);
-    let installation = if options.demo { None } else { find() };
+    // The token that `muster setup` has stored must not go to another forge.
+    let names_forge = given.contains_key("FORGE_URL") || given.contains_key("GITLAB_URL");
+    let installation = if options.demo || names_forge { None } else { find() };
     let (mut installed, sources) = match (&demo, &installation) {
         (Some(demo), _) => (None, Sources::only(demo.settings(given))),
         (None, Some(installation)) => tokio::select! {
