@@ -105,7 +105,8 @@ async fn the_proposed_places_need_no_correction() {
 async fn removed_accounts_and_unreadable_files_are_named_and_no_file_is_replaced() {
     let folder = checkout([
         ("teams/core.yaml", "members: [ann, ben]\nalumni: [old1]\nbanned_users: [old2]\n"),
-        ("teams/data.yaml", "members: [cy]\n"),
+        ("teams/data.yaml", "members: [cy]\nshadows: [eli]\n"),
+        ("people/cy.toml", "[permissions]\nperf = true\n"),
         ("teams/absent.yaml", "members: [old3]\n"),
         ("teams/broken.yaml", "members: [ann\n"),
         ("teams/archive/web.yaml", "members: [old4]\n"),
@@ -115,6 +116,8 @@ async fn removed_accounts_and_unreadable_files_are_named_and_no_file_is_replaced
     for words in [
         "files: 2, targets: 2, entries: 3",
         "not read: teams/broken.yaml",
+        "too few names in \"shadows\"",
+        "people/cy.toml: some rights of persons are written as `true`",
         "\"alumni\" looks",
         "\"banned_users\" looks",
         "\"absent\" looks",
@@ -166,6 +169,11 @@ async fn a_checkout_without_accesses_gets_no_place() {
         ("Cargo.toml", "[workspace]\nmembers = [\"shared\", \"edits\"]\n"),
         ("package.json", "{\"maintainers\": [{\"email\": \"ann@example.com\"}]}"),
         ("compose.yaml", "services:\n  db:\n    user: root\n    ports: ['80:80']\n    depends_on: [cache]\n"),
+        ("charts/shop/values.yaml", "auth: {users: [app]}\npostgres: {users: [{name: app, databases: [shop]}]}\n"),
+        ("base/db.yaml", "apiVersion: example.com/v1\nkind: Cluster\nspec: {users: [{name: app, databases: [shop]}]}\n"),
+        ("renovate.json", "{\"reviewers\": [\"ann\"]}"),
+        ("review.yaml", "rules: [{name: billing, approvers: [ann@example.com]}]\n"),
+        ("review.json", "{\"pull_request\": {\"requested_reviewers\": [{\"login\": \"ann\"}]}}"),
         ("alerts.yaml", "recipients: [ann@example.com]\n"),
         ("requirements.txt", "requests\nflask\n"),
         ("LICENSE", "Written by ann@example.com\n"),

@@ -13,6 +13,8 @@ use super::words::{self, most};
 const ROSTER_NAMES: usize = 50;
 /// Lists show who is a person if they have at least this part of the names of the largest ones.
 const LARGE_PART: usize = 10;
+/// Fewer names in the settings of a deployment are probably the accounts of programs.
+const DEPLOYED_PERSONS: usize = 5;
 
 /// All names are folded.
 #[derive(Default)]
@@ -24,6 +26,8 @@ pub struct Evidence {
     pub headings: BTreeSet<String>,
     /// Targets that give rights, whatever their name says.
     in_use: BTreeSet<String>,
+    /// The files of Helm, Kubernetes and Compose.
+    deployments: BTreeSet<String>,
     pub leavers: Vec<List>,
     /// The files that look like accesses and have no place, by the reason.
     pub left_out: BTreeMap<String, BTreeSet<String>>,
@@ -69,9 +73,8 @@ pub fn gather(checkout: &Checkout) -> (Vec<List>, Evidence) {
                 accepted.extend(lists);
                 continue;
             }
-            None => {
-                (is_named || known > 0 || first.heading.is_some()).then(|| format!("too few names in {:?} are known persons", label(first)))
-            }
+            None => (is_named || is_sibling || known > 0 || first.heading.is_some())
+                .then(|| format!("too few names in {:?} are known persons", label(first))),
         };
         for list in lists.iter().filter(|list| !list.persons.is_empty()) {
             why.iter().for_each(|why| evidence.leave_out(why, &list.path));
@@ -105,6 +108,12 @@ impl Evidence {
             self.leave_out(&why.cause.to_string(), path);
         }
         let lists = lists.unwrap_or_default();
+        let has_right =
+            |all: Vec<Value>| all.iter().any(|one| lists::has_boolean_right(folders.last().unwrap_or(&""), &json!({ stem: one })));
+        if text.contains("true") && edits::documents(path, &text, None).is_ok_and(has_right) {
+            self.leave_out("some rights of persons are written as `true`; Muster does not change them", path);
+        }
+        self.deployments.extend(words::is_deployment(stem, &text).then(|| path.to_owned()));
         let has_address = || text.split([',', ';', '\t', '"', '\r', '\n']).any(|cell| words::is_address(cell.trim()));
         if matches!(extension, ".csv" | ".tsv") && lists.iter().all(|list| !list.is_named && list.heading.is_none()) && has_address() {
             self.leave_out("a table with e-mail addresses; if its rows are accesses, write its place by hand", path);
@@ -126,7 +135,7 @@ impl Evidence {
             }
             // A person may have a team of the same name.
             persons.extend(names.filter(|name| list.is_named && list.persons.len() >= ROSTER_NAMES || team.as_ref() == Some(name)));
-            self.teams.extend(team);
+            self.teams.extend(team.into_iter().chain(list.address.as_deref().map(folded)));
             self.headings.extend(list.heading.as_deref().map(folded));
         }
         self.teams.retain(|team| !persons.contains(team));
@@ -152,6 +161,10 @@ impl Evidence {
             // A list of `approvers` may have mostly teams, and still some persons.
             let is_for_persons = group.lists[0].key.as_deref().is_some_and(words::is_several);
             group.has_teams = !is_for_persons && most(&group.names, |name| self.is_team(name));
+            let is_deployed = group.lists.iter().all(|list| self.deployments.contains(&list.path));
+            if is_deployed && group.names.len() < DEPLOYED_PERSONS && !most(&group.names, words::is_address) {
+                group.objection.get_or_insert_with(|| "the lists look like the accounts of programs".to_owned());
+            }
         }
         groups.into_values().collect()
     }
@@ -166,6 +179,10 @@ impl Evidence {
         }
         if words::is_contacts(label(list)) && list.team.as_deref() != Some(label(list)) || !list.is_named && stem.starts_with('.') {
             return Some(format!("{:?} looks like contacts", label(list)));
+        }
+        let top = list.at.first().and_then(Value::as_str).unwrap_or_default();
+        if matches!((top, label(list)), ("rules", "approvers") | ("body" | "payload" | "pull_request", _)) {
+            return Some("the lists look like parts of rules or of a recorded message".to_owned());
         }
         shared::paths::check_path(&list.path).err().map(|_| "Muster never changes this file".to_owned())
     }

@@ -47,6 +47,8 @@ pub struct List {
     pub is_named: bool,
     /// The team whose members these are.
     pub team: Option<String>,
+    /// The e-mail address of that team.
+    pub address: Option<String>,
     /// Its target has rights beside the list.
     pub has_rights: bool,
     /// In a table: the heading of the persons.
@@ -207,7 +209,9 @@ fn walk_list(here: &List, word: &str, items: &[Value], found: &mut Vec<List>) {
             }
             (None, Some((key, name))) => {
                 let team = words::is_groups(word).then(|| name.to_owned());
-                walk_map(&List { team, ..here.named(json!({ key: NAME }), name) }, "", map, found);
+                let is_own = |text: &&str| team.is_some() && text.split_once('@').is_some_and(|(user, _)| user == name);
+                let address = map.values().filter_map(Value::as_str).find(is_own).map(str::to_owned);
+                walk_map(&List { team, address, ..here.named(json!({ key: NAME }), name) }, "", map, found);
             }
             (None, None) => {}
         }
@@ -226,7 +230,7 @@ fn walk_list(here: &List, word: &str, items: &[Value], found: &mut Vec<List>) {
 /// A list whose items may be persons.
 fn persons(here: &List, items: &[Value], is_named: bool) -> Option<List> {
     let entry = |item: &Value| match item {
-        Value::String(text) => Some(match text.strip_prefix("user:") {
+        Value::String(text) if !text.trim().is_empty() => Some(match text.strip_prefix("user:") {
             Some(name) => (name.to_owned(), json!(format!("user:{PERSON}"))),
             None => (text.clone(), json!(PERSON)),
         }),
@@ -275,6 +279,15 @@ fn targets(here: &List, person: &str, own: &Map<String, Value>) -> Vec<List> {
         }
     }
     found
+}
+
+/// Whether a person has a right such as `admin: true` or `permissions: {deploy: true}`. `word` is the key of the value.
+pub fn has_boolean_right(word: &str, value: &Value) -> bool {
+    let is_right = |key: &str, right: &Value| (words::is_role(key) || words::is_rights(key)) && format!(":{right}").contains(":true");
+    let has_right = |own: &Value| own.as_object().is_some_and(|own| own.iter().any(|(key, right)| is_right(key, right)));
+    let pairs = value.as_object().into_iter().flatten().map(|(key, inner)| (key.as_str(), inner));
+    let mut below = pairs.chain(value.as_array().into_iter().flatten().map(|item| ("", item)));
+    below.any(|(key, inner)| words::is_several(word) && has_right(inner) || has_boolean_right(key, inner))
 }
 
 /// The key that names the person, and the name.

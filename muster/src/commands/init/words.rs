@@ -7,28 +7,30 @@ const PEOPLE: &str = "member members owner owners admin admins administrators ma
 /// Lists of names that give no access.
 const CONTACTS: &str = "author authors contact contacts notify notifications recipients to cc bcc email emails assignees workspace";
 const REMOVED: &str = "alumni alumnus former removed absent emeritus emeriti retired inactive disabled deleted departed leavers offboarded \
-    archive archived suspended revoked banned blocked denied exclude excluded past ex";
+    archive archived suspended revoked banned blocked denied exclude excluded past previous old ex";
 /// Maps and lists of things that have members.
 const GROUPS: &str = "teams groups aliases roles memberships";
 const OTHER_TARGETS: &str =
     "repos repositories projects orgs organizations services applications apps databases environments access module";
 /// Files whose name is not the name of a target.
 const GENERAL: &str = "org organization config settings main data values terraform locals variables index auth acl permissions team group";
-const PERMISSIONS: &str = "admin maintain push pull triage read write";
+const PERMISSIONS: &str = "admin maintain push pull triage read write readonly readwrite";
 const EXAMPLES: &str = "example examples sample samples template templates";
-const TESTS: &str = "test tests testdata fixture fixtures spec doc docs";
+const TESTS: &str = "test tests testdata fixture fixtures spec doc docs e2e demo mock mocks snapshots";
 /// Files of package managers. Their members and maintainers have no access.
-const MANIFESTS: [&str; 7] =
-    ["Cargo.toml", "pyproject.toml", "package.json", "package-lock.json", "composer.json", "Chart.yaml", "pubspec.yaml"];
+const MANIFESTS: [&str; 8] =
+    ["Cargo.toml", "pyproject.toml", "package.json", "package-lock.json", "composer.json", "Chart.yaml", "pubspec.yaml", "renovate.json"];
 
 /// The last words of keys that name a person, the most certain first.
-const LOGINS: &str = "login username user github handle member";
+const LOGINS: &str = "login username user github gitlab gitea handle member";
+/// The first words of keys that name no account, such as `last_login`.
+const NO_LOGINS: &str = "last first slack discord twitter";
 pub const NAME_KEYS: [&str; 7] = ["name", "slug", "team", "group", "repo", "key", "id"];
 pub const ROLE_KEYS: [&str; 5] = ["role", "permission", "access", "access_level", "level"];
 
 /// The words of `team_members`, `team-members` or `teamMembers`, in lower case.
 fn words(name: &str) -> Vec<String> {
-    let mut spaced = String::new();
+    let (name, mut spaced) = (name.replace("GitHub", "Github").replace("GitLab", "Gitlab"), String::new());
     for (letter, before) in name.chars().zip(std::iter::once(' ').chain(name.chars())) {
         spaced.extend((letter.is_uppercase() && before.is_lowercase()).then_some(' '));
         spaced.extend(letter.to_lowercase());
@@ -68,6 +70,7 @@ pub fn person_key<'k>(keys: impl Iterator<Item = &'k str>, is_named: bool) -> Op
     let rank = |key: &str| {
         let words = words(key);
         let login = LOGINS.split(' ').position(|login| words.last().is_some_and(|last| last == login) && words.len() <= 2);
+        let login = login.filter(|_| !ends_with(&words[0], NO_LOGINS));
         let other = others[..others.len() - if is_named { 0 } else { 2 }].iter().position(|other| *other == words.concat());
         Some((login.is_none(), !words.concat().starts_with("git"), login.or(other)?))
     };
@@ -117,6 +120,13 @@ pub fn is_sample(name: &str) -> bool {
 
 pub fn is_manifest(path: &str) -> bool {
     path.rsplit('/').next().is_some_and(|name| MANIFESTS.contains(&name))
+}
+
+/// A Kubernetes `Group` and the `mapUsers` of EKS are made for persons, so they do not count.
+pub fn is_deployment(stem: &str, text: &str) -> bool {
+    let has_line = |start: &str| text.lines().any(|line| line.starts_with(start));
+    let is_named = words(stem).iter().any(|word| word == "values" || word == "compose");
+    (is_named || has_line("apiVersion:")) && !has_line("kind: Group") && !text.contains("mapUsers")
 }
 
 pub fn is_address(text: &str) -> bool {
