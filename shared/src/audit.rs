@@ -283,10 +283,11 @@ pub const INVARIANTS: &[Invariant] = &[
         sentence: "an APPROVED proposal has enough approvals of its content, and no denial",
         sql: sql!(
             "/* audit.proposal_approved */ SELECT CONCAT(p.partition_key, ' ', p.proposal_id) FROM proposal p \
-            WHERE p.status = {ProposalStatus::Approved} AND (p.needed > (SELECT COUNT(*) FROM decision d \
+            WHERE p.status = {ProposalStatus::Approved} AND (p.needed > (SELECT COUNT(*) FROM decision d FORCE INDEX (PRIMARY) \
                    WHERE d.proposal_id = p.proposal_id AND d.verdict = {OwnerVerdict::Approve} AND d.content_hash = p.content_hash \
                      AND d.person NOT IN (p.folded_requester, p.folded_subject)) \
-               OR EXISTS (SELECT 1 FROM decision d WHERE d.proposal_id = p.proposal_id AND d.verdict = {OwnerVerdict::Deny}))"
+               OR EXISTS (SELECT 1 FROM decision d FORCE INDEX (PRIMARY) \
+                   WHERE d.proposal_id = p.proposal_id AND d.verdict = {OwnerVerdict::Deny}))"
         ),
     },
     Invariant {

@@ -73,7 +73,7 @@ pub fn unmade(metric: &Metric) -> Vec<String> {
             let known = match *field {
                 "event" => in_code(&format!("event = \"{value}\"")),
                 "unit" => in_code(&format!("const NAME: &'static str = \"{value}\";")),
-                "outcome" => in_code(&format!("=> \"{value}\"")),
+                "outcome" => in_code(&format!("=> \"{value}\"")) || in_code(&format!(" = \"{value}\",\n")),
                 "code" => in_code(&format!(": u16 = {value};")),
                 "alarm" | "state" => in_code(&format!("{field} = \"{value}\"")),
                 // The name of a domain event, as its transaction writes it.
