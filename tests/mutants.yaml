@@ -3938,7 +3938,14 @@
   file: crates/places/src/scan.rs
   text: "place.is_person(name)"
   replacement: "place.is_person(name) || true"
-  killers: [language::a_name_that_is_no_person_is_neither_read_nor_granted]
+  killers: [language::a_name_that_is_no_person_is_not_read_granted_or_revoked]
+
+- id: R-places-not-persons-revoke
+  what: "a revoke of a name in not_persons is refused, because its entries are not read"
+  file: crates/places/src/revoke.rs
+  text: "!self.places.all[*place].is_person(&access.subject)"
+  replacement: "false"
+  killers: [language::a_name_that_is_no_person_is_not_read_granted_or_revoked]
 
 - id: R-places-leavers-read
   what: "the file of leavers is none that its place reads"

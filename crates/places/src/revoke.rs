@@ -22,6 +22,10 @@ pub(crate) struct Earlier<'e> {
 impl Survey<'_> {
     pub fn revoke(&self, wish: &Wish, earlier: &Earlier<'_>) -> Result<Plan, String> {
         let (access, going) = (&wish.access, self.with_dependents(&wish.access));
+        let scopes = self.places.scopes_of(access);
+        if !scopes.is_empty() && scopes.iter().all(|(place, _)| !self.places.all[*place].is_person(&access.subject)) {
+            return Err(format!("the places have {:?} in \"not_persons\", so Muster cannot find its entries", access.subject));
+        }
         let obstacle = self.obstacle(access, true).or_else(|| self.dependent_obstacle(access));
         if let Some(problem) = obstacle.filter(|_| !wish.skips_unreadable || going.is_empty()) {
             return Err(hidden(&problem.sentence, access));

@@ -238,11 +238,12 @@ fn a_line_moves_to_the_leavers_with_its_columns() {
 }
 
 #[test]
-fn a_name_that_is_no_person_is_neither_read_nor_granted() {
+fn a_name_that_is_no_person_is_not_read_granted_or_revoked() {
     let places = json!([{ "path": "{target_key}.yaml", "at": ["members"], "not_persons": ["@*", "Leads"] }]);
     let mut files = Repository::new(places, &[("db.yaml", "members: ['@web', leads, ann]\n")]);
     assert_eq!((files.accesses().len(), files.unreadable()), (1, Vec::new()));
     files.refuses(grant("@api", "db", json!({})), "is no person");
+    files.refuses(revoke("leads", "db"), "cannot find its entries");
 }
 
 #[test]
