@@ -50,6 +50,10 @@ pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Op
     let token = variable("FORGE_TOKEN").or_else(|| stored("FORGE_TOKEN")).or_else(|| ask_for_token(kind, &url));
     let token = trimmed(&token.ok_or_else(|| wrong(format!("set FORGE_TOKEN to a token of {url} with {}", scopes(kind))))?).to_owned();
     let app_id = variable("FORGE_APP_ID").or_else(|| stored("FORGE_APP_ID")).filter(|_| kind == ForgeKind::GitHub);
+    // The key of a GitHub App has spaces.
+    if app_id.is_none() && token.contains(char::is_whitespace) {
+        return Err(wrong("the token contains a space or a line break; copy it again"));
+    }
     let client = match &app_id {
         Some(id) => GitHub::of_app(id, ForgeOptions::new(&url, &token)).map(|app| Arc::new(app) as Arc<dyn Forge>),
         None => kind.client(ForgeOptions::new(&url, &token)),
@@ -63,9 +67,7 @@ impl Found {
         let url = &self.settings["FORGE_URL"];
         self.client.preflight(project).await.map_err(|error| match error {
             ForgeError::Unreachable { detail } => Failure::new(Kind::Unavailable, format!("{url} does not answer ({detail})")),
-            ForgeError::NotFound { what } => {
-                wrong(format!("{url} does not know {what}, or hides it from the token's user; check the token, --project and --branch"))
-            }
+            ForgeError::NotFound { what } => wrong(format!("{url} does not know {what}; check the token, --project and --branch")),
             ForgeError::Unauthorized { .. } => wrong(error).then("To replace a stored token, set FORGE_TOKEN."),
             other => wrong(other),
         })
