@@ -16,6 +16,8 @@ use crate::forge::{FolderEntry, ForgeResult, Kind};
 /// Most bytes of the objects of one call. The later objects are left out.
 const BYTES_MAX: usize = 32 * 1024 * 1024;
 const ID_BYTES: usize = 20;
+/// A few trees that repeat one another can have any number of entries.
+const ENTRIES_MAX: usize = 1_000_000;
 
 /// Kind and content, by id. Each id is computed from the content, so an object can be missing, but never wrong.
 #[derive(Default)]
@@ -78,11 +80,11 @@ impl Objects {
         self.0.into_values().filter_map(|(_, content)| String::from_utf8(content).ok()).collect()
     }
 
-    /// The entries of a tree or a commit, with `prefix` before their paths. `None`: a tree is missing.
+    /// The entries of a tree or a commit, with `prefix` before their paths. `None`: a tree is missing, or the list is too long.
     pub fn list(&self, id: &str, prefix: &str, is_deep: bool) -> Option<Vec<FolderEntry>> {
         let (mut all, mut unread) = (Vec::new(), vec![(id.to_owned(), prefix.to_owned())]);
         while let Some((id, prefix)) = unread.pop() {
-            let (kind, content) = self.0.get(&id)?;
+            let (kind, content) = self.0.get(&id).filter(|_| all.len() <= ENTRIES_MAX)?;
             let mut rest = content.as_slice();
             if *kind == "commit" {
                 unread.push((str::from_utf8(rest.strip_prefix(b"tree ")?.get(..2 * ID_BYTES)?).ok()?.to_owned(), prefix));
