@@ -13,7 +13,7 @@ use crate::screen::Screen;
 /// The pauses before the tries that follow a failure, in milliseconds. They outlast the restart of a server.
 const PAUSES_MS: [u64; 12] = [100, 400, 1_000, 2_000, 4_000, 7_500, 10_000, 10_000, 10_000, 10_000, 10_000, 10_000];
 
-/// Counts the tries in a row that made no progress.
+/// Counts the failed tries of a call.
 pub struct Retries {
     made: usize,
     /// A call has reached the server. Without one, the address may be wrong.

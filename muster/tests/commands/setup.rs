@@ -63,6 +63,7 @@ async fn a_setup_that_cannot_work_names_the_cause_and_writes_nothing() {
     refused(TOKEN, &["--yes"], "git remote set-url origin").await;
     checkout.git(&["remote", "set-url", "origin", &format!("{}/acme/access.git", url.replace("://", "://ann:hunter2@"))]).await;
     refused("", &["--yes"], "set FORGE_TOKEN").await;
+    refused("hunter2 x", &["--yes"], "contains a space").await;
     refused("hunter2", &["--yes"], "refuses Muster's token").await;
     refused(TOKEN, &[], "add --yes").await;
     refused(TOKEN, &["--yes", "--project", "acme/other"], "--project").await;
