@@ -114,6 +114,7 @@ impl Survey<'_> {
     /// Whether the files have the result of a wish.
     pub fn holds(&self, wish: &Wish) -> Result<(), String> {
         let Some(attributes) = &wish.attributes else {
+            self.check_is_read(&wish.access)?;
             if let Some(found) = self.with_dependents(&wish.access).values().flatten().next() {
                 return Err(format!("{} still has an entry of {:?}", shown(&found.node), found.access.subject));
             }

@@ -22,10 +22,7 @@ pub(crate) struct Earlier<'e> {
 impl Survey<'_> {
     pub fn revoke(&self, wish: &Wish, earlier: &Earlier<'_>) -> Result<Plan, String> {
         let (access, going) = (&wish.access, self.with_dependents(&wish.access));
-        let scopes = self.places.scopes_of(access);
-        if !scopes.is_empty() && scopes.iter().all(|(place, _)| !self.places.all[*place].is_person(&access.subject)) {
-            return Err(format!("the places have {:?} in \"not_persons\", so Muster cannot find its entries", access.subject));
-        }
+        self.check_is_read(access)?;
         let obstacle = self.obstacle(access, true).or_else(|| self.dependent_obstacle(access));
         if let Some(problem) = obstacle.filter(|_| !wish.skips_unreadable || going.is_empty()) {
             return Err(hidden(&problem.sentence, access));
@@ -55,6 +52,15 @@ impl Survey<'_> {
         let is_last = earlier.ended + plan.ended == self.count_accesses(&access.subject);
         leaving.into_iter().try_for_each(|found| self.add_leaver(&mut plan, found, is_last, wish))?;
         Ok(plan)
+    }
+
+    /// `Err`: the places skip this name, so the files may have entries that the survey lacks.
+    pub fn check_is_read(&self, access: &Access) -> Result<(), String> {
+        let scopes = self.places.scopes_of(access);
+        if !scopes.is_empty() && scopes.iter().all(|(place, _)| !self.places.all[*place].is_person(&access.subject)) {
+            return Err(format!("the places have {:?} in \"not_persons\", so Muster cannot find its entries", access.subject));
+        }
+        Ok(())
     }
 
     /// The entries of an access, and those that cannot stay without it, by folded target.
