@@ -64,11 +64,11 @@ test-mariadb: ## Run the tests of the database against a real MariaDB 10.11 (MAR
 	@$(MUSTER) with-mariadb -- cargo nextest run --workspace --profile mariadb --no-tests=fail $(ARGS)
 
 # The omitted modules are about files, faults, states and interleavings. They are slow, and other tests run their SQL.
-SLOW_ON_MARIADB := architecture|bisect_properties|changes|explanations|fault_sweep|guards_one_by_one|interleavings|journeys|killed|neighbours
+SLOW_ON_MARIADB := architecture|bisect_properties|changes|explanations|fault_sweep|guards_one_by_one|interleavings|journeys|killed|mutants|neighbours
 SLOW_ON_MARIADB := $(SLOW_ON_MARIADB)|never_blocked|obstructions|ops::auditing|ops::batches|ops::contradicted|ops::rewritten|outages|places|red_target
 SLOW_ON_MARIADB := $(SLOW_ON_MARIADB)|rewrites|rounds|shared_files|side_by_side|sight|stale_writes|stalls|sweeping|template|verdicts
 test-mariadb-short: ## The same without the slowest modules, in a quarter of the time
-	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^($(SLOW_ON_MARIADB))::/)'"
+	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^($(SLOW_ON_MARIADB))::|::two_hundred_races_|::a_group_gives_the_same_/)'"
 
 # ARGS='--ignore-default-filter ops::' chooses other tests.
 test-oldest-mysql: ## Run the journeys and the main tests of the database against MySQL 8.0.19 from conda-forge
