@@ -77,7 +77,7 @@ fn read(checkout: &Checkout, evidence: &Evidence, place: &Value) -> Result<Match
     for path in checkout.paths.iter().filter(|path| places.is_source(path, None)) {
         let Ok(text) = checkout.text(path).map_err(|why| found.unreadable.push(format!("{path}: {why}"))) else { continue };
         let reading = places.read(path, &text);
-        // A part with a known person may hide an access. It stays in the place, so that somebody repairs it.
+        // A part with a known person may hide an access. It stays in the place, so that a maintainer repairs it.
         let may_hide = |words: &str| words.split([' ', '\n', '"', ',']).any(|word| evidence.persons.contains(word));
         found.foreign.extend(reading.unreadable_parts.into_iter().filter(|(_, words)| !may_hide(words)).map(|(target, _)| target));
         found.files += usize::from(!reading.matched.is_empty());
