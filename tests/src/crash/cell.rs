@@ -63,7 +63,7 @@ impl Cell {
         self.story.meanwhile(&journey).await;
         let recovery = Recovery { journey: &journey, invocation: &invocation, spool: &plan.spool };
         // Half of the killed functions are invoked again. For the other half, the sweep does the work.
-        let again = invocation.function == Function::Admit || self.boundary.is_some_and(|at| at % 2 == 0);
+        let again = self.story.is_always_repeated() || self.boundary.is_some_and(|at| at % 2 == 0);
         let mut at = recovery.run(again, invocation.ahead_s).await;
         if journey.forge.release_held_calls().await {
             at = recovery.run(false, at).await;

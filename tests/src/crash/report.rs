@@ -98,7 +98,7 @@ The clock of the stand-in is stopped, so a function passes the same boundaries o
 process passed exactly the expected boundaries. Otherwise the last line reports it as *not met*, and the run fails.
 
 The recovery moves the clock of the database forward in steps of 100 s. In each step, the pipelines end, and the sweep and the scheduled round run.
-In every second cell, the recovery also repeats the killed invocation. Afterwards
+In every second cell, the recovery also repeats the killed invocation. It always repeats a request and an offboarding. Afterwards
 
 - *stuck* counts cells with a request, a batch or an effect that has not ended, or with an open merge request.
 - *double* counts cells with two open or merged merge requests of one batch, with two commits for one request on the target branch, or with two

@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use local::gitlab::PipelinePlan;
+use pipeline::settlement::Progress;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::request::Request;
 
 use super::plan::Function;
-use crate::commands::{REQUESTER, grant, request, revoke};
-use crate::journey::Journey;
+use crate::commands::{OPERATOR, REQUESTER, grant, request, revoke};
+use crate::journey::{Journey, stop_at};
 
 /// Longer than every time limit of a batch.
 const MUCH_LATER_S: i64 = 7_200;
@@ -18,6 +19,8 @@ const THREE_DAYS_LATER_S: i64 = 3 * 86_400;
 const BRIEF: Duration = Duration::from_millis(1);
 /// A file that a team wrote.
 const TEAM: &str = "access/team.yaml";
+const SHOP: &str = "access/apps/shop.yaml";
+const HOTFIX: &str = "v39";
 const WRITTEN: &str = "# Ask dora before you change it.\nmembers:\n  - dora  # lead\nowner: dora\n";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -40,6 +43,10 @@ pub enum Story {
     Requeued,
     /// An access expires, a branch is no longer needed, and a merge request without a batch is open.
     Expired,
+    /// A hotfix holds a place of an open merge request. Another partition of the branch has a waiting request.
+    Held,
+    /// An operator offboards a person who has accesses in two partitions of one branch.
+    Offboarded,
 }
 
 /// One invocation, and the seconds by which its clock is ahead.
@@ -53,7 +60,7 @@ pub struct Invocation {
 pub type Wanted = (&'static str, &'static str, bool);
 
 impl Story {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 11] = [
         Self::Admit,
         Self::Round,
         Self::Edited,
@@ -63,6 +70,8 @@ impl Story {
         Self::TimedOut,
         Self::Requeued,
         Self::Expired,
+        Self::Held,
+        Self::Offboarded,
     ];
 
     pub fn name(self) -> &'static str {
@@ -76,6 +85,8 @@ impl Story {
             Self::TimedOut => "sweep: its pipeline hangs",
             Self::Requeued => "ops: a batch is taken apart",
             Self::Expired => "sweep: an access expires",
+            Self::Held => "settle: a hold stops a batch, on a branch with two partitions",
+            Self::Offboarded => "ops: a person leaves two partitions of one branch",
         }
     }
 
@@ -83,7 +94,7 @@ impl Story {
     pub async fn prepare(self, journey: &Journey) -> Invocation {
         journey.forge.set_pipeline(match self {
             Self::Convicted => PipelinePlan::FailIfPath { substring: "bad".into(), after: BRIEF },
-            Self::TimedOut | Self::Requeued => PipelinePlan::Hang,
+            Self::TimedOut | Self::Requeued | Self::Held => PipelinePlan::Hang,
             Self::Edited => PipelinePlan::pass(Duration::ZERO),
             _ => PipelinePlan::pass(BRIEF),
         });
@@ -98,7 +109,7 @@ impl Story {
                 journey.forge.push_as("dora", "main", &[(TEAM, Some(WRITTEN))], "Our team").await.expect("a push");
                 journey.world.admitted(joins("bob")).await;
                 let batch = journey.claimed().await;
-                journey.settle_until(batch, pipeline::settlement::Progress::Succeeded).await;
+                journey.settle_until(batch, Progress::Succeeded).await;
                 journey.world.admitted(revoke("bob", "db")).await;
                 journey.world.admitted(joins("alice")).await;
                 invoke(Function::ClaimRound, json!({ "detail-type": "Scheduled Event" }))
@@ -109,14 +120,14 @@ impl Story {
                 step(journey).await;
                 match self {
                     Self::Webhook => invoke(Function::Webhook, delivery(journey)),
-                    _ => invoke(Function::Settle, hint(journey).await),
+                    _ => invoke(Function::Settle, hint(journey)),
                 }
             }
             Self::Convicted => {
                 wait_for(journey, &["bad", "good"]).await;
                 journey.claimed().await;
                 step(journey).await;
-                invoke(Function::Settle, hint(journey).await)
+                invoke(Function::Settle, hint(journey))
             }
             Self::TimedOut => {
                 wait_for(journey, &["alice", "bob"]).await;
@@ -126,8 +137,7 @@ impl Story {
             Self::Requeued => {
                 wait_for(journey, &["alice", "bob"]).await;
                 let batch = journey.claimed().await;
-                let event = json!({ "action": "requeue", "actor": "operator@example.com", "reason": "a test", "batch_id": batch });
-                invoke(Function::Ops, event)
+                invoke(Function::Ops, order("requeue", json!({ "batch_id": batch })))
             }
             Self::Expired => {
                 let in_two_days = "SELECT DATE_FORMAT(CURRENT_TIMESTAMP + INTERVAL 2 DAY, '%Y-%m-%dT00:00:00Z')";
@@ -136,17 +146,46 @@ impl Story {
                 journey.world.admitted(request(&body)).await;
                 let batch = journey.claimed().await;
                 step(journey).await;
-                journey.settle_until(batch, pipeline::settlement::Progress::Succeeded).await;
+                journey.settle_until(batch, Progress::Succeeded).await;
                 leave_an_orphan(journey).await;
                 Invocation { ahead_s: THREE_DAYS_LATER_S, ..invoke(Function::Sweep, json!({})) }
             }
+            Self::Held => {
+                journey.forge.push_as("dora", "main", &[(SHOP, Some("tag: v40\n"))], "Our shop").await.expect("a push");
+                done(journey, "split_partition", json!({ "partition": "apps", "folders": ["access/apps/"] })).await;
+                journey.world.admitted(tag("v41", false)).await;
+                let round = claim_round::handle(&journey.relay, json!({ "partition": "apps" }), stop_at()).await;
+                assert_eq!(journey.forge.merge_requests().len(), 1, "{round:?}");
+                journey.world.admitted(tag(HOTFIX, true)).await;
+                wait_for(journey, &["alice"]).await;
+                invoke(Function::Settle, hint(journey))
+            }
+            Self::Offboarded => {
+                let wiki = json!({ "partition": "wiki", "project": "acme/access", "target_branch": "main", "allowed_prefixes": ["wiki/"],
+                    "path_template": "wiki/{target_key}/{subject_id}.json" });
+                done(journey, "set_partition", wiki).await;
+                done(journey, "set_target", json!({ "target_key": "wiki", "partition": "wiki" })).await;
+                for (partition, target) in [("default", "db"), ("wiki", "wiki")] {
+                    journey.world.admitted(grant("alice", target)).await;
+                    let round = claim_round::handle(&journey.relay, json!({ "partition": partition }), stop_at()).await;
+                    let batch = json!(round.expect("a round always answers"))["rounds"][0]["batch_id"].take();
+                    step(journey).await;
+                    journey.settle_until(serde_json::from_value(batch).expect("a batch"), Progress::Succeeded).await;
+                }
+                invoke(Function::Ops, order("offboard", json!({ "subject_id": "alice" })))
+            }
         }
+    }
+
+    /// Whether the caller repeats a call that got no answer. No sweep can know of a call that died before its first COMMIT.
+    pub fn is_always_repeated(self) -> bool {
+        matches!(self, Self::Admit | Self::Offboarded)
     }
 
     /// Changes outside Muster between the kill and the recovery: pipelines pass instead of hanging, and a person pushes a commit to the
     /// target branch.
     pub async fn meanwhile(self, journey: &Journey) {
-        if matches!(self, Self::TimedOut | Self::Requeued) {
+        if matches!(self, Self::TimedOut | Self::Requeued | Self::Held) {
             journey.forge.set_pipeline(PipelinePlan::pass(BRIEF));
         }
         if self == Self::Edited {
@@ -156,8 +195,11 @@ impl Story {
 
     /// Whether the target branch has the access of this subject. An error says what else is wrong with the file.
     pub fn holds(self, journey: &Journey, subject: &str) -> Result<bool, String> {
+        if self == Self::Held && journey.file_on_main(SHOP) != Some(format!("tag: {HOTFIX}")) {
+            return Err(format!("the held file is {:?}", journey.file_on_main(SHOP)));
+        }
         if self != Self::Edited {
-            return Ok(journey.file_on_main(&format!("access/db/{subject}.json")).is_some());
+            return Ok(["access/db", "wiki/wiki"].iter().any(|folder| journey.file_on_main(&format!("{folder}/{subject}.json")).is_some()));
         }
         let team = journey.file_on_main(TEAM).unwrap_or_default() + "\n";
         let entry = format!("  - {subject}\n");
@@ -167,13 +209,13 @@ impl Story {
 
     pub fn wanted(self) -> &'static [Wanted] {
         match self {
-            Self::Admit => &[("alice", "ACTIVE", true)],
+            Self::Admit | Self::Held => &[("alice", "ACTIVE", true)],
             Self::Round | Self::Webhook | Self::Landed | Self::TimedOut | Self::Requeued => {
                 &[("alice", "ACTIVE", true), ("bob", "ACTIVE", true)]
             }
             Self::Edited => &[("alice", "ACTIVE", true), ("bob", "CLOSED", false)],
             Self::Convicted => &[("bad", "FAILED", false), ("good", "ACTIVE", true)],
-            Self::Expired => &[("alice", "CLOSED", false)],
+            Self::Expired | Self::Offboarded => &[("alice", "CLOSED", false)],
         }
     }
 
@@ -181,7 +223,8 @@ impl Story {
     pub fn operations(self) -> u64 {
         match self {
             Self::Admit => 1,
-            Self::Edited => 3,
+            Self::Edited | Self::Held => 3,
+            Self::Offboarded => 4,
             _ => 2,
         }
     }
@@ -190,6 +233,22 @@ impl Story {
 fn joins(subject: &str) -> Request {
     let change = json!({ "edits": [{ "path": TEAM, "at": ["members"], "add": subject }] });
     request(&json!({ "subject_id": subject, "target_key": "db", "action": "grant", "change": change }))
+}
+
+fn tag(value: &str, hold: bool) -> Request {
+    let change = json!({ "edits": [{ "path": SHOP, "at": ["tag"], "set": value }] });
+    request(&json!({ "subject_id": value, "action": "change", "change": change, "hold": hold }))
+}
+
+/// The event for `ops`.
+fn order(action: &str, mut fields: Value) -> Value {
+    (fields["action"], fields["actor"], fields["reason"]) = (json!(action), json!(OPERATOR), json!("a test"));
+    fields
+}
+
+async fn done(journey: &Journey, action: &str, fields: Value) {
+    let answer = ops::handle(&journey.relay, order(action, fields), stop_at()).await.expect("the database answers");
+    assert_eq!(answer["outcome"], "done", "{answer}");
 }
 
 async fn wait_for(journey: &Journey, subjects: &[&str]) {
@@ -204,9 +263,9 @@ pub async fn step(journey: &Journey) {
 }
 
 /// The event for `settle` about the only batch.
-async fn hint(journey: &Journey) -> Value {
-    let token: String = journey.world.scalar("SELECT LOWER(HEX(claim_token)) FROM merge_batch", ()).await;
-    let body = json!({ "v": 1, "project_id": 7, "mr_iid": 1, "source_branch": format!("muster/default/{token}"), "kind": "merge_request",
+fn hint(journey: &Journey) -> Value {
+    let branch = &journey.forge.merge_requests()[0].source_branch;
+    let body = json!({ "v": 1, "project_id": 7, "mr_iid": 1, "source_branch": branch, "kind": "merge_request",
         "delivery_id": "d", "received_at": "2027-01-31T09:00:00Z" });
     json!({ "Records": [{ "messageId": "one", "receiptHandle": "r", "body": body.to_string(), "attributes": {}, "messageAttributes": {},
         "eventSource": "aws:sqs" }] })

@@ -67,6 +67,9 @@ async fn look_at_the_database(journey: &Journey, story: Story, ahead_s: i64, ver
             verdict.lost.push(format!("the access of {subject} is {state:?} instead of {wanted}"));
         }
     }
+    if story == Story::Offboarded && world.count("lockout").await != 1 {
+        verdict.lost.push("the person is not locked out".to_owned());
+    }
     verdict.lost.extend(world.breaches().await);
 }
 

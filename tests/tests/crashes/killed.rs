@@ -80,6 +80,16 @@ async fn an_expiry_is_completed_after_a_crash_of_the_sweep() {
     is_survived(Story::Expired).await;
 }
 
+#[tokio::test]
+async fn a_hold_stops_a_batch_after_a_crash() {
+    is_survived(Story::Held).await;
+}
+
+#[tokio::test]
+async fn a_repeated_offboarding_is_completed_after_a_crash() {
+    is_survived(Story::Offboarded).await;
+}
+
 #[test]
 fn a_resumed_run_skips_only_passed_cells_and_forgets_no_breach() {
     let folder = tempfile::tempdir().expect("a temporary folder");
