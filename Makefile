@@ -111,10 +111,10 @@ test-github: ## Run the forge's contract and the journeys against the stand-in f
 gitea-races: ## Race closes and hang-ups against merges on a real Gitea, RACES times (200); a quarter of an hour
 	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture races::no_request_differs_from_git_after_a_race
 
-storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once; some minutes
+storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once, and 60 incidents; some minutes
 	@$(MUSTER) tools nextest
 	@rm -f .muster/storm.txt
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=storm::at_full_size)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^storm::.*at_full_size$$/)'
 	@cat .muster/storm.txt
 
 SWEEPS ?= fault_sweep|killed|interleavings

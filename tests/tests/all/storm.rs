@@ -3,6 +3,7 @@
 //! `make storm` runs the full size, and `make test` a small one. Chance decides who wins a race, but not how many win.
 
 mod admissions;
+mod incidents;
 mod settlements;
 mod tally;
 mod triggers;
@@ -12,13 +13,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use muster_tests::deadline::within;
-use muster_tests::{World, claim_of, grant, succeed};
+use muster_tests::{OPERATOR, World, claim_of, grant, partition_key, principal, succeed};
 use shared::ids::ClaimToken;
+use shared::settings::PartitionWish;
 use shared::transactions::claim::{Claim, ClaimOutcome};
+use shared::transactions::command::Command;
+use shared::transactions::set_partition::SetPartition;
 use shared::{Guarded, Store};
 use tally::Tally;
 use tokio::sync::Barrier;
 
+/// The first two share a branch.
 const PARTITIONS: [&str; 3] = ["north", "south", "west"];
 /// File with the last lines of `make storm`: the outcomes of all transactions, and the result.
 const VERDICT: &str = "storm.txt";
@@ -103,8 +108,19 @@ where
 
 async fn world() -> World {
     let mut world = World::empty().await;
+    let [north, south, west] = PARTITIONS;
+    world = world.with_partition(north).await.with_partition(west).await;
+    let wish = PartitionWish {
+        project: Some("acme/access".to_owned()),
+        target_branch: Some(north.to_owned()),
+        path_template: Some("south/{target_key}/{subject_id}.json".to_owned()),
+        allowed_prefixes: Some(vec!["south/".to_owned()]),
+        ..PartitionWish::default()
+    };
+    let command = Command::new("set_partition", principal(OPERATOR), "a storm", false);
+    assert_eq!(world.run(&SetPartition { partition: partition_key(south), wish, command }).await.name(), "done");
     for partition in PARTITIONS {
-        world = world.with_partition(partition).await.with_target(partition, partition, Some(1_000_000)).await;
+        world = world.with_target(partition, partition, Some(1_000_000)).await;
     }
     world.sql("UPDATE merge_partition SET max_requests = ?", (ROUND_MAX,)).await;
     world
