@@ -4,8 +4,10 @@ usage: proof.py           runs each part that has not passed on the present code
        proof.py PART...   runs these parts
 
 A stopped run goes on with the part that it did not finish. A failed part does not stop the others.
+Several runs with different parts can share a checkout.
 """
 
+import fcntl
 import json
 import pathlib
 import re
@@ -39,7 +41,7 @@ PARTS = {
     "crash-matrix": ["crash-matrix"],
 }
 # A line with a result, such as `storm: 64 triggers, 500 rounds`, or the test runner's summary.
-COUNT = re.compile(rf"\s*(?:counted: )?((?:{'|'.join(PARTS)}|locks): .*\d.*)|\s*Summary \[.*\] (\d+ tests? run: \d+ passed)")
+COUNT = re.compile(rf"\s*(?:counted: )?((?:{'|'.join(PARTS)}|locks|incidents): .*\d.*)|\s*Summary \[.*\] (\d+ tests? run: \d+ passed)")
 
 
 class Run(TypedDict):
@@ -54,8 +56,7 @@ def main(wanted: list[str]) -> int:
     if changed := git("status", "--short", "--", *CODE).stdout:
         sys.exit(f"the proof records a commit, so commit these changes first:\n{changed}")
     commit = git("rev-parse", "--short=8", "HEAD").stdout.strip()
-    stored: dict[str, Run] = json.loads(RECORD.read_text())
-    record = {part: stored.get(part, Run(commit="", passed=False, counts=[])) for part in PARTS}
+    record = read()
     results = {}
     for part in wanted or PARTS:
         if not wanted and record[part]["passed"] and is_present_code(record[part]["commit"]):
@@ -66,7 +67,7 @@ def main(wanted: list[str]) -> int:
         if not is_present_code(commit):
             sys.exit(f"the code changed while {part} ran, so its result is not recorded")
         record[part] = Run(commit=commit, passed=counts is not None, counts=counts or [])
-        write(record)
+        write(part, record[part])
         results[part] = f"{'FAILED' if counts is None else 'passed'} in {time.monotonic() - started:.0f} s"
     print()
     for part, result in results.items():
@@ -96,13 +97,20 @@ def git(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(["git", *arguments], cwd=CHECKOUT, capture_output=True, text=True, check=False)
 
 
-def write(record: dict[str, Run]) -> None:
-    """Writes the record, and the page that shows it. A test compares the two."""
+def read() -> dict[str, Run]:
+    stored: dict[str, Run] = json.loads(RECORD.read_text())
+    return {part: stored.get(part, Run(commit="", passed=False, counts=[])) for part in PARTS}
+
+
+def write(part: str, result: Run) -> None:
+    """Writes the result into the record, and the page that shows the record. A test compares the two."""
     unfinished = CHECKOUT / ".muster/proof.json"
     unfinished.parent.mkdir(exist_ok=True)
-    unfinished.write_text(json.dumps(record, indent=2, sort_keys=True) + "\n")
-    unfinished.replace(RECORD)
-    subprocess.run([*MAKE, "accept-guarantees"], cwd=CHECKOUT, check=True)
+    with unfinished.with_suffix(".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        unfinished.write_text(json.dumps(read() | {part: result}, indent=2, sort_keys=True) + "\n")
+        unfinished.replace(RECORD)
+        subprocess.run([*MAKE, "accept-guarantees"], cwd=CHECKOUT, check=True)
 
 
 if __name__ == "__main__":
