@@ -11,7 +11,8 @@ use super::VARIABLE;
 use super::build::Tests;
 use super::list::Mutant;
 
-/// Much longer than the slowest killer takes. If a mutant makes a test wait for ever, the mutant counts as killed.
+/// The time for each test of a run: much longer than the slowest killer takes. If a mutant makes a test wait for ever, the mutant
+/// counts as killed.
 const LIMIT: Duration = Duration::from_secs(180);
 
 #[derive(Debug)]
@@ -42,13 +43,14 @@ pub async fn of(tests: &Tests, mutant: &Mutant) -> Result<TrialResult> {
 pub async fn passed(tests: &Tests, names: &[String], mutant: Option<&str>) -> Result<BTreeSet<String>> {
     let mut passed = BTreeSet::new();
     for ((binary, folder), names) in tests.by_binary(names) {
+        let limit = LIMIT * u32::try_from(names.len())?;
         let mut command = Command::new(binary);
         command.arg("--exact").args(names).current_dir(folder).stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
         match mutant {
             Some(id) => command.env(VARIABLE, id),
             None => command.env_remove(VARIABLE),
         };
-        let Ok(ended) = tokio::time::timeout(LIMIT, command.output()).await else { continue };
+        let Ok(ended) = tokio::time::timeout(limit, command.output()).await else { continue };
         let ended = ended.with_context(|| format!("{} cannot be started", binary.display()))?;
         let output = String::from_utf8_lossy(&ended.stdout).into_owned();
         passed.extend(output.lines().filter_map(passed_test).map(str::to_owned));
