@@ -111,7 +111,7 @@ test-github: ## Run the forge's contract and the journeys against the stand-in f
 gitea-races: ## Race closes and hang-ups against merges on a real Gitea, RACES times (200); a quarter of an hour
 	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture races::no_request_differs_from_git_after_a_race
 
-storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once, and 60 incidents; some minutes
+storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once, and 60 incidents; a quarter of an hour
 	@$(MUSTER) tools nextest
 	@rm -f .muster/storm.txt
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^storm::.*at_full_size$$/)'
@@ -132,11 +132,11 @@ soak: ## Compare random histories with the model for SOAK_S seconds (300)
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=model::soak)'
 	@cat .muster/soak.txt
 
-plans: ## Check statement plans and transaction locks with a history of 200,000 requests; a quarter of an hour
+plans: ## Check statement plans and transaction locks with a history of 200,000 requests; half an hour
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^plans::/)'
 
-# This takes some minutes, mostly for one build of a copy. ARGS='S-claim' runs only the mutants whose ids begin with S-claim.
+# This takes half an hour, with one build of a copy. ARGS='S-claim' runs only the mutants whose ids begin with S-claim.
 mutants: ## Remove each guard of the SQL and Rust code, one at a time, and check that tests fail
 	@$(MUSTER) with-mysql -- $(MUSTER) mutants $(ARGS)
 
