@@ -324,11 +324,12 @@ impl Reference {
                 FailCause::Content | FailCause::Infrastructure => OperationStatus::Waiting,
             };
             if cause == FailCause::Content {
-                // Revokes stay together, and are halved only among themselves.
+                // Revokes stay together, and are halved only among themselves. Up to three suspects are tried alone.
+                let half = |count: usize| if count <= 3 { 1 } else { count.div_ceil(2) };
                 let limit = match self.requests[member].revokes {
                     true if grants > 0 => revokes,
-                    true => revokes.div_ceil(2),
-                    false => grants.div_ceil(2),
+                    true => half(revokes),
+                    false => half(grants),
                 };
                 self.requests[member].suspect = Some((n, limit));
             }
