@@ -14,6 +14,7 @@ use shared::StoreOptions;
 use shared::ids::{BatchId, OperationId, PartitionKey};
 
 use crate::World;
+use crate::commands::OPERATOR;
 use crate::deadline::until;
 use crate::forge::{GitLabServer, PROJECT_ID};
 
@@ -180,4 +181,10 @@ impl Journey {
 
 pub fn stop_at() -> Instant {
     Instant::now() + STEP_LIMIT
+}
+
+/// The event of an operator's action.
+pub fn order(action: &str, mut fields: Value) -> Value {
+    (fields["action"], fields["actor"], fields["reason"]) = (json!(action), json!(OPERATOR), json!("because of a test"));
+    fields
 }

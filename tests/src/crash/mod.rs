@@ -6,6 +6,7 @@
 pub mod answers;
 pub mod cell;
 pub mod child;
+pub mod events;
 pub mod hints;
 pub mod journal;
 pub mod matrix;

@@ -10,7 +10,7 @@ mod revoking;
 
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
-use muster_tests::{OPERATOR, request};
+use muster_tests::request;
 use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::ids::OperationId;
@@ -50,9 +50,8 @@ pub async fn push(journey: &Journey, files: &[(&str, &str)]) {
     journey.forge.push_as("dora", "main", &files, "By hand").await.expect("a push");
 }
 
-pub async fn order(journey: &Journey, action: &str, mut fields: Value) -> Value {
-    (fields["action"], fields["actor"], fields["reason"]) = (json!(action), json!(OPERATOR), json!("because of a test"));
-    ops::handle(&journey.relay, fields, stop_at()).await.expect("the database answers")
+pub async fn order(journey: &Journey, action: &str, fields: Value) -> Value {
+    ops::handle(&journey.relay, muster_tests::journey::order(action, fields), stop_at()).await.expect("the database answers")
 }
 
 async fn adopt(journey: &Journey) -> Value {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use muster_tests::forge::TestForge;
 use muster_tests::journey::Published;
+use muster_tests::journey::order;
 use muster_tests::{World, grant};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
@@ -11,7 +12,7 @@ use shared::ids::{BatchId, OperationId};
 use shared::read::batch::{self, Batch};
 use shared::state::OperationStatus;
 
-use crate::site::{order, stop_at};
+use crate::site::stop_at;
 
 /// The partition `default` lands on the target branch of the tested repository.
 pub struct Handlers {

@@ -9,9 +9,10 @@ use local::gitea::User;
 use muster_tests::crash::parent::{self, End};
 use muster_tests::crash::stop_points::FORGE;
 use muster_tests::crash::{Function, Halt, Plan, child};
+use muster_tests::journey::order;
 use serde_json::{Value, json};
 
-use crate::site::{CLOSE_CALL, MERGE_CALL, Site, UNCERTAIN_S, order};
+use crate::site::{CLOSE_CALL, MERGE_CALL, Site, UNCERTAIN_S};
 
 /// A function makes about 30 calls.
 const INVOCATIONS_MAX: u32 = 100;

@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 
 use adapters::forge::gitea::Gitea as Adapter;
 use local::gitea::{Ci, Gitea, Repository, TARGET_BRANCH, User};
-use muster_tests::OPERATOR;
 use muster_tests::forge::{TestForge, options};
 use serde_json::{Value, json};
 use shared::read::batch::Batch;
@@ -201,12 +200,6 @@ impl Site {
         let branches = self.repository.git(&["for-each-ref", "--format=%(refname:short)", "refs/heads"]).await.expect("branches");
         assert_eq!(branches, TARGET_BRANCH);
     }
-}
-
-/// The event of an operator's action.
-pub fn order(action: &str, mut fields: Value) -> Value {
-    (fields["action"], fields["actor"], fields["reason"]) = (json!(action), json!(OPERATOR), json!("because of a test"));
-    fields
 }
 
 /// The route of a batch's pull request.

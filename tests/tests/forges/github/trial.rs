@@ -2,11 +2,11 @@
 
 use std::time::Instant;
 
+use muster_tests::journey::order;
 use serde_json::{Value, json};
 
 use super::as_user;
 use crate::handlers::Handlers;
-use crate::site::order;
 
 #[tokio::test]
 async fn later_calls_wait_for_the_close_and_then_clean_up() {
