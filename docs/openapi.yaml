@@ -1872,7 +1872,9 @@ components:
           properties:
             type: { const: /problems/binding-held }
             binding:
-              description: Status and last request of the access; null if there never was an access.
+              description: >-
+                Status and last request of the access; null if there never was an access. The status is REVOKING also for an ACTIVE
+                access that has ended, and that the grant cannot prolong.
               anyOf:
                 - type: object
                   required: [status, operation_id]

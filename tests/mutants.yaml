@@ -1747,6 +1747,13 @@
   replacement: "INTERVAL 0 * ? MINUTE"
   killers: [claim::each_priority_step_counts_as_five_minutes_of_waiting]
 
+- id: R-admit-change-unmerged
+  what: "an access whose grant never merged is not changed"
+  file: shared/src/transactions/admit/stored_state.rs
+  text: "self.unmerged_grant.is_some()"
+  replacement: "false"
+  killers: [changes::ended::a_stopped_grant_in_a_batch_can_be_changed_only_after_its_merge]
+
 - id: R-admit-expiry-past
   what: "an expiry in the past is refused"
   file: shared/src/transactions/admit/checks.rs

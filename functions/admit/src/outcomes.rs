@@ -126,6 +126,9 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
              the target branch differs, an operator can record that with `muster adopt`"
                 .to_owned()
         }
+        (Action::Grant, Some(AccessStatus::Revoking)) => {
+            "the access is REVOKING, or it has ended and Muster revokes it next; send the grant again when the access is CLOSED".to_owned()
+        }
         (Action::Grant, Some(AccessStatus::Failed)) => {
             "its last request, a revoke, is FAILED, so the access still exists; Muster tries the revoke again; to keep the access, \
              withdraw the revoke"

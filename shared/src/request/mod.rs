@@ -277,7 +277,8 @@ impl Request {
 
     /// Whether an access that this grant changes keeps its end.
     pub fn keeps_end(&self) -> bool {
-        self.expires_at.is_none() && self.duration_s.is_none() && !self.is_endless
+        let asked = self.asked.as_deref().unwrap_or(self);
+        asked.expires_at.is_none() && asked.duration_s.is_none() && !asked.is_endless
     }
 
     /// The end of the access, if the request is admitted at this time.

@@ -1,5 +1,6 @@
 //! A grant for an existing access changes it in place: the person keeps the access all the time, and a later revoke removes all of it.
 
+mod ended;
 mod overtaken;
 mod states;
 

@@ -8,7 +8,7 @@ use crate::decide::wanted::{path_problems, removing, wanted};
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::moment::Moment;
 use crate::request::{Change, Earlier, Request, can_expire, is_same, replace, undo};
-use crate::state::Action;
+use crate::state::{AccessStatus, Action};
 
 pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, strict_targets: bool) -> Result<Admitted<'m>, AdmitOutcome> {
     let request = &member.request;
@@ -38,6 +38,10 @@ pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, strict_targets:
     }
     if !member.is_operator {
         within_limits(member, &key, partition, state)?;
+    }
+    if let Some(ended) = from.as_ref().filter(|access| request.action == Action::Grant && access.needs_revoke_before(request, &state.now)) {
+        // With ACTIVE, the caller would conclude that the person has the access.
+        return Err(AdmitOutcome::BindingHeld { status: Some(AccessStatus::Revoking), operation: Some(ended.operation.clone()) });
     }
     if request.expires_at.is_some_and(|at| at.to_sql() <= state.now) {
         return Err(AdmitOutcome::ExpiresInThePast);

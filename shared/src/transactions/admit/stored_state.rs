@@ -134,7 +134,7 @@ pub(super) struct Access {
     pub underway: Option<Underway>,
     /// The audit found that the grant's change is missing on the target branch.
     pub is_gone: bool,
-    /// Read for a revoke: the grant of an ACTIVE access, if an earlier revoke ended it before it was merged.
+    /// The grant of an ACTIVE access, if an earlier revoke ended it before it was merged.
     pub unmerged_grant: Option<OperationId>,
     /// The last request, if it is a grant that failed: a new grant or a revoke ends it.
     pub failed_grant: Option<FailedGrant>,
@@ -160,6 +160,13 @@ impl Access {
     /// It is in force, and no request for it is in progress.
     pub fn is_changeable(&self) -> bool {
         self.status == AccessStatus::Active && !self.is_gone
+    }
+
+    /// Whether the access has ended, so that the sweep revokes it next, and this grant cannot prolong it. An access whose grant was never
+    /// merged has no state to which it could return if the change fails.
+    pub fn needs_revoke_before(&self, grant: &Request, now: &str) -> bool {
+        let keeps_past_end = grant.keeps_end() && self.expires_at.as_deref().is_some_and(|end| end <= now);
+        self.is_changeable() && (self.unmerged_grant.is_some() || keeps_past_end)
     }
 
     /// An access can only be changed if the change of its grant is known.

@@ -168,7 +168,7 @@ impl Reference {
         left.into_iter().for_each(|one| one.suspect = Some((of, limit)));
     }
 
-    /// A grant for an active access changes its end. A grant without an end keeps the present one, so it changes nothing.
+    /// A grant for an active access changes its end, if a grant of it was merged. A grant without an end keeps the present one, so it changes nothing.
     fn grant(&mut self, subject: usize) {
         let (request, ends_s) = (self.requests.len(), subject.is_multiple_of(2).then_some(self.now_s + LASTS_S));
         let failed =
@@ -179,8 +179,9 @@ impl Reference {
             self.requests[failed].status = OperationStatus::Closed;
         }
         let has_seat = failed.is_some() || self.used() < SEATS;
+        let was_granted = |access: &Access| access.granted.is_some_and(|grant| self.requests[grant].status == OperationStatus::Merged);
         let changes = match &mut self.accesses[subject] {
-            Some(access) if access.status == AccessStatus::Active && ends_s.is_some() && access.ends_s != ends_s => {
+            Some(access) if access.status == AccessStatus::Active && was_granted(access) && ends_s.is_some() && access.ends_s != ends_s => {
                 (access.status, access.request) = (AccessStatus::Changing, request);
                 true
             }

@@ -151,8 +151,6 @@ impl System {
         match self.run(&transaction, outcome).await {
             Some(AdmitOutcome::Admitted(_)) => self.requests.push(transaction.operation),
             Some(AdmitOutcome::BindingHeld { .. } | AdmitOutcome::SeatsExhausted { .. }) | None => {}
-            // The grant has no end, and would keep that of an access which the sweep has not revoked yet.
-            Some(AdmitOutcome::ExpiresInThePast) if !revokes && !subject.is_multiple_of(2) => {}
             Some(other) => panic!("an admission came to {other:?}"),
         }
     }

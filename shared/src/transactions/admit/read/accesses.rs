@@ -152,7 +152,7 @@ impl GrantRow {
         if let Some(content) = self.content.as_deref().filter(|_| needs_content) {
             access.granted = serde_json::from_str(content).map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?;
         }
-        let is_unmerged = is_revoked && stored == AccessStatus::Active && self.status != Some(OperationStatus::Merged);
+        let is_unmerged = stored == AccessStatus::Active && self.status != Some(OperationStatus::Merged);
         access.unmerged_grant = self.operation_id.clone().filter(|_| is_unmerged);
         access.is_gone = self.is_gone;
         Ok(())
