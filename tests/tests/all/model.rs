@@ -98,18 +98,21 @@ impl ReferenceStateMachine for Reference {
 
 /// Steps on existing objects, mostly on the latest ones.
 fn steps(state: &Reference) -> BoxedStrategy<Step> {
+    // Some states need many steps on one access.
+    let latest_subject = state.requests.last().map_or(0, |request| request.subject);
+    let subject = || prop_oneof![2 => Just(latest_subject), 1 => 0..SUBJECTS];
     let mut all: Vec<(u32, BoxedStrategy<Step>)> = vec![
-        (4, (0..SUBJECTS).prop_map(Step::Grant).boxed()),
-        (2, (0..SUBJECTS).prop_map(Step::Revoke).boxed()),
+        (4, subject().prop_map(Step::Grant).boxed()),
+        (3, subject().prop_map(Step::Revoke).boxed()),
         (4, Just(Step::Claim).boxed()),
         (1, (0..SUBJECTS).prop_map(Step::ByHand).boxed()),
         (4, prop_oneof![3 => Just(1), 1 => Just(700)].prop_map(Step::Tick).boxed()),
     ];
-    if !state.requests.is_empty() {
-        let one = 0..state.requests.len();
-        all.push((2, one.clone().prop_map(Step::Withdraw).boxed()));
-        all.push((1, one.clone().prop_map(Step::Expire).boxed()));
-        all.push((2, one.prop_map(Step::Recover).boxed()));
+    if let Some(latest) = state.requests.len().checked_sub(1) {
+        let one = || prop_oneof![Just(latest), 0..=latest];
+        all.push((3, one().prop_map(Step::Withdraw).boxed()));
+        all.push((1, one().prop_map(Step::Expire).boxed()));
+        all.push((2, one().prop_map(Step::Recover).boxed()));
     }
     if let Some(latest) = state.batches.len().checked_sub(1) {
         let one = || prop_oneof![4 => Just(latest), 1 => 0..=latest];
