@@ -1874,7 +1874,7 @@ components:
             binding:
               description: >-
                 Status and last request of the access; null if there never was an access. The status is REVOKING also for an ACTIVE
-                access that has ended, and that the grant cannot prolong.
+                access whose end has passed, if the grant has no new end or no grant of the access was merged.
               anyOf:
                 - type: object
                   required: [status, operation_id]

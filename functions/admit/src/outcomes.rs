@@ -127,7 +127,9 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
                 .to_owned()
         }
         (Action::Grant, Some(AccessStatus::Revoking)) => {
-            "the access is REVOKING, or it has ended and Muster revokes it next; send the grant again when the access is CLOSED".to_owned()
+            "the access is being revoked, or its end has passed; send the grant again when Muster has revoked it or restored its earlier \
+             state; to keep a merged access, withdraw a waiting revoke, or send a new end"
+                .to_owned()
         }
         (Action::Grant, Some(AccessStatus::Failed)) => {
             "its last request, a revoke, is FAILED, so the access still exists; Muster tries the revoke again; to keep the access, \

@@ -277,8 +277,12 @@ impl Request {
 
     /// Whether an access that this grant changes keeps its end.
     pub fn keeps_end(&self) -> bool {
-        let asked = self.asked.as_deref().unwrap_or(self);
-        asked.expires_at.is_none() && asked.duration_s.is_none() && !asked.is_endless
+        self.expires_at.is_none() && self.duration_s.is_none() && !self.is_endless
+    }
+
+    /// Whether its caller sent no end, even if the admission has added that of the access.
+    pub fn was_sent_without_end(&self) -> bool {
+        self.asked.as_deref().unwrap_or(self).keeps_end()
     }
 
     /// The end of the access, if the request is admitted at this time.

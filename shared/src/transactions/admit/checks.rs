@@ -39,8 +39,8 @@ pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, strict_targets:
     if !member.is_operator {
         within_limits(member, &key, partition, state)?;
     }
-    if let Some(ended) = from.as_ref().filter(|access| request.action == Action::Grant && access.needs_revoke_before(request, &state.now)) {
-        // With ACTIVE, the caller would conclude that the person has the access.
+    if let Some(ended) = from.as_ref().filter(|access| request.action == Action::Grant && access.needs_sweep_before(request, &state.now)) {
+        // The answer ACTIVE would tell the caller that the person has the access.
         return Err(AdmitOutcome::BindingHeld { status: Some(AccessStatus::Revoking), operation: Some(ended.operation.clone()) });
     }
     if request.expires_at.is_some_and(|at| at.to_sql() <= state.now) {

@@ -162,10 +162,10 @@ impl Access {
         self.status == AccessStatus::Active && !self.is_gone
     }
 
-    /// Whether the access has ended, so that the sweep revokes it next, and this grant cannot prolong it. An access whose grant was never
-    /// merged has no state to which it could return if the change fails.
-    pub fn needs_revoke_before(&self, grant: &Request, now: &str) -> bool {
-        let keeps_past_end = grant.keeps_end() && self.expires_at.as_deref().is_some_and(|end| end <= now);
+    /// Whether the end of the access has passed, and this grant cannot prolong it. The sweep must first revoke the access, or restore its
+    /// earlier state. An access whose grant was never merged has no state to which it could return if the change fails.
+    pub fn needs_sweep_before(&self, grant: &Request, now: &str) -> bool {
+        let keeps_past_end = grant.was_sent_without_end() && self.expires_at.as_deref().is_some_and(|end| end <= now);
         self.is_changeable() && (self.unmerged_grant.is_some() || keeps_past_end)
     }
 

@@ -1,4 +1,4 @@
-//! A grant for an access that has ended, before the sweep revokes it.
+//! An access whose end has passed, before the sweep revokes it.
 
 use muster_tests::{succeed, withdraw};
 use shared::state::AccessStatus;
