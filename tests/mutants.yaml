@@ -3523,6 +3523,13 @@
   replacement: "None"
   killers: [accesses::callers_see_their_own_accesses_and_those_they_requested]
 
+- id: S-accesses-merged
+  what: "an access whose grant never merged is not listed"
+  statement: access_list.of_all
+  text: " AND g.status = 3"
+  replacement: ""
+  killers: [changes::ended::an_access_whose_grant_never_merged_is_revoked_before_the_next_grant]
+
 - id: S-accesses-caller-of-target
   what: "nor where a target is named"
   statement: access_list.of_target

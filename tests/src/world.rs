@@ -3,6 +3,8 @@
 use mysql_async::prelude::{FromRow, Queryable};
 use mysql_async::{Conn, Opts, Params, Row};
 use shared::ids::{BatchId, OperationId};
+use shared::read::access_list::{AccessFilter, accesses};
+use shared::read::view::Page;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::claim::ClaimOutcome;
 use shared::{Guarded, Store, StoreError, StoreOptions};
@@ -116,6 +118,12 @@ impl World {
             AdmitOutcome::Admitted(admission) => admission.operation,
             other => panic!("not admitted: {other:?}"),
         }
+    }
+
+    /// The subjects on the first page of the accesses in force.
+    pub async fn listed_subjects(&self) -> Vec<String> {
+        let page = accesses(&self.store, &AccessFilter::default(), &Page { after: None, limit: 100 }).await.expect("a list");
+        page.items.iter().map(|access| access.subject_id.to_string()).collect()
     }
 
     /// Claims the waiting requests of `default`; there must be some.

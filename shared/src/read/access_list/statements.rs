@@ -44,8 +44,8 @@ macro_rules! in_force {
             $bindings,
             " STRAIGHT_JOIN operation g FORCE INDEX (PRIMARY) ON g.operation_id = b.granted_by_operation_id WHERE ",
             $where,
-            " AND b.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) AND (? IS NULL OR b.status = ?) \
-                AND (? IS NULL OR b.expires_at < ?)",
+            " AND g.status = {OperationStatus::Merged} AND b.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
+                AND (? IS NULL OR b.status = ?) AND (? IS NULL OR b.expires_at < ?)",
             a_page!()
         )
     };

@@ -14,9 +14,12 @@ async fn assert_waits_for_the_revoke(world: &World, grant: Request) {
     assert_eq!(world.snapshot().await, before);
 }
 
+/// Revokes a grant that has not merged, and withdraws the revoke. Muster lists no access in both states.
 async fn revoke_and_withdraw(world: &World) {
     let revoke = world.admitted(revoke()).await;
+    assert_eq!(world.listed_subjects().await, [""; 0]);
     let _ = world.run(&withdraw(&revoke)).await;
+    assert_eq!(world.listed_subjects().await, [""; 0]);
 }
 
 #[tokio::test]
@@ -45,6 +48,7 @@ async fn a_stopped_grant_in_a_batch_can_be_changed_only_after_its_merge() {
     revoke_and_withdraw(&world).await;
     assert_waits_for_the_revoke(&world, access("admin", LATER)).await;
     let _ = world.run(&succeed(batch, "settler")).await;
+    assert_eq!(world.listed_subjects().await, ["ann"]);
     let change = world.admitted(access("admin", LATER)).await;
     let _ = world.run(&withdraw(&change)).await;
     world.assert_invariants().await;

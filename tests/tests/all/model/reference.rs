@@ -77,6 +77,12 @@ impl Reference {
         self.accesses.iter().flatten().filter(|one| one.status.holds_seat()).count()
     }
 
+    /// Whether a grant of the subject's access was merged, and the access has not ended.
+    pub fn is_in_force(&self, subject: usize) -> bool {
+        let access = self.accesses[subject].as_ref().filter(|one| !matches!(one.status, AccessStatus::Rejected | AccessStatus::Closed));
+        access.and_then(|one| one.granted).is_some_and(|grant| self.requests[grant].status == OperationStatus::Merged)
+    }
+
     /// Whether the object of the step exists.
     pub fn knows(&self, step: &Step) -> bool {
         match step {
@@ -179,9 +185,9 @@ impl Reference {
             self.requests[failed].status = OperationStatus::Closed;
         }
         let has_seat = failed.is_some() || self.used() < SEATS;
-        let was_granted = |access: &Access| access.granted.is_some_and(|grant| self.requests[grant].status == OperationStatus::Merged);
+        let is_changeable = self.is_in_force(subject) && ends_s.is_some();
         let changes = match &mut self.accesses[subject] {
-            Some(access) if access.status == AccessStatus::Active && was_granted(access) && ends_s.is_some() && access.ends_s != ends_s => {
+            Some(access) if access.status == AccessStatus::Active && is_changeable && access.ends_s != ends_s => {
                 (access.status, access.request) = (AccessStatus::Changing, request);
                 true
             }

@@ -24,7 +24,7 @@ use tokio::runtime::Runtime;
 use tokio::sync::Notify;
 
 use super::branch::{Branch, joins};
-use super::reference::{LASTS_S, Reference, SEATS};
+use super::reference::{LASTS_S, Reference, SEATS, SUBJECTS};
 use super::{Attempt, DeliveryOutcome, Step};
 
 /// Steps so far, by name and outcome, of all histories of this process.
@@ -239,6 +239,8 @@ impl System {
             .filter_map(|(subject, one)| Some((format!("subject-{subject}"), one.as_ref()?.status)))
             .collect();
         assert_eq!(accesses, expected, "accesses after {attempt:?}");
+        let in_force: Vec<String> = (0..SUBJECTS).filter(|&n| reference.is_in_force(n)).map(|n| format!("subject-{n}")).collect();
+        assert_eq!(world.listed_subjects().await, in_force, "listed accesses after {attempt:?}");
         let used: u64 = world.scalar("SELECT used FROM target", ()).await;
         assert_eq!(used as usize, reference.used(), "seats after {attempt:?}");
         assert_eq!(self.branch.file(), reference.file, "the file after {attempt:?}");
