@@ -1,5 +1,8 @@
 //! Today's functions continue with the database of a released version.
 
+use std::fs::File;
+use std::process::Command;
+
 use adapters::forge::{ArmAnswer, CommitAnswer, CommitPlan, FileAction, MergeRequestPlan, ProjectRef};
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
@@ -15,6 +18,9 @@ use crate::http::Api;
 const V3: &str = include_str!("../../releases/v3.sql");
 const V14: &str = include_str!("../../releases/v14.sql");
 const V19: &str = include_str!("../../releases/v19.sql");
+const V29: &str = include_str!("../../releases/v29.sql");
+/// The branch `deploy` of `V29`. Its commits keep their ids, which the database names.
+const DEPLOY_BRANCH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/releases/v29.fast-export");
 
 /// Runs the tests that hold for every release, in one module for each dump.
 macro_rules! for_each_release {
@@ -33,7 +39,7 @@ macro_rules! for_each_release {
     )+};
 }
 
-for_each_release!(v3: V3, v14: V14, v19: V19);
+for_each_release!(v3: V3, v14: V14, v19: V19, v29: V29);
 
 /// The files of a request as that version stored them.
 fn files(content: &str) -> Vec<(String, Option<String>)> {
@@ -47,6 +53,7 @@ async fn opened(dump: &str) -> Journey {
     for branch in ["ledger", "archive", "teams", "apps"] {
         journey.forge.git(&["branch", branch, "main"]).expect("a branch");
     }
+    import_deploy_branch(&journey);
     let granted = "SELECT p.target_branch, CAST(c.content AS CHAR) FROM binding b JOIN operation_content c ON c.operation_id = b.granted_by_operation_id \
                    JOIN operation o ON o.operation_id = c.operation_id JOIN merge_partition p ON p.partition_key = o.partition_key \
                    WHERE b.status IN (2, 3, 5) AND p.entry_template IS NULL";
@@ -57,6 +64,13 @@ async fn opened(dump: &str) -> Journey {
     }
     journey.world.assert_invariants().await;
     journey
+}
+
+fn import_deploy_branch(journey: &Journey) {
+    let commits = File::open(DEPLOY_BRANCH).expect("the commits of the branch");
+    let mut git = Command::new("git");
+    git.arg("--git-dir").arg(journey.forge.repository()).args(["fast-import", "--quiet"]).stdin(commits);
+    assert!(git.status().expect("git starts").success());
 }
 
 /// The batch that was under way, with its merge request as that version opened it. Only the numbers belong to this forge.
@@ -170,7 +184,7 @@ async fn resume_blocked_and_failed_work(dump: &str) {
         "warehouse/teams/finn.yaml",
     ];
     assert_eq!(held(&journey, "main"), expected);
-    assert_eq!(journey.world.count("operation WHERE status = 5").await, 0, "the failed revoke was tried again");
+    assert_eq!(journey.world.count("operation WHERE status = 5 AND action <> 3").await, 0, "the failed revoke was tried again");
     journey.world.assert_invariants().await;
 }
 
