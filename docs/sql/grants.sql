@@ -30,9 +30,10 @@ GRANT INSERT ON muster.outbox TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE ON muster.operation TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE ON muster.binding TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE ON muster.target TO 'muster_admit'@'%';
-GRANT INSERT, UPDATE ON muster.change_pair TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.place_mark TO 'muster_admit'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.merge_batch_request TO 'muster_admit'@'%';
+-- After a rollback, the previous version needs this table.
+GRANT INSERT, UPDATE ON muster.change_pair TO 'muster_admit'@'%';
 -- admit stores proposals and decisions. It cannot change the content, the hash or the deadline of a proposal, nor rules or owners.
 GRANT INSERT ON muster.proposal TO 'muster_admit'@'%';
 GRANT INSERT ON muster.decision TO 'muster_admit'@'%';
@@ -62,6 +63,9 @@ GRANT UPDATE ON muster.place_mark TO 'muster_claim_round'@'%', 'muster_settle'@'
 -- Muster stores what an edit found in its file together with the edit.
 GRANT UPDATE ON muster.operation_content TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, UPDATE ON muster.forge_circuit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+
+-- A round sends a replaced value again if its replacement does not land.
+GRANT INSERT, DELETE ON muster.place_mark TO 'muster_claim_round'@'%';
 
 -- Only claim-round creates batches.
 GRANT INSERT ON muster.merge_batch TO 'muster_claim_round'@'%';
@@ -96,6 +100,7 @@ GRANT UPDATE ON muster.rule_set TO 'muster_settle'@'%', 'muster_sweep'@'%', 'mus
 GRANT INSERT, DELETE ON muster.owner TO 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT DELETE ON muster.proposal TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT DELETE ON muster.decision TO 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT DELETE ON muster.place_mark TO 'muster_sweep'@'%', 'muster_ops'@'%';
 -- Only ops turns rules on and off.
 GRANT INSERT, DELETE ON muster.rule_set TO 'muster_ops'@'%';
 

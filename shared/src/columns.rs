@@ -4,6 +4,7 @@ use mysql_async::prelude::FromValue;
 use mysql_async::{FromValueError, Value};
 
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal, ProposalId, RequestKey, SubjectId, TargetKey};
+use crate::moment::Moment;
 use crate::outbox::LeaseToken;
 use crate::state::{
     AccessStatus, Action, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus, Trigger,
@@ -30,6 +31,16 @@ fn read<T: FromValue>(value: Value) -> Option<T> {
     T::from_value_opt(value).ok()
 }
 
+/// A DATETIME arrives as a text in a packet, and as numbers from a prepared statement.
+fn moment(value: Value) -> Option<Moment> {
+    match value {
+        Value::Date(year, month, day, hour, minute, second, micros) => {
+            Moment::from_sql(&format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}.{micros:06}"))
+        }
+        text => Moment::from_sql(&read::<String>(text)?),
+    }
+}
+
 columns! {
     SubjectId: |value| Self::parse(read::<String>(value)?).ok(),
     TargetKey: |value| Self::parse(read::<String>(value)?).ok(),
@@ -38,6 +49,7 @@ columns! {
     ProposalId: |value| Self::parse(read::<String>(value)?).ok(),
     Principal: |value| Self::parse(read::<String>(value)?).ok(),
     RequestKey: |value| Self::parse(read::<String>(value)?).ok(),
+    Moment: moment,
     BatchId: |value| read(value).map(Self),
     ClaimToken: |value| read::<Vec<u8>>(value)?.try_into().ok().map(Self),
     LeaseToken: |value| read::<Vec<u8>>(value)?.try_into().ok().map(Self),

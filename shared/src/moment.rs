@@ -57,6 +57,12 @@ impl Moment {
     }
 }
 
+impl From<Moment> for mysql_async::Value {
+    fn from(moment: Moment) -> Self {
+        moment.to_sql().into()
+    }
+}
+
 impl Serialize for Moment {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&self.to_rfc3339())

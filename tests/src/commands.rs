@@ -169,7 +169,15 @@ pub fn claim_of(partition: &str, name: &str) -> Claim {
 }
 
 pub fn record_render(batch: BatchId) -> RecordRender {
-    RecordRender { batch, by: "runner-1".to_owned(), start_sha: "5".repeat(40), expelled: Vec::new(), idle: Vec::new(), learnt: Vec::new() }
+    RecordRender {
+        batch,
+        by: "runner-1".to_owned(),
+        start_sha: "5".repeat(40),
+        expelled: Vec::new(),
+        idle: Vec::new(),
+        learnt: Vec::new(),
+        skipping: Vec::new(),
+    }
 }
 
 pub fn record_merge_request(batch: BatchId, iid: u64) -> RecordMergeRequest {

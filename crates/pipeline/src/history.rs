@@ -78,6 +78,11 @@ impl<'h> History<'h> {
         Ok(Some(json!(undo)))
     }
 
+    /// Whether this file already has the values of the change at the head.
+    pub async fn has_values(&mut self, path: &str, change: &Change) -> ForgeResult<bool> {
+        Ok(self.replaced(self.head, path, change).await?.is_none())
+    }
+
     /// Whether the change would replace other values at the head than at `since`. A commit that the forge has lost counts as different.
     pub async fn has_changed(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<bool> {
         let before = match self.blob(since, path).await {

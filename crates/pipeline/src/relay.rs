@@ -5,6 +5,7 @@
 //! the lease still holds: an effect is performed at least once and recorded once. After a crash the lease runs out.
 
 mod approvals;
+mod before_round;
 mod branch;
 mod budget;
 mod circuit;

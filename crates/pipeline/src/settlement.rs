@@ -18,6 +18,7 @@ use shared::StoreError;
 use shared::decide::settlement::{FAILED_ALONE, MergeRequestState, Next, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN};
 use shared::ids::{BatchId, Principal};
 use shared::read::batch::{self, Batch, UNBLOCKED};
+use shared::read::convictions::FAILS_EVERYBODY;
 use shared::state::{BatchStatus, FailCause};
 use shared::store::Store;
 use shared::transactions::batch_row::SettleOutcome;
@@ -163,7 +164,7 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
         }
         Next::HoldPartition => {
             convictions::hold(store, batch, observed.facts.as_ref()).await?;
-            (store.run(&failing(FailCause::Infrastructure, convictions::FAILS_EVERYBODY)).await?, None)
+            (store.run(&failing(FailCause::Infrastructure, FAILS_EVERYBODY)).await?, None)
         }
         Next::BeginFail { cause: cause @ FailCause::Content, code } => {
             let findings = job_output::read(relay, batch, observed).await?;

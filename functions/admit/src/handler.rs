@@ -41,7 +41,7 @@ use shared::BoxFuture;
 use shared::Store;
 use shared::hot_row::{Limits, Mode};
 use shared::ids::Principal;
-use shared::transactions::admit::{Admissions, AdmitOutcome, Terms};
+use shared::transactions::admit::{Admission, Admissions, AdmitOutcome, Proposed, Terms};
 
 use caller::Caller;
 
@@ -114,8 +114,9 @@ impl AdmitState {
 
     /// Starts the round if this admission asked for one. If the start takes too long, the schedule starts the next round.
     pub(crate) async fn start_round(&self, outcome: &AdmitOutcome) {
-        if let (Some(rounds), AdmitOutcome::Admitted(admission)) = (&self.rounds, outcome)
-            && let Some(partition) = &admission.asks_round
+        if let Some(rounds) = &self.rounds
+            && let AdmitOutcome::Admitted(Admission { asks_round, .. }) | AdmitOutcome::Proposed(Proposed { asks_round, .. }) = outcome
+            && let Some(partition) = asks_round
         {
             rounds.ask(partition).await;
         }

@@ -4,8 +4,7 @@ use adapters::problem::Problem;
 use lambda_http::http::{Response, StatusCode};
 use lambda_http::{Body, Request};
 use serde_json::{Value, json};
-use shared::decide::marks::Mark;
-use shared::ids::{SubjectId, TargetKey};
+use shared::decide::order::Mark;
 use shared::read::marks;
 use shared::request::check_reason;
 use shared::rules::{Kind, Rule};
@@ -19,7 +18,7 @@ use crate::{AdmitState, answer, problems};
 /// Whether the caller may change the file of a hold, by a rule that is `wanted`.
 fn may_change(sight: &Sight<'_>, hold: &Mark, wanted: impl Fn(&Rule) -> bool) -> bool {
     let Some(set) = sight.rule_set(hold.partition_key.as_str()) else { return sight.identity.kind != Kind::Job };
-    TargetKey::parse(hold.target_key.as_str()).is_ok_and(|target| set.rules.open_to_path(sight.identity, &target, &hold.path).any(wanted))
+    set.rules.open_to_path(sight.identity, &hold.target_key, &hold.path).any(wanted)
 }
 
 /// A caller may read the holds that can stop its changes.
@@ -54,9 +53,7 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
     holds.retain(|hold| hold.operation_id.as_str() == id);
     let first = holds.first().filter(|_| holds.iter().all(|hold| is_seen(&sight, hold))).ok_or_else(|| problems::not_found("such hold"))?;
     let may_hold = |hold: &Mark| {
-        let has_subject = |rule: &Rule| {
-            SubjectId::parse(hold.subject_id.as_str()).is_ok_and(|one| rule.has_subject(sight.identity.person.as_ref(), &one))
-        };
+        let has_subject = |rule: &Rule| rule.has_subject(sight.identity.person.as_ref(), &hold.subject_id);
         may_change(&sight, hold, |rule| rule.hold && has_subject(rule))
     };
     if !sight.identity.is_operator && !holds.iter().all(may_hold) {

@@ -26,7 +26,7 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
     match outcome {
         AdmitOutcome::Admitted(admission) => Ok(of_request(StatusCode::CREATED, &admission, notice)),
         AdmitOutcome::Replayed(admission) => Ok(of_request(StatusCode::OK, &admission, notice)),
-        AdmitOutcome::Proposed(Proposed { proposal, is_duplicate, rule, approvers, needed, deadline }) => {
+        AdmitOutcome::Proposed(Proposed { proposal, is_duplicate, rule, approvers, needed, deadline, .. }) => {
             let body = json!({
                 "proposal_id": proposal, "status": ProposalStatus::Open, "duplicate": is_duplicate, "rule": rule, "approvers": approvers,
                 "needed": needed, "deadline": deadline,
@@ -40,6 +40,9 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
         AdmitOutcome::KeyOfProposal { proposal } => Err(problems::KEY_REUSED.because(KEY_REUSED).with("proposal_id", proposal.as_str())),
         AdmitOutcome::NotAllowed { reason } => Err(problems::NOT_ALLOWED.because(format!("nothing was done, because {reason}"))),
         AdmitOutcome::RulesStale => Err(problems::rules_unconfirmed()),
+        AdmitOutcome::ProposalOpen { proposal: Some(proposal) } if action == Action::Change => Err(problems::PROPOSAL_OPEN
+            .because(format!("the later change {proposal} waits for approval; nothing was done; if that change is denied, send this one again"))
+            .with("proposal_id", proposal.as_str())),
         AdmitOutcome::ProposalOpen { proposal } => Err(problems::PROPOSAL_OPEN
             .because("another request for this subject and target waits for approval; nothing was done; wait for its decision, or withdraw it")
             .with("proposal_id", json!(proposal))),
@@ -63,13 +66,20 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
             .with("capacity", capacity)
             .with("used", used)),
         AdmitOutcome::StaleSequence { sequence, operation, is_merged } => Err(problems::STALE_SEQUENCE
-            .because(format!(
-                "a change of the same place or subject with the higher sequence {sequence} arrived first; nothing was done, so the newer \
-                 value stays"
-            ))
+            .because(format!("the later change {operation} sets the same places; nothing was done, so its values stay"))
             .with("sequence", sequence)
             .with("merged", is_merged)
             .with("operation_id", operation.as_str())),
+        AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value } => Err(problems::STALE_SEQUENCE
+            .because(format!(
+                "the later change {operation} has the same subject or a part of the same places, and the rest of this change cannot land \
+                 alone; nothing was done, so these places have no value of either change: {}",
+                without_value.join(", ")
+            ))
+            .with("sequence", sequence)
+            .with("merged", is_merged)
+            .with("operation_id", operation.as_str())
+            .with("without_value", json!(without_value))),
         AdmitOutcome::PlaceHeld { operation, hold } => Err(problems::PLACE_HELD
             .because(format!("{hold}; nothing was done; send the change again after the hold is released"))
             .with("operation_id", operation.as_str())),

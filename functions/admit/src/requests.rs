@@ -6,9 +6,9 @@ use lambda_http::http::StatusCode;
 use serde::Serialize;
 use serde_json::json;
 use shared::decide::words::asked;
-use shared::ids::{OperationId, SubjectId, TargetKey};
+use shared::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use shared::layout::attributes::attributes;
-use shared::read::changes::changes;
+use shared::read::changes::{changes, skipped};
 use shared::read::failed_job::failed_job;
 use shared::read::requests::{self as read, RequestFilter, RequestView};
 use shared::read::view::{Listed, Page};
@@ -32,7 +32,7 @@ struct Shown {
 
 impl Shown {
     fn to(sight: &Sight<'_>, request: RequestView) -> Self {
-        let may_withdraw = !request.status.is_terminal() && sight.may_withdraw_request(&request).is_ok();
+        let may_withdraw = (!request.status.is_terminal() || request.may_return) && sight.may_withdraw_request(&request).is_ok();
         Self { request: redact::request(sight, request), may_withdraw }
     }
 }
@@ -87,6 +87,13 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> A
     let operation = request.operation_id;
     let transaction = Withdraw { operation: operation.clone(), actor: caller.principal.clone(), ending: WaitingEnd::Withdrawn };
     let outcome = caller.run(state, &transaction).await?;
+    // The change may have replaced a value, which the round sends again.
+    if let (Some(rounds), Ok(partition)) = (&state.rounds, PartitionKey::parse(request.partition))
+        && request.action == Action::Change
+        && outcome == WithdrawOutcome::Withdrawn
+    {
+        rounds.ask(&partition).await;
+    }
     let (code, status) = match outcome {
         WithdrawOutcome::Withdrawn => (StatusCode::OK, OperationStatus::Withdrawn),
         WithdrawOutcome::Noted { status } => (StatusCode::ACCEPTED, status),
@@ -121,8 +128,12 @@ async fn with_details(state: &AdmitState, mut request: RequestView) -> Result<Re
     let operation = &request.operation_id;
     let change = changes(&state.store, &[operation]).await.map_err(|error| problems::store(&error))?.pop().map(|(_, change)| change);
     request.changes = Some(asked(&change));
-    if request.action == Action::Change && request.status == OperationStatus::Merged {
-        request.added = change.iter().flat_map(shared::decide::words::added).collect();
+    if let Some(change) = &change
+        && request.action == Action::Change
+        && request.status == OperationStatus::Merged
+    {
+        request.added = shared::decide::words::added(change);
+        request.skipped = skipped(&state.store, operation, change).await.map_err(|error| problems::store(&error))?;
     }
     let granted = change.filter(|_| request.action == Action::Grant);
     request.attributes = granted.and_then(|change| attributes(&change, request.subject_id.as_str(), request.target_key.as_str()));

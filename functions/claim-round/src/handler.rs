@@ -99,13 +99,18 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
 
 async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport {
     // Each admission of a change causes this invocation. The head is noted before the round waits for more requests.
-    if let (Trigger::FollowUp, Some(partition)) = (order.trigger, &order.manual.partition) {
-        note_head(relay, partition, stop_at).await;
+    let prepared = if order.trigger == Trigger::FollowUp { order.manual.partition.as_ref() } else { None };
+    let mut has_new_work = false;
+    if let Some(partition) = prepared {
+        note_head(relay, partition).await;
+        has_new_work = prepare(relay, partition, stop_at).await;
     }
     let asked = if order.manual.dry_run { AskedRounds::default() } else { AskedRounds::read(&relay.store).await };
     let partitions = match &order.manual.partition {
         // Another invocation has begun the round that was asked for.
-        Some(partition) if order.was_asked && !asked.is_for(partition) => return RoundsReport { rounds: Vec::new(), problems: Vec::new() },
+        Some(partition) if order.was_asked && !asked.is_for(partition) && !has_new_work => {
+            return RoundsReport { rounds: Vec::new(), problems: Vec::new() };
+        }
         Some(partition) if order.trigger == Trigger::FollowUp => {
             // If this read fails, the siblings wait for the schedule.
             let (mut all, behind) = (asked.partitions_and(partition), turns::behind(&relay.store, partition).await.unwrap_or_default());
@@ -125,12 +130,15 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
     let rounds = side_by_side(partitions, stop_at, |partition, until| {
         let working = async move {
             asked.begin(&relay.store, &partition, gathers, until).await;
+            if !order.manual.dry_run && prepared != Some(&partition) {
+                prepare(&relay.within(until), &partition, until).await;
+            }
             let round = run(&relay.within(until), &partition, order, until).await;
             let round = round.unwrap_or_else(|error| Round::unavailable(&partition, &error));
             tell(&round);
             // The round has noted the head for its own members. This is for changes whose own invocation was lost.
             if !order.manual.dry_run {
-                note_head(&relay.within(until), &partition, until).await;
+                note_head(&relay.within(until), &partition).await;
             }
             round
         };
@@ -145,10 +153,18 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
     RoundsReport { rounds, problems: Vec::new() }
 }
 
-async fn note_head(relay: &Relay, partition: &PartitionKey, stop_at: Instant) {
-    if let Err(error) = relay.note_head(partition, stop_at).await {
+async fn note_head(relay: &Relay, partition: &PartitionKey) {
+    if let Err(error) = relay.note_head(partition).await {
         tracing::warn!(event = "head_not_noted", %partition, %error);
     }
+}
+
+/// Returns whether the round has new work. After an error the round runs all the same, and the next one prepares again.
+async fn prepare(relay: &Relay, partition: &PartitionKey, stop_at: Instant) -> bool {
+    Box::pin(relay.prepare_round(partition, stop_at)).await.unwrap_or_else(|error| {
+        tracing::warn!(event = "round_not_prepared", %partition, %error);
+        false
+    })
 }
 
 fn tell(round: &Round) {
@@ -208,11 +224,9 @@ async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, stop_at: In
         Prospect::Claimable { members } if order.manual.dry_run => return Ok(Round { members, ..Round::new(partition, "would_claim") }),
         Prospect::Claimable { .. } => {}
     }
-    if let Some(reason) = relay.budget_forbids(order.trigger).await? {
-        return Ok(Round { reason: Some(reason), ..Round::new(partition, ClaimOutcome::HeldBack.name()) });
-    }
-    if let Some(sibling) = turns::ahead_of(&relay.store, partition).await? {
-        let reason = format!("it is the turn of the partition {sibling}, because merges into the same branch have outdated its batch");
+    if let Some(reason) = reason_to_wait(relay, partition, order.trigger).await?
+        && relay.waiting_holds(partition).await?.is_empty()
+    {
         return Ok(Round { reason: Some(reason), ..Round::new(partition, ClaimOutcome::HeldBack.name()) });
     }
     match claim(relay, partition, order).await? {
@@ -228,6 +242,16 @@ async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, stop_at: In
         | ClaimOutcome::UnknownPartition
         | ClaimOutcome::Preempted) => Ok(Round::new(partition, other.name())),
     }
+}
+
+/// Why a round waits although it could claim requests. A hold does not wait for these reasons.
+async fn reason_to_wait(relay: &Relay, partition: &PartitionKey, trigger: Trigger) -> Result<Option<String>, StoreError> {
+    if let Some(reason) = relay.budget_forbids(trigger).await? {
+        return Ok(Some(reason));
+    }
+    let ahead = turns::ahead_of(&relay.store, partition).await?;
+    Ok(ahead
+        .map(|sibling| format!("it is the turn of the partition {sibling}, because merges into the same branch have outdated its batch")))
 }
 
 /// Settles the batch in the slot if its merge request has ended, because the webhook may not have arrived yet.

@@ -3,7 +3,7 @@
 use pipeline::relay::Relay;
 use serde_json::Value;
 use shared::ids::OperationId;
-use shared::read::ops_show;
+use shared::read::{marks, ops_show};
 use shared::state::OperationStatus;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::commanded::{Commanded, Subject};
@@ -18,7 +18,13 @@ pub async fn withdraw(relay: &Relay, mut fields: Fields) -> Answered {
     let operation = fields.needed_id("operation_id", OperationId::parse);
     let (command, operation) = fields.checked(command.zip(operation))?;
     let transaction = Withdraw { operation: operation.clone(), actor: command.actor.clone(), ending: WaitingEnd::Withdrawn };
-    run(relay, transaction, &operation, command, |refusal, now| explain(refusal, &operation, now)).await
+    let answer = run(relay, transaction, &operation, command, |refusal, now| explain(refusal, &operation, now)).await?;
+    // The request may have replaced a value, which the round sends again. If this start is lost, the schedule starts the next round.
+    let beside = marks::beside(&relay.store, &[&operation]).await?;
+    if let Some(replaced) = beside.iter().find(|mark| mark.may_return) {
+        let _ = relay.outbound.start_round(&replaced.partition_key).await;
+    }
+    Ok(answer)
 }
 
 /// Runs the transaction. `explain` makes the answer to a refusal, with the request's row.

@@ -64,13 +64,13 @@ fn shown(plan: &Plan, members: &Members, changes: Value) -> Value {
 
 /// The outcome that a scheduled round would return now.
 fn outcome(plan: &Plan) -> &'static str {
-    if plan.partition.pause.as_ref().is_some_and(|pause| pause.holds && !(pause.spares_revokes && plan.has_only_revokes)) {
+    if plan.partition.pause.as_ref().is_some_and(|pause| pause.holds && !(pause.spares_revokes && plan.passes)) {
         "paused"
     } else if plan.holder.is_some() {
         "slot_occupied"
     } else if plan.seen.chosen.members.is_empty() {
         "nothing_to_claim"
-    } else if plan.frozen.is_some() && !plan.has_only_revokes {
+    } else if plan.frozen.is_some() && !plan.passes {
         "paused"
     } else if plan.is_held_back() {
         "held_back"

@@ -16,7 +16,7 @@ pub enum Kind {
     Unavailable = 5,
     /// `--timeout` has passed.
     TimeOver = 6,
-    /// The place has a higher `--sequence`, or has changed since the same job landed.
+    /// Each place of the change has its value or a later one.
     Late = 7,
     /// A place of the change is held.
     Held = 8,

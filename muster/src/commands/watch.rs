@@ -1,13 +1,15 @@
 //! `muster watch`: follows a request until it has ended, with an estimate from earlier batches of the partition.
 //!
-//! It follows a proposal to its request, and a superseded request to the newer one.
+//! It follows a proposal to its request, and a superseded request to the newer one. If that one does not land, it waits until Muster
+//! has sent the replaced value again.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clap::Args;
 use serde_json::{Value, json};
 use shared::answers::Reasons;
-use shared::decide::marks::{HELD, LANDED_BEFORE, LATE_SEQUENCE};
+use shared::decide::order::{HELD, LANDED_BEFORE, LATE_SEQUENCE};
 use shared::decide::waits::FORGE_AWAY;
 use tokio::time::{Instant, sleep};
 
@@ -43,6 +45,9 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
     let until = watch.timeout.map(|limit| Instant::now() + limit);
     let (mut id, mut superseded) = (watch.operation_id.clone(), Vec::new());
     let (mut shown, mut pause) = (String::new(), LOOK_EVERY);
+    let mut announced = BTreeSet::new();
+    // Whether the value of a superseded request may return.
+    let mut may_return = false;
     loop {
         let mut request = match proposals::find(client, &id).await? {
             Found::Request(request) => request,
@@ -54,9 +59,12 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
         };
         id = given(&request["operation_id"]).unwrap_or(id);
         if let Some(successor) = given(&request["superseded_by"]) {
-            screen.progress(&format!("Request {id} is superseded by the newer request {successor}. Following that request."));
+            if announced.insert((id.clone(), successor.clone())) {
+                screen.progress(&format!("Request {id} is superseded by the newer request {successor}. Following that request."));
+                shown.clear();
+            }
+            may_return |= request["may_return"] == true;
             superseded.push(std::mem::replace(&mut id, successor));
-            shown.clear();
             continue;
         }
         if !superseded.is_empty() {
@@ -66,12 +74,18 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
         if status == "MERGED" && request["action"] == "change" {
             request["merge_sha"] = json!(merge_commit(client, &request).await);
         }
-        if is_ended(&status) {
+        let returns = may_return && is_ended(&status) && status != "MERGED";
+        if is_ended(&status) && !returns {
             return end(&request, &status, screen);
         }
-        let now = state(client, &request).await;
+        let now = if returns {
+            format!("Request {id} is {status}. The next round sends the value that it replaced.")
+        } else {
+            state(client, &request).await
+        };
         if now != shown {
             let estimate = match Reasons::of(&request).waits {
+                _ if returns => String::new(),
                 Some(waits) => time_left(&waits),
                 // An older server reports neither the reason nor the time.
                 None if !screen.is_json() => estimate(client, &request).await,
@@ -81,8 +95,14 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
             (shown, pause) = (now, LOOK_EVERY);
         }
         if until.is_some_and(|until| Instant::now() + pause > until) {
-            let message = format!("the request is still {status}, and Muster continues with it. Watch it again: muster watch {id}");
+            let (first, state) = (superseded.first().unwrap_or(&id), if returns { "WAITING" } else { &status });
+            let message = format!("the request is still {state}, and Muster continues with it. Watch it again: muster watch {first}");
             return Err(Failure::new(Kind::TimeOver, message).with(request));
+        }
+        if returns {
+            id = superseded.remove(0);
+            superseded.clear();
+            may_return = false;
         }
         sleep(pause).await;
         pause = (pause + LOOK_EVERY / 4).min(LOOK_EVERY_MAX);
@@ -137,6 +157,9 @@ fn end(request: &Value, status: &str, screen: &Screen) -> Result<(), Failure> {
         let commit = given(&request["merge_sha"]).map(|commit| format!("\nMerge commit: {commit}")).unwrap_or_default();
         for key in super::paged::items(&request["added"]) {
             screen.progress(&format!("This key was missing, and has been added: {}", text(key)));
+        }
+        for place in super::paged::items(&request["skipped"]) {
+            screen.progress(&format!("This place has a later value, and keeps it: {}", text(place)));
         }
         screen.answer(request, |screen| screen.state(&format!("{status}{took}{url}{note}{commit}")));
         return Ok(());

@@ -35,6 +35,7 @@ async fn withdraw_request(client: &Client, id: &str, screen: &Screen) -> Result<
     screen.answer(&request, |screen| {
         screen.say(&match request["status"].as_str() {
             Some("WITHDRAWN") => format!("Request {id} is WITHDRAWN"),
+            Some("CLOSED") => format!("Request {id} stays CLOSED. Muster does not send its value again, also if the newer request fails"),
             Some(status) => {
                 format!("Muster has stored your withdrawal. Request {id} is still {status}. See what happens next: muster show {id}")
             }

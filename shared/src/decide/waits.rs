@@ -4,6 +4,7 @@ use serde::Deserialize;
 
 use crate::answers::{ActiveBatch, Paused, Waits};
 use crate::codes;
+use crate::decide::order::HELD;
 use crate::forge_words::ForgeWords;
 use crate::freeze::Frozen;
 use crate::read::view::truth;
@@ -23,6 +24,11 @@ pub struct Situation {
     /// This batch contains the request.
     #[serde(deserialize_with = "truth")]
     pub is_member: bool,
+    #[serde(deserialize_with = "truth")]
+    pub is_hold: bool,
+    /// The request is a hold that a round takes during a freeze.
+    #[serde(deserialize_with = "truth")]
+    pub passes_freeze: bool,
     /// A batch with the request has failed, and smaller batches find out which request is the cause.
     #[serde(deserialize_with = "truth")]
     pub is_suspect: bool,
@@ -139,6 +145,10 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             let freeze_s = situation.frozen.as_ref().filter(|_| !revokes).map_or(0, |frozen| frozen.left_s);
             say(format!("an operator paused the partition of this target; {end}"), after(pause_s.map(|seconds| seconds.max(freeze_s))))
         }
+        Wait::Freeze(frozen) if situation.is_hold => {
+            let remedy = "a hold passes a freeze only with a reason, from an operator or by a rule";
+            say(format!("{}; {remedy}", frozen.reason()), after(Some(frozen.left_s)))
+        }
         Wait::Freeze(frozen) => say(frozen.reason(), after(Some(frozen.left_s))),
         _ if situation.is_forge_away => {
             let forge = words.map_or("the forge", |words| words.name);
@@ -150,6 +160,9 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
         Wait::Operator { .. } => {
             let cause = codes::sentence(batch.and_then(|batch| batch.code.as_deref())).map(|sentence| format!(": {sentence}"));
             say(format!("{what} is blocked until an operator has checked it{}", cause.unwrap_or_default()), None)
+        }
+        Wait::Withdrawal if batch.is_some_and(|batch| batch.fail_code.as_deref() == Some(HELD)) => {
+            say(format!("{what} is being withdrawn, so that a hold lands first; its requests wait again"), None)
         }
         Wait::Withdrawal => say(format!("{what} has failed and is being withdrawn; then the next round begins"), None),
         Wait::TargetBranch => say(

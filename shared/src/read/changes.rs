@@ -2,15 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edits::{Action as Edited, collide};
+use edits::{Action as Edited, Edit, collide};
 use mysql_async::prelude::FromRow;
 use places::Access;
 use serde_json::json;
 
+use crate::decide::order::Place;
 use crate::decide::render::Members;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
-use crate::request::{Change, FileEdit, OFFBOARD_REASON, Purpose, PurposeKind, undo};
+use crate::read::waiting::touched_of;
+use crate::request::{Change, FileEdit, OFFBOARD_REASON, Purpose, PurposeKind, Touched, place_of, undo};
 use crate::sql::sql;
 use crate::state::Action;
 use crate::store::Store;
@@ -46,6 +48,9 @@ const READ_GRANTS_IN_FORCE: &str = sql!(
         AND granted.status = {OperationStatus::Merged}"
 );
 
+const READ_ASKED_PLACES: &str = "/* changes.read_asked_places */ \
+    SELECT path, places FROM request_path WHERE operation_id = ? AND path NOT LIKE '/%' AND path NOT LIKE '.git/%'";
+
 #[derive(FromRow)]
 struct Row {
     operation_id: OperationId,
@@ -78,6 +83,21 @@ pub async fn changes(store: &Store, operations: &[&OperationId]) -> Result<Membe
         all.extend(chunk.iter().filter_map(|operation| read.remove_entry(*operation)));
     }
     Ok(all)
+}
+
+/// The places that a request has asked for, and that its round has taken out of its change, in words.
+pub async fn skipped(store: &Store, operation: &OperationId, change: &Change) -> Result<Vec<String>, StoreError> {
+    let mut skipped = Vec::new();
+    for (path, places) in store.rows(READ_ASKED_PLACES, (operation,)).await? {
+        let Touched { path, places } = touched_of(operation, path, places)?;
+        let Some(places) = places else {
+            skipped.extend(change.files.iter().all(|file| file.path != path).then_some(path));
+            continue;
+        };
+        let is_left = |place: &&Edit| change.edits.iter().any(|file| file.path == path && place_of(file.edit.clone()) == **place);
+        skipped.extend(places.iter().filter(|place| !is_left(place)).map(|place| Place(Some(place)).in_words(&path)));
+    }
+    Ok(skipped)
 }
 
 fn parsed(of: &dyn std::fmt::Display, content: &str) -> Result<Change, StoreError> {

@@ -9,8 +9,11 @@ use crate::ids::{OperationId, PartitionKey};
 use crate::read::batch::Batch;
 use crate::read::expiry::Page;
 use crate::sql::sql;
-use crate::state::{ALREADY_APPLIED, BatchStatus};
+use crate::state::{ALREADY_APPLIED, Action, BatchStatus};
 use crate::store::Store;
+
+/// Code of the batch that showed that the pipeline is broken.
+pub const FAILS_EVERYBODY: &str = "pipeline_fails_everybody";
 
 /// Newest first. Only these batches are searched for a success.
 const READ_NEWEST_BATCHES: &str = "/* convictions.read_newest_batches */ \
@@ -27,7 +30,7 @@ struct EndedBatch {
 /// Leaves out requests that were already convicted before: they were tried twice, so they say nothing about the pipeline.
 const READ_CONVICTED: &str = sql!(
     "/* convictions.read_convicted */ \
-    SELECT o.operation_id, o.version FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
+    SELECT o.operation_id, o.version, o.action FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = j.id AND m.outcome = {MemberOutcome::Failed} \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = m.operation_id \
         AND (o.status = {OperationStatus::Failed} OR (o.status = {OperationStatus::Rejected} AND o.changes = 1)) \
@@ -61,7 +64,8 @@ macro_rules! between_its_failures {
     };
 }
 
-/// FAILED grants and changes that are tried again, because the pipeline may be to blame. In the order of the conditions:
+/// FAILED grants that are tried again, because the pipeline may be to blame. A change is not, because its job has reported the failure. In
+/// the order of the conditions:
 ///
 /// 1. The request failed in the pipeline, nobody has withdrawn it, and its partition is open.
 /// 2. Its row names the caller, which a row of release 858aef2 does not. It failed less than a day ago: later, its requester has acted.
@@ -73,7 +77,7 @@ const LIST_DOUBTFUL_GRANTS: &str = sql!(
     STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = request.operation_id \
     STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = request.partition_key \
     STRAIGHT_JOIN merge_batch last_failure FORCE INDEX (PRIMARY) ON last_failure.id = request.batch_id \
-    WHERE request.status = {OperationStatus::Failed} AND request.action <> {Action::Revoke} \
+    WHERE request.status = {OperationStatus::Failed} AND request.action = {Action::Grant} \
         AND request.withdraw_requested_at IS NULL AND settings.closed_at IS NULL AND last_failure.code = ? \
         AND waiting.requested_by IS NOT NULL AND request.updated_at > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY AND NOT ",
     pipeline_passed!(between_its_failures!()),
@@ -105,12 +109,14 @@ pub async fn doubtful_grants(store: &Store, page: Page) -> Result<Vec<(Operation
     store.rows(LIST_DOUBTFUL_GRANTS, params).await
 }
 
-/// Requests that failed in their pipeline since the partition's last success and are still FAILED, each with its version.
-pub async fn in_a_row(store: &Store, partition: &PartitionKey) -> Result<Vec<(OperationId, u64)>, StoreError> {
+/// Requests that failed in their pipeline and are still FAILED, each with its version and its action. They count since the partition's last
+/// success, or its last pause for a broken pipeline.
+pub async fn in_a_row(store: &Store, partition: &PartitionKey) -> Result<Vec<(OperationId, u64, Action)>, StoreError> {
     let newest = store.rows::<EndedBatch>(READ_NEWEST_BATCHES, (partition,)).await?;
     let is_success = |one: &EndedBatch| one.status == BatchStatus::Succeeded && one.code.as_deref() != Some(ALREADY_APPLIED);
     let is_failure = |one: &&EndedBatch| one.status == BatchStatus::Failed && one.code.as_deref() == Some(PIPELINE_FAILED);
-    let ids: Vec<u64> = newest.iter().take_while(|one| !is_success(one)).filter(is_failure).map(|one| one.id).collect();
+    let has_paused = |one: &EndedBatch| one.code.as_deref() == Some(FAILS_EVERYBODY);
+    let ids: Vec<u64> = newest.iter().take_while(|one| !is_success(one) && !has_paused(one)).filter(is_failure).map(|one| one.id).collect();
     if ids.is_empty() {
         return Ok(Vec::new());
     }

@@ -20,13 +20,13 @@ async fn frozen_with_limits(store: &Store, partition: &str) -> Result<Option<(Fr
     Ok(Freeze { windows, time_zone }.at(now_s)?.map(|frozen| (frozen, ClaimLimits { max_requests, max_bytes })))
 }
 
-/// As [`waiting::prospect`], but during a freeze only revokes are claimable.
+/// As [`waiting::prospect`], but during a freeze only revokes and some holds are claimable.
 pub async fn prospect(store: &Store, partition: &PartitionKey, max_requests: Option<u32>) -> Result<Prospect, StoreError> {
     let prospect = waiting::prospect(store, partition, max_requests).await?;
     let Prospect::Claimable { .. } = prospect else { return Ok(prospect) };
     let Some((frozen, mut limits)) = frozen_with_limits(store, partition.as_str()).await? else { return Ok(prospect) };
     limits.max_requests = limits.max_requests.min(max_requests.map_or(usize::MAX, |most| most as usize));
-    let members = look(&mut &*store, partition, BatchId(0), limits, Claimable::Revokes).await?.chosen.members;
+    let members = look(&mut &*store, partition, BatchId(0), limits, Claimable::DuringFreeze).await?.chosen.members;
     if members.is_empty() {
         return Ok(Prospect::Paused { reason: frozen.reason() });
     }

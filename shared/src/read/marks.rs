@@ -1,39 +1,65 @@
-//! The marks that changes leave on the places of files, and the commits that Muster made.
+//! The marks of changes, and the commits that Muster made.
 
 use std::collections::BTreeSet;
 
-use crate::decide::marks::Mark;
+use serde_json::json;
+
+use crate::decide::order::Mark;
+use crate::decide::order::complete_marks;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey};
+use crate::moment::Moment;
 use crate::sql::sql;
 use crate::store::Store;
 
-/// `$rows` chooses rows of `place_mark mark`.
+/// `$rows` chooses rows of `place_mark mark`. Each mark belongs to a request or to a proposal.
 macro_rules! select_marks {
     ($name:literal, $rows:literal, $filter:literal) => {
         sql!(
             "/* ",
             $name,
-            " */ SELECT mark.operation_id, mark.path, mark.partition_key, mark.position, mark.places, mark.sequence, mark.is_inherited, \
-                mark.is_of_place, mark.holds, mark.overwrites, mark.base, mark.blob_id, mark.head_sha, request.status, request.subject_id, \
-                request.code, request.target_key, COALESCE(request.requester, request.requested_by) AS asked_by, \
-                COALESCE(request.reason, request.approval_ref) AS reason, DATE_FORMAT(request.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, \
+            " */ SELECT mark.operation_id, mark.path, COALESCE(mark.partition_key, proposal.partition_key) AS partition_key, mark.position, \
+                mark.places, COALESCE(mark.terms, '{\"files\":0,\"digest\":0,\"places\":[]}') AS terms, mark.sequence, mark.is_inherited, \
+                mark.is_of_place, mark.holds, mark.passes_freeze, mark.overwrites, mark.may_return, mark.base, mark.blob_id, mark.head_sha, \
+                IF(mark.terms IS NULL AND proposal.status = {ProposalStatus::Open}, proposal.content, stored_change.content) AS content, \
+                COALESCE(mark.asked_at, request.created_at, proposal.created_at) AS asked_at, \
+                COALESCE(request.created_at, proposal.created_at) AS created_at, request.status, request.code, request.batch_id, \
+                COALESCE(proposal.status = {ProposalStatus::Open} AND proposal.deadline > CURRENT_TIMESTAMP(6), 0) AS is_open_proposal, \
+                request.withdraw_requested_at IS NOT NULL AS is_withdrawn, COALESCE(request.version, proposal.version) AS version, \
+                COALESCE(request.requested_by, proposal.principal) AS principal, \
+                COALESCE(request.subject_id, proposal.subject_id) AS subject_id, COALESCE(request.target_key, proposal.target_key) AS target_key, \
+                COALESCE(request.requester, request.requested_by, '') AS asked_by, COALESCE(request.reason, request.approval_ref) AS reason, \
                 COALESCE(batch.merge_sha, batch.head_sha, batch.start_sha) AS landed_sha, \
-                request.updated_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY AS is_old \
+                COALESCE(request.updated_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY, 0) AS is_old, \
+                waiting.id AS waiting_row, waiting.created_at AS waits_since, waiting.rank_at \
             FROM ",
             $rows,
-            " STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = mark.operation_id \
-            LEFT JOIN merge_batch batch FORCE INDEX (PRIMARY) ON batch.id = request.batch_id",
+            " LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = mark.operation_id \
+            LEFT JOIN proposal FORCE INDEX (PRIMARY) ON mark.partition_key IS NULL AND proposal.proposal_id = mark.operation_id \
+            LEFT JOIN merge_batch batch FORCE INDEX (PRIMARY) ON batch.id = request.batch_id \
+            LEFT JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = request.operation_id \
+            LEFT JOIN operation_content stored_change FORCE INDEX (PRIMARY) \
+                ON mark.terms IS NULL AND request.settled_at IS NULL AND stored_change.operation_id = request.operation_id \
+            WHERE (request.operation_id IS NOT NULL OR proposal.proposal_id IS NOT NULL)",
             $filter
         )
     };
 }
 
-/// The marks of these paths, in all partitions.
+/// The marks of these paths, in all partitions, and those of proposals.
 pub(crate) const READ_MARKS_OF_PATHS: &str = select_marks!(
     "admit.read_marks",
     "JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$')) AS asked \
     STRAIGHT_JOIN place_mark mark FORCE INDEX (uk_mark_position) ON mark.path = asked.path",
+    ""
+);
+
+/// The marks of all requests in the files that these requests change.
+pub(crate) const READ_MARKS_BESIDE: &str = select_marks!(
+    "marks.read_beside",
+    "(SELECT DISTINCT own.path, own.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
+        STRAIGHT_JOIN place_mark own FORCE INDEX (PRIMARY) ON own.operation_id = listed.operation_id) AS asked \
+    STRAIGHT_JOIN place_mark mark FORCE INDEX (uk_mark_position) ON mark.path = asked.path AND mark.partition_key = asked.partition_key",
     ""
 );
 
@@ -45,12 +71,14 @@ const READ_MARKS_OF_BATCH: &str = select_marks!(
     ""
 );
 
-const READ_HOLDS: &str = select_marks!("marks.read_holds", "place_mark mark FORCE INDEX (idx_holds)", " WHERE mark.holds = 1");
+const READ_HOLDS: &str = select_marks!("marks.read_holds", "place_mark mark FORCE INDEX (idx_holds)", " AND mark.holds = 1");
 
-const READ_UNNOTED: &str = "/* marks.read_unnoted */ SELECT DISTINCT mark.operation_id, IF(mark.holds = 1, batch.id, NULL) \
-    FROM place_mark mark FORCE INDEX (idx_unnoted) \
-    LEFT JOIN merge_batch batch FORCE INDEX (uk_active_slot) ON batch.partition_key = mark.partition_key AND batch.active_slot = 1 \
-    WHERE mark.head_sha IS NULL AND mark.partition_key = ?";
+const LIST_REPLACED: &str = "/* marks.list_replaced */ \
+    SELECT DISTINCT operation_id FROM place_mark FORCE INDEX (idx_may_return) WHERE may_return = 1 AND partition_key = ?";
+
+const READ_UNNOTED: &str = "/* marks.read_unnoted */ SELECT DISTINCT mark.operation_id FROM place_mark mark FORCE INDEX (idx_unnoted) \
+    LEFT JOIN proposal FORCE INDEX (PRIMARY) ON mark.partition_key IS NULL AND proposal.proposal_id = mark.operation_id \
+    WHERE mark.head_sha IS NULL AND COALESCE(mark.partition_key, proposal.partition_key) = ?";
 
 const READ_OWN_COMMITS: &str = sql!(
     "/* marks.read_own_commits */ SELECT batch.merge_sha, batch.head_sha FROM merge_batch batch FORCE INDEX (idx_status_updated) \
@@ -59,27 +87,36 @@ const READ_OWN_COMMITS: &str = sql!(
         AND batch.updated_at >= CAST(? AS DATETIME(6)) AND settings.project = ?"
 );
 
-/// The marks of all changes in the files that the members of an active batch change.
+/// The marks of all requests in the files that the members of an active batch change.
 pub async fn of_batch(store: &Store, batch: BatchId) -> Result<Vec<Mark>, StoreError> {
-    store.rows(READ_MARKS_OF_BATCH, (batch,)).await
+    complete_marks(store.rows(READ_MARKS_OF_BATCH, (batch,)).await?)
+}
+
+/// The marks of all requests in the files that these requests change.
+pub async fn beside(store: &Store, operations: &[&OperationId]) -> Result<Vec<Mark>, StoreError> {
+    complete_marks(store.rows(READ_MARKS_BESIDE, (json!(operations).to_string(),)).await?)
 }
 
 /// The holds in force, the oldest first.
 pub async fn holds(store: &Store) -> Result<Vec<Mark>, StoreError> {
     let mut holds: Vec<Mark> = store.rows(READ_HOLDS, ()).await?;
-    holds.retain(Mark::counts);
-    holds.sort_by(|a, b| (&a.created_at, &a.path).cmp(&(&b.created_at, &b.path)));
+    holds.retain(Mark::is_hold_in_force);
+    holds.sort_by(|a, b| (a.created_at, &a.path).cmp(&(b.created_at, &b.path)));
     Ok(holds)
 }
 
-/// The changes without a noted head. A hold comes with the active batch of the partition, if there is one.
-pub async fn unnoted(store: &Store, partition: &PartitionKey) -> Result<Vec<(OperationId, Option<BatchId>)>, StoreError> {
+/// The replaced requests whose values may return.
+pub async fn replaced(store: &Store, partition: &PartitionKey) -> Result<Vec<OperationId>, StoreError> {
+    store.rows(LIST_REPLACED, (partition,)).await
+}
+
+/// The changes and proposals without a noted head.
+pub async fn unnoted(store: &Store, partition: &PartitionKey) -> Result<Vec<OperationId>, StoreError> {
     store.rows(READ_UNNOTED, (partition,)).await
 }
 
-/// The commits and merges of the batches that all partitions of a project have had since the admission of this change.
-pub async fn own_commits(store: &Store, project: &str, since: &Mark) -> Result<BTreeSet<String>, StoreError> {
-    let since = since.created_at.trim_end_matches('Z').replace('T', " ");
+/// The commits and merges of the batches that all partitions of a project have had since this time.
+pub async fn own_commits(store: &Store, project: &str, since: Moment) -> Result<BTreeSet<String>, StoreError> {
     let rows = store.rows::<(Option<String>, Option<String>)>(READ_OWN_COMMITS, (since, project)).await?;
     Ok(rows.into_iter().flat_map(|(merge, head)| merge.into_iter().chain(head)).collect())
 }

@@ -18,10 +18,10 @@ pub struct Plan {
     /// The batch that holds the slot.
     pub holder: Option<BatchId>,
     pub frozen: Option<Frozen>,
-    /// During a freeze, or a pause that excepts revokes: only the revokes if any wait, else the requests for the first round after it.
+    /// During a freeze, or a pause that excepts revokes: the requests that pass it if any wait, else those for the first round after it.
     pub seen: Seen,
-    /// Whether `seen` contains only revokes, because they pass a freeze or a pause.
-    pub has_only_revokes: bool,
+    /// `false`: a freeze, or a pause that excepts revokes, stops the requests in `seen`.
+    pub passes: bool,
 }
 
 impl Plan {
@@ -30,6 +30,7 @@ impl Plan {
         let limits = &self.partition.settings.limits;
         let members = &self.seen.chosen.members;
         self.seen.chosen.suspect_of.is_none()
+            && !self.seen.has_only_holds
             && (members.len() as u64) < limits.min_requests
             && members.iter().all(|one| one.waited_s < limits.max_wait_s as i64)
     }
@@ -44,13 +45,17 @@ pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, Sto
     let limits = ClaimLimits { max_requests: own.max_requests as usize, max_bytes: own.max_bytes };
     let holder = store.first(PROBE_SLOT, (key,)).await?;
     let frozen = frozen(store, key.as_str()).await?;
-    let only_revokes_pass = frozen.is_some() || partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.spares_revokes);
-    let revokes = if only_revokes_pass { Some(look(&mut &*store, key, BatchId(0), limits, Claimable::Revokes).await?) } else { None };
-    let (seen, has_only_revokes) = match revokes {
-        Some(revokes) if !revokes.candidates.is_empty() => (revokes, true),
-        _ => (look(&mut &*store, key, BatchId(0), limits, Claimable::All).await?, false),
+    let claimable = match (partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.spares_revokes), &frozen) {
+        (true, _) => Claimable::Revokes,
+        (false, Some(_)) => Claimable::DuringFreeze,
+        (false, None) => Claimable::All,
     };
-    let mut plan = Plan { partition, holder, frozen, seen, has_only_revokes };
+    let mut seen = look(&mut &*store, key, BatchId(0), limits, claimable).await?;
+    let passes = claimable == Claimable::All || !seen.candidates.is_empty();
+    if !passes {
+        seen = look(&mut &*store, key, BatchId(0), limits, Claimable::All).await?;
+    }
+    let mut plan = Plan { partition, holder, frozen, seen, passes };
     if plan.is_held_back() {
         // As in the claim: a bisection does not wait for fresh requests that are held back.
         plan.seen.chosen = choose(&plan.seen.candidates, &plan.seen.touched, limits, false);

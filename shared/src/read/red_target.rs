@@ -10,8 +10,6 @@ use crate::store::Store;
 #[derive(Debug, FromRow)]
 pub struct Queued {
     pub operation_id: OperationId,
-    /// Only for a change: the time of its admission, in microseconds.
-    pub changes_since_us: Option<i64>,
     /// It failed in an earlier batch while the target branch was red.
     pub failed_on_red: bool,
     /// It was admitted after the batch was claimed.
@@ -19,11 +17,11 @@ pub struct Queued {
 }
 
 const LIST_MEMBERS: &str = "/* red_target.list_members */ \
-    SELECT operation_id, CAST(UNIX_TIMESTAMP(admitted_at) * 1000000 AS SIGNED) AS changes_since_us, failed_on_red, 0 AS is_new \
+    SELECT operation_id, failed_on_red, 0 AS is_new \
     FROM merge_batch_request FORCE INDEX (idx_batch) WHERE batch_id = ?";
 
 const LIST_LAST_WAITING: &str = "/* red_target.list_last_waiting */ \
-    SELECT operation_id, CAST(UNIX_TIMESTAMP(admitted_at) * 1000000 AS SIGNED) AS changes_since_us, failed_on_red, \
+    SELECT operation_id, failed_on_red, \
         COALESCE(admitted_at, created_at) >= (SELECT batch.created_at FROM merge_batch batch WHERE batch.id = ?) AS is_new \
     FROM merge_batch_request FORCE INDEX (idx_waiting_rank) WHERE partition_key = ? AND batch_id IS NULL \
     ORDER BY rank_at DESC, id DESC LIMIT 500";

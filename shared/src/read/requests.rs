@@ -50,6 +50,9 @@ pub struct RequestView {
     /// The keys that a change has added because they were missing, each with its file. Only if a single request is read.
     #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
     pub added: Vec<String>,
+    /// The places that a change has left as they were, because they had later values. Only if a single request is read.
+    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub skipped: Vec<String>,
     /// The role and the other attributes that a grant asks for. Only if a single request is read, and its content is still stored.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub attributes: Option<Map<String, Value>>,
@@ -78,6 +81,9 @@ pub struct RequestView {
     /// The newer request for the same places, if this request was closed for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub superseded_by: Option<OperationId>,
+    /// It was replaced. If no later change of its places lands, Muster sends its value again, and `superseded_by` names that request.
+    #[serde(default, deserialize_with = "truth", skip_serializing_if = "std::ops::Not::not")]
+    pub may_return: bool,
     /// The merge request of `batch_id`.
     #[serde(default)]
     pub merge_request: Option<MergeRequestView>,
@@ -117,6 +123,9 @@ impl RequestView {
             (OperationStatus::Failed, Action::Revoke) => Some(
                 "wait: the access still exists, and Muster tries the revoke again; to keep the access, withdraw the revoke with DELETE",
             ),
+            (OperationStatus::Closed, _) if self.may_return => {
+                Some("nothing: if the newer request does not land, Muster sends this value again; to prevent that, withdraw this request")
+            }
             (OperationStatus::Rejected, _) => Some("correct the problem in message and send the request again with a new Idempotency-Key"),
             _ => None,
         }
@@ -133,6 +142,7 @@ impl RequestView {
             (true, Action::Change, OperationStatus::InBatch) => {
                 Some("withdrawn if its batch fails; if its batch is merged, the change stays")
             }
+            (true, Action::Change, OperationStatus::Closed) => Some("Muster does not send its value again"),
             (true, Action::Change, OperationStatus::Merged) => {
                 Some("its batch was merged before the withdrawal; to undo the change, send another one")
             }
@@ -176,7 +186,9 @@ macro_rules! select_requests {
                 'updated_at', DATE_FORMAT(o.updated_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
                 'settled_at', DATE_FORMAT(o.settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'changes_access', o.changes, \
                 'sequence', o.sequence, 'superseded_by', o.superseded_by, 'requester', o.requester, 'reason', o.reason, \
-                'clearance', o.clearance, 'proposal_id', proposal.proposal_id), \
+                'clearance', o.clearance, 'proposal_id', proposal.proposal_id, \
+                'may_return', o.status = {OperationStatus::Closed} AND o.withdraw_requested_at IS NULL \
+                    AND EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (PRIMARY) WHERE mark.operation_id = o.operation_id AND mark.may_return = 1)), \
             CASE WHEN m.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(m.mr_iid AS CHAR), 'url', m.mr_url) END, \
             CASE WHEN b.operation_id IS NOT NULL \
                 THEN JSON_OBJECT('status', IF(b.status = {AccessStatus::Active} AND EXISTS (SELECT 1 FROM operation l \

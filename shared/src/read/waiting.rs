@@ -48,6 +48,15 @@ const READ_OLDEST_REVOKES: &str = sql!(
     ORDER BY r.rank_at, r.id LIMIT ?"
 );
 
+/// The second parameter is 1 during a freeze.
+const READ_WAITING_HOLDS: &str = "/* claim.read_waiting_holds */ \
+    SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
+        r.failed_on_red, r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
+        CAST(UNIX_TIMESTAMP(r.admitted_at) * 1000000 AS SIGNED) AS admitted_us, TRUE AS is_change \
+    FROM (SELECT DISTINCT operation_id FROM place_mark FORCE INDEX (idx_holds) WHERE holds = 1 AND partition_key = ? AND passes_freeze >= ?) AS hold \
+    STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = hold.operation_id \
+    WHERE r.batch_id IS NULL ORDER BY r.admitted_at DESC";
+
 /// The first requests of each caller, even if another caller sent many requests before.
 const READ_FIRST_OF_CALLERS: &str = "/* claim.read_first_of_callers */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
@@ -70,6 +79,8 @@ const FIND_SECOND_CALLER: &str = "/* claim.find_second_caller */ \
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Claimable {
     All,
+    /// Revokes, and the holds that pass a freeze.
+    DuringFreeze,
     /// Only revokes, because a pause excepts them.
     Revokes,
 }
@@ -242,6 +253,8 @@ pub struct Seen {
     pub chosen: Chosen,
     /// The limits that applied. They are lower than the given ones after a commit that was too slow.
     pub limits: ClaimLimits,
+    /// Holds wait, so the round reads and takes nothing else.
+    pub has_only_holds: bool,
 }
 
 /// Reads the oldest requests. Some of them may have to wait for others, so it reads more if the round is not full. `batch`: the new batch.
@@ -254,12 +267,19 @@ pub(crate) async fn look<R: Rows + Send>(
 ) -> Result<Seen, StoreError> {
     let read_oldest = match claimable {
         Claimable::All => READ_OLDEST_WAITING,
-        Claimable::Revokes => READ_OLDEST_REVOKES,
+        Claimable::DuringFreeze | Claimable::Revokes => READ_OLDEST_REVOKES,
     };
     let earlier =
         rows.read::<(bool, Option<bool>, Option<usize>)>(READ_LAST_WAS_SUSPECTS, (partition, partition, batch).into()).await?.pop();
     let (last_was_suspects, may_be_red, reduced) = earlier.unwrap_or_default();
     let limits = ClaimLimits { max_requests: limits.max_requests.min(reduced.unwrap_or(usize::MAX)), ..limits };
+    let holds = waiting_holds(rows, partition, claimable, may_be_red == Some(true)).await?;
+    if !holds.is_empty() {
+        let mut touched = BTreeMap::new();
+        add_paths(rows, &holds, &mut touched).await?;
+        let chosen = choose(&holds, &touched, limits, last_was_suspects);
+        return Ok(Seen { candidates: holds, touched, chosen, limits, has_only_holds: true });
+    }
     let mut window = (limits.max_requests * WINDOW_FACTOR).min(WINDOW_MAX);
     let mut touched: BTreeMap<OperationId, Vec<Touched>> = BTreeMap::new();
     loop {
@@ -272,13 +292,7 @@ pub(crate) async fn look<R: Rows + Send>(
         read.iter_mut().for_each(|row| row.failed_on_red &= may_be_red == Some(true));
         let changes: BTreeSet<u64> = read.iter().filter(|row| row.is_change).map(|row| row.id).collect();
         let candidates: Vec<Candidate> = read.into_iter().map(Candidate::from).collect();
-        let unread: Vec<&OperationId> = candidates.iter().map(|one| &one.operation).filter(|id| !touched.contains_key(*id)).collect();
-        for chunk in unread.chunks(CHUNK) {
-            for (operation, path, places) in rows.read(READ_PATHS_OF_WAITING, (json!(chunk).to_string(),).into()).await? {
-                let one = touched_of(&operation, path, places)?;
-                touched.entry(operation).or_default().push(one);
-            }
-        }
+        add_paths(rows, &candidates, &mut touched).await?;
         let chosen = choose(&candidates, &touched, limits, last_was_suspects);
         let sets_value = |one: &Candidate| changes.contains(&one.row) || touched.get(&one.operation).is_some_and(|all| has_edits(all));
         // No rank is later than its admission. So an older request for the same place may be unread only if this holds.
@@ -286,10 +300,45 @@ pub(crate) async fn look<R: Rows + Send>(
         // The repair of the target branch may be among the unread requests.
         let is_last_choice = chosen.members.iter().any(|one| one.waits_for_target);
         if chosen.is_full && !is_last_choice && !chosen.members.iter().any(may_overtake) || is_all || window == LOOKED_AT_MAX {
-            return Ok(Seen { candidates, touched, chosen, limits });
+            return Ok(Seen { candidates, touched, chosen, limits, has_only_holds: false });
         }
         window = LOOKED_AT_MAX;
     }
+}
+
+/// The holds that a round takes before all other requests, newest first. Of two holds of one place, the newer one goes first.
+async fn waiting_holds<R: Rows + Send>(
+    rows: &mut R,
+    partition: &PartitionKey,
+    claimable: Claimable,
+    may_be_red: bool,
+) -> Result<Vec<Candidate>, StoreError> {
+    if claimable == Claimable::Revokes {
+        return Ok(Vec::new());
+    }
+    let mut holds: Vec<Waiting> = rows.read(READ_WAITING_HOLDS, (partition, claimable == Claimable::DuringFreeze).into()).await?;
+    // Any other request may repair the target branch, so a hold that has failed there takes its usual turn.
+    if may_be_red && claimable == Claimable::All {
+        holds.retain(|hold| !hold.failed_on_red);
+    }
+    let newest_first = |hold: Waiting| Candidate::from(Waiting { admitted_us: -hold.admitted_us, failed_on_red: false, ..hold });
+    Ok(holds.into_iter().map(newest_first).collect())
+}
+
+/// Reads the paths of the candidates that are not in `touched` yet.
+async fn add_paths<R: Rows + Send>(
+    rows: &mut R,
+    candidates: &[Candidate],
+    touched: &mut BTreeMap<OperationId, Vec<Touched>>,
+) -> Result<(), StoreError> {
+    let unread: Vec<&OperationId> = candidates.iter().map(|one| &one.operation).filter(|id| !touched.contains_key(*id)).collect();
+    for chunk in unread.chunks(CHUNK) {
+        for (operation, path, places) in rows.read(READ_PATHS_OF_WAITING, (json!(chunk).to_string(),).into()).await? {
+            let one = touched_of(&operation, path, places)?;
+            touched.entry(operation).or_default().push(one);
+        }
+    }
+    Ok(())
 }
 
 fn has_edits(touched: &[Touched]) -> bool {

@@ -17,6 +17,9 @@ const READ_SITUATION: &str = sql!(
         'is_forge_away', EXISTS (SELECT 1 FROM forge_circuit WHERE state <> {ForgeState::Closed} AND until_at > CURRENT_TIMESTAMP(6)), \
         'is_member', EXISTS (SELECT 1 FROM merge_batch_member claim \
             WHERE claim.batch_id = batch.id AND claim.operation_id = ? AND claim.outcome IS NULL), \
+        'is_hold', EXISTS (SELECT 1 FROM place_mark mark WHERE mark.operation_id = waiting.operation_id AND mark.holds = 1), \
+        'passes_freeze', EXISTS (SELECT 1 FROM place_mark mark \
+            WHERE mark.operation_id = waiting.operation_id AND mark.holds = 1 AND mark.passes_freeze = 1), \
         'is_suspect', waiting.suspect_of IS NOT NULL, 'is_too_new', IF(waiting.created_at >= CURRENT_TIMESTAMP(6), 1, 0), \
         'expired_at', DATE_FORMAT(IF(waiting.expires_at <= CURRENT_TIMESTAMP(6), waiting.expires_at, NULL), '%Y-%m-%dT%H:%i:%s.%fZ')), \
     CASE WHEN batch.id IS NOT NULL THEN JSON_OBJECT('message', batch.message, \
@@ -54,7 +57,8 @@ pub async fn situation(store: &Store, partition: &str, operation: Option<&Operat
     };
     let facts: Situation = from_json(NAME, &facts)?;
     // A freeze concerns only a request that waits for a batch.
-    let frozen = if operation.is_some() && !facts.is_member { Freeze { windows, time_zone }.at(now_s)? } else { None };
+    let frozen =
+        if operation.is_some() && !facts.is_member && !facts.passes_freeze { Freeze { windows, time_zone }.at(now_s)? } else { None };
     Ok(Situation { paused: from_optional_json(NAME, paused)?, frozen, batch, ..facts })
 }
 

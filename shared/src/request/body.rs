@@ -51,7 +51,7 @@ pub(super) struct BodyChange<'j> {
 }
 
 const MEMBERS_TOLD: usize = 50;
-const MEMBERS: [&str; 17] = [
+const MEMBERS: [&str; 18] = [
     "idempotency_key",
     "subject_id",
     "target_key",
@@ -66,6 +66,7 @@ const MEMBERS: [&str; 17] = [
     "sequence_of_place",
     "hold",
     "overwrite",
+    "wait_in_turn",
     "duration_s",
     "reason",
     "break_glass",
@@ -99,7 +100,7 @@ impl<'j> Body<'j> {
         }
         body.sequence = fields.whole("sequence", 0..=SEQUENCE_MAX);
         let [sequence_of_place, hold, overwrite] = ["sequence_of_place", "hold", "overwrite"].map(|name| fields.flag(name));
-        body.order = OrderOptions { sequence_of_place, hold, overwrite };
+        body.order = OrderOptions { sequence_of_place, hold, overwrite, wait_in_turn: fields.flag("wait_in_turn") };
         body.duration_s = fields.whole("duration_s", 1..=Span::MAX.0);
         body.temporary = fields.flag("temporary");
         body.break_glass = fields.flag("break_glass");

@@ -25,7 +25,7 @@ pub use earlier::Earlier;
 pub use entries::{Entries, Implied, Purpose, PurposeKind};
 pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
 pub use replace::{is_same, replace};
-pub use stored::{LAYOUT_FILES, PathRow};
+pub use stored::{LAYOUT_FILES, PathRow, place_of};
 
 pub use crate::compat::EDITS_MARKER as EDITED;
 pub use text::{other_than_json, text_of};
@@ -90,6 +90,7 @@ pub struct Request {
 }
 
 /// Only for a change: how it is ordered among the other changes of its places.
+#[allow(clippy::struct_excessive_bools)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderOptions {
     /// Its `sequence` is also compared with those of other subjects and targets that have this option.
@@ -98,6 +99,9 @@ pub struct OrderOptions {
     pub hold: bool,
     /// It also lands over a commit of somebody else, and over a change that followed an earlier run of the same job.
     pub overwrite: bool,
+    /// It is admitted although a later change of its places has not landed yet. It lands only if that change does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub wait_in_turn: bool,
 }
 
 /// The idempotency key in a body, and the request or its problems.
@@ -163,7 +167,7 @@ impl Request {
             let unused = given.into_iter().filter(|(_, is_given)| *is_given);
             problems.extend(unused.map(|(name, _)| format!("{name} is for a grant; a change has no access, so leave it out")));
         } else if parsed.order != OrderOptions::default() && parsed.action.is_some() {
-            problems.push("hold, overwrite and sequence_of_place are only for the action \"change\"".into());
+            problems.push("hold, overwrite, sequence_of_place and wait_in_turn are only for the action \"change\"".into());
         } else if parsed.sequence.is_some() && parsed.action.is_some() {
             problems.push("sequence is only for the action \"change\"".into());
         } else if expires_at.is_some() || parsed.duration_s.is_some() {
@@ -310,7 +314,7 @@ impl Request {
         // Stored hashes do not have these members.
         let newer = [
             ("sequence", self.sequence.map(Value::from)),
-            // `sequence_of_place` is left out, so that a job with a fixed key can run again with a newer command.
+            // `sequence_of_place` and `wait_in_turn` are left out, so that a job with a fixed key can run again with a newer command.
             ("hold", self.order.hold.then_some(true.into())),
             ("overwrite", self.order.overwrite.then_some(true.into())),
             ("temporary", self.is_temporary.then_some(true.into())),

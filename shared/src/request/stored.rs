@@ -99,7 +99,7 @@ impl Change {
         let edited = |path: &str, places| PathRow { path: path.to_owned(), deletes: SKIPPED_BY_OLD_UNDO, places, creates: false };
         let mut rows: Vec<PathRow> = self.all_files().map(whole).collect();
         for (path, edits) in self.all_edits_by_path() {
-            let places: Vec<Edit> = edits.into_iter().map(place).collect();
+            let places: Vec<Edit> = edits.into_iter().map(place_of).collect();
             rows.push(edited(path, Some(serde_json::to_string(&places).unwrap_or_default())));
         }
         let replaces_layout_file = self.all_files().any(|file| is_layout_file(&file.path));
@@ -114,7 +114,7 @@ impl Change {
 }
 
 /// The edit without the value that it writes. This is enough to find collisions.
-fn place(edit: Edit) -> Edit {
+pub fn place_of(edit: Edit) -> Edit {
     let action = match edit.action {
         Action::Set(_) | Action::Unset => Action::Unset,
         Action::Add { value, by } | Action::Remove { value, by } => {

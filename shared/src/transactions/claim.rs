@@ -13,7 +13,7 @@ use crate::freeze::Freeze;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
 use crate::outbox::{self, CausingBatch, Effect, kind};
 use crate::packet::{EXPECT_CHANGED, Statement, guarded, in_chunks};
-use crate::read::waiting::{Claimable, look};
+use crate::read::waiting::{Claimable, Seen, look};
 use crate::sql::sql;
 use crate::state::{BatchStatus, Trigger};
 use crate::tx::{Begin, Ended, Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
@@ -128,7 +128,7 @@ impl Guarded for Claim {
         if let Some(reason) = gate.pause.clone().filter(|_| !gate.spares_revokes) {
             return refuse(ClaimOutcome::Paused { reason });
         }
-        // From here on, a freeze is a pause that excepts revokes.
+        // From here on, a freeze is a pause that excepts revokes and some holds.
         let frozen = Freeze { windows: gate.freeze_windows.clone(), time_zone: gate.freeze_time_zone.clone() }.at(gate.now_s)?;
         let pause = gate.pause.clone().or(frozen.map(|frozen| frozen.reason()));
         let batch = match tx.insert_new(TAKE_FREE_SLOT, (&self.partition, self.token, self.trigger, &self.requested_by)).await? {
@@ -136,18 +136,22 @@ impl Guarded for Claim {
             // Looks for the token first, because the batch may be ours, from a COMMIT without an answer.
             Inserted::Duplicate(_) => return refuse(self.mine_or_occupied(tx).await?),
         };
-        let claimable = if pause.is_some() { Claimable::Revokes } else { Claimable::All };
-        let chosen = self.choose_waiting(tx, &gate, batch, claimable).await?;
-        if chosen.members.is_empty() {
+        let claimable = match (&gate.pause, &pause) {
+            (Some(_), _) => Claimable::Revokes,
+            (None, Some(_)) => Claimable::DuringFreeze,
+            (None, None) => Claimable::All,
+        };
+        let seen = self.choose_waiting(tx, &gate, batch, claimable).await?;
+        if seen.chosen.members.is_empty() {
             if let Some(reason) = pause {
                 return refuse(ClaimOutcome::Paused { reason });
             }
             return refuse(ClaimOutcome::NothingToClaim); // The rollback also frees the slot.
         }
-        if self.is_held_back(&gate, &chosen) {
+        if self.is_held_back(&gate, &seen) {
             return refuse(ClaimOutcome::HeldBack);
         }
-        let Chosen { members, suspect_of, .. } = chosen;
+        let Chosen { members, suspect_of, .. } = seen.chosen;
         match tx.end(self.writes(batch, suspect_of, &members)).await? {
             Ended::Committed => commit(ClaimOutcome::Claimed { batch, members: members.into_iter().map(|one| one.operation).collect() }),
             // A row was claimed or withdrawn since it was read.
@@ -171,20 +175,21 @@ impl Claim {
         Ok(holder.map_or(ClaimOutcome::Contended, |batch| ClaimOutcome::SlotOccupied { batch }))
     }
 
-    /// Whether a round of new requests waits for more requests. A round that a person started does not.
-    fn is_held_back(&self, gate: &Gate, Chosen { members, suspect_of, .. }: &Chosen) -> bool {
+    /// Whether a round of new requests waits for more requests. A round that a person started does not, nor a round of holds.
+    fn is_held_back(&self, gate: &Gate, seen: &Seen) -> bool {
+        let Chosen { members, suspect_of, .. } = &seen.chosen;
         let is_early = (members.len() as u64) < gate.min_requests && members.iter().all(|one| one.waited_s < gate.max_wait_s);
-        is_early && suspect_of.is_none() && self.trigger != Trigger::Manual
+        is_early && suspect_of.is_none() && !seen.has_only_holds && self.trigger != Trigger::Manual
     }
 
-    async fn choose_waiting(&self, tx: &mut Tx<'_>, gate: &Gate, batch: BatchId, claimable: Claimable) -> Result<Chosen, StoreError> {
+    async fn choose_waiting(&self, tx: &mut Tx<'_>, gate: &Gate, batch: BatchId, claimable: Claimable) -> Result<Seen, StoreError> {
         let max_requests = gate.max_requests.min(self.max_requests.map_or(u64::MAX, u64::from)) as usize;
-        let seen = look(tx, &self.partition, batch, ClaimLimits { max_requests, max_bytes: gate.max_bytes }, claimable).await?;
-        if self.is_held_back(gate, &seen.chosen) {
+        let mut seen = look(tx, &self.partition, batch, ClaimLimits { max_requests, max_bytes: gate.max_bytes }, claimable).await?;
+        if self.is_held_back(gate, &seen) {
             // It is the turn of the new requests, but they are held back. A bisection does not wait for them.
-            return Ok(choose(&seen.candidates, &seen.touched, seen.limits, false));
+            seen.chosen = choose(&seen.candidates, &seen.touched, seen.limits, false);
         }
-        Ok(seen.chosen)
+        Ok(seen)
     }
 
     /// The writes of a new batch for its members.

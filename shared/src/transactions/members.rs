@@ -12,7 +12,7 @@ use mysql_async::Row;
 use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
-use crate::decide::marks::HELD;
+use crate::decide::order::HELD;
 use crate::decide::render::Idle;
 use crate::decide::settlement::{PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED};
 use crate::error::StoreError;

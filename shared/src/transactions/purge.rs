@@ -2,7 +2,7 @@
 //!
 //! Rows are found by plain reads and deleted through their primary keys. A removable row stays removable, so the delete needs no
 //! further check. Two purges at the same time remove each row once.
-//! Locks, in house order: waiting rows, contents, paths, outbox, idempotency records, intents and their verdicts, proposals, decisions.
+//! Locks, in house order: waiting rows, contents, paths, outbox, idempotency records, intents and their verdicts, proposals, decisions, their marks.
 //! Histories, audit, members, operations and batches are never removed.
 
 pub(super) mod proposals;

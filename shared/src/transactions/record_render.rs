@@ -2,10 +2,11 @@
 //!
 //! Guard: the batch is RUNNING, it is not failing, and its start is not stored yet.
 //! Refusals: `Preempted`, `UnknownBatch`.
-//! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
+//! Locks, in house order: gate, batch, marks, waiting rows, operations, bindings, histories, outbox, targets.
 
 use serde_json::json;
 
+use crate::decide::order::Mark;
 pub use crate::decide::render::Expelled;
 use crate::decide::render::{Idle, Members};
 use crate::error::StoreError;
@@ -31,6 +32,8 @@ pub struct RecordRender {
     pub idle: Vec<Idle>,
     /// Changes completed with the present content of the files, so that they can be undone.
     pub learnt: Members,
+    /// The marks of the members that leave some of their places as they are.
+    pub skipping: Vec<Mark>,
 }
 
 outcomes! {
@@ -55,6 +58,14 @@ const STORE_LEARNT: &str = sql!(
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.o', \
         content LONGTEXT CHARACTER SET utf8mb4 PATH '$.c')) AS j \
     STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = j.operation_id SET c.content = j.content"
+);
+
+const STORE_SKIPPED_PLACES: &str = sql!(
+    "/* record_render.store_skipped_places */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', path {FILE_PATH} PATH '$.path', \
+        terms LONGTEXT PATH '$.terms')) AS asked \
+    STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = asked.operation_id AND mark.path = asked.path \
+    SET mark.terms = asked.terms, mark.version = mark.version + 1"
 );
 
 /// Contents in one statement.
@@ -84,6 +95,10 @@ impl Guarded for RecordRender {
             return refuse(self.guard_lost(tx, present.len()).await?);
         }
         let mut batch = written.row.after_write();
+        let mut skipping: Vec<&Mark> = self.skipping.iter().collect();
+        skipping.sort_by_key(|mark| (&mark.operation_id, &mark.path));
+        let terms = |mark: &Mark| json!({ "id": mark.operation_id, "path": mark.path, "terms": json!(mark.terms).to_string() });
+        tx.write_list(STORE_SKIPPED_PLACES, &skipping.into_iter().map(terms).collect::<Vec<_>>()).await?;
         for chunk in self.learnt.chunks(LEARNT_AT_ONCE) {
             let rows: Vec<_> = chunk.iter().map(|(operation, change)| json!({ "o": operation, "c": json!(change).to_string() })).collect();
             // These contents may be large, and a packet of text would double their quotes. Rows with an equal content do not change.

@@ -15,7 +15,9 @@ const READ_PARTITION: &str = concat!(
     "/* settling.read_partition */ \
     SELECT p.content_attempts, \
         (SELECT 1 FROM merge_batch_request r FORCE INDEX (idx_waiting_rank) \
-            WHERE r.partition_key = p.partition_key AND r.batch_id IS NULL LIMIT 1) IS NOT NULL AS requests_wait, \
+            WHERE r.partition_key = p.partition_key AND r.batch_id IS NULL LIMIT 1) IS NOT NULL \
+        OR (SELECT 1 FROM place_mark mark FORCE INDEX (idx_may_return) \
+            WHERE mark.may_return = 1 AND mark.partition_key = p.partition_key LIMIT 1) IS NOT NULL AS requests_wait, \
         (SELECT 1 FROM merge_batch_request r FORCE INDEX (idx_suspects_rank) \
             WHERE r.partition_key = p.partition_key AND r.batch_id IS NULL AND r.suspect_of IS NOT NULL LIMIT 1) IS NOT NULL AS suspects_wait, \
         EXISTS (SELECT 1 FROM merge_partition sibling WHERE sibling.partition_key <> p.partition_key AND ",
@@ -28,6 +30,7 @@ const READ_PARTITION: &str = concat!(
 pub struct Partition {
     /// Most batches that fail by their content before a member is tried alone.
     pub content_attempts: u64,
+    /// Requests wait, or replaced values may return.
     pub requests_wait: bool,
     pub suspects_wait: bool,
     /// Other partitions share its branch, and may wait for their turn.

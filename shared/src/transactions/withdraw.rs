@@ -1,4 +1,5 @@
-//! Withdraws a request. A waiting request ends at once. For a request that is in a batch or FAILED, the wish is stored.
+//! Withdraws a request. A waiting request ends at once. For a request that is in a batch or FAILED, the wish is stored. So it is
+//! for a replaced request whose value may return.
 //!
 //! Guards: the waiting row is unclaimed, the operation is in the state and version read, the binding belongs to this operation.
 //! Refusals: `Ended`, `Unknown`, `Preempted`.
@@ -35,6 +36,7 @@ outcomes! {
     pub enum WithdrawOutcome {
         Withdrawn = "withdrawn",
         /// The request is in a batch or FAILED. It ends when the batch fails, or after the sweep has asked Git about the FAILED request.
+        /// If it is CLOSED, its value does not return.
         Noted { status: OperationStatus } = "noted",
         /// The request has ended already.
         Ended { status: OperationStatus } = "ended",
@@ -46,7 +48,8 @@ outcomes! {
 
 const READ_OPERATION: &str = "/* withdraw.read_operation */ \
     SELECT partition_key, subject_id, target_key, action, status, version, \
-           withdraw_requested_at IS NOT NULL AS is_noted, COALESCE(expires_at <= CURRENT_TIMESTAMP(6), 0) AS is_expired, changes \
+           withdraw_requested_at IS NOT NULL AS is_noted, COALESCE(expires_at <= CURRENT_TIMESTAMP(6), 0) AS is_expired, changes, \
+           EXISTS (SELECT 1 FROM place_mark mark WHERE mark.operation_id = operation.operation_id AND mark.may_return = 1) AS may_return \
     FROM operation WHERE operation_id = ?";
 
 const READ_WAITING_ROW: &str =
@@ -88,6 +91,7 @@ const INSERT_BINDING_HISTORY: &str = "/* withdraw.insert_binding_history */ \
 const INSERT_AUDIT: &str = "/* withdraw.insert_audit */ \
     INSERT INTO audit_record (dedup_key, action, actor, partition_key, operation_id, before_state, after_state) VALUES (?, ?, ?, ?, ?, ?, ?)";
 
+#[allow(clippy::struct_excessive_bools)]
 #[derive(FromRow)]
 struct Operation {
     #[mysql(rename = "partition_key")]
@@ -103,6 +107,8 @@ struct Operation {
     is_expired: bool,
     /// A grant that changes an access.
     changes: bool,
+    /// It was replaced, and its value may return.
+    may_return: bool,
 }
 
 impl Guarded for Withdraw {
@@ -125,6 +131,10 @@ impl Guarded for Withdraw {
                 refuse(WithdrawOutcome::Noted { status: operation.status })
             }
             (OperationStatus::InBatch | OperationStatus::Failed, _) => self.note(tx, &operation).await,
+            (OperationStatus::Closed, _) if operation.may_return && operation.is_noted => {
+                refuse(WithdrawOutcome::Noted { status: operation.status })
+            }
+            (OperationStatus::Closed, _) if operation.may_return => self.note(tx, &operation).await,
             (status, _) => refuse(WithdrawOutcome::Ended { status }),
         }
     }

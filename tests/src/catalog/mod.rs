@@ -59,6 +59,8 @@ macro_rules! commands {
             AdmitGroup: "admit",
             /// A change that replaces a waiting one.
             AdmitSuperseding: "admit",
+            /// For a change whose replacement was withdrawn.
+            SendAgain: "send_again",
             /// A request that needs approval.
             AdmitProposing: "admit",
             /// The last approval, which admits the request.

@@ -80,7 +80,7 @@ impl Command {
         }
         let batch = world.claimed(&named("round", &fresh)).await;
         let of_carol: fn(&str, &str) -> Request = match self {
-            Self::AdmitSuperseding | Self::SplitPartition | Self::NoteHead => change,
+            Self::AdmitSuperseding | Self::SendAgain | Self::SplitPartition | Self::NoteHead => change,
             Self::ReleaseHold => |subject, _| {
                 let order = OrderOptions { hold: true, ..OrderOptions::default() };
                 Request { target: target("db"), order, ..set(subject, &[("tag", "v1")]) }
@@ -113,6 +113,11 @@ impl Command {
                 if self == Self::SucceedChange {
                     cast.batch = world.claimed(&format!("later-{}", cast.fresh)).await;
                 }
+            }
+            Self::SendAgain => {
+                let newer = Request { target: target("db"), ..set(&cast.subject("carol"), &[("tag", "v2")]) };
+                let newer = admitted(world, newer, "newer", &cast.fresh).await;
+                assert_eq!(world.run(&withdraw(&newer)).await, WithdrawOutcome::Withdrawn);
             }
             Self::AdmitProposing => world.set_rules(&rules("olga")).await,
             Self::Approve | Self::Deny | Self::EndProposal | Self::StoreRules | Self::NoteRules | Self::NoteTargets => {

@@ -10,7 +10,7 @@ use shared::read::standing::Account;
 use shared::request::{self, FileChange, Request};
 use shared::settings::PartitionWish;
 use shared::state::{FailCause, ForgeState, OwnerVerdict};
-use shared::transactions::admit::Member;
+use shared::transactions::admit::{Member, SendAgain};
 use shared::transactions::adopt::{Adopt, Present};
 use shared::transactions::announce_ends::AnnounceEnds;
 use shared::transactions::begin_fail::BeginFail;
@@ -76,6 +76,7 @@ impl Command {
                 let change = Request { target: target("db"), sequence, ..set(&cast.subject("carol"), &[("tag", "v2")]) };
                 spawned(store, self::admission(&own, change))
             }
+            Self::SendAgain => spawned(store, SendAgain { replaced: vec![cast.waiting.clone()], operation: operation_of(&own) }),
             Self::AdmitGroup => {
                 let member =
                     |number: u32, subject: &str| self::admission(&format!("{own}-{number}"), grant(&cast.subject(subject), "db")).member();

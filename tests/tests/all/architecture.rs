@@ -47,8 +47,8 @@ const STATELESS: [&str; 28] = [
     "split_partition",
     "store_rules",
 ];
-/// Its last approval runs the statements of `admit`. Its other statements change only a proposal.
-const ADMITTING: &str = "decide";
+/// These run the statements of `admit`. Their other statements change no state of a request.
+const ADMITTING: [&str; 2] = ["decide", "send_again"];
 
 /// The common part of a row in the table and an observed transition.
 type Edge = (String, String, String, String);
@@ -89,7 +89,8 @@ fn the_table_lists_every_statement_that_writes_a_state() {
 #[test]
 fn the_table_lists_every_transaction_that_changes_a_state() {
     let in_table: BTreeSet<String> = table().into_iter().map(|row| row.transaction).collect();
-    let accounted: BTreeSet<String> = in_table.into_iter().chain(STATELESS.map(str::to_owned)).chain([ADMITTING.to_owned()]).collect();
+    let accounted: BTreeSet<String> =
+        in_table.into_iter().chain(STATELESS.map(str::to_owned)).chain(ADMITTING.map(str::to_owned)).collect();
     assert_eq!(accounted, statements::transactions());
 }
 

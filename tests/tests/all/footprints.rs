@@ -91,7 +91,7 @@ async fn every_transaction_locks_tables_in_the_fixed_order() {
                 let access: &[&str] = match command {
                     Command::AdmitAgain | Command::AdmitRevoke | Command::AdmitChange => &["binding", "spelling"],
                     Command::AdmitOvertaking => &["binding", "merge_batch_request", "operation", "spelling"],
-                    Command::AdmitSuperseding => &["change_pair", "merge_batch_request", "operation", "place_mark", "spelling"],
+                    Command::AdmitSuperseding => &["merge_batch_request", "operation", "place_mark", "spelling"],
                     _ => &[],
                 };
                 let is_row = |lock: &&Lock| lock.index.is_some() && lock.table != "target" && !is_chance(command, &lock.table);

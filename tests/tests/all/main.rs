@@ -63,6 +63,7 @@ mod never_blocked;
 mod no_connection;
 mod obstructions;
 mod ops;
+mod order_table;
 mod outages;
 mod persons;
 mod places;

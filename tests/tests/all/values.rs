@@ -6,7 +6,11 @@ mod holding;
 mod incidents;
 mod landing;
 mod order;
+mod parts;
+mod proposing;
 mod releasing;
+mod returning;
+mod urgent;
 
 use muster_tests::*;
 use shared::ids::{BatchId, ClaimToken, OperationId};
@@ -24,8 +28,12 @@ fn job(number: u64, values: &[(&str, &str)]) -> Request {
     Request { subject: subject(&format!("shop:{}", keys.join(","))), sequence: Some(number), order, ..set("shop", values) }
 }
 
+fn by_person(values: &[(&str, &str)]) -> Request {
+    Request { sequence: None, ..job(0, values) }
+}
+
 fn hold(values: &[(&str, &str)]) -> Request {
-    let unnumbered = Request { sequence: None, ..job(0, values) };
+    let unnumbered = by_person(values);
     Request { order: OrderOptions { hold: true, ..unnumbered.order }, ..unnumbered }
 }
 

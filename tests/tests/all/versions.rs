@@ -7,7 +7,7 @@ use muster_tests::catalog::Command;
 
 /// Tables with a version, and their primary keys.
 const VERSIONED: [(&str, &str); 11] = [
-    ("change_pair", "pair_key"),
+    ("place_mark", "CONCAT_WS(' ', operation_id, HEX(path))"),
     ("merge_partition", "partition_key"),
     ("merge_batch", "id"),
     ("merge_batch_request", "id"),

@@ -16,7 +16,7 @@ impl Relay {
         let (true, Some(iid), Some(head_sha)) = (batch.may_proceed(), batch.mr_iid, batch.head_sha.as_deref()) else {
             return Ok(Performed::Done);
         };
-        if self.stops_for_hold(batch.id).await? {
+        if self.stops_for_hold(&batch.partition, batch.id).await? {
             self.outbound.remind(batch.project_id, &batch.branch()).await;
             return Ok(Performed::Done);
         }

@@ -19,6 +19,7 @@ use shared::transactions::record_render::{RecordRender, RecordRenderOutcome};
 use shared::transactions::succeed::{ALREADY_APPLIED, Missing, Succeed};
 
 use super::description::description;
+use super::order::Ordered;
 use super::{EffectError, Effected, Performed, Relay, begin_fail, message, project_of, requirements, signature};
 use crate::contents::{base, first_rendering};
 use crate::forge::trailer::TRAILER;
@@ -125,9 +126,9 @@ impl Relay {
             Some(start_sha) => (start_sha.clone(), base(project.at(&*self.forge, start_sha), &places, &members).await?),
             None => {
                 let head = self.forge.target_head(project).await?;
-                let (mut refused, rebased) = Box::pin(self.check_order(batch, project, &head, &mut members)).await?;
-                let (mut left, is_out_of_order) = (Cow::Borrowed(&members), !refused.is_empty());
-                if is_out_of_order {
+                let Ordered { mut refused, adjusted, skipping } = Box::pin(self.check_order(batch, project, &head, &mut members)).await?;
+                let mut left = Cow::Borrowed(&members);
+                if !refused.is_empty() {
                     left.to_mut().retain(|(operation, _)| refused.iter().all(|gone| gone.operation != *operation));
                 }
                 let (base, first) = loop {
@@ -136,7 +137,9 @@ impl Relay {
                     let more = requirements::refused(&self.store, &first.learnt).await?;
                     if more.is_empty() {
                         first.expelled.append(&mut refused);
-                        first.learnt.extend(rebased);
+                        let is_new = |(operation, _): &(_, _)| first.learnt.iter().all(|(known, _)| known != operation);
+                        let adjusted: Members = adjusted.into_iter().filter(is_new).collect();
+                        first.learnt.extend(adjusted);
                         break (base, first);
                     }
                     left.to_mut().retain(|(operation, _)| more.iter().all(|gone| gone.operation != *operation));
@@ -144,7 +147,7 @@ impl Relay {
                 };
                 let Rendered { expelled, idle, learnt, .. } = first;
                 let transaction =
-                    RecordRender { batch: batch.id, by: signature("render"), start_sha: head.clone(), expelled, idle, learnt };
+                    RecordRender { batch: batch.id, by: signature("render"), start_sha: head.clone(), expelled, idle, learnt, skipping };
                 let outcome = self.store.run(&transaction).await?;
                 if matches!(outcome, RecordRenderOutcome::Recorded { .. } | RecordRenderOutcome::Emptied) {
                     report_expelled_revokes(&members, &transaction.expelled);
@@ -152,8 +155,8 @@ impl Relay {
                 match outcome {
                     RecordRenderOutcome::Recorded { .. } => {}
                     RecordRenderOutcome::Preempted => return Ok(Start::Preempted),
-                    // A rollback may wait behind these members. If this start is lost, the schedule starts the next round.
-                    RecordRenderOutcome::Emptied if is_out_of_order => {
+                    // Another value may wait behind these members, or return. If this start is lost, the schedule starts the next round.
+                    RecordRenderOutcome::Emptied if members.iter().any(|(_, change)| change.sets_values()) => {
                         let _ = self.outbound.start_round(&batch.partition).await;
                         return Ok(Start::Ended);
                     }

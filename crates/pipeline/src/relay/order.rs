@@ -1,136 +1,175 @@
-//! Keeps a change from landing over a hold, a higher number, a rollback, or a commit that Muster did not make.
+//! Applies the rules of order to the members of a batch, with what only the target branch knows: the commits that Muster did not make.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
 
-use shared::StoreError;
-use shared::decide::marks::{CHANGED_BY_OTHERS, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark};
+use shared::decide::order::verdict::{Split, Verdict, has_skipped, held_by, landed_run};
+use shared::decide::order::{CHANGED_BY_OTHERS, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark, PARTLY_LATE, Place, Ruling, Stage};
 use shared::decide::render::{Expelled, Members};
-use shared::ids::{BatchId, PartitionKey};
-use shared::read::batch::{self, Batch};
+use shared::read::batch::Batch;
 use shared::read::marks;
-use shared::request::{Base, Change};
-use shared::state::{FailCause, OperationStatus};
+use shared::request::{Base, Change, place_of};
 use shared::transactions::note_head::NoteHead;
 
-use super::{EffectError, Relay, begin_fail};
+use super::{EffectError, Relay};
 use crate::forge::ProjectRef;
 use crate::history::{Changer, History};
-use crate::settlement::settle;
+
+const ADVICE: &str = "to replace that value, send the change again with --overwrite";
+
+/// What the rules of order do to the members of a batch.
+#[derive(Default)]
+pub(super) struct Ordered {
+    /// They must not land on this head.
+    pub refused: Vec<Expelled>,
+    /// They have lost places, or got a new `base`.
+    pub adjusted: Members,
+    /// The marks of the places that they have lost.
+    pub skipping: Vec<Mark>,
+}
+
+/// The code and the reason of a rejection.
+type Refusal = (&'static str, String);
 
 impl Relay {
-    /// Notes the head of the target branch for the changes that have none, by one call. A new hold also withdraws a batch that would
-    /// change its places. If the forge does not answer, the next round notes the head.
-    ///
-    /// # Errors
-    /// Only if the database did not answer.
-    pub async fn note_head(&self, partition: &PartitionKey, deadline: Instant) -> Result<(), StoreError> {
-        let unnoted = marks::unnoted(&self.store, partition).await?;
-        if unnoted.is_empty() {
-            return Ok(());
-        }
-        let Some((path, id, branch)) = batch::project(&self.store, partition).await? else { return Ok(()) };
-        let stopped = match unnoted.iter().find_map(|(_, active)| *active) {
-            Some(active) if self.stops_for_hold(active).await? => Some(active),
-            _ => None,
-        };
-        let operations = unnoted.into_iter().map(|(operation, _)| operation).collect();
-        match self.forge.target_head(&ProjectRef::new(path, id, branch)).await {
-            Ok(head_sha) => self.store.run(&NoteHead { operations, head_sha }).await?,
-            Err(error) => tracing::warn!(event = "head_not_noted", %partition, %error),
-        }
-        if let Some(batch) = stopped {
-            let _ = settle(self, batch, Duration::ZERO, deadline).await?;
-        }
-        Ok(())
-    }
-
-    /// Begins to fail the batch if a place of a member is held. The next round rejects that member, and lands the others.
-    pub(super) async fn stops_for_hold(&self, batch: BatchId) -> Result<bool, StoreError> {
-        let all = marks::of_batch(&self.store, batch).await?;
-        let is_held = all.iter().any(|mark| mark.status == OperationStatus::InBatch && mark.held_by(&all).is_some());
-        if !is_held || !batch::find(&self.store, batch).await?.is_some_and(|now| now.may_proceed()) {
-            return Ok(false);
-        }
-        let message = "a place that the batch changes is now held".to_owned();
-        let _ = self.store.run(&begin_fail(batch, FailCause::Infrastructure, HELD, message)).await?;
-        Ok(true)
-    }
-
-    /// Returns the members that must not land on `head`, and the members that got a new `base`.
+    /// Also adjusts the changes in `members`.
     pub(super) async fn check_order(
         &self,
         batch: &Batch,
         project: &ProjectRef,
         head: &str,
         members: &mut Members,
-    ) -> Result<(Vec<Expelled>, Members), EffectError> {
-        let (mut refused, mut rebased) = (Vec::new(), Members::new());
+    ) -> Result<Ordered, EffectError> {
+        let mut ordered = Ordered::default();
         if !members.iter().any(|(_, change)| change.sets_values()) {
-            return Ok((refused, rebased));
+            return Ok(ordered);
         }
         let all = marks::of_batch(&self.store, batch.id).await?;
-        let own: Vec<&Mark> = all.iter().filter(|mark| mark.status == OperationStatus::InBatch).collect();
+        let own: Vec<&Mark> = all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect();
         let unnoted: BTreeSet<_> = own.iter().filter(|mark| mark.head_sha.is_none()).map(|mark| mark.operation_id.clone()).collect();
         if !unnoted.is_empty() {
             self.store.run(&NoteHead { operations: unnoted, head_sha: head.to_owned() }).await?;
         }
-        let has_moved = |run: &&Mark| run.head_sha.as_ref().is_some_and(|noted| noted != head);
-        let oldest = own.iter().map(|mark| mark.first_run(&all)).filter(has_moved).min_by_key(|run| &run.created_at);
-        let ours = match oldest {
+        let has_moved = |mark: &&&Mark| mark.head_sha.as_ref().is_some_and(|noted| noted != head);
+        let ours = match own.iter().filter(has_moved).map(|mark| mark.asked_at).min() {
             Some(oldest) => marks::own_commits(&self.store, &batch.project, oldest).await?,
             None => BTreeSet::new(),
         };
         let mut history = History::new(&*self.forge, project, head, own.iter().map(|mark| mark.path.clone()).collect(), ours);
-        // The commits since the oldest admission also serve the later ones.
+        // The commits since the oldest change also serve the later ones.
         let mut oldest_first = BTreeMap::new();
         for (operation, change) in members {
             let marks: Vec<&Mark> = own.iter().copied().filter(|mark| mark.operation_id == *operation).collect();
             if let Some(first) = marks.first() {
-                oldest_first.insert((first.created_at.clone(), operation.clone()), (change, marks));
+                oldest_first.insert((first.asked_at, operation.clone()), (change, marks));
             }
         }
         for ((_, operation), (change, marks)) in oldest_first {
-            if let Some((code, reason)) = refusal(&mut history, &marks, &all, change).await? {
-                refused.push(Expelled { operation, code, reason });
-            } else if follows_older_builds(&mut history, &marks, &all, change).await? {
-                rebased.push((operation, change.clone()));
+            match judged(&mut history, &marks, &all, change).await? {
+                Err((code, reason)) => ordered.refused.push(Expelled { operation, code, reason }),
+                Ok(skipping) => {
+                    if follows_older_builds(&mut history, &marks, &all, change).await? || !skipping.is_empty() {
+                        ordered.adjusted.push((operation, change.clone()));
+                    }
+                    ordered.skipping.extend(skipping);
+                }
             }
         }
-        Ok((refused, rebased))
+        Ok(ordered)
     }
 }
 
-async fn refusal(
+/// Takes the places that have later values out of the change, and returns their marks.
+async fn judged(
     history: &mut History<'_>,
     own: &[&Mark],
     all: &[Mark],
-    change: &Change,
-) -> Result<Option<(&'static str, String)>, EffectError> {
-    if let Some(hold) = own.iter().find_map(|mark| mark.held_by(all)) {
-        return Ok(Some((HELD, format!("{}; send the change again after `muster release`", hold.hold_in_words()))));
+    change: &mut Change,
+) -> Result<Result<Vec<Mark>, Refusal>, EffectError> {
+    if let Some(hold) = held_by(own, all) {
+        return Ok(Err((HELD, format!("{}; after `muster release`, start a new job", hold.hold_in_words()))));
     }
-    if let Some(newer) = own.iter().find_map(|mark| mark.late_for(all).filter(|newer| newer.is_merged())) {
-        let sequence = newer.sequence.unwrap_or_default();
-        return Ok(Some((LATE_SEQUENCE, format!("request {} has set {} with the sequence {sequence}", newer.operation_id, newer.place()))));
+    let changed = changed_since_landing(history, own, all, change).await?;
+    let split = Split::of(own, all, |mark, place, met| {
+        met.ruling == Ruling::Late || met.ruling == Ruling::RunsAgain && changed.contains(&(&mark.path, place))
+    });
+    let rest = with_places(change, |path, place| split.free.iter().any(|(mark, free)| mark.path == path && *free == place));
+    if let Some(refusal) = refusal_as_late(history, &split, &rest).await? {
+        return Ok(Err(refusal));
     }
-    for mark in own.iter().filter(|mark| !mark.overwrites) {
-        let advice = "to replace that value, send the change again with --overwrite";
-        let landed = mark.repeats(all).filter(|run| run.is_merged()).max_by_key(|run| run.position);
-        if let Some(commit) = landed.and_then(|run| run.landed_sha.as_ref())
-            && history.has_changed(commit, &mark.path, change).await?
-        {
-            return Ok(Some((LANDED_BEFORE, format!("{} has changed since this job landed in {commit}; {advice}", mark.place()))));
-        }
-        let Some(noted) = &mark.first_run(all).head_sha else { continue };
-        let by = match history.changer(noted, &mark.path, change).await? {
+    for mark in own.iter().filter(|mark| !mark.overwrites && rest.named_paths().contains(&mark.path.as_str())) {
+        let Some(noted) = &mark.head_sha else { continue };
+        let by = match history.changer(noted, &mark.path, &rest).await? {
             None => continue,
             Some(Changer::Commit { id, author }) => format!("commit {id} by {author}"),
             Some(Changer::Unknown) => format!("a force-push, or a commit between {noted} and {}", history.head),
         };
-        return Ok(Some((CHANGED_BY_OTHERS, format!("{by} changed {} after this change was first admitted; {advice}", mark.place()))));
+        return Ok(Err((CHANGED_BY_OTHERS, format!("{by} changed {} after this change was first sent; {ADVICE}", mark.place()))));
     }
-    Ok(None)
+    let mut skipping = Vec::new();
+    for mark in own.iter().filter(|mark| split.overtaken.iter().any(|one| one.own.path == mark.path)) {
+        let mut mark = (*mark).clone();
+        let path = mark.path.clone();
+        mark.skip(|place| split.overtaken.iter().any(|one| one.own.path == path && one.place == place));
+        skipping.push(mark);
+    }
+    if !skipping.is_empty() {
+        *change = rest;
+    }
+    Ok(Ok(skipping))
+}
+
+/// The change with only these of its places.
+fn with_places(change: &Change, is_wanted: impl Fn(&str, Place<'_>) -> bool) -> Change {
+    let mut part = change.clone();
+    part.files.retain(|file| is_wanted(&file.path, Place(None)));
+    part.edits.retain(|file| is_wanted(&file.path, Place(Some(&place_of(file.edit.clone())))));
+    part
+}
+
+/// The places on which the job has landed before, and that have another value than it left there.
+async fn changed_since_landing<'m>(
+    history: &mut History<'_>,
+    own: &[&'m Mark],
+    all: &[Mark],
+    change: &Change,
+) -> Result<Vec<(&'m String, Place<'m>)>, EffectError> {
+    let mut changed = Vec::new();
+    for mark in own {
+        for place in mark.each_place() {
+            let Some(run) = landed_run(mark, place, all) else { continue };
+            let Some(commit) = &run.landed_sha else { continue };
+            let part = with_places(change, |path, other| path == mark.path && other == place);
+            if has_skipped(run, place) || history.has_changed(commit, &mark.path, &part).await? {
+                changed.push((&mark.path, place));
+            }
+        }
+    }
+    Ok(changed)
+}
+
+/// `rest`: the part of the change on the free places. If the branch already has that part, each place has its value or a later one.
+async fn refusal_as_late(history: &mut History<'_>, split: &Split<'_>, rest: &Change) -> Result<Option<Refusal>, EffectError> {
+    let Some(first) = split.overtaken.first() else { return Ok(None) };
+    let (place, by) = (first.place.in_words(&first.own.path), first.by);
+    let (code, cause) = match (first.ruling, by.own_sequence()) {
+        (Ruling::RunsAgain, _) => (
+            LANDED_BEFORE,
+            format!("{place} has changed since this job landed in {}; {ADVICE}", by.landed_sha.as_deref().unwrap_or_default()),
+        ),
+        (_, Some(sequence)) => (LATE_SEQUENCE, format!("request {} has set {} with the sequence {sequence}", by.operation_id, by.place())),
+        (_, None) => (LATE_SEQUENCE, format!("request {} by {} has set {} since", by.operation_id, by.asked_by, by.place())),
+    };
+    let mut is_late = split.are_all_covered();
+    for path in rest.named_paths() {
+        is_late = is_late && history.has_values(path, rest).await?;
+    }
+    Ok(match split.verdict() {
+        _ if is_late => Some((code, cause)),
+        Verdict::PartlyLate => {
+            Some((PARTLY_LATE, format!("{cause}. These places have no value of either change: {}", split.without_value().join(", "))))
+        }
+        Verdict::Late | Verdict::Lands => None,
+    })
 }
 
 /// A whole file may replace what an older build wrote over the same base, if the file is still as that build left it.

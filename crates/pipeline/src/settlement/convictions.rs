@@ -1,17 +1,16 @@
-//! Detects a broken pipeline: it fails each request that is tried alone. The partition is paused, and the convicted requests wait again.
+//! Detects a broken pipeline: it fails each request that is tried alone. The partition is paused, and the convicted grants and revokes
+//! wait again. A convicted change stays FAILED, because its job has reported the failure.
 
 use shared::StoreError;
 use shared::ids::Principal;
 use shared::read::batch::Batch;
 use shared::read::convictions::in_a_row;
+use shared::state::Action;
 use shared::store::Store;
 use shared::transactions::recover::{Recover, RecoverTo};
 
 use super::{once_for, pause_rounds};
 use crate::forge::MrFacts;
-
-/// Code of the batch that showed that the pipeline is broken.
-pub(super) const FAILS_EVERYBODY: &str = "pipeline_fails_everybody";
 
 /// Consecutive convictions before this batch.
 pub(super) async fn before(store: &Store, batch: &Batch) -> Result<u64, StoreError> {
@@ -25,7 +24,7 @@ pub(super) async fn before(store: &Store, batch: &Batch) -> Result<u64, StoreErr
 pub(super) async fn hold(store: &Store, batch: &Batch, facts: Option<&MrFacts>) -> Result<(), StoreError> {
     let url = facts.and_then(|facts| facts.pipeline_url.as_deref()).unwrap_or("of an unknown address");
     let reason = format!(
-        "the pipeline failed for {} single requests in a row, and passed for none: {url}. Repair it, then resume; the requests wait again",
+        "the pipeline failed for {} single requests in a row, and passed for none: {url}. Repair it, then resume; the requests wait again, but failed deploy jobs must run again",
         batch.convictions
     );
     let command = once_for(batch, "hold", &reason);
@@ -33,7 +32,10 @@ pub(super) async fn hold(store: &Store, batch: &Batch, facts: Option<&MrFacts>) 
         tracing::error!(event = "alarm", alarm = "pipeline_fails_everybody", batch = %batch.id, partition = %batch.partition, url);
         pause_rounds(store, batch, command).await?;
     }
-    for (operation, version) in in_a_row(store, &batch.partition).await? {
+    for (operation, version, action) in in_a_row(store, &batch.partition).await? {
+        if action == Action::Change {
+            continue;
+        }
         let transaction = Recover { operation: operation.clone(), version, to: RecoverTo::Waiting, actor: Principal::muster() };
         let outcome = store.run(&transaction).await?;
         tracing::info!(event = "conviction_taken_back", %operation, ?outcome);

@@ -2,11 +2,10 @@
 
 use shared::StoreError;
 use shared::decide::job_output::Findings;
-use shared::decide::marks::Mark;
-use shared::decide::supersede::{Footprint, superseded};
-use shared::ids::Principal;
+use shared::decide::order::Stage;
+use shared::decide::order::replacing::{Marked, by_change, would_replace};
+use shared::ids::{OperationId, Principal};
 use shared::read::batch::Batch;
-use shared::read::changes::changes;
 use shared::read::marks;
 use shared::read::red_target::{self, Queued};
 use shared::read::waiting::put_untried_first;
@@ -21,7 +20,7 @@ use crate::relay::Relay;
 /// the batches end when no more requests arrive.
 pub(super) async fn gives_way(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Option<Findings>, StoreError> {
     let (members, waiting) = (red_target::members(&relay.store, batch).await?, red_target::waiting(&relay.store, batch).await?);
-    let has_withdrawn = withdraw_replaced(&relay.store, batch, &members, &waiting).await?;
+    let has_withdrawn = withdraw_replaced(&relay.store, &waiting).await?;
     let untried: Vec<&Queued> = members.iter().filter(|one| !one.failed_on_red).collect();
     if members.len() > 1 && !untried.is_empty() && batch.step != WAITS_FOR_TARGET {
         // The repair may have shared the batch with a bad request.
@@ -38,15 +37,15 @@ pub(super) async fn gives_way(relay: &Relay, batch: &Batch, observed: &Observed)
 
 /// A newer change of the same places cannot be claimed before the member has ended, and the member cannot pass before the repair. An
 /// admission replaces no change that is in a batch, so Muster withdraws the member here. Returns whether there was such a member.
-async fn withdraw_replaced(store: &Store, batch: &Batch, members: &[Queued], waiting: &[Queued]) -> Result<bool, StoreError> {
-    let newer = footprints(store, batch, waiting.iter().filter(|one| !one.failed_on_red).collect()).await?;
-    if newer.is_empty() {
-        return Ok(false);
-    }
-    let all_marks = marks::of_batch(store, batch.id).await?;
+async fn withdraw_replaced(store: &Store, waiting: &[Queued]) -> Result<bool, StoreError> {
+    let untried: Vec<&OperationId> = waiting.iter().filter(|one| !one.failed_on_red).map(|one| &one.operation_id).collect();
+    let all = marks::beside(store, &untried).await?;
+    let changes = by_change(&all);
+    let newer: Vec<&Marked<'_>> = changes.iter().filter(|change| untried.contains(&&change[0].operation_id)).collect();
     let mut has_withdrawn = false;
-    for (old, old_places) in footprints(store, batch, members.iter().collect()).await? {
-        if newer.iter().any(|(new, places)| superseded(places, &[(&old_places, true)])[0] && may_replace(new, old, &all_marks)) {
+    for member in changes.iter().filter(|change| change[0].stage() == Stage::InBatch) {
+        let old = member[0];
+        if newer.iter().any(|new| would_replace(new, member, &all)) {
             let transaction = Withdraw { operation: old.operation_id.clone(), actor: Principal::muster(), ending: WaitingEnd::Withdrawn };
             let outcome = store.run(&transaction).await?;
             tracing::info!(event = "replaced_on_red_target", operation = %old.operation_id, ?outcome);
@@ -54,22 +53,4 @@ async fn withdraw_replaced(store: &Store, batch: &Batch, members: &[Queued], wai
         }
     }
     Ok(has_withdrawn)
-}
-
-/// As in an admission, a job that runs again replaces only its earlier runs. It must not replace a rollback.
-fn may_replace(new: &Queued, old: &Queued, all: &[Mark]) -> bool {
-    let runs: Vec<&Mark> = all.iter().filter(|mark| mark.operation_id == new.operation_id).flat_map(|mark| mark.repeats(all)).collect();
-    new.changes_since_us > old.changes_since_us && (runs.is_empty() || runs.iter().any(|run| run.operation_id == old.operation_id))
-}
-
-/// The changes among the requests, with their places.
-async fn footprints<'q>(store: &Store, batch: &Batch, mut requests: Vec<&'q Queued>) -> Result<Vec<(&'q Queued, Footprint)>, StoreError> {
-    requests.retain(|one| one.changes_since_us.is_some());
-    let ids: Vec<_> = requests.iter().map(|one| &one.operation_id).collect();
-    let mut found = Vec::new();
-    for (id, change) in changes(store, &ids).await? {
-        found
-            .extend(requests.iter().find(|one| one.operation_id == id).map(|one| (*one, Footprint::of(batch.partition.as_str(), &change))));
-    }
-    Ok(found)
 }

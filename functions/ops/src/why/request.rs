@@ -56,7 +56,7 @@ fn failed(request: &RequestView) -> Why {
         Action::Grant => "`closed` frees its seat",
         Action::Change => "`closed` ends it",
     };
-    let doubt = if request.action != Action::Revoke && request.code.as_deref() == Some(PIPELINE_FAILED) {
+    let doubt = if request.action == Action::Grant && request.code.as_deref() == Some(PIPELINE_FAILED) {
         "if no batch passed the pipeline while this request was tried, the sweep tries it again: after an hour, and when another batch \
          has passed the pipeline; otherwise "
     } else {
@@ -143,6 +143,10 @@ async fn next_round(store: &Store, request: &RequestView, plan: &Plan) -> Result
 fn passed_over(request: &RequestView, plan: &Plan) -> Why {
     let (id, since) = (&request.operation_id, Some(request.created_at.as_str()));
     let say = |code, holder: Value, reason: String, next: &str| held(code, holder, since, reason, next);
+    if plan.seen.has_only_holds {
+        let reason = format!("a hold waits, and a round takes holds before request {id}");
+        return say("other_turn", json!("the next round"), reason, "the batch of the hold ends; the round after it may take this request");
+    }
     let Some(place) = plan.seen.candidates.iter().position(|one| one.operation == *id) else {
         let reason = format!("more requests are before request {id} than a round considers ({})", plan.seen.candidates.len());
         return say(

@@ -3,7 +3,6 @@
 mod assignment;
 mod get;
 mod holds;
-mod late;
 mod location;
 pub(super) mod operands;
 mod set;
@@ -45,10 +44,10 @@ struct Options {
     /// A number that grows with each build; a request with a lower number than an earlier one exits 7
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(..=SEQUENCE_MAX))]
     sequence: Option<u64>,
-    /// Hold the places until `muster release`: other changes of them exit 8
+    /// Land first, and hold the places until `muster release`: other changes of them exit 8. With --reason, it can pass a freeze
     #[arg(long)]
     hold: bool,
-    /// Land also if somebody else changes the place meanwhile, or if this --sequence has landed before a later change
+    /// Land also over a later commit, and over a change that followed an earlier run with this --sequence
     #[arg(long)]
     overwrite: bool,
     /// Print the change as a diff, and send nothing
@@ -75,14 +74,41 @@ impl Options {
     /// Sends the request. `asked` describes the change for a person.
     async fn send(&self, connection: &Connection, body: &Value, asked: &str, screen: &Screen) -> Result<(), Failure> {
         let client = Client::connect(connection).await?;
-        let (admitted, timeout) = self.post_in_turn(&client, body, screen).await.map_err(|failure| self.explained(failure, body))?;
+        let admitted = self.post(&client, body, screen).await.map_err(|failure| self.explained(failure, body))?;
         self.sending.show(&admitted, asked, "", screen);
-        self.sending.follow(&client, &admitted, timeout, screen).await
+        self.sending.follow(&client, &admitted, self.timeout, screen).await
+    }
+
+    /// With `--wait`, a change is late only when the later change has landed. Until then it waits in the server, which keeps its age.
+    async fn post(&self, client: &Client, body: &Value, screen: &Screen) -> Result<Value, Failure> {
+        let problem = match self.sending.post(client, body).await {
+            Err(failure) if self.sending.wait && failure.to_json()["merged"] == false => failure.to_json(),
+            answer => return answer,
+        };
+        let mut in_turn = body.clone();
+        in_turn["wait_in_turn"] = json!(true);
+        let later = format!("the later change {} has not landed yet", text(&problem["operation_id"]));
+        match self.sending.post(client, &in_turn).await {
+            // The last release does not know this member.
+            Err(failure) if failure.name() == "invalid-request" => {
+                Err(Failure::new(Kind::No, format!("{later}, so nothing was changed; run this job again if that one fails")).with(problem))
+            }
+            answer => answer.inspect(|_| screen.progress(&format!("Waiting, because {later}. If it fails, this change takes its turn."))),
+        }
     }
 
     fn explained(&self, failure: Failure, body: &Value) -> Failure {
         let (problem, target) = (failure.to_json(), &self.target);
         match failure.name() {
+            "stale-sequence" if !problem["without_value"].is_null() => failure.then("Start a new job, or set these places by another command."),
+            "stale-sequence" if problem["sequence"] == body["sequence"] => {
+                let later = text(&problem["operation_id"]);
+                let message = format!(
+                    "this job is late, so nothing was changed: a later change was sent after its first run\n\
+                     Show that change: muster show {later}\nTo replace its value, start a new job, or add --overwrite"
+                );
+                Failure::new(Kind::Late, message).with(problem)
+            }
             "stale-sequence" => {
                 let (subject, own, highest) = (text(&body["subject_id"]), &body["sequence"], &problem["sequence"]);
                 let newer = problem["operation_id"].as_str().map(|id| format!("\nShow the newer request: muster show {id}"));

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use clap::Args;
 use serde_json::Value;
+use shared::decide::order::HELD;
 use tokio::time::{Instant, sleep};
 
 use super::look::{cells, encoded, given, names, pages, reason, requester, text};
@@ -111,7 +112,8 @@ pub fn request_id(proposal: &Value) -> Result<String, Failure> {
             None => reason(proposal),
         };
         let message = format!("the proposal is {}{}", text(&proposal["status"]), why.map(|why| format!(": {why}")).unwrap_or_default());
-        Failure::new(Kind::No, message).with(proposal.clone())
+        let kind = if proposal["code"] == HELD { Kind::Held } else { Kind::No };
+        Failure::new(kind, message).with(proposal.clone())
     })
 }
 

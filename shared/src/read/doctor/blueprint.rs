@@ -27,10 +27,12 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V26__lockouts_and_accounts.sql"),
     include_str!("../../../../migrations/V28__persons_in_the_audit.sql"),
     include_str!("../../../../migrations/V29__a_fence_for_older_releases.sql"),
+    include_str!("../../../../migrations/V30__one_record_of_each_change.sql"),
+    include_str!("../../../../migrations/V31__marks_of_stored_changes.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 29;
+pub const VERSION: i64 = 31;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

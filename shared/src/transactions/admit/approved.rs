@@ -3,9 +3,11 @@
 use std::sync::atomic::AtomicBool;
 
 use super::decide::{Cleared, Decided, decide};
+use super::marks::Continued;
 use super::{Admission, AdmitOutcome, Member, Terms, completed, read, write};
 use crate::error::StoreError;
-use crate::ids::{OperationId, PartitionKey, SubjectId};
+use crate::ids::{OperationId, PartitionKey, ProposalId, SubjectId};
+use crate::moment::Moment;
 use crate::packet::Statement;
 use crate::rules::Clearance;
 use crate::state::Action;
@@ -14,6 +16,8 @@ use crate::tx::Tx;
 
 pub(crate) struct Approved<'p> {
     pub member: Member,
+    pub proposal: &'p ProposalId,
+    pub opened_at: Moment,
     /// The partition whose owners have approved.
     pub partition: &'p PartitionKey,
     /// The last request for the access when the proposal was opened.
@@ -29,6 +33,7 @@ impl Approved<'_> {
         let mut state = read::stored_state(tx, &members, &AtomicBool::new(true)).await?;
         // The only open proposal of this access is the approved one.
         state.proposals.clear();
+        state.marks.continue_from(Continued::Proposal { id: OperationId::parse(self.proposal.as_str())?, opened_at: self.opened_at });
         let members = completed(&members, &state)?;
         let request = &members[0].request;
         // All partitions of a branch have the same owners, so a change may follow its folder.
@@ -44,7 +49,7 @@ impl Approved<'_> {
         Ok(match (answers.pop(), admitted.first_mut()) {
             (Some(AdmitOutcome::Admitted(admission)), Some(one)) => {
                 one.cleared = Cleared { requester: self.requester, clearance: Some(self.clearance) };
-                Ok((admission, write::rows(&admitted, &state)?))
+                Ok((admission, write::rows(&admitted, &state, write::Beside::default())?))
             }
             (Some(AdmitOutcome::TargetClosed), _) => Err((Ending::TargetClosed, "ask an operator".into())),
             (refusal, _) => Err((Ending::NotAdmitted, refusal.map(because).unwrap_or_default())),
@@ -56,7 +61,10 @@ fn because(refusal: AdmitOutcome) -> String {
     match refusal {
         AdmitOutcome::SeatsExhausted { capacity, used } => format!("the target has {capacity} seats, and {used} are used"),
         AdmitOutcome::PathRefused { problems } => problems.join("; "),
-        AdmitOutcome::StaleSequence { sequence, .. } => format!("a change with the higher sequence {sequence} arrived first"),
+        AdmitOutcome::StaleSequence { operation, .. } => format!("the later change {operation} has set its places"),
+        AdmitOutcome::PartlyLate { operation, .. } => {
+            format!("the later change {operation} has landed, and the rest of this one cannot land alone")
+        }
         AdmitOutcome::PlaceHeld { hold, .. } => hold,
         AdmitOutcome::TooManyWaiting { waiting_max } => format!("the requester has {waiting_max} waiting requests, which is the limit"),
         AdmitOutcome::PartitionClosed { .. } => "an operator has closed the partition".into(),

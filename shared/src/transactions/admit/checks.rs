@@ -105,9 +105,6 @@ pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, strict_targets:
     if !problems.is_empty() {
         return Err(AdmitOutcome::PathRefused { problems });
     }
-    if request.sequence.is_some() {
-        state.pairs.check_sequence(request)?;
-    }
     // If that grant is merged, the revoke undoes it. So the claim must keep other changes of these places out of its batch.
     let undone = unfinished.and(earlier).filter(|_| request.change.is_none()).and_then(|granted| undo(granted).ok());
     let touching = undone.map(|undone| removing(undone, &partition.layout));

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::checks::judge;
 use super::clearing::{Clearing, clear};
-use super::pairs::{self, Position};
-use super::stored_state::{Access, StoredState};
+use super::marks::Position;
+use super::stored_state::{Access, StoredState, moment};
 use super::{Admission, AdmitOutcome, Member, Terms, proposing};
-use crate::decide::route::ancestors;
+use crate::decide::order::Mark;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::moment::Moment;
@@ -92,24 +92,31 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
     let mut keys: BTreeMap<(&str, &str), (&Member, Moment)> = BTreeMap::new();
     let mut made: BTreeSet<&TargetKey> = BTreeSet::new();
     for (at, member) in members.iter().enumerate() {
-        let now = pairs::moment(&state.now)?;
+        let now = moment(&state.now)?;
         let admission = |of: &Member, at: Moment| Admission::new(of.operation.clone(), OperationStatus::Waiting, at.to_rfc3339());
         let key = (member.principal.as_str(), member.key.as_str());
         let answer = match (state.known.get(&at), keys.get(&key)) {
             (Some(known), _) => repeated(member, &known.payload_hash, known.admission.clone()),
             (None, Some(&(twin, at))) => repeated(member, &twin.request.payload_hash(), admission(twin, at)),
             (None, None) => match cleared(member, state, terms.strict_targets, now) {
-                Ok((admitted, Clearing::NeedsApproval(rule))) => proposing::open(&admitted, &rule, state, now)?,
-                Ok((mut admitted, Clearing::Enters(cleared))) => {
+                Ok((admitted, Clearing::NeedsApproval(rule), marks)) => {
+                    let mut outcome = proposing::open(&admitted, marks, &rule, state, now)?;
+                    if let AdmitOutcome::Proposed(proposed) = &mut outcome
+                        && terms.asks_rounds
+                        && state.marks.is_first(&admitted)
+                    {
+                        proposed.asks_round = Some(admitted.partition);
+                    }
+                    outcome
+                }
+                Ok((mut admitted, Clearing::Enters(cleared), marks)) => {
                     admitted.cleared = cleared;
-                    state.proposals.end_open(member);
-                    let origin = ancestors(&admitted.partition, state.siblings_of(&member.request.target)).last().cloned();
-                    let origin = origin.filter(|_| member.request.action == Action::Change);
-                    admitted.position = origin.map(|origin| {
-                        let position = state.pairs.append(&admitted, &origin, state.marks.replaceable(&admitted).as_ref(), now);
-                        state.marks.append(&admitted, &position.superseded);
-                        position
-                    });
+                    if member.request.action == Action::Change {
+                        proposing::end_met(member, &marks, state);
+                        admitted.position = state.marks.add_request(marks, member);
+                    } else {
+                        state.proposals.end_open(member);
+                    }
                     let created_at = admitted.position.as_ref().map_or(now, |position| position.admitted_at);
                     keys.insert(key, (member, created_at));
                     admitted.turn = take(&admitted, state);
@@ -141,29 +148,48 @@ fn repeated(member: &Member, payload_hash: &[u8; 32], admission: Admission) -> A
     }
 }
 
-/// Applies the rules, and then the checks that every request must pass.
+/// Applies the rules, and then the checks that every request must pass. A change comes with its new marks.
 fn cleared<'m>(
     member: &'m Member,
     state: &mut StoredState,
     strict_targets: bool,
     now: Moment,
-) -> Result<(Admitted<'m>, Clearing), AdmitOutcome> {
+) -> Result<(Admitted<'m>, Clearing, Vec<Mark>), AdmitOutcome> {
     if let Some(outcome) = proposing::repeated(member, state) {
         return Err(outcome);
     }
     let clearing = clear(member, state, now)?;
-    state.proposals.check_slot(member)?;
+    if member.request.action != Action::Change {
+        state.proposals.check_slot(member)?;
+    }
     match judge(member, state, strict_targets) {
         Ok(admitted) if matches!(clearing, Clearing::NeedsApproval(_)) && is_in_no_file(&admitted, state) => {
             Err(AdmitOutcome::TargetInNoFile)
         }
-        Ok(admitted) => state.marks.check(&admitted).map(|()| (admitted, clearing)),
+        Ok(admitted) if member.request.action == Action::Change => {
+            let marks = ordered(&admitted, matches!(clearing, Clearing::NeedsApproval(_)), state, now)?;
+            Ok((admitted, clearing, marks))
+        }
+        Ok(admitted) => Ok((admitted, clearing, Vec::new())),
         // There is no access to revoke, but an approval must not give it later.
         Err(held @ AdmitOutcome::BindingHeld { .. }) if member.request.action == Action::Revoke && member.caller.is_some() => {
             Err(state.proposals.end_open(member).map_or(held, |proposal| AdmitOutcome::RevokedProposal { proposal }))
         }
         Err(refusal) => Err(refusal),
     }
+}
+
+/// The marks of a change, if the rules of order let it in.
+fn ordered(admitted: &Admitted<'_>, is_proposal: bool, state: &mut StoredState, now: Moment) -> Result<Vec<Mark>, AdmitOutcome> {
+    let siblings = state.siblings.get(&admitted.member.request.target).map_or(&[][..], Vec::as_slice);
+    state.marks.follow_folders(admitted, siblings);
+    let has_rules = state.partitions.get(&admitted.partition).is_some_and(|partition| partition.has_rules);
+    let marks = state.marks.draft(admitted, is_proposal, has_rules, now);
+    state.marks.check(&marks, admitted.member)?;
+    if is_proposal {
+        state.proposals.check_number(admitted.member)?;
+    }
+    Ok(marks)
 }
 
 /// A request without approval passes: its round reads the newest files.

@@ -1,168 +1,267 @@
-//! Checks the numbers and holds of a change's places, and adds its own marks.
+//! Applies the rules of order to a change or a proposal, and adds its marks.
 //!
-//! Guard: no other change of the same files was admitted since the read. Each new mark takes the next position of its file.
+//! Guard: no other change of the same files was admitted since the read. Each new mark takes the next position of its file. The marks of a
+//! proposal take no position: its last approval is an admission, which judges it again.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod write;
 
-use mysql_async::{Params, Row};
+use std::collections::BTreeSet;
+
 use serde_json::json;
 
 use super::decide::Admitted;
-use super::pairs::OpenChange;
+use super::numbers::Numbers;
 use super::{AdmitOutcome, Member};
-use crate::decide::marks::Mark;
-use crate::error::StoreError;
-use crate::ids::OperationId;
-use crate::packet::{Statement, insert};
+use crate::decide::order::replacing::{self, Replaced};
+use crate::decide::order::verdict::{Split, Verdict, held_by};
+use crate::decide::order::{Mark, Ruling, Stage, Terms};
+use crate::decide::route::Sibling;
+use crate::ids::{OperationId, ProposalId};
+use crate::moment::Moment;
+use crate::packet::Statement;
 use crate::read::marks::READ_MARKS_OF_PATHS;
 use crate::request::blob_id;
-use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
-use crate::tx::typed;
 
-const INSERT_NEXT_MARKS: &str = "/* admit.insert_next_marks */ \
-    INSERT INTO place_mark (operation_id, path, partition_key, position, places, sequence, is_inherited, is_of_place, holds, overwrites, base, blob_id) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
-
-/// A position is also free if another admission took it, and a later one has deleted that mark. The later mark shows that.
-const EXPECT_LAST_MARKS: &str = sql!(
-    "/* admit.expect_last_marks */ SELECT ",
-    require!("COUNT(*) = ?"),
-    " FROM JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$.path', partition_key {KEY} PATH '$.partition', \
-        position BIGINT UNSIGNED PATH '$.position')) AS asked \
-    STRAIGHT_JOIN place_mark mark FORCE INDEX (uk_mark_position) \
-        ON mark.path = asked.path AND mark.partition_key = asked.partition_key AND mark.position >= asked.position"
-);
-
-const DELETE_OBSOLETE_MARKS: &str = sql!(
-    "/* admit.delete_obsolete_marks */ \
-    DELETE mark FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', path {FILE_PATH} PATH '$.path')) AS asked \
-    STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = asked.operation_id AND mark.path = asked.path"
-);
+const MINUTE_US: i64 = 60_000_000;
 
 /// The marks in the files of the members: first the stored ones, then those that this transaction adds.
 #[derive(Debug, Default)]
 pub(super) struct Marks {
     all: Vec<Mark>,
     stored: usize,
+    numbers: Numbers,
+    continued: Option<Continued>,
+    /// The requests that this transaction replaces, and whose values may return.
+    returning: BTreeSet<OperationId>,
+}
+
+/// The earlier form of the only member. The member takes its age and its head.
+#[derive(Debug)]
+pub(super) enum Continued {
+    Proposal { id: OperationId, opened_at: Moment },
+    Replaced { id: OperationId },
+}
+
+/// The position of an admitted change.
+#[derive(Debug)]
+pub(super) struct Position {
+    /// Later than that of each earlier change of its files.
+    pub admitted_at: Moment,
+    /// These two are taken over from the waiting changes that it replaces.
+    pub waits_since: Moment,
+    pub rank_at: Moment,
+    /// One mark of each request that it replaces, as it was before.
+    pub superseded: Vec<Mark>,
 }
 
 /// No statement if no member is a change.
 pub(super) fn read(members: &[Member]) -> Option<Statement> {
     let changes = members.iter().filter(|one| one.request.action == Action::Change).filter_map(|one| one.request.change.as_ref());
-    let paths: BTreeSet<&String> =
-        changes.flat_map(|change| change.files.iter().map(|file| &file.path).chain(change.edits.iter().map(|file| &file.path))).collect();
+    let paths: BTreeSet<&str> = changes.flat_map(|change| change.named_paths()).collect();
     (!paths.is_empty()).then(|| (READ_MARKS_OF_PATHS, (json!(paths).to_string(),).into()))
 }
 
-/// One mark for each file of a change; none for a grant or a revoke.
-fn marks_of(Admitted { member, partition, change, paths, .. }: &Admitted<'_>) -> Vec<Mark> {
-    let request = &member.request;
-    let rows = paths.iter().filter(|_| request.action == Action::Change).filter_map(|row| {
-        let whole = change.files.iter().find(|file| file.path == row.path);
-        (whole.is_some() || change.edits.iter().any(|file| file.path == row.path)).then(|| Mark {
-            operation_id: member.operation.clone(),
-            path: row.path.clone(),
-            partition_key: partition.clone(),
-            position: 0,
-            places: row.places.as_deref().and_then(|places| serde_json::from_str(places).ok()),
-            sequence: request.sequence,
-            is_inherited: false,
-            is_of_place: request.order.sequence_of_place,
-            holds: request.order.hold,
-            overwrites: request.order.overwrite,
-            base: whole.and_then(|file| file.base.as_ref()).map(|base| json!(base).to_string()),
-            blob_id: whole.and_then(|file| file.content.as_deref()).map(blob_id),
-            head_sha: None,
-            status: OperationStatus::Waiting,
-            code: None,
-            subject_id: request.subject.to_string(),
-            target_key: request.target.to_string(),
-            asked_by: member.caller.as_ref().map_or(member.principal.as_str(), |caller| caller.name()).to_owned(),
-            reason: request.reason.clone(),
-            created_at: String::new(),
-            landed_sha: None,
-            is_old: false,
-        })
-    });
-    rows.collect()
-}
-
 impl Marks {
-    /// From the answer to [`read`].
-    pub fn of(rows: Vec<Row>) -> Result<Self, StoreError> {
-        let all: Vec<Mark> = typed(READ_MARKS_OF_PATHS, rows)?;
-        Ok(Self { stored: all.len(), all })
+    pub fn of(all: Vec<Mark>, numbers: Numbers) -> Self {
+        Self { stored: all.len(), all, numbers, ..Self::default() }
     }
 
-    /// Refuses a change of a held place, and a change with a lower number than one of its places has.
-    pub fn check(&self, admitted: &Admitted<'_>) -> Result<(), AdmitOutcome> {
-        let own = marks_of(admitted);
-        if let Some(hold) = own.iter().find_map(|mark| mark.held_by(&self.all)) {
+    /// Ends the earlier form in the marks that were read, because the member takes its place.
+    pub fn continue_from(&mut self, continued: Continued) {
+        let (Continued::Proposal { id, .. } | Continued::Replaced { id }) = &continued;
+        for mark in self.all.iter_mut().filter(|mark| mark.operation_id == *id) {
+            mark.is_open_proposal = false;
+            mark.may_return = false;
+        }
+        self.continued = Some(continued);
+    }
+
+    /// A proposal stays in its partition if its folder moves. So the marks of proposals join the partition that has their files now.
+    pub fn follow_folders(&mut self, Admitted { partition, change, .. }: &Admitted<'_>, siblings: &[Sibling]) {
+        let paths = change.named_paths();
+        for mark in self.all.iter_mut().filter(|mark| mark.status.is_none() && paths.contains(&mark.path.as_str())) {
+            if siblings.iter().any(|sibling| sibling.key == mark.partition_key) {
+                mark.partition_key = partition.clone();
+            }
+        }
+    }
+
+    /// The new marks of a change, one for each file. `has_rules`: a rule has allowed it.
+    pub fn draft(&self, admitted: &Admitted<'_>, is_proposal: bool, has_rules: bool, now: Moment) -> Vec<Mark> {
+        let Admitted { member, partition, change, paths, .. } = admitted;
+        let (request, named) = (&member.request, change.named_paths());
+        let is_before =
+            |(at, mark): &(usize, &Mark)| *at >= self.stored || mark.partition_key == *partition && named.contains(&&*mark.path);
+        let created_at = self.all.iter().enumerate().filter(is_before).map(|(_, mark)| mark.created_at.plus_us(1)).fold(now, Moment::max);
+        let draft = |(path, terms): (&&str, Terms)| {
+            let whole = change.files.iter().find(|file| file.path == *path);
+            let places = paths.iter().find(|row| row.path == *path).and_then(|row| row.places.as_deref());
+            let mut mark = Mark {
+                operation_id: member.operation.clone(),
+                path: (*path).to_owned(),
+                partition_key: partition.clone(),
+                position: 0,
+                places: places.and_then(|places| serde_json::from_str(places).ok()),
+                terms,
+                content: None,
+                sequence: request.sequence,
+                is_inherited: false,
+                is_of_place: request.order.sequence_of_place,
+                holds: request.order.hold,
+                passes_freeze: request.order.hold && request.reason.is_some() && (member.is_operator || has_rules),
+                overwrites: request.order.overwrite,
+                may_return: false,
+                base: whole.and_then(|file| file.base.as_ref()).map(|base| json!(base).to_string()),
+                blob_id: whole.and_then(|file| file.content.as_deref()).map(blob_id),
+                asked_at: created_at,
+                head_sha: None,
+                created_at,
+                status: (!is_proposal).then_some(OperationStatus::Waiting),
+                is_open_proposal: is_proposal,
+                is_withdrawn: false,
+                version: 1,
+                code: None,
+                principal: member.principal.clone(),
+                subject_id: request.subject.clone(),
+                target_key: request.target.clone(),
+                asked_by: member.caller.as_ref().map_or(member.principal.as_str(), |caller| caller.name()).to_owned(),
+                reason: request.reason.clone(),
+                batch_id: None,
+                landed_sha: None,
+                is_old: false,
+                waiting_row: None,
+                waits_since: Some(now),
+                rank_at: Some(now.plus_us(-5 * MINUTE_US * i64::from(request.priority))),
+            };
+            self.take_age(&mut mark);
+            mark
+        };
+        named.iter().zip(Terms::of(change)).map(draft).collect()
+    }
+
+    /// A change is as old as the first run of its job, its proposal, or the request whose value it sends again.
+    fn take_age(&self, mark: &mut Mark) {
+        let earlier = |id: &OperationId| self.all.iter().find(|earlier| earlier.operation_id == *id && earlier.path == mark.path);
+        let earlier = match &self.continued {
+            None => None,
+            Some(Continued::Proposal { id, opened_at }) => {
+                let earlier = earlier(id);
+                mark.asked_at = *opened_at;
+                earlier
+            }
+            Some(Continued::Replaced { id }) => earlier(id).inspect(|earlier| {
+                mark.sequence = earlier.sequence;
+                mark.is_inherited = earlier.is_inherited;
+                mark.passes_freeze = earlier.passes_freeze;
+            }),
+        };
+        (mark.asked_at, mark.head_sha) = match earlier {
+            Some(earlier) => earlier.first_run(&self.all),
+            None => mark.first_run(&self.all),
+        };
+    }
+
+    fn is_sent_again(&self) -> bool {
+        matches!(self.continued, Some(Continued::Replaced { .. }))
+    }
+
+    /// Refuses a change that cannot land. A replaced value is always admitted: its round judges it, so that its job learns the result.
+    pub fn check(&self, drafts: &[Mark], member: &Member) -> Result<(), AdmitOutcome> {
+        if self.is_sent_again() {
+            return Ok(());
+        }
+        let own: Vec<&Mark> = drafts.iter().collect();
+        if let Some(hold) = held_by(&own, &self.all) {
             return Err(AdmitOutcome::PlaceHeld { operation: hold.operation_id.clone(), hold: hold.hold_in_words() });
         }
-        own.iter().filter_map(|mark| mark.late_for(&self.all)).max_by_key(|newer| newer.is_merged()).map_or(Ok(()), |newer| {
-            let (sequence, operation) = (newer.sequence.unwrap_or_default(), newer.operation_id.clone());
-            Err(AdmitOutcome::StaleSequence { sequence, operation, is_merged: newer.is_merged() })
-        })
+        let landed = Split::by_rulings(&own, &self.all, &[Ruling::Late]);
+        if landed.verdict() != Verdict::Lands {
+            return Err(late(&landed, true));
+        }
+        let proposed = Split::by_rulings(&own, &self.all, &[Ruling::BehindProposal]);
+        let has_same_pair = proposed.overtaken.iter().any(|one| one.by.has_pair_of(one.own));
+        if let Some(newer) = proposed.overtaken.first()
+            && (has_same_pair || proposed.verdict() == Verdict::Late)
+        {
+            return Err(AdmitOutcome::ProposalOpen { proposal: Some(ProposalId::from(&newer.by.operation_id)) });
+        }
+        let underway = Split::by_rulings(&own, &self.all, &[Ruling::Late, Ruling::Behind]);
+        if underway.verdict() != Verdict::Late {
+            return self.numbers.check(&member.request, underway.without_value());
+        }
+        let waits_in_turn = member.request.order.wait_in_turn || self.continued.is_some();
+        if waits_in_turn { Ok(()) } else { Err(late(&underway, false)) }
     }
 
-    /// The only requests that this change may replace. `None`: all. A job that runs again must not replace a waiting rollback. A hold
-    /// replaces no job, because the job would follow it and report success.
-    pub fn replaceable(&self, admitted: &Admitted<'_>) -> Option<BTreeSet<OperationId>> {
-        let own = marks_of(admitted);
-        let runs: BTreeSet<OperationId> = own.iter().flat_map(|mark| mark.repeats(&self.all)).map(|run| run.operation_id.clone()).collect();
-        (admitted.member.request.order.hold || !runs.is_empty()).then_some(runs)
+    /// Ends the proposals that the change replaces or holds, and returns one mark of each with the ruling.
+    pub fn end_proposals(&mut self, drafts: &[Mark]) -> Vec<(Mark, Ruling)> {
+        let ended = replacing::proposals(&Vec::from_iter(drafts), &self.all);
+        let ended: Vec<(Mark, Ruling)> = ended.into_iter().map(|(mark, ruling)| (mark.clone(), ruling)).collect();
+        for (proposal, _) in &ended {
+            self.end_proposal(&ProposalId::from(&proposal.operation_id));
+        }
+        ended
     }
 
-    /// Adds the marks of an admitted change. Without a number, it inherits the numbers of the changes that it replaces.
-    pub fn append(&mut self, admitted: &Admitted<'_>, replaced: &[OpenChange]) {
-        for mut mark in marks_of(admitted) {
-            let mut inherited = None;
-            for other in &mut self.all {
-                if !other.is_in_file_of(&mark) {
-                    continue;
-                }
-                mark.position = mark.position.max(other.position + 1);
-                if replaced.iter().any(|old| old.listed.operation == other.operation_id) {
-                    inherited = inherited.max(other.sequence.filter(|_| other.counts()));
-                    other.status = OperationStatus::Closed;
-                }
-            }
-            (mark.is_inherited, mark.sequence) = (mark.sequence.is_none() && inherited.is_some(), mark.sequence.or(inherited));
-            self.all.push(mark);
+    pub fn end_proposal(&mut self, id: &ProposalId) {
+        for mark in self.all.iter_mut().filter(|mark| mark.operation_id.as_str() == id.as_str()) {
+            mark.is_open_proposal = false;
         }
     }
 
-    /// Whether this is the first change that the transaction admits in its partition.
-    pub fn is_first(&self, Admitted { member, partition, .. }: &Admitted<'_>) -> bool {
-        self.all[self.stored..]
-            .iter()
-            .find(|mark| mark.partition_key == *partition)
-            .is_some_and(|mark| mark.operation_id == member.operation)
+    pub fn add_proposal(&mut self, drafts: Vec<Mark>) {
+        self.all.extend(drafts);
     }
 
-    /// The guarded writes, in the order of the files. They also delete the marks of these files that no rule needs any more.
-    pub fn writes(&self) -> Vec<Statement> {
-        let (stored, new) = self.all.split_at(self.stored);
-        let new: BTreeMap<_, &Mark> = new.iter().map(|mark| ((&mark.path, &mark.partition_key, mark.position), mark)).collect();
-        let mut first: Vec<_> = new.keys().collect();
-        first.dedup_by_key(|(path, partition, _)| (*path, *partition));
-        let first: Vec<_> =
-            first.iter().map(|(path, partition, position)| json!({ "path": path, "partition": partition, "position": position })).collect();
-        let row = |mark: &&Mark| -> Params {
-            let Mark {
-                operation_id, path, partition_key, position, places, sequence, is_inherited, is_of_place, holds, overwrites, ..
-            } = mark;
-            let (places, base, blob) = (json!(places).to_string(), &mark.base, &mark.blob_id);
-            (operation_id, path, partition_key, position, places, sequence, is_inherited, is_of_place, holds, overwrites, base, blob).into()
+    /// Adds the marks of an admitted change, and closes the requests that it replaces. Without a number, it inherits theirs.
+    pub fn add_request(&mut self, mut drafts: Vec<Mark>, member: &Member) -> Option<Position> {
+        let replaced = if self.is_sent_again() { Vec::new() } else { replacing::requests(&Vec::from_iter(&drafts), &self.all) };
+        let waiting = || replaced.iter().flat_map(|one| &one.marks).filter(|old| old.stage() == Stage::Waiting);
+        let first = drafts.first()?;
+        let position = Position {
+            admitted_at: first.created_at,
+            waits_since: waiting().filter_map(|old| old.waits_since).chain(first.waits_since).min()?,
+            rank_at: waiting().filter_map(|old| old.rank_at).chain(first.rank_at).min()?,
+            superseded: replaced.iter().map(|one| one.marks[0].clone()).collect(),
         };
-        let mut writes = insert(INSERT_NEXT_MARKS, new.values().map(row));
-        writes.extend((!new.is_empty()).then(|| (EXPECT_LAST_MARKS, (new.len(), json!(first).to_string()).into())));
-        let obsolete = stored.iter().filter(|old| new.values().any(|mark| mark.is_in_file_of(old)) && old.is_obsolete(&self.all));
-        let obsolete: BTreeSet<_> = obsolete.map(|old| (&old.operation_id, &old.path)).collect();
-        let obsolete: Vec<_> = obsolete.iter().map(|(id, path)| json!({ "id": id, "path": path })).collect();
-        writes.extend((!obsolete.is_empty()).then(|| (DELETE_OBSOLETE_MARKS, (json!(obsolete).to_string(),).into())));
-        writes
+        for mark in &mut drafts {
+            let is_before = |other: &&Mark| other.is_in_file_of(mark) && other.status.is_some();
+            mark.position = self.all.iter().filter(is_before).map(|other| other.position + 1).max().unwrap_or(0);
+            mark.waits_since = Some(position.waits_since);
+            mark.rank_at = Some(position.rank_at);
+            if mark.sequence.is_none() {
+                mark.sequence = waiting().filter(|old| old.is_in_file_of(mark)).filter_map(|old| old.sequence).max();
+                mark.is_inherited = mark.sequence.is_some();
+            }
+        }
+        let returning = replaced.iter().filter(|one| one.may_return).map(|Replaced { marks, .. }| marks[0].operation_id.clone());
+        self.returning.extend(returning);
+        for old in self.all.iter_mut().filter(|old| position.superseded.iter().any(|one| one.operation_id == old.operation_id)) {
+            old.status = Some(OperationStatus::Closed);
+            old.may_return = self.returning.contains(&old.operation_id);
+        }
+        self.numbers.add(member);
+        self.all.extend(drafts);
+        Some(position)
+    }
+
+    /// Whether this is the first change or proposal that the transaction stores in its partition.
+    pub fn is_first(&self, Admitted { member, partition, .. }: &Admitted<'_>) -> bool {
+        let first = self.all[self.stored..].iter().find(|mark| mark.partition_key == *partition);
+        first.is_some_and(|mark| mark.operation_id == member.operation)
+    }
+}
+
+/// The refusal of a change whose places have later values, or will have them.
+fn late(split: &Split<'_>, is_merged: bool) -> AdmitOutcome {
+    let Some(newest) = split.overtaken.iter().max_by_key(|one| (one.ruling == Ruling::Behind, one.by.sequence)) else {
+        return AdmitOutcome::Preempted;
+    };
+    let sequence = newest.by.sequence.max(newest.own.sequence).unwrap_or_default();
+    let operation = newest.by.operation_id.clone();
+    match split.verdict() {
+        Verdict::PartlyLate => AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value: split.without_value() },
+        Verdict::Late | Verdict::Lands => AdmitOutcome::StaleSequence { sequence, operation, is_merged },
     }
 }

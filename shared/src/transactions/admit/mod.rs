@@ -5,12 +5,13 @@
 //! of these rows has changed, nothing is written, and the transaction reads and decides again.
 //!
 //! Guards: the idempotency keys and new names are new, the accesses are as read, the targets have seats, targets and partitions are as
-//! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: proposals, pairs, marks, new rows, the
+//! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: proposals, marks, new rows, the
 //! members' accesses, targets (exclusive to take a seat, otherwise shared), the lock-out gate (shared). An admission never locks
 //! the gate of its partition.
 
 mod admissions;
 mod adopt;
+mod again;
 mod approved;
 mod bindings;
 mod checks;
@@ -19,8 +20,8 @@ mod decide;
 mod kept;
 mod lockouts;
 mod marks;
+mod numbers;
 mod overtake;
-mod pairs;
 mod proposing;
 mod read;
 mod replace;
@@ -43,6 +44,7 @@ use crate::state::{AccessStatus, OperationStatus, ProposalStatus};
 use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 pub use admissions::{Admissions, MemberAnswer, admit_all, admit_one};
+pub use again::{SendAgain, SendAgainOutcome};
 pub(crate) use approved::Approved;
 pub(crate) use write::EXPECT_READ_PARTITION;
 
@@ -120,6 +122,9 @@ pub struct Proposed {
     pub needed: u8,
     /// RFC 3339, UTC, microseconds.
     pub deadline: String,
+    /// The partition in which a round must note the head for a change. The caller of the transaction starts the round.
+    #[serde(skip)]
+    pub asks_round: Option<PartitionKey>,
 }
 
 outcomes! {
@@ -137,7 +142,7 @@ outcomes! {
         ProposalEnded { proposal: ProposalId, status: ProposalStatus } = "proposal_ended",
         /// The key was used before, with another command that needed approval.
         KeyOfProposal { proposal: ProposalId } = "key_of_proposal",
-        /// The access has an open proposal. Only its requester and its subject get its id.
+        /// The access has an open proposal, or a later change has one. For an access, only its requester and its subject get the id.
         ProposalOpen { proposal: Option<ProposalId> } = "proposal_open",
         /// A revoke found no access, and ended the open proposal for it.
         RevokedProposal { proposal: ProposalId } = "revoked_proposal",
@@ -148,13 +153,21 @@ outcomes! {
         /// The status of the access does not allow this action; `None`: there is no access.
         BindingHeld { status: Option<AccessStatus>, operation: Option<OperationId> } = "binding_held",
         SeatsExhausted { capacity: u64, used: u64 } = "seats_exhausted",
-        /// An earlier change of the same place, or of the same subject and target, had this higher sequence.
+        /// Each place of the change has a later value, or gets one from a request that was admitted before.
         StaleSequence {
             sequence: u64,
             operation: OperationId,
             /// `false`: that change can still fail, and give its number back.
             is_merged: bool,
         } = "stale_sequence",
+        /// A later change has set a part of the places, or has the same subject and target. The rest cannot land alone.
+        PartlyLate {
+            sequence: u64,
+            operation: OperationId,
+            is_merged: bool,
+            /// The places that have no later value, in words.
+            without_value: Vec<String>,
+        } = "partly_late",
         /// This request holds a place of the change.
         PlaceHeld {
             operation: OperationId,
@@ -196,7 +209,15 @@ impl Guarded for Admit<'_> {
         if admitted.is_empty() && !state.proposals.has_writes() {
             return refuse(answers);
         }
-        match tx.end([write::rows(&admitted, &state)?, lockouts::guards(&members, &state)].into_iter().flatten().collect()).await? {
+        match tx
+            .end(
+                [write::rows(&admitted, &state, write::Beside::default())?, lockouts::guards(&members, &state)]
+                    .into_iter()
+                    .flatten()
+                    .collect(),
+            )
+            .await?
+        {
             Ended::Committed => commit(answers),
             Ended::Duplicate(_) | Ended::GuardLost => {
                 let preempted = |(at, answer)| if state.known.contains_key(&at) { answer } else { AdmitOutcome::Preempted };

@@ -12,6 +12,7 @@ use sha2::{Digest, Sha256};
 use super::decide::Admitted;
 use super::stored_state::StoredState;
 use super::{Admission, AdmitOutcome, Member, Proposed};
+use crate::decide::order::{Mark, Ruling};
 use crate::decide::words;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
@@ -56,6 +57,8 @@ pub(super) struct Proposals {
     /// By their access keys: the proposals that this transaction opens, with their rows and records.
     opened: BTreeMap<String, (Heading, Params, Vec<Statement>)>,
     closed: BTreeMap<String, Closing>,
+    /// The proposals that this transaction opens, and ends for a later member.
+    passed: Vec<(Params, Vec<Statement>, Closing)>,
 }
 
 pub(super) fn key_of(request: &Request) -> String {
@@ -73,17 +76,22 @@ impl Proposals {
 
     /// The partitions whose rules the new proposals follow.
     pub fn partitions(&self) -> BTreeSet<&PartitionKey> {
-        self.opened.values().map(|(heading, ..)| &heading.partition_key).collect()
+        let passed = self.passed.iter().map(|(.., closing)| &closing.proposal);
+        self.opened.values().map(|(heading, ..)| heading).chain(passed).map(|heading| &heading.partition_key).collect()
     }
 
     /// The guarded writes, in the order of the access keys.
     pub fn rows(&self) -> Vec<Statement> {
         let opened = insert(INSERT_NEW_PROPOSALS, self.opened.values().map(|(_, row, _)| row.clone()));
-        self.closed.values().flat_map(Closing::guarded).chain(opened).collect()
+        let passed =
+            self.passed.iter().flat_map(|(row, _, closing)| [(INSERT_NEW_PROPOSALS, row.clone())].into_iter().chain(closing.guarded()));
+        self.closed.values().flat_map(Closing::guarded).chain(passed).chain(opened).collect()
     }
 
     pub fn records(&self) -> Vec<Statement> {
-        self.closed.values().flat_map(Closing::records).chain(self.opened.values().flat_map(|(.., records)| records.clone())).collect()
+        let passed = self.passed.iter().flat_map(|(_, records, closing)| [records.clone(), closing.records()].concat());
+        let opened = self.opened.values().flat_map(|(.., records)| records.clone());
+        self.closed.values().flat_map(Closing::records).chain(passed).chain(opened).collect()
     }
 
     /// An access has one open proposal, and a request that needs no approval does not pass it. A revoke and an emergency do.
@@ -99,20 +107,72 @@ impl Proposals {
         Err(AdmitOutcome::ProposalOpen { proposal: is_own.then(|| open.proposal_id.clone()) })
     }
 
-    /// Ends the open proposal of the member's access, if there is one.
+    /// A subject and target have one open proposal of a change. It replaces the earlier one, unless that has a higher number.
+    pub fn check_number(&self, member: &Member) -> Result<(), AdmitOutcome> {
+        match (self.in_slot(&key_of(&member.request)), member.request.sequence) {
+            (Some(open), Some(own)) if !open.is_late && open.sequence > Some(own) => {
+                Err(AdmitOutcome::ProposalOpen { proposal: Some(open.proposal_id.clone()) })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn in_slot(&self, key: &str) -> Option<&Heading> {
+        self.opened.get(key).map(|(heading, ..)| heading).or_else(|| self.open.get(key))
+    }
+
+    /// Ends the open proposal of the member's access or pair, if there is one.
     pub fn end_open(&mut self, member: &Member) -> Option<ProposalId> {
-        if self.open.is_empty() {
+        if self.open.is_empty() && self.opened.is_empty() {
             return None;
         }
-        let (key, open) = self.open.remove_entry(&key_of(&member.request))?;
-        let ending = match member.request.action {
-            _ if open.is_late => Ending::Expired,
-            Action::Revoke => Ending::Revoked,
-            Action::Grant | Action::Change => Ending::AccessChanged,
+        let open = self.in_slot(&key_of(&member.request))?.clone();
+        let (ending, message) = match member.request.action {
+            _ if open.is_late => (Ending::Expired, None),
+            Action::Revoke => (Ending::Revoked, None),
+            Action::Grant => (Ending::AccessChanged, None),
+            Action::Change => (Ending::Superseded, Some(replaced_by(member))),
         };
         let id = open.proposal_id.clone();
-        self.closed.insert(key, Closing::new(open, &member.principal, ending));
+        self.end(Closing { message, ..Closing::new(open, &member.principal, ending) });
         (ending != Ending::Expired).then_some(id)
+    }
+
+    fn end(&mut self, closing: Closing) {
+        let Heading { action, subject_id, target_key, .. } = &closing.proposal;
+        let key = access_key(*action, subject_id.as_str(), target_key.as_str());
+        if let Some((_, row, records)) = self.opened.remove(&key) {
+            self.passed.push((row, records, closing));
+        } else {
+            self.open.remove(&key);
+            self.closed.insert(key, closing);
+        }
+    }
+}
+
+fn replaced_by(member: &Member) -> String {
+    format!("{} replaces it", member.operation)
+}
+
+/// Ends the proposals that the rules of order end for a change with these marks.
+pub(super) fn end_met(member: &Member, marks: &[Mark], state: &mut StoredState) {
+    for (mark, ruling) in state.marks.end_proposals(marks) {
+        let (ending, message) = match marks.iter().find(|own| own.is_in_file_of(&mark)).or(marks.first()) {
+            Some(hold) if ruling == Ruling::EndsProposal => (Ending::Held, hold.hold_in_words()),
+            _ => (Ending::Superseded, replaced_by(member)),
+        };
+        let heading = Heading {
+            proposal_id: ProposalId::from(&mark.operation_id),
+            partition_key: mark.partition_key,
+            principal: mark.principal,
+            subject_id: mark.subject_id,
+            target_key: mark.target_key,
+            action: Action::Change,
+            status: ProposalStatus::Open,
+            is_late: false,
+            sequence: mark.sequence,
+        };
+        state.proposals.end(Closing { message: Some(message), ..Closing::new(heading, &member.principal, ending) });
     }
 }
 
@@ -133,7 +193,7 @@ pub(super) fn repeated(member: &Member, state: &StoredState) -> Option<AdmitOutc
     let approvers = rules.and_then(|set| set.rules.named(&rule)).map(|rule| approvers(rule, member)).unwrap_or_default();
     // With our own id, the COMMIT without an answer took effect.
     let is_duplicate = proposal != ProposalId::from(&member.operation);
-    Some(AdmitOutcome::Proposed(Proposed { proposal, is_duplicate, rule, approvers, needed, deadline }))
+    Some(AdmitOutcome::Proposed(Proposed { proposal, is_duplicate, rule, approvers, needed, deadline, asks_round: None }))
 }
 
 fn requester(member: &Member) -> &str {
@@ -145,7 +205,13 @@ fn approvers(rule: &Rule, member: &Member) -> Vec<String> {
 }
 
 /// Opens a proposal for a request that could be admitted now if it had its approvals.
-pub(super) fn open(one: &Admitted<'_>, rule: &Rule, state: &mut StoredState, now: Moment) -> Result<AdmitOutcome, StoreError> {
+pub(super) fn open(
+    one: &Admitted<'_>,
+    marks: Vec<Mark>,
+    rule: &Rule,
+    state: &mut StoredState,
+    now: Moment,
+) -> Result<AdmitOutcome, StoreError> {
     let (member, request) = (one.member, &one.member.request);
     let person = member.caller.as_ref().and_then(|caller| caller.person.as_ref());
     let waiting_max = state.partitions.get(&one.partition).map_or(0, |partition| partition.waiting_max);
@@ -169,6 +235,7 @@ pub(super) fn open(one: &Admitted<'_>, rule: &Rule, state: &mut StoredState, now
         action: request.action,
         status: ProposalStatus::Open,
         is_late: false,
+        sequence: request.sequence,
     };
     let (payload_hash, content_hash) = (request.payload_hash().to_vec(), hex::encode(Sha256::digest(&content)));
     let names: Params = (&heading.proposal_id, &one.partition, &rule.name, &member.principal, &member.key, &payload_hash, person).into();
@@ -192,7 +259,11 @@ pub(super) fn open(one: &Admitted<'_>, rule: &Rule, state: &mut StoredState, now
         operation_status: None,
         admitted_at: None,
     };
-    state.proposals.end_open(member);
+    end_met(member, &marks, state);
+    if let Some(earlier) = state.proposals.end_open(member) {
+        state.marks.end_proposal(&earlier);
+    }
+    state.marks.add_proposal(marks);
     state.proposals.by_key.insert((member.principal.clone(), member.key.clone()), keyed);
     state.proposals.opened.insert(key_of(request), (heading, row, records));
     repeated(member, state).ok_or_else(|| StoreError::corrupt("a new proposal without its key"))

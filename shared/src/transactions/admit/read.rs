@@ -17,14 +17,16 @@ use serde_json::{Value, json};
 use self::names::Names;
 use self::statements::{READ_BACKLOGS, READ_CREATORS, READ_KNOWN_KEYS, READ_NAMED, READ_TARGETS};
 use super::marks::{self, Marks};
-use super::pairs::{self, Pairs};
+use super::numbers::{self, Numbers};
 use super::spelled::Spellings;
 use super::stored_state::{Backlog, KnownKey, StoredState};
 use super::{Admission, Member};
 use crate::decide::belongs::named_ids;
+use crate::decide::order::complete_marks;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::packet::Statement;
+use crate::read::marks::READ_MARKS_OF_PATHS;
 use crate::read::siblings::{self, READ_OF_TARGETS};
 use crate::read::spellings::{self, READ_STORED};
 use crate::read::standing;
@@ -74,10 +76,13 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
     let keys = members.iter().enumerate().map(|(at, one)| json!({ "position": at, "principal": one.principal, "key": one.key }));
     let (touched, named) = named_paths(members, names);
 
-    let mut reads = pairs::reads(members);
-    let of_pairs = reads.len();
+    let numbered = members.iter().zip(names).filter(|(one, _)| one.request.sequence.is_some());
+    let pairs: BTreeSet<_> = numbered.flat_map(|(_, names)| names.subjects.iter().map(|subject| (subject, &names.target))).collect();
+    // The numbers come first: the marks then include those of each request that has one of these numbers.
+    let mut reads = Vec::from_iter(numbers::read(&Vec::from_iter(pairs)));
+    let of_numbers = reads.len();
     reads.extend(marks::read(members));
-    let of_marks = reads.len() - of_pairs;
+    let of_marks = reads.len() - of_numbers;
     reads.push((READ_STORED, (spellings::names(members.iter().map(|one| (&one.request.subject, &one.request.target))),).into()));
     reads.extend([of_list(READ_TARGETS, targets.clone()), of_list(READ_BACKLOGS, callers(members, names))]);
     // After the targets: if a folder moves between the two statements, its changes find another partition, and the read is repeated.
@@ -90,8 +95,9 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
     let mut state = StoredState::before_read(has_seen_rules);
     let mut answers = look_around(tx, members, &targets, reads, &mut state).await?.into_iter();
 
-    state.pairs = Pairs::read(answers.by_ref().take(of_pairs).collect())?;
-    state.marks = Marks::of(answers.by_ref().take(of_marks).flatten().collect())?;
+    let numbers = Numbers::of(answers.by_ref().take(of_numbers).flatten().collect())?;
+    let marks = typed(READ_MARKS_OF_PATHS, answers.by_ref().take(of_marks).flatten().collect())?;
+    state.marks = Marks::of(complete_marks(marks)?, numbers);
     let mut next = || answers.next().unwrap_or_default();
     state.spellings = Spellings::of(typed(READ_STORED, next())?);
     targets::add(typed(READ_TARGETS, next())?, &mut state)?;

@@ -5,14 +5,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::Admission;
 use super::marks::Marks;
-use super::pairs::Pairs;
 use super::proposing::Proposals;
 use super::replace::FailedGrant;
 use super::spelled::Spellings;
 use crate::decide::belongs::Neighbours;
 use crate::decide::route::{Sibling, route};
+use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::layout::Layout;
+use crate::moment::Moment;
 use crate::read::rules::RuleSet;
 use crate::read::standing::Party;
 use crate::request::{Change, Request};
@@ -41,13 +42,16 @@ pub(super) struct StoredState {
     pub spellings: Spellings,
     /// The callers and subjects that are locked out.
     pub locked: BTreeSet<Party>,
-    pub pairs: Pairs,
     pub marks: Marks,
     /// `false`: `rules` and `proposals` were not read, because the store has not met a partition with rules.
     pub has_read_rules: bool,
     /// The rules of these partitions, if they have any.
     pub rules: BTreeMap<PartitionKey, RuleSet>,
     pub proposals: Proposals,
+}
+
+pub(super) fn moment(text: &str) -> Result<Moment, StoreError> {
+    Moment::from_sql(text).ok_or_else(|| StoreError::corrupt(format!("a stored time reads {text:?}")))
 }
 
 impl StoredState {

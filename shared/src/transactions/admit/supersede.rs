@@ -6,7 +6,7 @@ use mysql_async::Params;
 use serde_json::{Value, json};
 
 use super::decide::Admitted;
-use super::pairs::OpenChange;
+use crate::decide::order::Mark;
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{Statement, guarded_list, insert};
@@ -34,12 +34,12 @@ const INSERT_SUPERSESSIONS: &str = "/* admit.insert_supersessions */ \
     VALUES (?, 'supersede', ?, ?, ?, ?, ?, ?)";
 
 /// The replaced changes, by their ids, each with its successor.
-pub(super) struct Superseded<'a, 'm>(BTreeMap<&'a OperationId, (&'a OpenChange, &'a Admitted<'m>)>);
+pub(super) struct Superseded<'a, 'm>(BTreeMap<&'a OperationId, (&'a Mark, &'a Admitted<'m>)>);
 
 impl<'a, 'm> Superseded<'a, 'm> {
     pub fn by(admitted: &'a [Admitted<'m>]) -> Self {
         let replaced_by = |new: &'a Admitted<'m>| {
-            new.position.iter().flat_map(|position| &position.superseded).map(move |old| (&old.listed.operation, (old, new)))
+            new.position.iter().flat_map(|position| &position.superseded).map(move |old| (&old.operation_id, (old, new)))
         };
         Self(admitted.iter().flat_map(replaced_by).collect())
     }
@@ -49,7 +49,7 @@ impl<'a, 'm> Superseded<'a, 'm> {
     }
 
     pub fn waiting_rows(&self) -> Option<Statement> {
-        let mut rows: Vec<u64> = self.0.values().filter_map(|(old, _)| old.row).collect();
+        let mut rows: Vec<u64> = self.0.values().filter_map(|(old, _)| old.waiting_row).collect();
         rows.sort_unstable();
         (!rows.is_empty()).then(|| (DELETE_SUPERSEDED_ROWS, (json!(rows).to_string(),).into()))
     }
@@ -61,8 +61,8 @@ impl<'a, 'm> Superseded<'a, 'm> {
     }
 
     pub fn records(&self) -> Vec<Statement> {
-        let row = |(id, (old, new)): (&&OperationId, &(&OpenChange, &Admitted<'_>))| -> Params {
-            let [before, after] = [old.status, OperationStatus::Closed].map(|status| json!({ "status": status.name() }).to_string());
+        let row = |(id, (old, new)): (&&OperationId, &(&Mark, &Admitted<'_>))| -> Params {
+            let [before, after] = [old.status, Some(OperationStatus::Closed)].map(|status| json!({ "status": status }).to_string());
             let reason = format!("superseded by {}", new.member.operation);
             (format!("supersede:{id}"), &new.member.principal, reason, &new.partition, *id, before, after).into()
         };
@@ -70,8 +70,8 @@ impl<'a, 'm> Superseded<'a, 'm> {
     }
 
     pub fn effects(&self) -> Vec<Effect> {
-        let event = |(old, new): &(&OpenChange, &Admitted<'_>)| {
-            let (operation, version) = (&old.listed.operation, old.version + 1);
+        let event = |(old, new): &(&Mark, &Admitted<'_>)| {
+            let (operation, version) = (&old.operation_id, old.version + 1);
             let closed = PublishedRequest { operation, version, status: OperationStatus::Closed, ..new.published() };
             Effect::publish_superseded(&closed, &new.member.operation)
         };

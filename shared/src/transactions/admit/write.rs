@@ -71,17 +71,25 @@ pub(crate) const EXPECT_READ_PARTITION: &str = sql!(
     " FROM merge_partition WHERE partition_key = ? AND version = ?"
 );
 
+/// Further writes of a transaction that admits, by their tables.
+#[derive(Debug, Default)]
+pub(super) struct Beside {
+    pub marks: Vec<Statement>,
+    pub operations: Vec<Statement>,
+}
+
 /// The writes for the admitted requests, in the house order of locks. Rows that may exist already are written in ascending order.
-pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState) -> Result<Vec<Statement>, StoreError> {
+pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState, beside: Beside) -> Result<Vec<Statement>, StoreError> {
     let superseded = Superseded::by(admitted);
     let mut rows = state.proposals.rows();
-    rows.extend(state.pairs.writes());
     rows.extend(state.marks.writes());
+    rows.extend(beside.marks);
     rows.extend(superseded.waiting_rows());
     rows.extend(replace::waiting_rows(admitted));
     rows.extend(overtake::waiting_rows(admitted));
     rows.extend(requests(admitted, &superseded, &state.now)?);
     rows.extend(superseded.operations());
+    rows.extend(beside.operations);
     rows.extend(replace::operations(admitted));
     rows.extend(adopt::operations(admitted, &state.now));
     rows.extend(overtake::operations(admitted));

@@ -12,7 +12,7 @@ use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::ProposalId;
 use crate::sql::sql;
-use crate::transactions::purge::proposals::{DELETE_DECISIONS, DELETE_PROPOSALS};
+use crate::transactions::purge::proposals::{DELETE_DECISIONS, DELETE_PROPOSALS, DELETE_PROPOSED_MARKS};
 use crate::tx::Tx;
 
 /// Few rows at a time, because each is read with its content, which can have 1 MB.
@@ -77,7 +77,7 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     };
     if !ids.is_empty() && found.open_proposals.is_empty() {
         let ids = json!(ids).to_string();
-        found.writes.extend([DELETE_PROPOSALS, DELETE_DECISIONS].map(|sql| (sql, (&ids,).into())));
+        found.writes.extend([DELETE_PROPOSALS, DELETE_DECISIONS, DELETE_PROPOSED_MARKS].map(|sql| (sql, (&ids,).into())));
     }
     Ok(found)
 }

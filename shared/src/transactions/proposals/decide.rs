@@ -222,6 +222,8 @@ impl Decide {
                 is_operator: content.is_operator,
                 caller: None,
             },
+            proposal: &self.proposal,
+            opened_at: proposal.created_at,
             partition: &heading.partition_key,
             follows: content.follows.as_ref(),
             requester: proposal.requester.clone(),

@@ -5,6 +5,7 @@
 use serde_json::json;
 
 use super::{Heading, proposal_heading_columns};
+use crate::decide::order::{HELD, SUPERSEDED};
 use crate::error::StoreError;
 use crate::ids::{Principal, ProposalId};
 use crate::packet::{Statement, guarded};
@@ -33,6 +34,10 @@ pub enum Ending {
     Revoked,
     /// Another request for the same access was admitted.
     AccessChanged,
+    /// A newer change or proposal sets the same places.
+    Superseded,
+    /// One of its places is held now.
+    Held,
     RuleChanged,
     /// The admission refused the request at its last approval.
     NotAdmitted,
@@ -57,6 +62,8 @@ impl Ending {
             Self::RulesOff => Some("rules_off"),
             Self::Revoked => Some("revoked"),
             Self::AccessChanged => Some("access_changed"),
+            Self::Superseded => Some(SUPERSEDED),
+            Self::Held => Some(HELD),
             Self::RuleChanged => Some("rule_changed"),
             Self::NotAdmitted => Some("not_admitted"),
         }

@@ -1,4 +1,4 @@
-//! Removes proposals with their decisions, 30 days after their end. The request of an approved proposal keeps the names of its approvers.
+//! Removes proposals with their decisions and marks, 30 days after their end. The request of an approved proposal keeps the names of its approvers.
 
 use crate::error::StoreError;
 use crate::sql::sql;
@@ -24,11 +24,18 @@ pub(in crate::transactions) const DELETE_DECISIONS: &str = sql!(
     STRAIGHT_JOIN decision FORCE INDEX (PRIMARY) ON decision.proposal_id = listed.proposal_id"
 );
 
+pub(in crate::transactions) const DELETE_PROPOSED_MARKS: &str = sql!(
+    "/* purge.delete_proposed_marks */ \
+    DELETE mark FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS listed \
+    STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = listed.proposal_id"
+);
+
 /// Returns the number of removed proposals.
 pub(super) async fn remove_old(tx: &mut Tx<'_>) -> Result<u64, StoreError> {
     let mut ids = tx.rows::<String>(FIND_OLD_PROPOSALS, (PROPOSALS_MAX,)).await?;
     ids.sort_unstable();
     let removed = tx.write_list(DELETE_PROPOSALS, &ids).await?;
     tx.write_list(DELETE_DECISIONS, &ids).await?;
+    tx.write_list(DELETE_PROPOSED_MARKS, &ids).await?;
     Ok(removed)
 }

@@ -4,12 +4,15 @@
 //! keeps it waiting until this transaction has ended.
 
 use edits::Action as Edited;
+use serde_json::json;
 
 use super::Known;
 use crate::compat::EDITS_MARKER;
+use crate::decide::order::{Mark, Stage, complete_marks, verdict};
 use crate::decide::reserved::Reserved;
 use crate::error::StoreError;
 use crate::ids::OperationId;
+use crate::read::marks::READ_MARKS_BESIDE;
 use crate::read::waiting::touched_of;
 use crate::request::{LAYOUT_FILES, Touched};
 use crate::sql::sql;
@@ -20,7 +23,8 @@ const READ_OWN_PLACES: &str = "/* recover.read_own_places */ SELECT path, places
 
 const LOCK_GATE: &str = "/* recover.lock_gate */ SELECT 1 FROM merge_partition FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE";
 
-/// Newer requests for the same files that are merged or in a batch. The merged ones come first, and among them the newest.
+/// Newer requests for the same files that are merged or in a batch. The merged ones come first, and among them the newest. A grant has no
+/// marks, so its paths decide. Between two changes, the rules of order do.
 const READ_NEWER_PLACES: &str = sql!(
     "/* recover.read_newer_places */ SELECT newer.operation_id, newer.status, newer_path.path, newer_path.places \
     FROM operation own FORCE INDEX (PRIMARY) \
@@ -28,7 +32,7 @@ const READ_NEWER_PLACES: &str = sql!(
     STRAIGHT_JOIN request_path newer_path FORCE INDEX (idx_partition_path) \
         ON newer_path.partition_key = own_path.partition_key AND newer_path.path = own_path.path \
     STRAIGHT_JOIN operation newer FORCE INDEX (PRIMARY) ON newer.operation_id = newer_path.operation_id \
-    WHERE own.operation_id = ? AND own_path.path NOT IN (?, ?) \
+    WHERE own.operation_id = ? AND own_path.path NOT IN (?, ?) AND (own.action <> {Action::Change} OR newer.action <> {Action::Change}) \
         AND newer.status IN ({OperationStatus::InBatch}, {OperationStatus::Merged}) \
       AND (newer.created_at, newer.operation_id) > (own.created_at, own.operation_id) \
     ORDER BY newer.status DESC, newer.created_at DESC"
@@ -59,6 +63,14 @@ pub(super) async fn obstacle(tx: &mut Tx<'_>, operation: &OperationId, known: &K
     let mut reserved = Reserved::default();
     own.iter().for_each(|touched| reserved.insert(touched));
     tx.first::<(i64,)>(LOCK_GATE, (&known.partition,)).await?;
+    if known.action == Action::Change {
+        let all = complete_marks(tx.rows(READ_MARKS_BESIDE, (json!([operation]).to_string(),)).await?)?;
+        let marks: Vec<&Mark> = all.iter().filter(|mark| mark.operation_id == *operation).collect();
+        if let Some(later) = verdict::obstacle(&marks, &all) {
+            let by = later.operation_id.clone();
+            return Ok(Some(if later.stage() == Stage::Landed { Obstacle::Merged(by) } else { Obstacle::InBatch(by) }));
+        }
+    }
     for (newer, status, path, places) in
         tx.rows::<(_, OperationStatus, _, _)>(READ_NEWER_PLACES, (operation, EDITS_MARKER, LAYOUT_FILES)).await?
     {

@@ -36,6 +36,10 @@ const READ_OPEN_CHANGES: &str = sql!(
         AND request.action = {Action::Change} AND request.partition_key = ? AND p.path NOT LIKE '/%'"
 );
 
+/// The files of the replaced changes whose values may return.
+const READ_REPLACED_CHANGES: &str = "/* folders.read_replaced_changes */ \
+    SELECT operation_id, path FROM place_mark FORCE INDEX (idx_may_return) WHERE may_return = 1 AND partition_key = ?";
+
 const MOVE_ROWS: &str = "/* folders.move_rows */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id SET r.partition_key = ?, r.version = r.version + 1";
 
@@ -101,6 +105,13 @@ pub(super) async fn take(
             }
         };
         return Ok(Err(format!("the request {operation} changes these folders and {obstacle}")));
+    }
+    let replaced = tx.rows::<(OperationId, String)>(READ_REPLACED_CHANGES, (from,)).await?;
+    let moving: BTreeSet<&OperationId> = marks.iter().map(|(operation, ..)| operation).collect();
+    if let Some((operation, path)) = replaced.iter().find(|(operation, path)| moving.contains(operation) && !is_allowed(path, prefixes)) {
+        return Ok(Err(format!(
+            "the value of the replaced request {operation} may return, and it also changes {path:?}, which would not move; run a round first"
+        )));
     }
     let (moved, operations) = (rows.len(), operations.into_iter().map(|operation| json!(operation)).collect());
     let rows: Vec<Value> = rows.into_iter().map(Value::from).collect();

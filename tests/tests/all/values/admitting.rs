@@ -80,22 +80,65 @@ async fn a_late_sequence_is_refused_also_after_the_merge_but_a_repetition_is_not
 }
 
 #[tokio::test]
-async fn a_late_sequence_is_refused_if_the_newer_one_arrives_after_the_read() {
-    for has_row in [false, true] {
-        let world = World::new().await.with_target("production", "default", None).await;
-        world.admitted(Request { target: target(if has_row { "production" } else { "staging" }), ..tag("v0") }).await;
-        merged(&world).await;
-        let write = if has_row { "admit.advance_read_pairs" } else { "admit.insert_absent_pairs" };
-        let pause = Pause::new("admit", At::Named(write));
-        let store = world.store_probed(pause.clone());
-        let late = tokio::spawn(async move { store.run(&admit(numbered("v1", 1))).await });
-        pause.reached().await;
-        let newer = world.admitted(Request { subject: subject("shop"), sequence: Some(2), ..set("cart", &[("tag", "v2")]) }).await;
-        pause.release();
-        assert_eq!(
-            late.await.expect("no panic").expect("an outcome"),
-            AdmitOutcome::StaleSequence { sequence: 2, operation: newer, is_merged: false }
-        );
+async fn a_merged_number_counts_without_its_marks_after_the_next_one_is_withdrawn() {
+    let world = World::new().await;
+    let landed = world.admitted(numbered("v42", 42)).await;
+    merged(&world).await;
+    world.sql("DELETE FROM place_mark", ()).await;
+    let _ = world.run(&withdraw(&world.admitted(numbered("v43", 43)).await)).await;
+    assert_eq!(
+        world.run(&admit(numbered("v41", 41))).await,
+        AdmitOutcome::StaleSequence { sequence: 42, operation: landed, is_merged: true }
+    );
+}
+
+#[tokio::test]
+async fn a_change_replaces_only_changes_whose_effect_it_overwrites() {
+    // `a` sets the key a; `a?1` only if it was 1; `a+` also creates it; `F` writes the file; `F?1` if it has the base 1.
+    let change = |subject: &str, number: usize, text: &str| {
+        let (path, mut files, mut edits) = (format!("access/apps/{subject}.yaml"), Vec::new(), Vec::new());
+        for word in text.split(' ') {
+            let (name, was) = word.split_once('?').map_or((word, None), |(name, was)| (name, Some(was)));
+            let mut part = match name {
+                "F" => json!({ "path": path, "content": format!("v{number}") }),
+                _ => json!({ "path": path, "at": [name.trim_end_matches('+')], "set": number, "create": name.ends_with('+') }),
+            };
+            match (name, was) {
+                ("F", Some(was)) => part["base"] = was.repeat(64).into(),
+                (_, Some(was)) => part["was"] = was.into(),
+                (_, None) => {}
+            }
+            if name == "F" { files.push(part) } else { edits.push(part) }
+        }
+        let change = if files.is_empty() { json!({ "edits": edits }) } else { json!({ "files": files }) };
+        request(&json!({ "subject_id": subject, "action": "change", "change": change }))
+    };
+    let world = World::new().await;
+    let cases = [
+        (&["a b", "b c", "c"][..], "a b", &[true, false, false][..]),
+        (&["a?1"], "a", &[true]),
+        (&["a?1"], "a?1", &[true]),
+        (&["a?1"], "a?2", &[false]),
+        (&["a"], "a?1", &[false]),
+        (&["a"], "a b?1", &[false]),
+        (&["a+"], "a", &[false]),
+        (&["a+", "a"], "a+", &[true, true]),
+        (&["a", "a?1 b"], "a", &[false, false]),
+        (&["F?1"], "F?1", &[true]),
+        (&["F?1"], "F?2", &[false]),
+        (&["F"], "F", &[true]),
+        (&["a"], "F?1", &[false]),
+        (&["F?1", "a"], "F?1", &[false, false]),
+    ];
+    for (case, (open, new, expected)) in cases.into_iter().enumerate() {
+        let (subject, mut older) = (format!("case-{case}"), Vec::new());
+        for (number, text) in open.iter().enumerate() {
+            older.push(world.admitted(change(&subject, number, text)).await);
+        }
+        world.admitted(change(&subject, 9, new)).await;
+        for (operation, is_replaced) in older.iter().zip(expected) {
+            assert_eq!(state(&world, operation).await.0 == "CLOSED", *is_replaced, "{open:?}, then {new}");
+        }
     }
 }
 
@@ -103,7 +146,7 @@ async fn a_late_sequence_is_refused_if_the_newer_one_arrives_after_the_read() {
 async fn a_change_that_a_round_claims_after_the_read_is_not_replaced() {
     let world = World::new().await;
     let old = world.admitted(tag("v1")).await;
-    let pause = Pause::new("admit", At::Named("admit.advance_read_pairs"));
+    let pause = Pause::new("admit", At::Named("admit.insert_next_marks"));
     let store = world.store_probed(pause.clone());
     let new = tokio::spawn(async move { store.run(&admit(tag("v2"))).await });
     pause.reached().await;
@@ -144,6 +187,8 @@ async fn the_content_of_a_merged_change_is_purged_after_30_days() {
 async fn the_subject_of_a_change_is_forgotten_only_after_the_change_has_ended() {
     let world = World::new().await;
     let waiting = world.admitted(tag("v1")).await;
+    let of_last_release = "INSERT INTO change_pair (pair_key, last_admitted_at, open_changes) VALUES (?, CURRENT_TIMESTAMP(6), '[]')";
+    world.sql(of_last_release, (shared::ids::pair_key("shop", "production"),)).await;
     world.sql("UPDATE outbox SET delivered_at = due_at", ()).await;
     let command = Command::new("forget", principal(OPERATOR), "a test", false);
     let outcome = world.run(&Forget { subject: subject("shop"), goes_on: false, command }).await;

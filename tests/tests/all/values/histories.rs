@@ -1,7 +1,5 @@
 //! Random histories of changes, failures and recoveries.
 
-mod on_a_branch;
-
 use std::collections::BTreeMap;
 
 use muster_tests::*;

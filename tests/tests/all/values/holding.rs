@@ -11,7 +11,7 @@ use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::note_head::NoteHead;
 use shared::transactions::release_hold::ReleaseHold;
 
-use super::{failed, hold, job, merged, state, tag};
+use super::{SHOP, failed, hold, job, merged, state, tag};
 use crate::http::Api;
 
 fn late(sequence: u64, operation: &OperationId, is_merged: bool) -> AdmitOutcome {
@@ -34,7 +34,9 @@ async fn a_number_belongs_to_its_place_unless_the_job_has_its_own_subject() {
     world.admitted(job(1, &[("replicas", "2")])).await;
     let own = |request| Request { subject: subject("own"), order: OrderOptions::default(), ..request };
     let first = world.admitted(own(job(7, &[("tag", "v7")]))).await;
-    assert_eq!(world.run(&admit(own(job(6, &[("other", "v6")])))).await, late(7, &first, false));
+    let without_value = vec![format!("{SHOP} other")];
+    let refused = AdmitOutcome::PartlyLate { sequence: 7, operation: first, is_merged: false, without_value };
+    assert_eq!(world.run(&admit(own(job(6, &[("other", "v6")])))).await, refused);
 }
 
 #[tokio::test]
@@ -60,14 +62,16 @@ async fn a_request_that_does_not_land_gives_its_number_and_its_hold_back() {
 async fn a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job() {
     for (holds, more) in [(false, 0), (true, 0), (false, 2)] {
         let world = World::new().await.with_target("production", "default", None).await;
-        let pause = Pause::new("admit", At::Named("admit.insert_absent_pairs"));
+        let pause = Pause::new("admit", At::Named("admit.insert_next_marks"));
         let store = world.store_probed(pause.clone());
-        let racing = tokio::spawn(async move { store.run(&admit(job(1, &[("tag", "v1"), ("schema", "s1")]))).await });
+        let racing = tokio::spawn(async move { store.run(&admit(job(1, &[("tag", "v1")]))).await });
         pause.reached().await;
         let mut first = world.admitted(if holds { hold(&[("tag", "v0")]) } else { job(2, &[("tag", "v2")]) }).await;
         // These delete the mark at the position that the racing job takes.
         for number in 0..more {
+            merged(&world).await;
             first = world.admitted(job(3 + number, &[("tag", "v3")])).await;
+            merged(&world).await;
         }
         pause.release();
         let outcome = racing.await.expect("no panic").expect("an outcome");

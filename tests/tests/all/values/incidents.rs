@@ -9,33 +9,39 @@ use sha2::{Digest, Sha256};
 use shared::ids::OperationId;
 use shared::request::Request;
 use shared::state::FailCause;
+use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::recover::RecoverTo;
 
-use super::{SHOP, failed, hold, job, recovery};
+use super::{SHOP, by_person, failed, hold, job, recovery};
 use crate::places::{end_of, file, finish, push};
 
-fn text(tag: &str, replicas: &str) -> String {
+pub fn text(tag: &str, replicas: &str) -> String {
     format!("tag: {tag}\n\n# Set by people.\n\nreplicas: {replicas}\n")
 }
 
-async fn shop() -> Journey {
+pub async fn shop() -> Journey {
     let journey = Journey::new().await;
     push(&journey, &[(SHOP, &text("v40", "one"))]).await;
     journey
 }
 
-/// Admits a change, and notes the head as the invocation after the admission does.
-async fn sent(journey: &Journey, request: Request) -> OperationId {
+/// Admits a change, and does what the invocation after the admission does before its round.
+pub async fn sent(journey: &Journey, request: Request) -> OperationId {
     let operation = journey.world.admitted(request).await;
-    journey.relay.note_head(&partition_key("default"), stop_at()).await.expect("the database answers");
+    prepare(journey).await;
     operation
 }
 
-async fn by_hand(journey: &Journey, branch: &str, text: &str) -> String {
+pub async fn prepare(journey: &Journey) {
+    journey.relay.note_head(&partition_key("default")).await.expect("the database answers");
+    journey.relay.prepare_round(&partition_key("default"), stop_at()).await.expect("the database answers");
+}
+
+pub async fn by_hand(journey: &Journey, branch: &str, text: &str) -> String {
     journey.forge.push_as("dora", branch, &[(SHOP, Some(text))], "Repair the shop").await.expect("a push")
 }
 
-async fn assert_ends(journey: &Journey, operation: &OperationId, wanted: &str) {
+pub async fn assert_ends(journey: &Journey, operation: &OperationId, wanted: &str) {
     finish(journey).await;
     let end = end_of(journey, operation).await;
     assert!(end.starts_with(wanted), "{end}, and not {wanted}");
@@ -80,6 +86,28 @@ async fn a_job_that_runs_again_does_not_replace_a_hotfix() {
     forced.order.overwrite = true;
     assert_ends(&journey, &sent(&journey, forced).await, "MERGED").await;
     assert_eq!(file(&journey, SHOP), text("v41", "one"));
+}
+
+#[tokio::test]
+async fn a_job_that_runs_again_does_not_replace_a_fix_by_a_person() {
+    for (cause, is_withdrawn) in [(FailCause::Content, false), (FailCause::Rejected, false), (FailCause::Content, true)] {
+        let journey = shop().await;
+        let build = || job(5, &[("tag", "v5")]);
+        if is_withdrawn {
+            let _ = journey.world.run(&withdraw(&sent(&journey, build()).await)).await;
+        } else {
+            failed(&journey.world, build(), cause).await;
+        }
+        let fix = sent(&journey, by_person(&[("tag", "fix")])).await;
+        assert_ends(&journey, &fix, "MERGED").await;
+        // This admission deletes the marks that no rule needs.
+        assert_ends(&journey, &sent(&journey, job(1, &[("replicas", "one")])).await, "MERGED").await;
+        let late = AdmitOutcome::StaleSequence { sequence: 5, operation: fix, is_merged: true };
+        assert_eq!(journey.world.run(&admit(build())).await, late, "{cause:?} {is_withdrawn}");
+        let mut forced = build();
+        forced.order.overwrite = true;
+        assert_ends(&journey, &sent(&journey, forced).await, "MERGED").await;
+    }
 }
 
 #[tokio::test]

@@ -7,7 +7,7 @@ use shared::request::Request;
 use shared::state::FailCause;
 use shared::transactions::admit::AdmitOutcome;
 
-use super::{SHOP, failed, outdated, state, tag};
+use super::{SHOP, failed, state, tag};
 use crate::places::{CORE, end_of, file, finish, order, push, set_places, teams, with_places};
 
 fn change(change: Value) -> Request {
@@ -15,7 +15,7 @@ fn change(change: Value) -> Request {
 }
 
 #[tokio::test]
-async fn the_newest_value_lands_and_the_retry_of_an_older_one_does_not_replace_it() {
+async fn the_newest_value_lands_and_a_failed_older_one_stays_failed() {
     let journey = with_places(teams(), &[(SHOP, "tag: v0 # by the build\nreplicas: 1\n")]).await;
     let convicted = failed(&journey.world, Request { subject: subject("build-1"), ..tag("v1") }, FailCause::Content).await;
     journey.world.sql("UPDATE merge_batch SET code = 'pipeline_failed'", ()).await;
@@ -27,7 +27,7 @@ async fn the_newest_value_lands_and_the_retry_of_an_older_one_does_not_replace_i
     journey.sweep().await;
     finish(&journey).await;
     assert_eq!(file(&journey, SHOP), "tag: v3 # by the build\nreplicas: two\n");
-    assert_eq!((state(&journey.world, &convicted).await, journey.forge.merge_requests().len()), (outdated(), 1));
+    assert_eq!((state(&journey.world, &convicted).await.0, journey.forge.merge_requests().len()), ("FAILED", 1));
     assert_eq!(journey.world.count("binding").await, 0);
     let shown = order(&journey, "show", json!({ "operation_id": last })).await.to_string();
     assert!(shown.contains(r#""action":"change""#), "{shown}");

@@ -15,9 +15,8 @@ use crate::packet::Statement;
 use crate::request::Change;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::admit::Member;
-use crate::transactions::admit::pairs::moment;
 use crate::transactions::admit::replace::FailedGrant;
-use crate::transactions::admit::stored_state::{Access, StoredState, Underway};
+use crate::transactions::admit::stored_state::{Access, StoredState, Underway, moment};
 use crate::tx::typed;
 
 /// A request that prolongs an expired access prevents its revoke for this time at most.

@@ -13,7 +13,7 @@ use crate::tx::{Tx, typed};
 
 const READ_PROPOSAL: &str = "/* decide.read_proposal */ \
     SELECT proposal.rule_name, proposal.request_key, proposal.requester, proposal.folded_requester, proposal.content, proposal.content_hash, \
-        proposal.needed, proposal.given, proposal.code, proposal.message, proposal.operation_id, proposal.version, \
+        proposal.needed, proposal.given, proposal.code, proposal.message, proposal.operation_id, proposal.version, proposal.created_at, \
         gate.version AS partition_version, DATE_FORMAT(request.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS admitted_at, \
         DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d %H:%i:%s.%f') AS now \
     FROM proposal STRAIGHT_JOIN merge_partition gate FORCE INDEX (PRIMARY) ON gate.partition_key = proposal.partition_key \
@@ -46,6 +46,7 @@ pub(super) struct Proposal {
     pub message: Option<String>,
     pub operation_id: Option<OperationId>,
     pub version: u64,
+    pub created_at: Moment,
     pub partition_version: u64,
     pub admitted_at: Option<String>,
     now: String,

@@ -1,0 +1,119 @@
+//! The steps around a round that the rules of order need: noted heads, replaced values, and a free slot for a hold.
+
+use std::time::{Duration, Instant};
+
+use shared::StoreError;
+use shared::decide::order::verdict::held_by;
+use shared::decide::order::{HELD, Mark, Stage};
+use shared::ids::{BatchId, OperationId, PartitionKey};
+use shared::moment::Moment;
+use shared::read::waits::situation;
+use shared::read::{batch, marks};
+use shared::state::FailCause;
+use shared::transactions::admit::{SendAgain, SendAgainOutcome};
+use shared::transactions::note_head::NoteHead;
+
+use super::{Relay, begin_fail};
+use crate::forge::ProjectRef;
+use crate::settlement::settle;
+
+impl Relay {
+    /// Notes the head of the target branch for the changes that have none, by one call. If the forge does not answer, the next round
+    /// notes the head.
+    ///
+    /// # Errors
+    /// Only if the database did not answer.
+    pub async fn note_head(&self, partition: &PartitionKey) -> Result<(), StoreError> {
+        let operations = marks::unnoted(&self.store, partition).await?;
+        if operations.is_empty() {
+            return Ok(());
+        }
+        let Some((path, id, branch)) = batch::project(&self.store, partition).await? else { return Ok(()) };
+        match self.forge.target_head(&ProjectRef::new(path, id, branch)).await {
+            Ok(head_sha) => self.store.run(&NoteHead { operations: operations.into_iter().collect(), head_sha }).await?,
+            Err(error) => tracing::warn!(event = "head_not_noted", %partition, %error),
+        }
+        Ok(())
+    }
+
+    /// Sends the replaced values again that are due, and withdraws a batch that is in the way of a hold. Returns whether the round has
+    /// new work.
+    ///
+    /// # Errors
+    /// Only if the database did not answer.
+    pub async fn prepare_round(&self, partition: &PartitionKey, deadline: Instant) -> Result<bool, StoreError> {
+        let has_sent = self.send_replaced_again(partition, deadline).await?;
+        if self.waiting_holds(partition).await?.is_empty() {
+            return Ok(has_sent);
+        }
+        if let Some((active, _)) = situation(&self.store, partition.as_str(), None).await?.batch
+            && self.stops_for_hold(partition, active.batch_id).await?
+        {
+            let _ = settle(self, active.batch_id, Duration::ZERO, deadline).await?;
+        }
+        Ok(true)
+    }
+
+    async fn send_replaced_again(&self, partition: &PartitionKey, deadline: Instant) -> Result<bool, StoreError> {
+        let mut has_sent = false;
+        while Instant::now() < deadline {
+            let replaced = marks::replaced(&self.store, partition).await?;
+            if replaced.is_empty() {
+                break;
+            }
+            let transaction = SendAgain { replaced, operation: OperationId::new() };
+            match self.store.run(&transaction).await? {
+                SendAgainOutcome::Sent { replaced } => {
+                    tracing::info!(event = "value_sent_again", %replaced, operation = %transaction.operation);
+                    has_sent = true;
+                }
+                SendAgainOutcome::Ended => {}
+                SendAgainOutcome::NotDue | SendAgainOutcome::Preempted => break,
+            }
+        }
+        Ok(has_sent)
+    }
+
+    /// The holds of the partition whose requests wait.
+    ///
+    /// # Errors
+    /// Only if the database did not answer.
+    pub async fn waiting_holds(&self, partition: &PartitionKey) -> Result<Vec<Mark>, StoreError> {
+        let mut holds = marks::holds(&self.store).await?;
+        holds.retain(|hold| hold.partition_key == *partition && hold.stage() == Stage::Waiting);
+        Ok(holds)
+    }
+
+    /// Begins to fail the active batch if a place of a member is held, or if a hold waits for its slot. Its members wait again.
+    pub(super) async fn stops_for_hold(&self, partition: &PartitionKey, batch: BatchId) -> Result<bool, StoreError> {
+        let all = marks::of_batch(&self.store, batch).await?;
+        let members: Vec<&Mark> = all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect();
+        let message = if held_by(&members, &all).is_some() {
+            "a place that the batch changes is now held"
+        } else if self.is_awaited_by_hold(partition, &members).await? {
+            "a hold lands first; the requests of this batch wait again"
+        } else {
+            return Ok(false);
+        };
+        if !batch::find(&self.store, batch).await?.is_some_and(|now| now.may_proceed()) {
+            return Ok(false);
+        }
+        let _ = self.store.run(&begin_fail(batch, FailCause::Infrastructure, HELD, message.to_owned())).await?;
+        Ok(true)
+    }
+
+    /// Whether the next round would take a hold that no round has taken yet. A batch of holds gives way only to a hold that is newer than
+    /// the batch, so two holds do not stop each other again and again.
+    async fn is_awaited_by_hold(&self, partition: &PartitionKey, members: &[&Mark]) -> Result<bool, StoreError> {
+        let is_of_holds = members.iter().any(|member| member.holds);
+        for hold in self.waiting_holds(partition).await?.iter().filter(|hold| hold.batch_id.is_none()) {
+            let situation = situation(&self.store, partition.as_str(), Some(&hold.operation_id)).await?;
+            let claimed_at = situation.batch.and_then(|(_, details)| Moment::parse(&details.created_at).ok());
+            let is_newer = claimed_at.is_some_and(|claimed_at| claimed_at < hold.created_at);
+            if situation.paused.is_none() && situation.frozen.is_none() && (is_newer || !is_of_holds) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,251 @@
+//! The stored record of a change in one file, and the facts that it gives to the rules of order.
+
+use std::cmp::Ordering;
+
+use edits::{Edit, folded};
+use mysql_async::prelude::FromRow;
+
+use super::places::PlaceTerms;
+use super::{Facts, Kind, Order, Place, Ruling, Stage, Terms, judge};
+use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId, TargetKey};
+use crate::moment::Moment;
+use crate::state::OperationStatus;
+
+/// A row of `place_mark`, with the present state of its request or proposal.
+#[allow(clippy::struct_excessive_bools)]
+#[derive(Debug, Clone, FromRow)]
+pub struct Mark {
+    /// The id of the request, or of the proposal.
+    pub operation_id: OperationId,
+    pub path: String,
+    pub partition_key: PartitionKey,
+    pub position: u64,
+    /// `None`: the whole file.
+    #[mysql(json)]
+    pub places: Option<Vec<Edit>>,
+    #[mysql(json)]
+    pub terms: Terms,
+    /// Only if release 2a794981 has stored the change, and it has not ended: its content, from which `terms` are computed.
+    pub content: Option<String>,
+    pub sequence: Option<u64>,
+    /// The change has no number of its own. `sequence` is that of a job which it has replaced.
+    pub is_inherited: bool,
+    pub is_of_place: bool,
+    pub holds: bool,
+    pub passes_freeze: bool,
+    pub overwrites: bool,
+    pub may_return: bool,
+    pub base: Option<String>,
+    pub blob_id: Option<String>,
+    /// The age of the change: the time of the first run of its job, or of its proposal.
+    pub asked_at: Moment,
+    /// The head of the target branch at that time. Later commits of others reject the change.
+    pub head_sha: Option<String>,
+    pub created_at: Moment,
+    /// `None`: it is a proposal.
+    pub status: Option<OperationStatus>,
+    pub is_open_proposal: bool,
+    /// Its requester has asked to withdraw it.
+    pub is_withdrawn: bool,
+    pub version: u64,
+    pub code: Option<String>,
+    pub principal: Principal,
+    pub subject_id: SubjectId,
+    pub target_key: TargetKey,
+    /// The person who asked, or else the caller.
+    pub asked_by: String,
+    pub reason: Option<String>,
+    /// Its present batch, or its last one.
+    pub batch_id: Option<BatchId>,
+    /// If the request is merged: a commit that has its values. After `recover`, it is the commit of the failed batch.
+    pub landed_sha: Option<String>,
+    /// The request has not changed for so long that it cannot wait again.
+    pub is_old: bool,
+    /// Its row in the waiting set, with the times that decide its turn.
+    pub waiting_row: Option<u64>,
+    pub waits_since: Option<Moment>,
+    pub rank_at: Option<Moment>,
+}
+
+/// Another change on one place of a change, and what follows from it.
+#[derive(Debug, Clone, Copy)]
+pub struct Meeting<'m> {
+    pub other: &'m Mark,
+    pub order: Order,
+    pub ruling: Ruling,
+}
+
+impl Mark {
+    pub fn stage(&self) -> Stage {
+        match self.status {
+            None if self.is_open_proposal => Stage::Proposed,
+            Some(OperationStatus::Waiting) => Stage::Waiting,
+            Some(OperationStatus::InBatch) => Stage::InBatch,
+            Some(OperationStatus::Merged) => Stage::Landed,
+            Some(OperationStatus::Failed) => Stage::Failed,
+            Some(OperationStatus::Closed) if self.may_return && !self.is_withdrawn => Stage::Replaced,
+            None | Some(OperationStatus::Closed | OperationStatus::Rejected | OperationStatus::Withdrawn) => Stage::Ended,
+        }
+    }
+
+    /// A hold is in force from its admission until it is released, unless its request does not land.
+    pub fn is_hold_in_force(&self) -> bool {
+        self.holds && matches!(self.stage(), Stage::Waiting | Stage::InBatch | Stage::Landed)
+    }
+
+    fn kind(&self) -> Kind {
+        match self.status {
+            None => Kind::Proposal,
+            Some(_) if self.holds => Kind::Hold,
+            Some(_) => Kind::Change,
+        }
+    }
+
+    pub fn each_place(&self) -> impl Iterator<Item = Place<'_>> {
+        let whole = self.places.is_none().then_some(Place(None));
+        self.places.iter().flatten().map(|edit| Place(Some(edit))).chain(whole)
+    }
+
+    pub(super) fn places_with_terms(&self) -> impl Iterator<Item = (Place<'_>, PlaceTerms)> {
+        self.each_place().enumerate().map(|(at, place)| (place, self.terms.places.get(at).copied().unwrap_or_default()))
+    }
+
+    pub fn is_in_file_of(&self, other: &Self) -> bool {
+        self.path == other.path && self.partition_key == other.partition_key
+    }
+
+    pub(super) fn touches(&self, other: &Self) -> bool {
+        self.is_in_file_of(other) && self.each_place().any(|own| other.each_place().any(|place| own.touches(place)))
+    }
+
+    pub fn covers_place(&self, place: Place<'_>) -> bool {
+        self.each_place().any(|own| own.covers(place))
+    }
+
+    /// Whether it sets all places that the other mark has.
+    pub(super) fn covers(&self, other: &Self) -> bool {
+        self.is_in_file_of(other) && other.each_place().all(|place| self.covers_place(place))
+    }
+
+    pub fn has_pair_of(&self, other: &Self) -> bool {
+        let is_same = |a: &str, b: &str| a == b || folded(a) == folded(b);
+        is_same(self.subject_id.as_str(), other.subject_id.as_str()) && is_same(self.target_key.as_str(), other.target_key.as_str())
+    }
+
+    pub(super) fn shares_numbers_with(&self, other: &Self) -> bool {
+        self.is_of_place && other.is_of_place || self.has_pair_of(other)
+    }
+
+    pub fn own_sequence(&self) -> Option<u64> {
+        if self.is_inherited { None } else { self.sequence }
+    }
+
+    pub(super) fn is_same_job(&self, other: &Self) -> bool {
+        self.own_sequence().is_some() && self.own_sequence() == other.own_sequence() && self.shares_numbers_with(other)
+    }
+
+    /// Whether the numbers alone show that the other change is later. A change that has replaced a job is later than that job.
+    pub(super) fn has_lower_number_than(&self, other: &Self) -> bool {
+        let Some((own, theirs)) = self.own_sequence().zip(other.sequence) else { return false };
+        let is_lower = match own.cmp(&theirs) {
+            Ordering::Less => true,
+            Ordering::Equal => other.is_inherited && !self.overwrites,
+            Ordering::Greater => false,
+        };
+        is_lower && self.shares_numbers_with(other)
+    }
+
+    /// `has_landed`: an earlier run of this job has landed on the place.
+    pub(super) fn order_of(&self, other: &Self, has_landed: bool) -> Order {
+        if self.has_lower_number_than(other) {
+            Order::Later
+        } else if other.has_lower_number_than(self) {
+            Order::Earlier
+        } else if self.is_same_job(other) {
+            if other.created_at > self.created_at { Order::Later } else { Order::SameJob }
+        } else if (other.asked_at, other.created_at) < (self.asked_at, self.created_at) {
+            Order::Earlier
+        } else if has_landed {
+            Order::AfterLanding
+        } else {
+            Order::Later
+        }
+    }
+
+    /// Judges this change against each other change of one of its places.
+    pub fn meetings_on<'m>(&self, place: Place<'_>, all: &'m [Self]) -> Vec<Meeting<'m>> {
+        let is_there = |other: &&Self| {
+            self.is_in_file_of(other) && other.operation_id != self.operation_id && other.each_place().any(|theirs| theirs.touches(place))
+        };
+        let others: Vec<&Self> = all.iter().filter(is_there).collect();
+        let has_landed = others.iter().any(|run| run.stage() == Stage::Landed && self.is_same_job(run));
+        let meet = |other: &'m Self| {
+            let order = self.order_of(other, has_landed);
+            let is_held = other.is_hold_in_force() && !self.holds;
+            Meeting { other, order, ruling: judge(Facts { kind: self.kind(), stage: other.stage(), order, is_held }) }
+        };
+        others.into_iter().map(meet).collect()
+    }
+
+    /// As [`Self::meetings_on`], for all its places.
+    pub fn meetings<'m>(&self, all: &'m [Self]) -> Vec<Meeting<'m>> {
+        self.each_place().flat_map(|place| self.meetings_on(place, all)).collect()
+    }
+
+    /// The earlier runs of its job. With `overwrite`, a job begins again.
+    fn earlier_runs<'m>(&self, all: &'m [Self]) -> Vec<&'m Self> {
+        if self.overwrites || self.own_sequence().is_none() {
+            return Vec::new();
+        }
+        all.iter().filter(|run| run.created_at < self.created_at && self.is_same_job(run) && self.touches(run)).collect()
+    }
+
+    /// Whether the change did not fit its file. A later commit may then be the repair that its job needs.
+    fn is_misfit(&self) -> bool {
+        self.status == Some(OperationStatus::Rejected) && self.code.as_deref() == Some("edit_refused")
+    }
+
+    /// The age and the head that it takes from the first run of its job. Commits count from the first run since the job last landed. A
+    /// whole file has its base instead.
+    pub fn first_run(&self, all: &[Self]) -> (Moment, Option<String>) {
+        let runs = self.earlier_runs(all);
+        let asked_at = runs.iter().map(|run| run.asked_at).fold(self.asked_at, Moment::min);
+        let landed_at = runs.iter().filter(|run| run.stage() == Stage::Landed).map(|run| run.created_at).max();
+        let counts = |run: &&Self| Some(run.created_at) > landed_at && run.head_sha.is_some() && !run.is_misfit() && self.places.is_some();
+        let first = runs.into_iter().filter(counts).min_by_key(|run| run.created_at);
+        (asked_at, first.unwrap_or(self).head_sha.clone())
+    }
+
+    /// For a whole file: the last merged build of the same subject that started from the same content.
+    pub fn older_build<'m>(&self, all: &'m [Self]) -> Option<&'m Self> {
+        let is_older_build = |other: &&Self| {
+            let has_older_number = other.own_sequence().is_some() && other.own_sequence() <= self.own_sequence();
+            let has_same_base = self.base.is_some() && other.base == self.base;
+            other.stage() == Stage::Landed && has_older_number && has_same_base && self.is_in_file_of(other) && self.has_pair_of(other)
+        };
+        all.iter().filter(is_older_build).max_by_key(|other| other.created_at)
+    }
+
+    /// Notes that the change leaves these places as they are.
+    pub fn skip(&mut self, is_skipped: impl Fn(Place<'_>) -> bool) {
+        let skipped: Vec<bool> = self.each_place().map(is_skipped).collect();
+        for (terms, is_skipped) in self.terms.places.iter_mut().zip(skipped) {
+            terms.is_skipped |= is_skipped;
+        }
+    }
+
+    /// The file with its keys, for a person.
+    pub fn place(&self) -> String {
+        format!("{} {}", self.path, self.keys().join(", ")).trim_end().to_owned()
+    }
+
+    pub fn keys(&self) -> Vec<String> {
+        self.each_place().map(Place::key).filter(|key| !key.is_empty()).collect()
+    }
+
+    /// Who holds the place, and why.
+    pub fn hold_in_words(&self) -> String {
+        let reason = self.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
+        format!("{} is held by {}{reason}", self.place(), self.asked_by)
+    }
+}

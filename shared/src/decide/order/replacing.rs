@@ -1,0 +1,147 @@
+//! Which requests and proposals a new change replaces, and when a replaced value returns.
+
+use std::collections::BTreeMap;
+
+use super::places::PlaceTerms;
+use super::{Mark, Order, Place, Ruling, Stage};
+use crate::ids::OperationId;
+
+/// The marks of one change, as far as they were read. It is never empty.
+pub type Marked<'m> = Vec<&'m Mark>;
+
+/// The marks by their changes, oldest change first.
+pub fn by_change<'m>(marks: impl IntoIterator<Item = &'m Mark>) -> Vec<Marked<'m>> {
+    let mut changes: BTreeMap<(_, &OperationId), Marked<'m>> = BTreeMap::new();
+    for mark in marks {
+        changes.entry((mark.created_at, &mark.operation_id)).or_default().push(mark);
+    }
+    changes.into_values().collect()
+}
+
+/// Whether the new change sets all places of the older one.
+fn covers(new: &[&Mark], older: &[&Mark]) -> bool {
+    older.len() == older[0].terms.files && older.iter().all(|old| new.iter().any(|mark| mark.covers(old)))
+}
+
+fn each_place<'m>(change: &[&'m Mark]) -> impl Iterator<Item = (&'m str, Place<'m>, PlaceTerms)> {
+    change.iter().flat_map(|mark| mark.places_with_terms().map(|(place, terms)| (mark.path.as_str(), place, terms)))
+}
+
+/// Whether the new change alone has the result that both would have. So it expects nothing that the older one may write.
+fn has_same_result(new: &[&Mark], older: &[&Mark]) -> bool {
+    let is_set = |(path, place, old): (&str, Place<'_>, PlaceTerms)| {
+        each_place(new).any(|(own_path, own, terms)| {
+            let has_same_edit = terms.list_edit.is_none() || terms.list_edit == old.list_edit;
+            own_path == path && own.covers(place) && has_same_edit && (terms.creates || !old.creates)
+        })
+    };
+    let expects_the_same = |(path, _, terms): (&str, Place<'_>, PlaceTerms)| {
+        terms.expects.is_none() || each_place(older).any(|(old_path, _, old)| old_path == path && old.expects == terms.expects)
+    };
+    covers(new, older) && each_place(older).all(is_set) && each_place(new).all(expects_the_same)
+}
+
+/// Whether the later change may have another result if the older one does not land before it.
+fn may_need(later: &[&Mark], older: &[&Mark]) -> bool {
+    each_place(later).any(|(path, _, own)| {
+        each_place(older).any(|(old_path, _, old)| old_path == path && (own.expects.is_some() || old.expects.is_some() || old.creates))
+    })
+}
+
+/// The rulings about each change that the new one meets.
+fn rulings<'m>(new: &[&Mark], all: &'m [Mark]) -> BTreeMap<&'m OperationId, Vec<Ruling>> {
+    let mut rulings: BTreeMap<_, Vec<Ruling>> = BTreeMap::new();
+    for met in new.iter().flat_map(|mark| mark.meetings(all)) {
+        rulings.entry(&met.other.operation_id).or_default().push(met.ruling);
+    }
+    rulings
+}
+
+/// A request that a new change closes.
+#[derive(Debug)]
+pub struct Replaced<'m> {
+    pub marks: Marked<'m>,
+    /// Its value returns if the new change does not land. An equal change does not return, because it would fail too.
+    pub may_return: bool,
+}
+
+/// The requests of the same subject and target that the new change closes. A request stays if a later one that stays may need it.
+pub fn requests<'m>(new: &[&Mark], all: &'m [Mark]) -> Vec<Replaced<'m>> {
+    let rulings = rulings(new, all);
+    if !rulings.values().flatten().any(|ruling| matches!(ruling, Ruling::Replaces | Ruling::Closes)) {
+        return Vec::new();
+    }
+    let is_open = |mark: &&Mark| matches!(mark.stage(), Stage::Waiting | Stage::InBatch | Stage::Failed);
+    let is_beside = |mark: &&Mark| new.iter().any(|own| own.is_in_file_of(mark)) && new[0].has_pair_of(mark);
+    let mut replaced = Vec::new();
+    let mut staying: Vec<Marked<'m>> = Vec::new();
+    for older in by_change(all.iter().filter(is_open).filter(is_beside)).into_iter().rev() {
+        let is_always = |wanted| rulings.get(&older[0].operation_id).is_some_and(|all| all.iter().all(|ruling| *ruling == wanted));
+        let may_go = is_always(Ruling::Replaces) || is_always(Ruling::Closes);
+        if may_go && has_same_result(new, &older) && !staying.iter().any(|later| may_need(later, &older)) {
+            let may_return = is_always(Ruling::Replaces) && older[0].terms.digest != new[0].terms.digest;
+            replaced.push(Replaced { marks: older, may_return });
+        } else {
+            staying.push(older);
+        }
+    }
+    replaced
+}
+
+/// Whether the new change would replace this member of a batch if the member waited.
+pub fn would_replace(new: &[&Mark], member: &[&Mark], all: &[Mark]) -> bool {
+    let meetings = new.iter().flat_map(|mark| mark.meetings(all));
+    let mut with_member = meetings.filter(|met| met.other.operation_id == member[0].operation_id);
+    has_same_result(new, member) && with_member.all(|met| matches!(met.order, Order::Earlier | Order::SameJob))
+}
+
+/// The open proposals that the new change ends, each with the ruling.
+pub fn proposals<'m>(new: &[&Mark], all: &'m [Mark]) -> Vec<(&'m Mark, Ruling)> {
+    let open = by_change(all.iter().filter(|mark| mark.stage() == Stage::Proposed));
+    if open.is_empty() {
+        return Vec::new();
+    }
+    let rulings = rulings(new, all);
+    let end = |proposal: Marked<'m>| {
+        let found = rulings.get(&proposal[0].operation_id)?;
+        if found.contains(&Ruling::EndsProposal) {
+            return Some((proposal[0], Ruling::EndsProposal));
+        }
+        let is_replaced = found.iter().all(|ruling| *ruling == Ruling::ReplacesProposal) && covers(new, &proposal);
+        is_replaced.then_some((proposal[0], Ruling::ReplacesProposal))
+    };
+    open.into_iter().filter_map(end).collect()
+}
+
+/// What becomes of the replaced requests of a partition.
+#[derive(Debug, Default)]
+pub struct Returns<'m> {
+    /// These cannot return any more. Each comes with the later change that has landed, if there is one.
+    pub ended: Vec<(&'m Mark, Option<&'m Mark>)>,
+    /// The newest value that no later change replaces any more.
+    pub next: Option<Marked<'m>>,
+}
+
+/// `all`: the marks of the files in which a request has `may_return`.
+pub fn returns(all: &[Mark]) -> Returns<'_> {
+    let changes = by_change(all);
+    let is_later = |later: &[&Mark], own: &[&Mark]| {
+        let is_later_there = |own: &&Mark| later.iter().any(|mark| mark.covers(own) && own.order_of(mark, false) == Order::Later);
+        // A job that follows a hold would report success. So its value returns, and the round rejects it.
+        (own[0].holds || !later[0].holds) && own.iter().all(is_later_there) && later[0].has_pair_of(own[0])
+    };
+    let mut returns = Returns::default();
+    let mut due: Vec<&Marked<'_>> = Vec::new();
+    for own in changes.iter().filter(|change| change[0].may_return) {
+        let successor = |stage| changes.iter().rfind(|later| later[0].stage() == stage && is_later(later, own));
+        if let Some(landed) = successor(Stage::Landed) {
+            returns.ended.push((own[0], Some(landed[0])));
+        } else if own[0].stage() != Stage::Replaced || own.len() != own[0].terms.files {
+            returns.ended.push((own[0], None));
+        } else if successor(Stage::Waiting).is_none() && successor(Stage::InBatch).is_none() {
+            due.push(own);
+        }
+    }
+    returns.next = due.iter().min_by_key(|own| due.iter().filter(|later| is_later(later, own)).count()).map(|own| (*own).clone());
+    returns
+}

@@ -1,0 +1,115 @@
+//! Whether a whole change may land, from the rulings on each of its places. Admission, rendering and `recover` ask this.
+
+use super::{Mark, Meeting, Order, Place, Ruling, Stage};
+
+/// A place of a change that has a later value, or will have one.
+#[derive(Debug, Clone, Copy)]
+pub struct Overtaken<'m> {
+    pub own: &'m Mark,
+    pub place: Place<'m>,
+    /// The later change. For a job that runs again: its run that has landed.
+    pub by: &'m Mark,
+    pub ruling: Ruling,
+    /// The later value is for the whole place. Otherwise the place has neither value.
+    is_covered: bool,
+    /// The change expects a content at the place.
+    has_condition: bool,
+}
+
+/// The places of a change that have a later value, and the others.
+#[derive(Debug, Default)]
+pub struct Split<'m> {
+    pub overtaken: Vec<Overtaken<'m>>,
+    pub free: Vec<(&'m Mark, Place<'m>)>,
+}
+
+/// What becomes of a change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Verdict {
+    /// It lands on its free places.
+    Lands,
+    /// Each place has a later value.
+    Late,
+    /// It would damage a later value, or lose a condition, so no part of it lands.
+    PartlyLate,
+}
+
+impl<'m> Split<'m> {
+    /// `is_later` chooses the meetings that count. `all` has the marks of the change's files.
+    pub fn of(own: &[&'m Mark], all: &'m [Mark], is_later: impl Fn(&Mark, Place<'_>, &Meeting<'_>) -> bool) -> Self {
+        let mut split = Self::default();
+        for &mark in own {
+            for (place, terms) in mark.places_with_terms() {
+                let later = mark.meetings_on(place, all).into_iter().filter(|met| is_later(mark, place, met));
+                let overtaken = later.map(|Meeting { other, ruling, .. }| Overtaken {
+                    own: mark,
+                    place,
+                    by: other,
+                    ruling,
+                    is_covered: other.covers_place(place),
+                    has_condition: terms.expects.is_some(),
+                });
+                match overtaken.max_by_key(|one| (one.is_covered, one.ruling == Ruling::Late, one.by.sequence, one.by.created_at)) {
+                    Some(overtaken) => split.overtaken.push(overtaken),
+                    None => split.free.push((mark, place)),
+                }
+            }
+        }
+        split
+    }
+
+    /// Counts the meetings with one of these rulings.
+    pub fn by_rulings(own: &[&'m Mark], all: &'m [Mark], rulings: &[Ruling]) -> Self {
+        Self::of(own, all, |_, _, met| rulings.contains(&met.ruling))
+    }
+
+    pub fn are_all_covered(&self) -> bool {
+        self.overtaken.iter().all(|one| one.is_covered)
+    }
+
+    pub fn verdict(&self) -> Verdict {
+        if !self.are_all_covered() {
+            Verdict::PartlyLate
+        } else if self.free.is_empty() && !self.overtaken.is_empty() {
+            Verdict::Late
+        } else if self.overtaken.iter().any(|one| one.has_condition) {
+            Verdict::PartlyLate
+        } else {
+            Verdict::Lands
+        }
+    }
+
+    /// The places that would have neither their value nor a later one if the change does not land, in words.
+    pub fn without_value(&self) -> Vec<String> {
+        let uncovered = self.overtaken.iter().filter(|one| !one.is_covered).map(|one| (one.own, one.place));
+        uncovered.chain(self.free.iter().copied()).map(|(mark, place)| place.in_words(&mark.path)).collect()
+    }
+}
+
+/// The newest hold that stops the change.
+pub fn held_by<'m>(own: &[&Mark], all: &'m [Mark]) -> Option<&'m Mark> {
+    let meetings = own.iter().flat_map(|mark| mark.meetings(all));
+    meetings.filter(|met| met.ruling == Ruling::Held).map(|met| met.other).max_by_key(|hold| hold.created_at)
+}
+
+/// The last run of the same job that has landed on this place, unless the change overwrites.
+pub fn landed_run<'m>(own: &Mark, place: Place<'_>, all: &'m [Mark]) -> Option<&'m Mark> {
+    if own.overwrites {
+        return None;
+    }
+    let runs = own.meetings_on(place, all).into_iter().filter(|met| met.ruling == Ruling::RunsAgain);
+    runs.map(|met| met.other).max_by_key(|run| run.created_at)
+}
+
+/// Whether this run has left the place as it was, because the place had a later value.
+pub fn has_skipped(run: &Mark, place: Place<'_>) -> bool {
+    run.places_with_terms().any(|(own, terms)| terms.is_skipped && own.touches(place))
+}
+
+/// The later change that keeps an ended request from waiting again: one that has landed, or else one in a batch. A later change that
+/// waits is no obstacle, because a round takes the changes of a place in the order of their admission.
+pub fn obstacle<'m>(own: &[&Mark], all: &'m [Mark]) -> Option<&'m Mark> {
+    let later = own.iter().flat_map(|mark| mark.meetings(all)).filter(|met| matches!(met.order, Order::Later | Order::AfterLanding));
+    let underway = later.map(|met| met.other).filter(|other| matches!(other.stage(), Stage::Landed | Stage::InBatch));
+    underway.max_by_key(|other| (other.stage() == Stage::Landed, other.created_at))
+}

@@ -1,0 +1,176 @@
+//! Sends the value of a replaced request again, because no later change replaces it any more. The replaced request stays CLOSED, and names
+//! the new request as its successor. The new request has its requester, its clearance and its age.
+//!
+//! Guards: the replaced request has the version read; those of an admission. Refusals: `NotDue`, `Preempted`.
+//! Locks: those of an admission.
+
+use std::sync::atomic::AtomicBool;
+
+use mysql_async::prelude::FromRow;
+use serde_json::{Value, json};
+
+use super::decide::{Cleared, decide};
+use super::marks::Continued;
+use super::write::Beside;
+use super::{AdmitOutcome, Member, Terms, completed, read, write};
+use crate::decide::order::Mark;
+use crate::decide::order::complete_marks;
+use crate::decide::order::replacing::{Returns, returns};
+use crate::error::StoreError;
+use crate::ids::{OperationId, RequestKey, SubjectId};
+use crate::packet::{CHUNK, EXPECT_CHANGED, in_chunks};
+use crate::read::marks::READ_MARKS_BESIDE;
+use crate::request::{Change, OrderOptions, Request};
+use crate::sql::sql;
+use crate::state::{Action, OperationStatus};
+use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse, rerun};
+
+const READ_REPLACED_REQUEST: &str = "/* send_again.read_replaced_request */ \
+    SELECT content.content, request.priority, request.approval_ref, request.reason, request.requester, request.clearance \
+    FROM operation request FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = request.operation_id WHERE request.operation_id = ?";
+
+const END_RETURNS: &str = sql!(
+    "/* send_again.end_returns */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
+    STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = asked.operation_id \
+    SET mark.may_return = 0, mark.version = mark.version + 1 WHERE mark.may_return = 1"
+);
+
+const LINK_READ_REQUESTS: &str = sql!(
+    "/* send_again.link_read_requests */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', version BIGINT UNSIGNED PATH '$.version', \
+        successor VARCHAR(36) PATH '$.successor', message VARCHAR(1024) PATH '$.message')) AS asked \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
+    SET request.superseded_by = asked.successor, request.message = asked.message, request.version = request.version + 1 \
+    WHERE request.version = asked.version"
+);
+
+#[derive(Debug, Clone)]
+pub struct SendAgain {
+    /// The replaced requests of one partition whose values may return.
+    pub replaced: Vec<OperationId>,
+    /// The id of the new request, chosen before BEGIN.
+    pub operation: OperationId,
+}
+
+outcomes! {
+    pub enum SendAgainOutcome {
+        /// The new request has the value of this one.
+        Sent { replaced: OperationId } = "sent",
+        /// Some values cannot return any more, and their requests say so.
+        Ended = "ended",
+        NotDue = "not_due",
+        Preempted = "preempted",
+    }
+}
+
+#[derive(FromRow)]
+struct ReplacedRequest {
+    content: String,
+    priority: u8,
+    approval_ref: Option<String>,
+    reason: Option<String>,
+    requester: Option<SubjectId>,
+    clearance: Option<String>,
+}
+
+/// A replaced request that cannot return any more, and its new successor with the message.
+type End<'m> = (&'m Mark, Option<(&'m OperationId, String)>);
+
+impl Guarded for SendAgain {
+    const NAME: &'static str = "send_again";
+    const BEGIN: Begin = Begin::WithFirst;
+    type Outcome = SendAgainOutcome;
+
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SendAgainOutcome> {
+        let all = complete_marks(tx.look_one(READ_MARKS_BESIDE, (json!(self.replaced).to_string(),)).await?)?;
+        let Returns { ended, next } = returns(&all);
+        match next {
+            Some(marks) => self.send(tx, marks[0]).await,
+            None if ended.is_empty() => refuse(SendAgainOutcome::NotDue),
+            None => end(tx, ended.into_iter().take(CHUNK).map(link_to_landed).collect()).await,
+        }
+    }
+}
+
+fn link_to_landed<'m>((replaced, landed): (&'m Mark, Option<&'m Mark>)) -> End<'m> {
+    // A late merge of its own batch has made the request MERGED.
+    let successor = if replaced.status == Some(OperationStatus::Closed) { landed } else { None };
+    (replaced, successor.map(|landed| (&landed.operation_id, format!("the newer request {} sets the same places", landed.operation_id))))
+}
+
+async fn end(tx: &mut Tx<'_>, ends: Vec<End<'_>>) -> TxResult<SendAgainOutcome> {
+    let Beside { marks, operations } = writes_of(ends);
+    tx.end([marks, operations].concat()).await?.commit_or_rerun(SendAgainOutcome::Ended, SendAgainOutcome::Preempted)
+}
+
+fn writes_of(mut ends: Vec<End<'_>>) -> Beside {
+    ends.sort_by_key(|(replaced, _)| &replaced.operation_id);
+    let link = |(replaced, successor): &End<'_>| -> Option<Value> {
+        let (successor, message) = successor.as_ref()?;
+        Some(json!({ "id": replaced.operation_id, "version": replaced.version, "successor": successor, "message": message }))
+    };
+    Beside {
+        marks: in_chunks(END_RETURNS, ends.iter().map(|(replaced, _)| &replaced.operation_id), |ids| (ids,), None),
+        operations: in_chunks(LINK_READ_REQUESTS, ends.iter().filter_map(link), |links| (links,), Some(EXPECT_CHANGED)),
+    }
+}
+
+impl SendAgain {
+    /// If the admission refuses the value, for example because its target is closed, the value does not return.
+    async fn send(&self, tx: &mut Tx<'_>, replaced: &Mark) -> TxResult<SendAgainOutcome> {
+        let id = &replaced.operation_id;
+        let Some(stored) = tx.look_one::<ReplacedRequest>(READ_REPLACED_REQUEST, (id,)).await?.pop() else {
+            return end(tx, vec![(replaced, None)]).await;
+        };
+        let members = [self.member(replaced, &stored)?];
+        let mut state = read::stored_state(tx, &members, &AtomicBool::new(true)).await?;
+        state.marks.continue_from(Continued::Replaced { id: id.clone() });
+        let members = completed(&members, &state)?;
+        let mut decided = decide(&members, &mut state, Terms::STRICT_TARGETS)?;
+        if decided.answers == [AdmitOutcome::Preempted] {
+            return rerun(SendAgainOutcome::Preempted);
+        }
+        let Some(admitted) = decided.admitted.first_mut() else {
+            tracing::warn!(event = "value_not_sent_again", operation = %id, outcome = decided.answers.first().map(AdmitOutcome::name));
+            return end(tx, vec![(replaced, None)]).await;
+        };
+        admitted.cleared =
+            Cleared { requester: stored.requester, clearance: stored.clearance.as_deref().map(serde_json::from_str).transpose()? };
+        let message = format!("the newer request did not land, so request {} sets this value again", self.operation);
+        let writes = write::rows(&decided.admitted, &state, writes_of(vec![(replaced, Some((&self.operation, message)))]))?;
+        tx.end(writes).await?.commit_or_rerun(SendAgainOutcome::Sent { replaced: id.clone() }, SendAgainOutcome::Preempted)
+    }
+
+    /// The rules and the limits for callers have judged the replaced request, so they do not judge this one.
+    fn member(&self, replaced: &Mark, stored: &ReplacedRequest) -> Result<Member, StoreError> {
+        let id = &replaced.operation_id;
+        let change: Change =
+            serde_json::from_str(&stored.content).map_err(|why| StoreError::corrupt(format!("content of request {id}: {why}")))?;
+        let order = OrderOptions {
+            sequence_of_place: replaced.is_of_place,
+            hold: replaced.holds,
+            overwrite: replaced.overwrites,
+            ..OrderOptions::default()
+        };
+        let request = Request {
+            action: Action::Change,
+            bytes: change.bytes(),
+            change: Some(Change { undo: Vec::new(), ..change }),
+            priority: stored.priority,
+            sequence: replaced.own_sequence(),
+            order,
+            approval_ref: stored.approval_ref.clone(),
+            reason: stored.reason.clone(),
+            ..Request::found(replaced.subject_id.clone(), replaced.target_key.clone())
+        };
+        Ok(Member {
+            principal: replaced.principal.clone(),
+            key: RequestKey::parse(format!("muster-again-{id}"))?,
+            operation: self.operation.clone(),
+            request,
+            is_operator: true,
+            caller: None,
+        })
+    }
+}

@@ -1,0 +1,95 @@
+//! Refuses a lower number of the same subject and target, also for other places. The builds of one subject are not mixed.
+//!
+//! It needs no guard. Two simultaneous changes of the same file meet in its marks, and the order of the others does not matter.
+
+use std::collections::BTreeMap;
+
+use mysql_async::Row;
+use mysql_async::prelude::FromRow;
+use serde_json::json;
+
+use super::{AdmitOutcome, Member};
+use crate::error::StoreError;
+use crate::ids::{OperationId, SubjectId, TargetKey, pair_key};
+use crate::packet::Statement;
+use crate::request::Request;
+use crate::sql::sql;
+use crate::state::OperationStatus;
+use crate::tx::typed;
+
+/// The newest change of each pair that has a number, and waits, is in a batch or is merged.
+const READ_LAST_NUMBERS: &str = sql!(
+    "/* admit.read_last_numbers */ \
+    SELECT numbered.subject_id, numbered.target_key, numbered.operation_id, numbered.sequence, numbered.status, \
+        EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (PRIMARY) WHERE mark.operation_id = numbered.operation_id) AS has_marks \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$[0]', target_key {NAME} PATH '$[1]')) AS asked \
+    STRAIGHT_JOIN operation numbered FORCE INDEX (PRIMARY) ON numbered.operation_id = ( \
+        SELECT earlier.operation_id FROM operation earlier FORCE INDEX (idx_subject_target) \
+        WHERE earlier.subject_id = asked.subject_id AND earlier.target_key = asked.target_key AND earlier.sequence IS NOT NULL \
+            AND earlier.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}, {OperationStatus::Merged}) \
+        ORDER BY earlier.operation_id DESC LIMIT 1)"
+);
+
+/// The last number of each pair, by the key of the pair.
+#[derive(Debug, Default)]
+pub(super) struct Numbers(BTreeMap<String, Numbered>);
+
+#[derive(Debug, FromRow)]
+struct Numbered {
+    subject_id: SubjectId,
+    target_key: TargetKey,
+    operation_id: OperationId,
+    sequence: u64,
+    status: OperationStatus,
+    /// `false`: release a482c83 has merged it, and its places are not stored any more.
+    has_marks: bool,
+}
+
+/// No statement if there is no pair.
+pub(super) fn read(pairs: &[(&SubjectId, &TargetKey)]) -> Option<Statement> {
+    (!pairs.is_empty()).then(|| (READ_LAST_NUMBERS, (json!(pairs).to_string(),).into()))
+}
+
+impl Numbers {
+    /// From the answer to [`read`].
+    pub fn of(rows: Vec<Row>) -> Result<Self, StoreError> {
+        let mut numbers = Self::default();
+        typed(READ_LAST_NUMBERS, rows)?.into_iter().for_each(|numbered| numbers.raise(numbered));
+        Ok(numbers)
+    }
+
+    fn raise(&mut self, numbered: Numbered) {
+        let key = pair_key(numbered.subject_id.as_str(), numbered.target_key.as_str());
+        if self.0.get(&key).is_none_or(|known| known.sequence <= numbered.sequence) {
+            self.0.insert(key, numbered);
+        }
+    }
+
+    /// Notes the number of a change that this transaction admits.
+    pub fn add(&mut self, Member { operation, request, .. }: &Member) {
+        let Some(sequence) = request.sequence else { return };
+        self.raise(Numbered {
+            subject_id: request.subject.clone(),
+            target_key: request.target.clone(),
+            operation_id: operation.clone(),
+            sequence,
+            status: OperationStatus::Waiting,
+            has_marks: true,
+        });
+    }
+
+    /// `without_value`: the places of the change that have no later value.
+    pub fn check(&self, request: &Request, without_value: Vec<String>) -> Result<(), AdmitOutcome> {
+        let Some(last) = self.0.get(&pair_key(request.subject.as_str(), request.target.as_str())) else { return Ok(()) };
+        if request.sequence.is_none_or(|own| own >= last.sequence) {
+            return Ok(());
+        }
+        let (sequence, operation) = (last.sequence, last.operation_id.clone());
+        let is_merged = last.status == OperationStatus::Merged;
+        Err(if last.has_marks {
+            AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value }
+        } else {
+            AdmitOutcome::StaleSequence { sequence, operation, is_merged }
+        })
+    }
+}

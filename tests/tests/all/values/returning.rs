@@ -1,0 +1,203 @@
+//! The newest good value lands: a replaced value returns if its replacement does not land. A failed change does not.
+
+use muster_tests::journey::Journey;
+use muster_tests::probes::{At, Pause};
+use muster_tests::*;
+use shared::decide::order::retention::UNLANDED_MAX;
+use shared::ids::OperationId;
+use shared::read::marks;
+use shared::request::Request;
+use shared::state::{FailCause, OperationStatus};
+use shared::transactions::admit::{SendAgain, SendAgainOutcome};
+use shared::transactions::withdraw::WithdrawOutcome;
+
+use super::incidents::{assert_ends, by_hand, prepare, sent, shop, text};
+use super::{SHOP, by_person, end_by, failed, hold, job, merged, round, state, superseded_by};
+use crate::places::{file, finish};
+
+fn build(number: u64) -> Request {
+    job(number, &[("tag", &format!("v{number}"))])
+}
+
+async fn sending_again(world: &World) -> SendAgain {
+    let replaced = marks::replaced(&world.store(), &partition_key("default")).await.expect("an answer");
+    SendAgain { replaced, operation: OperationId::new() }
+}
+
+/// The replaced request whose value is sent again, and the new request.
+async fn sent_again(world: &World) -> Option<(OperationId, OperationId)> {
+    let transaction = sending_again(world).await;
+    match world.run(&transaction).await {
+        SendAgainOutcome::Sent { replaced } => Some((replaced, transaction.operation)),
+        _ => None,
+    }
+}
+
+async fn successor(journey: &Journey, operation: &OperationId) -> OperationId {
+    state(&journey.world, operation).await.2.expect("a successor")
+}
+
+#[tokio::test]
+async fn a_replaced_value_lands_if_its_replacement_does_not() {
+    for cause in [Some(FailCause::Content), Some(FailCause::Rejected), None] {
+        let journey = shop().await;
+        let (world, reason) = (&journey.world, Some("release 2".to_owned()));
+        let good = sent(&journey, Request { reason: reason.clone(), ..build(2) }).await;
+        let bad = sent(&journey, build(3)).await;
+        assert_eq!(state(world, &good).await, superseded_by(&bad));
+        match cause {
+            Some(cause) => end_by(world, round(world).await.expect("a batch").0, cause).await,
+            None => drop(world.run(&withdraw(&bad)).await),
+        }
+        let rounds = world.count("outbox WHERE kind = 'start_round'").await;
+        assert_eq!(rounds, u64::from(cause.is_some()), "the end of the batch starts a round");
+        finish(&journey).await;
+        let again = successor(&journey, &good).await;
+        assert_eq!((state(world, &good).await.0, state(world, &again).await.0), ("CLOSED", "MERGED"), "{cause:?}");
+        let view = shared::read::requests::request(&world.store(), &again).await.expect("an answer").expect("a request");
+        assert_eq!((view.sequence, view.origin.reason, file(&journey, SHOP)), (Some(2), reason, text("v2", "one")));
+        world.assert_invariants().await;
+    }
+}
+
+#[tokio::test]
+async fn replaced_values_return_one_at_a_time_and_the_newest_first() {
+    let world = World::new().await;
+    let (first, second) = (world.admitted(build(1)).await, world.admitted(build(2)).await);
+    let third = world.admitted(build(3)).await;
+    assert_eq!(sent_again(&world).await, None, "the replacement waits");
+    let (batch, _) = round(&world).await.expect("a batch");
+    assert_eq!(sent_again(&world).await, None, "the replacement is in a batch");
+    end_by(&world, batch, FailCause::Content).await;
+    let (replaced, again) = sent_again(&world).await.expect("a value");
+    assert_eq!((replaced, sent_again(&world).await, state(&world, &third).await.0), (second, None, "FAILED"));
+    assert_eq!(merged(&world).await, std::slice::from_ref(&again));
+    assert_eq!(world.run(&sending_again(&world).await).await, SendAgainOutcome::Ended);
+    assert_eq!((state(&world, &first).await, world.count("place_mark WHERE may_return = 1").await), (superseded_by(&again), 0));
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_value_does_not_return_if_it_was_withdrawn_has_failed_or_equals_its_replacement() {
+    let world = World::new().await;
+    let withdrawn = world.admitted(build(1)).await;
+    world.admitted(build(2)).await;
+    assert_eq!(world.run(&withdraw(&withdrawn)).await, WithdrawOutcome::Noted { status: OperationStatus::Closed });
+    failed(&world, build(2), FailCause::Content).await;
+    let _ = world.run(&withdraw(&world.admitted(build(3)).await)).await;
+    assert_eq!((sent_again(&world).await, merged(&world).await), (None, Vec::new()));
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_value_that_is_withdrawn_after_the_read_does_not_return() {
+    let world = World::new().await;
+    let replaced = world.admitted(build(1)).await;
+    let _ = world.run(&withdraw(&world.admitted(build(2)).await)).await;
+    let pause = Pause::new("send_again", At::Named("admit.insert_next_marks"));
+    let (store, transaction) = (world.store_probed(pause.clone()), sending_again(&world).await);
+    let sending = tokio::spawn(async move { store.run(&transaction).await });
+    pause.reached().await;
+    let _ = world.run(&withdraw(&replaced)).await;
+    pause.release();
+    assert_eq!((sending.await.expect("no panic").expect("an outcome"), merged(&world).await), (SendAgainOutcome::Ended, Vec::new()));
+}
+
+#[tokio::test]
+async fn a_value_that_returns_keeps_its_age() {
+    let journey = shop().await;
+    let old = sent(&journey, build(2)).await;
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    let _ = journey.world.run(&withdraw(&sent(&journey, build(3)).await)).await;
+    prepare(&journey).await;
+    assert_ends(&journey, &successor(&journey, &old).await, "REJECTED changed_by_others").await;
+
+    let old = sent(&journey, by_person(&[("tag", "v4")])).await;
+    let bad = sent(&journey, by_person(&[("tag", "v5")])).await;
+    sent(&journey, Request { subject: subject("other"), ..by_person(&[("tag", "v6")]) }).await;
+    let _ = journey.world.run(&withdraw(&bad)).await;
+    prepare(&journey).await;
+    assert_ends(&journey, &successor(&journey, &old).await, "REJECTED late_sequence").await;
+    assert_eq!(file(&journey, SHOP), text("v6", "one"));
+}
+
+#[tokio::test]
+async fn the_job_of_a_replaced_value_does_not_follow_a_hold() {
+    let journey = shop().await;
+    let old = sent(&journey, build(2)).await;
+    sent(&journey, build(3)).await;
+    sent(&journey, hold(&[("tag", "v1")])).await;
+    finish(&journey).await;
+    prepare(&journey).await;
+    assert_ends(&journey, &successor(&journey, &old).await, "REJECTED held").await;
+}
+
+#[tokio::test]
+async fn a_late_job_that_waits_in_turn_lands_only_if_the_later_one_does_not() {
+    for (lands, end, tag) in [(true, "REJECTED late_sequence", "v12"), (false, "MERGED", "v11")] {
+        let journey = shop().await;
+        let later = sent(&journey, build(12)).await;
+        let mut late = build(11);
+        late.order.wait_in_turn = true;
+        let late = sent(&journey, late).await;
+        if !lands {
+            let _ = journey.world.run(&withdraw(&later)).await;
+        }
+        assert_ends(&journey, &late, end).await;
+        assert_eq!(file(&journey, SHOP), text(tag, "one"));
+    }
+}
+
+#[tokio::test]
+async fn a_file_keeps_a_limited_number_of_replaced_values() {
+    let world = World::new().await;
+    for number in 0..UNLANDED_MAX as u64 + 10 {
+        world.admitted(build(number)).await;
+    }
+    assert_eq!(world.count("place_mark").await, UNLANDED_MAX as u64 + 1);
+}
+
+#[tokio::test]
+async fn no_sweep_tries_a_failed_change_or_hold_again() {
+    for request in [build(2), hold(&[("tag", "v2")])] {
+        let journey = shop().await;
+        let convicted = failed(&journey.world, request, FailCause::Content).await;
+        journey.world.sql("UPDATE merge_batch SET code = 'pipeline_failed'", ()).await;
+        assert_ends(&journey, &sent(&journey, job(1, &[("replicas", "two")])).await, "MERGED").await;
+        journey.sweep().await;
+        assert_ends(&journey, &convicted, "FAILED").await;
+        assert_eq!(file(&journey, SHOP), text("v40", "two"));
+    }
+}
+
+#[tokio::test]
+async fn a_broken_pipeline_pauses_once_and_leaves_the_failed_changes_failed() {
+    let journey = shop().await;
+    journey.world.sql("UPDATE merge_partition SET convictions = 2, job_retries = 0", ()).await;
+    let mut sent_jobs = Vec::new();
+    journey.forge.set_pipeline(local::gitlab::PipelinePlan::fail(std::time::Duration::ZERO));
+    while journey.world.count("merge_partition WHERE pause_reason IS NOT NULL").await == 0 {
+        assert!(sent_jobs.len() < 4, "the partition is not paused");
+        sent_jobs.push(sent(&journey, job(1, &[(&format!("key-{}", sent_jobs.len()), "x")])).await);
+        journey.settle_until(journey.claimed().await, pipeline::settlement::Progress::Failed).await;
+    }
+    assert_eq!(journey.status_of(&sent_jobs[0]).await, "FAILED");
+    crate::places::order(&journey, "resume", serde_json::json!({ "partition": "default" })).await;
+    journey.settle_until(journey.claimed().await, pipeline::settlement::Progress::Failed).await;
+    assert_eq!(journey.world.count("merge_partition WHERE pause_reason IS NOT NULL").await, 0);
+}
+
+#[tokio::test]
+async fn a_split_does_not_divide_a_value_that_may_return() {
+    let journey = shop().await;
+    let both = |tag: &str| {
+        let edit = |path: &str| serde_json::json!({ "path": path, "at": ["tag"], "set": tag, "create": true });
+        let change = serde_json::json!({ "edits": [edit(SHOP), edit("access/eu/shop.yaml")] });
+        request(&serde_json::json!({ "subject_id": "shop", "action": "change", "change": change }))
+    };
+    let replaced = journey.world.admitted(both("v1")).await;
+    let _ = journey.world.run(&withdraw(&journey.world.admitted(both("v2")).await)).await;
+    let split = serde_json::json!({ "partition": "eu", "from": "default", "folders": ["access/eu/"] });
+    let refused = crate::places::order(&journey, "split_partition", split).await.to_string();
+    assert!(refused.contains(&format!("the replaced request {replaced} may return")), "{refused}");
+}
