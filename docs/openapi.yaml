@@ -245,6 +245,7 @@ paths:
                       sequence_of_place: { $ref: "#/components/schemas/NewRequest/properties/sequence_of_place" }
                       hold: { $ref: "#/components/schemas/NewRequest/properties/hold" }
                       overwrite: { $ref: "#/components/schemas/NewRequest/properties/overwrite" }
+                      wait_in_turn: { $ref: "#/components/schemas/NewRequest/properties/wait_in_turn" }
                       change: { $ref: "#/components/schemas/NewRequest/properties/change" }
                       priority: { $ref: "#/components/schemas/NewRequest/properties/priority" }
             examples:
@@ -319,7 +320,8 @@ paths:
         Muster withdraws a waiting request at once. If the request is in a batch, Muster notes the wish. If this batch fails, the
         request is withdrawn instead of waiting again. If it merges, Muster revokes the access by itself, unless the request
         changed an existing access. For a FAILED grant, Muster also notes the wish. The next sweep closes the grant unless its
-        change is on the target branch. Only the caller who sent the request and operators can withdraw it. In a partition with
+        change is on the target branch. With `may_return`, the request stays CLOSED, and its value does not return.
+        Only the caller who sent the request and operators can withdraw it. In a partition with
         rules, only operators can withdraw a revoke.
       responses:
         "200":
@@ -1250,11 +1252,14 @@ components:
           description: Only for the action `change`. Until the hold is released, Muster refuses other changes of its places, unless they also have `hold`.
         overwrite:
           type: [boolean, "null"]
-          description: Only for the action `change`. It lands also if a commit that Muster did not make has changed its place since its admission, or since the same `sequence` landed.
+          description: Only for the action `change`. It lands also if a commit that Muster did not make has changed its place, and over a change that followed an earlier run with the same `sequence`.
+        wait_in_turn:
+          type: [boolean, "null"]
+          description: Only for the action `change`. Muster admits it although a later change of its places has not landed yet. It lands only if that change does not.
         sequence:
           description: >-
-            Only for the action `change`: a build number. Muster refuses the request if an earlier change of the same subject and
-            target had a higher one, unless that change has failed or was rejected or withdrawn.
+            Only for the action `change`: a build number. A lower number never replaces the value of a higher one
+            (docs/reference/ORDER.md).
           type: [integer, "null"]
           minimum: 0
           maximum: 9007199254740991
@@ -1605,6 +1610,10 @@ components:
           description: "The missing keys that a merged change has added, such as `apps/shop.yaml: image.tag`. Not in lists."
           type: array
           items: { type: string }
+        skipped:
+          description: "The places that a merged change has left as they were, because they had later values. Not in lists."
+          type: array
+          items: { type: string }
         attributes:
           description: Role and other data that a grant asks for. Not in lists. Omitted if there are none, or Muster no longer keeps them.
           type: object
@@ -1648,8 +1657,11 @@ components:
           description: As the request gave it. Otherwise omitted.
           type: integer
         superseded_by:
-          description: With the code `superseded`, the newer request for the same places. Otherwise omitted.
+          description: With the code `superseded`, the newer request for the same places, or the request that sets this value again. Otherwise omitted.
           $ref: "#/components/schemas/OperationId"
+        may_return:
+          description: The request is superseded, and Muster sends its value again if no later change of its places lands. Otherwise omitted.
+          type: boolean
         changes_access:
           description: True for a grant that changes an existing access. Otherwise omitted.
           type: boolean
@@ -1898,8 +1910,9 @@ components:
         - required: [sequence, operation_id]
           properties:
             type: { const: /problems/stale-sequence }
-            sequence: { type: integer, description: The higher sequence. }
+            sequence: { type: integer, description: "The higher sequence, or the request's own if a later change has no number." }
             merged: { type: boolean, description: "Whether its request has landed. If not, it can still give its number back." }
+            without_value: { type: array, items: { type: string }, description: The places that have no value of either change. Omitted if there are none. }
             operation_id: { $ref: "#/components/schemas/OperationId" }
     PlaceHeld:
       allOf:

@@ -48,6 +48,7 @@ export interface Request extends Intent, Reasons {
   changes?: string[];
   sequence?: number;
   superseded_by?: string;
+  skipped?: string[];
   batch_id: string | null;
   merge_request: MergeRequest | null;
   binding: { status: string } | null;

@@ -112,7 +112,7 @@ export async function requestView(id) {
       ["Approval reference", linked(request.approval_ref)], ["Partition", link(`#/partition/${request.partition}`, request.partition)],
       [forgeWords(request.merge_request).title, mergeRequestLink(request.merge_request)],
       ["Access now", request.binding?.status.toLowerCase()],
-      ["Sequence", request.sequence], ["Superseded by", successorLink(request)],
+      ["Kept a later value", changeList(request.skipped ?? [])], ["Sequence", request.sequence], ["Superseded by", successorLink(request)],
       ["Merge commit", request.status === "MERGED" && batch?.merge_sha], ["Id", request.operation_id],
     ])),
     element("h2", {}, "What happened"),

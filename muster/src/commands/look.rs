@@ -123,6 +123,7 @@ fn show_request(one: &Value, commit: Option<String>, screen: &Screen) {
         ("sequence", fact("sequence")),
         ("attributes", Some(admit::csv::words(&one["attributes"])).filter(|words| !words.is_empty())),
         ("changes", lines(&one["changes"])),
+        ("kept a later value", lines(&one["skipped"])),
         ("access", given(&one["binding"]["status"])),
         ("expires", fact("expires_at")),
         ("asked by", requester(one)),
