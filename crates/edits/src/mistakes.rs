@@ -16,13 +16,13 @@ pub fn mistakes(path: &str, text: &str, members: &[&[Edit]]) -> Vec<Option<Refus
     let format = members.iter().find_map(|edits| edits.first()?.format.or_else(|| Format::of(path)));
     let mut tree = format.and_then(|format| syntax::read(format, text).ok());
     let mut refusal = |edit: &Edit, all: &[Edit]| {
-        let cause = mistake(tree.as_mut()?, edit, all)?;
+        let cause = mistake(path, tree.as_mut()?, edit, all)?;
         Some(Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause })
     };
     members.iter().map(|edits| edits.iter().find_map(|edit| refusal(edit, edits))).collect()
 }
 
-fn mistake(tree: &mut Tree, edit: &Edit, all: &[Edit]) -> Option<Cause> {
+fn mistake(path: &str, tree: &mut Tree, edit: &Edit, all: &[Edit]) -> Option<Cause> {
     let numbers = match documents::choose(tree, edit).ok()? {
         Some(number) if may_mean_another(tree, number, edit) => return Some(documents::which(tree)),
         Some(number) => number..number + 1,
@@ -35,7 +35,7 @@ fn mistake(tree: &mut Tree, edit: &Edit, all: &[Edit]) -> Option<Cause> {
         let (last, left) = follow(tree, number, at).ok()?;
         let old = left.is_empty().then_some(last);
         let place = Place { tree, edit, all, at, part, root: tree.documents[number], parent, old };
-        place.missing_key(last, left).or_else(|| place.wrong_result())
+        place.path_as_key(path, left).or_else(|| place.missing_key(last, left)).or_else(|| place.wrong_result())
     };
     numbers.into_iter().find_map(in_document).map(Cause::Mistake)
 }
@@ -70,6 +70,27 @@ struct Place<'p> {
 }
 
 impl Place<'_> {
+    /// A command line cannot tell the file `apps/env=prod/v.yaml` from a key `apps/env` with the value `prod/v.yaml`. `path` is the edited
+    /// file, and `left` are the missing steps.
+    fn path_as_key(&self, path: &str, left: &[Step]) -> Option<String> {
+        let Action::Set(Value::String(value)) = &self.edit.action else { return None };
+        let is_new_at_root = !left.is_empty() && left.len() == self.at.len();
+        // A command line splits KEY at each dot, so a key that still has a dot was quoted on purpose.
+        let is_unquoted = left.iter().all(|step| matches!(step, Step::Key(key) if !key.contains('.')));
+        if !is_new_at_root || !is_unquoted || self.edit.was.is_some() || !is_like_a_file(value, path) {
+            return None;
+        }
+        let key = describe::place(left);
+        let has_unusual_slash = key.contains('/') && !self.keys(self.root).any(|other| other.contains('/'));
+        if !has_unusual_slash && !path.starts_with(&format!("{key}=")) {
+            return None;
+        }
+        Some(format!(
+            "there is no such key, and {key}={value} looks like the path of a file; name that file as \"path\", \
+             or send \"was\": null if the key is right"
+        ))
+    }
+
     /// `last` is the last node on the way that exists, and `left` are the steps behind it.
     fn missing_key(&self, last: Id, left: &[Step]) -> Option<String> {
         let (Step::Key(key), found) = (left.first()?, &self.at[..self.at.len() - left.len()]) else { return None };
@@ -171,6 +192,14 @@ impl Place<'_> {
         let in_document = self.all.iter().filter(|other| (other.document, &other.named) == (self.edit.document, &self.edit.named));
         in_document.filter_map(|other| other.at.strip_prefix(parent)).any(|below| matches!(below, [Step::Key(own)] if own == key))
     }
+}
+
+/// Whether a text ends with the name of a file that can be edited, or with the name of the file at `path`. `#` may start a document.
+fn is_like_a_file(text: &str, path: &str) -> bool {
+    let name = |path: &str| path.rsplit('/').next().unwrap_or(path).to_lowercase();
+    let file = name(text.rsplit_once('#').map_or(text, |(file, _)| file));
+    let has_variables = text.contains(['/', '.']) && file.split('.').any(|part| matches!(part, "env" | "dockerfile" | "containerfile"));
+    !text.contains("://") && (Format::of(&file).is_some() || has_variables || file == name(path))
 }
 
 fn has_tag(image: &str) -> bool {

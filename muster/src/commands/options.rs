@@ -2,7 +2,9 @@
 
 use crate::client::failure::Failure;
 
-const OF_EDITS: [(&str, &str); 12] = [
+const OF_EDITS: [(&str, &str); 14] = [
+    ("name that file as \"path\"", "write ./ before it"),
+    ("send \"was\": null", "add --was KEY:=null"),
     ("send \"create\"", "add --create"),
     ("send \"format\":", "add --format"),
     ("the same \"format\"", "the same --format"),

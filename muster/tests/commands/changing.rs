@@ -131,6 +131,28 @@ async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
 }
 
 #[tokio::test]
+async fn a_path_with_an_equals_sign_never_becomes_a_key() {
+    let files = [SHOP, "apps/env=prod/v.yaml", "env=dev/v.yaml", "env=prod/v.yaml"].map(|path| (path, "tag: v1\n"));
+    let (journey, server) = serving(&files).await;
+    journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '[""]'"#, ()).await;
+    let set = async |folder: &Path, words: &[&str]| run_in(folder, &[&["set", "--wait", "--url", &server.url], words].concat()).await;
+    let tags = || [SHOP, "apps/env=prod/v.yaml"].map(|path| journey.file_on_main(path).expect("a file"));
+
+    let outside = tempfile::tempdir().expect("a folder");
+    assert_fails(&set(outside.path(), &[SHOP, "apps/env=prod/v.yaml", "tag=v2"]).await, 1, "write ./ before it");
+    assert_fails(&set(outside.path(), &["env=dev/v.yaml", "env=prod/v.yaml", "tag=v2"]).await, 1, "write ./ before it");
+    assert_eq!(tags(), ["tag: v1", "tag: v1"]);
+    assert_eq!(set(outside.path(), &[SHOP, "./apps/env=prod/v.yaml", "tag=v2"]).await.code, Some(0));
+    assert_eq!(tags(), ["tag: v2", "tag: v2"]);
+
+    let inside = checkout(&files);
+    let done = set(inside.path(), &[SHOP, "apps/env=prod/v.yaml#0", "apps/env=prod/new.yaml", "tag=v3", "--create"]).await;
+    assert_eq!(done.code, Some(0), "{done:?}");
+    assert_eq!(tags(), ["tag: v3", "tag: v3"]);
+    assert_eq!(journey.file_on_main("apps/env=prod/new.yaml").as_deref(), Some("tag: v3"));
+}
+
+#[tokio::test]
 async fn submit_lands_the_working_tree_of_a_checkout_with_autocrlf() {
     let files = [("apps/changed.txt", "a\nb\n"), ("apps/deleted.txt", "d\n"), ("apps/moved.txt", "m\n"), ("apps/same.txt", "s\n")];
     let (journey, server) = serving(&files).await;

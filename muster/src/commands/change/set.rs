@@ -32,7 +32,7 @@ pub struct Set {
     /// The file: from the current folder in a Git checkout, else from the root of the repository
     file: String,
     /// KEY=TEXT sets a text, KEY:=JSON a number, a boolean or other JSON, and KEY- removes the key. More files can follow, each before its
-    /// keys; files in a row share their keys. Muster changes all files or none
+    /// keys; files in a row share their keys. Write ./ before a file with = in its path. Muster changes all files or none
     #[arg(required = true, value_name = "KEY=VALUE")]
     words: Vec<String>,
     /// Change the files only if the key has this value now; with several keys, write KEY=VALUE and repeat the option
@@ -107,10 +107,22 @@ fn operand(word: &str) -> Result<Option<(Vec<Step>, Action)>, String> {
     if let Some(Ok(at)) = word.strip_suffix('-').map(place) {
         return Ok(Some((at, Action::Unset)));
     }
-    if !word.contains('=') || word.starts_with("./") || Path::new(word).is_file() {
+    if !word.contains('=') || is_file(word) {
         return Ok(None);
     }
     Assignment::parse(word).map(|Assignment { at, value }| Some((at, Action::Set(value)))).map_err(|why| format!("{word}: {why}"))
+}
+
+/// Whether a word with `=` is a file, such as `env=prod/values.yaml`. The file may be new, or have a `#DOCUMENT`. If the command cannot see
+/// its folder, the word becomes a key, and [`edits::mistakes`] refuses that.
+fn is_file(word: &str) -> bool {
+    let file = word.rsplit_once('#').map_or(word, |(file, _)| file);
+    let folder_with_sign = Path::new(word).ancestors().skip(1).filter(|folder| folder.to_string_lossy().contains('=')).last();
+    word.starts_with("./")
+        || word.starts_with("../")
+        || Path::new(word).is_file()
+        || Path::new(file).is_file()
+        || folder_with_sign.is_some_and(Path::is_dir)
 }
 
 impl Set {
