@@ -3505,7 +3505,7 @@
 - id: R-edits-read-back
   what: "a file that would say something else is not committed"
   file: crates/edits/src/syntax.rs
-  text: "say_the_same(tree, &reads_back)"
+  text: "say_the_same(wanted, &reads_back)"
   replacement: "true"
   killers: [shared_files::refused::a_file_that_cannot_be_edited_rejects_only_its_own_request]
 

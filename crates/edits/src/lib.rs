@@ -29,6 +29,7 @@ mod format;
 mod hcl;
 mod index;
 mod json;
+mod keep;
 mod lasting;
 mod layout;
 mod lines;

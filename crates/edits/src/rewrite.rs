@@ -92,7 +92,7 @@ impl<'t> Change<'t> {
         }
         let mut changed = false;
         for (at, entry) in (0..).map_while(|at| tree.entry(id, at)).enumerate() {
-            if tree.nodes[entry.key].gone || self.is_new(entry.key) {
+            if tree.nodes[entry.key].gone || self.tree.is_new(entry.key) {
                 changed = true;
             } else {
                 self.visit(writer, Some(Parent { id, at }), entry.value)?;
@@ -107,10 +107,6 @@ impl<'t> Change<'t> {
         writer.entries(self, parent, id)
     }
 
-    pub fn is_new(&self, id: Id) -> bool {
-        self.tree.nodes[id].place.is_none() && self.tree.nodes[id].replaces.is_none()
-    }
-
     /// Place of a node in the text, or of the node that it replaces.
     pub fn place(&self, id: Id) -> Place {
         let node = &self.tree.nodes[id];
@@ -120,7 +116,7 @@ impl<'t> Change<'t> {
     /// The entries of a list or map that are in the text.
     pub fn old_entries(&self, id: Id) -> Vec<Entry> {
         let mut before = 0;
-        let old = (0..).map_while(|at| self.tree.entry(id, at)).filter(|entry| !self.is_new(entry.key));
+        let old = (0..).map_while(|at| self.tree.entry(id, at)).filter(|entry| !self.tree.is_new(entry.key));
         old.map(|entry| {
             let (start, end, gone) = (self.place(entry.key).mark, self.place(entry.value).end, self.tree.nodes[entry.key].gone);
             let floor = std::mem::replace(&mut before, end);
@@ -135,7 +131,7 @@ impl<'t> Change<'t> {
     pub fn added(&self, id: Id) -> Vec<Group> {
         let (mut groups, mut after) = (Vec::<Group>::new(), None);
         for (at, entry) in self.tree.sequence(id).filter_map(|at| Some((at, self.tree.entry(id, at)?))) {
-            if !self.is_new(entry.key) {
+            if !self.tree.is_new(entry.key) {
                 after = Some(at);
                 continue;
             }

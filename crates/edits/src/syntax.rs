@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use crate::keep::{ByEntry, moves};
 use crate::rewrite::{Writer, rewrite};
 use crate::source::{Comments, Source};
 use crate::tree::Tree;
@@ -48,7 +49,37 @@ pub(crate) fn read(format: Format, file: &str) -> Result<Tree, Cause> {
 /// Writes the changes of a tree into its original file. Returns the text only if reading it gives the same tree.
 pub(crate) fn write(format: Format, file: &str, tree: &Tree) -> Result<String, Cause> {
     let text = file.trim_start_matches(BYTE_ORDER_MARK);
-    let (writer, comments): (&dyn Writer, _) = match format {
+    // If the single entries of a replaced list or map cannot be written, it is written as a whole.
+    let written = match ByEntry::of(tree).map(|by_entry| write_by_entry(format, text, by_entry)) {
+        Some(Ok(written)) => written,
+        Some(Err(_)) | None => write_tree(format, text, tree)?.0,
+    };
+    Ok(format!("{}{written}", &file[..file.len() - text.len()]))
+}
+
+fn write_by_entry(format: Format, text: &str, mut by_entry: ByEntry) -> Result<String, Cause> {
+    let (written, reads_back) = write_tree(format, text, &by_entry.tree)?;
+    if by_entry.orders.is_empty() {
+        return Ok(written);
+    }
+    let reordered = moves::reorder(&by_entry, &Source::new(&written, writer(format).1), reads_back);
+    for (list, order) in by_entry.orders {
+        by_entry.tree.nodes[list].sequence = Some(order);
+    }
+    read_back(format, &reordered, &by_entry.tree)?;
+    Ok(reordered)
+}
+
+/// The new text, and the tree that reading it gives.
+fn write_tree(format: Format, text: &str, tree: &Tree) -> Result<(String, Tree), Cause> {
+    let (writer, comments) = writer(format);
+    let written = rewrite(tree, &Source::new(text, comments), writer)?;
+    let reads_back = read_back(format, &written, tree)?;
+    Ok((written, reads_back))
+}
+
+fn writer(format: Format) -> (&'static dyn Writer, Comments) {
+    match format {
         Format::Yaml => (&yaml::Yaml, Comments::Yaml),
         Format::Json => (&json::Json, Comments::Json),
         Format::Toml => (&toml::Toml, Comments::Toml),
@@ -57,15 +88,17 @@ pub(crate) fn write(format: Format, file: &str, tree: &Tree) -> Result<String, C
         Format::Text => (&single::Single, Comments::Yaml),
         Format::Env => (&variables::Variables(Format::Env), Comments::Yaml),
         Format::Dockerfile => (&variables::Variables(Format::Dockerfile), Comments::Yaml),
-    };
-    let written = rewrite(tree, &Source::new(text, comments), writer)?;
-    let written = format!("{}{written}", &file[..file.len() - text.len()]);
-    let reads_back = read(format, &written).map_err(|cause| match cause {
+    }
+}
+
+/// Reads a written text, and refuses it unless it has the value of `wanted`.
+fn read_back(format: Format, written: &str, wanted: &Tree) -> Result<Tree, Cause> {
+    let reads_back = read(format, written).map_err(|cause| match cause {
         Cause::Unreadable { reason, .. } => Cause::NotWritable { reason: format!("the file would not be readable: {reason}") },
         other => other,
     })?;
-    if say_the_same(tree, &reads_back) {
-        Ok(written)
+    if say_the_same(wanted, &reads_back) {
+        Ok(reads_back)
     } else {
         Err(Cause::NotWritable { reason: "the file would have a different content".into() })
     }

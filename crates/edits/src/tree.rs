@@ -8,7 +8,7 @@ use std::collections::{HashMap, HashSet};
 /// The number of a node in its tree.
 pub(crate) type Id = usize;
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Tree {
     pub nodes: Vec<Node>,
     /// The root of each document. Only YAML has several.
@@ -38,7 +38,7 @@ pub(crate) struct Embedded {
     pub writable: bool,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Node {
     pub kind: Kind,
     pub place: Option<Place>,
@@ -101,7 +101,7 @@ pub(crate) enum Shape {
     Implied,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Done {
     Pushed(Id),
     Sequenced(Id),
@@ -169,6 +169,11 @@ impl Tree {
         self.sequence(map).filter_map(move |at| self.pairs(map).get(at).copied())
     }
 
+    /// Whether the text has neither this node nor one that it replaces.
+    pub fn is_new(&self, id: Id) -> bool {
+        self.nodes[id].place.is_none() && self.nodes[id].replaces.is_none()
+    }
+
     /// The text of a key or another single value.
     pub fn text(&self, id: Id) -> Option<&str> {
         match &self.nodes[id].kind {
@@ -223,7 +228,8 @@ impl Tree {
         self.done.push(Done::Replaced { slot, old });
     }
 
-    fn hang(&mut self, slot: Slot, id: Id) {
+    /// Puts a node into a slot. Unlike [`Tree::replace`], this cannot be undone.
+    pub fn hang(&mut self, slot: Slot, id: Id) {
         match slot {
             Slot::Document(index) => self.documents[index] = id,
             Slot::Embedded { text } => drop(self.embedded.entry(text).and_modify(|document| document.root = id)),

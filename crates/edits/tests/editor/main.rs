@@ -4,6 +4,7 @@ mod blocks;
 mod cases;
 mod chains;
 mod limits;
+mod lists;
 mod names;
 mod places;
 mod releases;
