@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github
+.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak histories plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -131,6 +131,10 @@ soak: ## Compare random histories with the model for SOAK_S seconds (300)
 	@rm -f .muster/soak.txt
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=model::soak)'
 	@cat .muster/soak.txt
+
+# SEED=7 plays one history, and shortens it if it fails. SEED=200..400 plays other histories.
+histories: ## Judge random histories of deploy jobs and incidents by the promises to callers; five minutes
+	@SEED='$(SEED)' $(MUSTER) with-mysql -- cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture histories::many_histories_keep_the_promises
 
 plans: ## Check statement plans and transaction locks with a history of 200,000 requests; half an hour
 	@$(MUSTER) tools nextest

@@ -30,6 +30,7 @@ PARTS = {
     "deaths": ["sweeps", "SWEEPS=killed"],
     "faults": ["sweeps", "SWEEPS=fault_sweep"],
     "soak": ["soak"],
+    "histories": ["histories"],
     "crowd": ["crowd"],
     "failover": ["failover"],
     "release": ["test-release"],

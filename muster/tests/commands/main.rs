@@ -13,6 +13,7 @@ mod events;
 mod failover;
 mod forges;
 mod guides;
+mod histories;
 mod identities;
 mod importing;
 mod incidents;
