@@ -5,6 +5,7 @@ mod actions;
 mod calls;
 mod contract;
 mod day;
+mod deploys;
 mod gateway;
 mod github;
 mod gitlab;
