@@ -3976,11 +3976,11 @@
   killers: [language::leavers_in_another_file_get_the_name_and_give_it_back]
 
 - id: R-fence-all
-  what: "the fence for all older releases drops the default of passes_fence"
+  what: "the fence drops the default of passes_fence"
   file: migrations/src/fence.rs
   text: "\"DROP DEFAULT\""
   replacement: "\"SET DEFAULT 0\""
-  killers: [fence::the_fence_for_all_older_releases_refuses_their_rows_until_it_is_lifted]
+  killers: [fence::the_fence_refuses_the_rows_of_older_releases_until_it_is_lifted]
 
 - id: R-read-many-size
   what: "a file that is read with many others has the same limit on its size"

@@ -41,11 +41,8 @@ GRANT UPDATE (needed, given, status, code, message, operation_id, ended_at, vers
 -- admit binds a person to an account at the first sign-in. It cannot change that, nor a lock-out. Older servers need UPDATE for a shared lock.
 GRANT INSERT ON muster.sign_in_account TO 'muster_admit'@'%';
 GRANT UPDATE ON muster.lockout_gate TO 'muster_admit'@'%';
--- admit counts merged groups in hot_row. After a rollback, the previous version needs the other three tables.
+-- admit counts merged groups in hot_row.
 GRANT INSERT, UPDATE ON muster.hot_row TO 'muster_admit'@'%';
-GRANT INSERT, UPDATE ON muster.hot_permit TO 'muster_admit'@'%';
-GRANT INSERT, DELETE ON muster.hot_intent TO 'muster_admit'@'%';
-GRANT INSERT ON muster.hot_verdict TO 'muster_admit'@'%';
 
 -- claim-round, settle, sweep, ops: perform effects and settle batches.
 GRANT SELECT ON muster.* TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
@@ -112,5 +109,3 @@ GRANT UPDATE, DELETE ON muster.idempotency_record TO 'muster_sweep'@'%', 'muster
 GRANT UPDATE, DELETE ON muster.operation_content TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.request_path TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT DELETE ON muster.outbox TO 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT DELETE ON muster.hot_intent TO 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT DELETE ON muster.hot_verdict TO 'muster_sweep'@'%', 'muster_ops'@'%';

@@ -1,12 +1,11 @@
-//! Adds and lifts the fence, by which the database refuses the writes of older releases. The fence is no migration, because the previous
-//! release must work after each migration.
+//! Adds and lifts the fence, by which the database refuses the writes of releases before 2a794981.
 //!
-//! A release without rules does not write `merge_batch_request.cleared`. With the fence, its rows get 0, and a CHECK refuses them. Only the
-//! revokes of expired accesses pass. No older release writes `passes_fence`. Without a default for it, strict mode refuses their rows.
+//! Those releases do not write `passes_fence`. Without a default for it, strict mode refuses their rows. The fence also has a CHECK on
+//! `merge_batch_request.cleared`, because release 2a794981 turns rules on only if it finds that CHECK.
 
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Opts};
-use shared::read::doctor::fence::{Fence, READ_FENCE};
+use shared::read::doctor::fence::{FenceCheck, READ_FENCE};
 
 use crate::MigrationError;
 
@@ -28,35 +27,26 @@ const FIND_TABLES: &str = "SELECT CONCAT(table_name) FROM information_schema.col
     AND table_name IN ('merge_batch_request', 'merge_batch', 'proposal', 'decision') AND column_name = 'passes_fence' \
     AND (column_default IS NOT NULL) = ?";
 
-/// The releases that the fence refuses. `true` and `false` stand for `WithoutRules` and `Nothing`.
+/// Whether the database refuses the requests, proposals, decisions and rounds of releases before 2a794981.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fenced {
-    Nothing,
-    /// The requests of releases that know no rules. A fence for all older releases stays.
-    WithoutRules,
-    /// The requests, proposals, decisions and rounds of all older releases.
-    AllOlder,
-}
-
-impl From<bool> for Fenced {
-    fn from(is_wanted: bool) -> Self {
-        if is_wanted { Self::WithoutRules } else { Self::Nothing }
-    }
+pub enum Fence {
+    On,
+    Off,
 }
 
 /// Adds the fence to the migrated database of `url`, or lifts it. Returns whether the database has changed.
 ///
 /// # Errors
 /// If the database cannot be reached, or refuses a statement.
-pub async fn set_fence(url: &str, authorities: &[u8], wanted: impl Into<Fenced>) -> Result<bool, MigrationError> {
-    set_fence_of(crate::options(url, authorities)?, wanted.into()).await
+pub async fn set_fence(url: &str, authorities: &[u8], wanted: Fence) -> Result<bool, MigrationError> {
+    set_fence_of(crate::options(url, authorities)?, wanted).await
 }
 
 /// As [`set_fence`], for a database given by connection options.
 ///
 /// # Errors
 /// As [`set_fence`].
-pub async fn set_fence_of(options: Opts, wanted: Fenced) -> Result<bool, MigrationError> {
+pub async fn set_fence_of(options: Opts, wanted: Fence) -> Result<bool, MigrationError> {
     let mut session = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
     let changed = change(&mut session, wanted).await;
     let closed = session.disconnect().await;
@@ -65,24 +55,24 @@ pub async fn set_fence_of(options: Opts, wanted: Fenced) -> Result<bool, Migrati
     Ok(changed)
 }
 
-async fn change(session: &mut Conn, wanted: Fenced) -> Result<bool, mysql_async::Error> {
+async fn change(session: &mut Conn, wanted: Fence) -> Result<bool, mysql_async::Error> {
     session.query_drop(LIMIT_WAIT).await?;
-    let is_changed = change_check(session, wanted != Fenced::Nothing).await?;
+    let is_changed = change_check(session, wanted).await?;
     let default = match wanted {
-        Fenced::Nothing => "SET DEFAULT 0",
-        Fenced::WithoutRules => return Ok(is_changed),
-        Fenced::AllOlder => "DROP DEFAULT",
+        Fence::On => "DROP DEFAULT",
+        Fence::Off => "SET DEFAULT 0",
     };
-    let tables: Vec<String> = session.exec(FIND_TABLES, (wanted == Fenced::AllOlder,)).await?;
+    let tables: Vec<String> = session.exec(FIND_TABLES, (wanted == Fence::On,)).await?;
     for table in &tables {
         session.query_drop(format!("ALTER TABLE {table} ALTER COLUMN passes_fence {default}")).await?;
     }
     Ok(is_changed || !tables.is_empty())
 }
 
-async fn change_check(session: &mut Conn, is_wanted: bool) -> Result<bool, mysql_async::Error> {
-    let found: Fence = session.exec_first(READ_FENCE, ()).await?.unwrap_or_default();
-    let is_as_wanted = if is_wanted { found.is_complete() } else { found == Fence::default() };
+async fn change_check(session: &mut Conn, wanted: Fence) -> Result<bool, mysql_async::Error> {
+    let is_wanted = wanted == Fence::On;
+    let found: FenceCheck = session.exec_first(READ_FENCE, ()).await?.unwrap_or_default();
+    let is_as_wanted = if is_wanted { found.is_complete() } else { found == FenceCheck::default() };
     if is_as_wanted {
         return Ok(false);
     }
@@ -90,7 +80,7 @@ async fn change_check(session: &mut Conn, is_wanted: bool) -> Result<bool, mysql
     let statements = [
         (found.has_default, RESTORE_DEFAULT),
         (found.has_check, DROP_CHECK),
-        (is_wanted && found != Fence::default(), CLEAR_EARLIER_ROWS),
+        (is_wanted && found != FenceCheck::default(), CLEAR_EARLIER_ROWS),
         (is_wanted, ADD),
     ];
     for (_, statement) in statements.into_iter().filter(|(is_needed, _)| *is_needed) {

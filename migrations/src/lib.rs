@@ -8,7 +8,7 @@ mod fence;
 mod users;
 mod version;
 
-pub use fence::{Fenced, set_fence, set_fence_of};
+pub use fence::{Fence, set_fence, set_fence_of};
 pub use users::{create_users, grant_to_server, roles};
 pub use version::server_warning;
 

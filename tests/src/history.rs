@@ -113,7 +113,7 @@ const PARTS: [Part; 20] = [
                  CONCAT('old-', n), CONCAT('old-', n), SHA2(n, 256), '{}', SHA2('{}', 256), 1, 5, @at, CURRENT_TIMESTAMP(6)",
         per_batch: true,
     },
-    // Rows that merging leaves until they are purged, and rows that it keeps.
+    // Rows that merging leaves.
     Part { table: "hot_row", columns: "row_key, merged_at", values: "CONCAT('target:old-', n), @at", per_batch: true },
     Part { table: "hot_permit", columns: "row_key, slot", values: "CONCAT('target:old-', n), 0", per_batch: true },
     Part {

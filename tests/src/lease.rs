@@ -61,7 +61,7 @@ pub async fn lease() -> Lease {
         migrate(&mut session, &database, &url, &run.unwrap_or_default()).await;
     }
     empty(&mut session, &database).await;
-    migrations::set_fence(&url, &[], false).await.expect("the fence of an earlier test can be lifted");
+    migrations::set_fence(&url, &[], migrations::Fence::Off).await.expect("the fence of an earlier test can be lifted");
     Lease { _session: session, url }
 }
 

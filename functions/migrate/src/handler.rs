@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use adapters::config::{Addresses, MigrateConfig, secret_of};
 use adapters::queue::{SdkConfig, causes};
 use adapters::secret::DatabaseSecret;
-use migrations::Fenced;
+use migrations::Fence;
 use serde_json::{Value, json};
 use shared::BoxFuture;
 use shared::{AddressSource, Tls};
@@ -41,14 +41,19 @@ impl Migrator {
 }
 
 /// Applies the missing migrations, then creates the users. A repeated call changes only passwords that have changed in the secrets. Takes
-/// `{}`; returns `{"outcome": "done", "applied": […], "version", "users": […]}`. With `{"fence": true}` it also adds the fence that rules
-/// need, and with `{"fence": "all"}` the fence for all older releases. `{"fence": false}` lifts both. The answer repeats `fence`.
+/// `{}`; returns `{"outcome": "done", "applied": […], "version", "users": […]}`. With `{"fence": true}` or `{"fence": "all"}` it also adds
+/// the fence, and `{"fence": false}` lifts it. The answer repeats `fence`.
 ///
 /// # Errors
 /// A sentence that says what could not be read or done. Earlier steps stay done.
 pub fn handle(migrator: &Migrator, event: Value) -> BoxFuture<'_, Result<Value, lambda_runtime::Error>> {
     Box::pin(async move {
-        let fence = if event["fence"] == "all" { Some(Fenced::AllOlder) } else { event["fence"].as_bool().map(Fenced::from) };
+        let fence = match &event["fence"] {
+            Value::Bool(true) => Some(Fence::On),
+            Value::String(word) if word == "all" => Some(Fence::On),
+            Value::Bool(false) => Some(Fence::Off),
+            _ => None,
+        };
         if !(event.is_null() || event == fence.map_or_else(|| json!({}), |_| json!({ "fence": event["fence"] }))) {
             return Err(r#"migrate accepts only the event {}, {"fence": true}, {"fence": "all"} or {"fence": false}"#.into());
         }
@@ -71,7 +76,7 @@ pub fn handle(migrator: &Migrator, event: Value) -> BoxFuture<'_, Result<Value, 
     })
 }
 
-async fn from_secrets(migrator: &Migrator, name: &str, fence: Option<Fenced>) -> Result<(Vec<String>, Vec<String>), String> {
+async fn from_secrets(migrator: &Migrator, name: &str, fence: Option<Fence>) -> Result<(Vec<String>, Vec<String>), String> {
     let authorities = match &migrator.config.tls {
         Tls::Always { authorities } => authorities.as_slice(),
         Tls::AsAddressed => &[],

@@ -30,7 +30,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 use clap::{Args, CommandFactory, Parser, Subcommand};
-use migrations::{Fenced, MigrationError};
+use migrations::{Fence, MigrationError};
 use serde_json::json;
 
 use crate::client::failure::Failure;
@@ -200,13 +200,13 @@ pub struct MigrateOptions {
     /// Give this database user the rights that `muster serve` needs, and end its right to write to all tables
     #[arg(long, value_name = "USER[@HOST]")]
     serve_user: Option<String>,
-    /// Add the fence that rules need: the database then refuses the requests of a Muster that knows no rules
+    /// Add the fence that rules need: the database then refuses the requests, approvals and rounds of releases before 2a794981
     #[arg(long)]
     fence: bool,
-    /// Add the fence for all older releases, which ignore holds and lock-outs: the database refuses their requests, approvals and rounds
-    #[arg(long)]
+    /// The same as --fence
+    #[arg(long, hide = true)]
     fence_all: bool,
-    /// Lift both fences, before you go back to an older release
+    /// Lift the fence
     #[arg(long, conflicts_with_all = ["fence", "fence_all"])]
     no_fence: bool,
 }
@@ -299,14 +299,13 @@ pub async fn migrate(options: MigrateOptions, screen: &Screen) -> Result<ExitCod
     }
     let mut answer = json!({ "applied": applied });
     if options.fence || options.fence_all || options.no_fence {
-        let wanted = if options.fence_all { Fenced::AllOlder } else { options.fence.into() };
+        let wanted = if options.no_fence { Fence::Off } else { Fence::On };
         migrations::set_fence(&options.database, &authorities, wanted).await?;
         screen.say(match wanted {
-            Fenced::AllOlder => "the database has the fence: it refuses the requests, approvals and rounds of all older releases",
-            Fenced::WithoutRules => "the database has the fence: it refuses the requests of a Muster that knows no rules",
-            Fenced::Nothing => "the database has no fence: an older Muster can admit requests, and it ignores all rules",
+            Fence::On => "the database has the fence: it refuses the requests, approvals and rounds of releases before 2a794981",
+            Fence::Off => "the database has no fence: an older Muster can admit requests, and it ignores all rules",
         });
-        answer["fence"] = (wanted != Fenced::Nothing).into();
+        answer["fence"] = (wanted == Fence::On).into();
     }
     screen.answer(&answer, |_| {});
     Ok(ExitCode::SUCCESS)

@@ -54,7 +54,7 @@ pub async fn start(database: Option<&str>, forge: ForgeKind, samples: bool) -> R
     migrations::apply(&database_url).await?;
     // Rules need the fence. Only a new database gets it, because an older version may use any other one, too.
     if server.is_some() || samples {
-        migrations::set_fence(&database_url, &[], true).await?;
+        migrations::set_fence(&database_url, &[], migrations::Fence::On).await?;
     }
     let forge = SampleForge::start(forge.key().parse()?, PIPELINE_TAKES).await.context("the demo cannot start its forge")?;
     Ok(Demo { database_url, database: server, forge, webhook_token: sample::secret(), story: samples.then(Story::read).transpose()? })

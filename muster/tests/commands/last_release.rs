@@ -1,5 +1,5 @@
-//! `make test-release`: the binary of release a482c83 runs on today's schema, beside today's binary. The tests show what that release
-//! still does right, what it gets wrong, and what the fence refuses. CHANGELOG.md has a step of the upgrade for the rest.
+//! `make test-release`: the binary of release 2a794981 runs on today's schema, beside today's binary. Each version must continue with
+//! what the other one has stored.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use shared::rules::FILE;
 
 use self::Version::{New, Old};
 use crate::issuer::Issuer;
-use crate::running::{Done, Server, command_of, muster, run};
+use crate::running::{Done, Server, command_of, run};
 
 const SHOP: &str = "access/production/shop.yaml";
 
@@ -91,18 +91,8 @@ impl Both {
         answer["proposal_id"].as_str().or(answer["operation_id"].as_str()).unwrap_or_else(|| panic!("{line}: {done:?}")).to_owned()
     }
 
-    /// The old server must fail, and store no request, proposal, decision or batch.
-    async fn expect_fenced(&mut self, person: &str, line: &str) {
-        let rows = "(SELECT 1 FROM operation UNION ALL SELECT 1 FROM proposal UNION ALL SELECT 1 FROM decision \
-                    UNION ALL SELECT 1 FROM merge_batch) AS stored_rows";
-        let before = self.journey.world.count(rows).await;
-        let done = self.call(Old, Old, person, line).await;
-        let is_refused = done.code == Some(5) || done.out.contains("the database refused the statement claim.");
-        assert!(is_refused && self.journey.world.count(rows).await == before, "{line}: {done:?}");
-    }
-
-    async fn migrate(&self, option: &str) {
-        let done = run(muster(&["migrate", "--database", self.journey.world.url(), option])).await;
+    async fn migrate(&self, version: Version, option: &str) {
+        let done = run(command_of(&version.binary(), &["migrate", "--database", self.journey.world.url(), option])).await;
         assert_eq!(done.code, Some(0), "{done:?}");
     }
 
@@ -128,7 +118,7 @@ impl Both {
 #[ignore = "needs the released binary: make test-release"]
 async fn each_version_approves_and_lands_what_the_other_has_admitted() {
     let mut both = Both::new().await;
-    both.migrate("--fence").await;
+    both.migrate(Old, "--fence").await;
     both.expect(New, "olga", "rules on -m upgrade", 0, "").await;
     for (number, one, other) in [(41, Old, New), (42, New, Old)] {
         both.run_servers(&[one, other]).await;
@@ -162,99 +152,77 @@ async fn each_version_approves_and_lands_what_the_other_has_admitted() {
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
-async fn the_release_ignores_a_hold_until_the_fence_refuses_it() {
+async fn both_versions_work_behind_each_fence() {
     let mut both = Both::new().await;
-    both.expect(New, "ann", "set SHOP tag=v39 --hold --reason outage --wait", 0, "MERGED").await;
-    both.expect(New, "ann", "set SHOP tag=v41 --sequence 41", 8, "outage").await;
-    both.run_servers(&[Old]).await;
-    both.expect(Old, "ann", "set SHOP tag=v41 --sequence 41 --wait", 0, "MERGED").await;
-    both.assert_tag("v41");
-
-    both.run_servers(&[New]).await;
-    both.migrate("--fence-all").await;
-    both.expect(New, "ann", "release SHOP tag", 0, "Released").await;
-    both.expect(New, "olga", "pause -m incident", 0, "").await;
-    let before_hold = both.ask(New, "ann", "set SHOP tag=v42 --subject own --sequence 42").await;
-    let hold = both.ask(New, "ann", "set SHOP tag=v38 --hold --reason outage").await;
-    both.run_servers(&[Old]).await;
-    both.expect(Old, "olga", "resume -m over", 0, "").await;
-    both.expect_fenced("ann", "set SHOP tag=v43 --sequence 43").await;
-    both.expect_fenced("olga", "round").await;
-    both.run_servers(&[Old, New]).await;
-    both.expect(New, "ann", &format!("watch {before_hold}"), 8, "is held by").await;
-    both.expect(New, "ann", &format!("watch {hold}"), 0, "MERGED").await;
-    both.assert_tag("v38");
-
-    // A rollback.
-    both.migrate("--no-fence").await;
-    both.run_servers(&[Old]).await;
-    both.expect(Old, "ann", "set SHOP tag=v44 --sequence 44 --wait", 0, "MERGED").await;
+    for (number, (migrating, option)) in
+        [(Old, "--fence"), (Old, "--fence-all"), (New, "--fence"), (New, "--fence-all")].into_iter().enumerate()
+    {
+        both.migrate(New, "--no-fence").await;
+        both.migrate(migrating, option).await;
+        for version in [Old, New] {
+            both.expect(version, "olga", "rules on -m upgrade", 0, "").await;
+            let proposal = both.ask(version, "ann", &format!("grant ann@x.org db{number}{version:?}")).await;
+            both.expect(version, "bob", &format!("approve {proposal} --yes"), 0, "APPROVED").await;
+            both.expect(version, "ann", &format!("watch {proposal}"), 0, "MERGED").await;
+            both.expect(version, "olga", "rules off -m next", 0, "").await;
+        }
+    }
     both.audit().await;
 }
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
-async fn the_release_ignores_a_split_until_the_fence_refuses_it() {
+async fn each_version_obeys_the_hold_of_the_other() {
+    let mut both = Both::new().await;
+    for (number, one, other) in [(41, Old, New), (42, New, Old)] {
+        let job = format!("set SHOP tag=v{number} --sequence {number} --wait");
+        both.expect(one, "ann", "set SHOP tag=v39 --hold --reason outage --wait", 0, "MERGED").await;
+        both.expect(other, "ann", &job, 8, "outage").await;
+        both.expect(other, "ann", "release SHOP tag", 0, "Released").await;
+        both.expect(one, "ann", &job, 0, "MERGED").await;
+        both.expect(other, "ann", &format!("set SHOP tag=v1 --sequence {}", number - 1), 7, "").await;
+        both.assert_tag(&format!("v{number}"));
+    }
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn the_release_obeys_a_split_and_a_lock_out() {
     let mut both = Both::new().await;
     both.expect(New, "olga", "partition split production --folder access/production/ -m review", 0, "").await;
     both.expect(New, "olga", "pause production -m review", 0, "").await;
-    let paused = both.ask(New, "ann", "set SHOP tag=v41").await;
-    both.run_servers(&[Old]).await;
-    both.expect(Old, "ann", "grant ann@x.org db --wait", 0, "MERGED").await;
-    both.expect(Old, "olga", "resume production -m reviewed", 0, "").await;
-    both.expect(Old, "ann", &format!("watch {paused}"), 0, "MERGED").await;
-    // The release admits this change to `default`, so it lands in spite of the pause.
-    both.expect(Old, "olga", "pause production -m review", 0, "").await;
-    both.expect(Old, "ann", "set SHOP tag=v42 --wait", 0, "MERGED").await;
-    both.assert_tag("v42");
-
-    both.migrate("--fence-all").await;
-    both.expect_fenced("ann", "set SHOP tag=v43").await;
-    both.run_servers(&[Old, New]).await;
-    both.expect(New, "olga", "resume production -m reviewed", 0, "").await;
-    both.expect(New, "ann", "set SHOP tag=v44 --wait", 0, "MERGED").await;
-    both.assert_tag("v44");
-    both.audit().await;
-}
-
-#[tokio::test]
-#[ignore = "needs the released binary: make test-release"]
-async fn the_release_ignores_a_lock_out_and_the_fence_refuses_all_but_orders() {
-    let mut both = Both::new().await;
-    both.migrate("--fence").await;
-    both.expect(Old, "olga", "rules on -m upgrade", 0, "").await;
-    let (first, second) = (both.ask(New, "ann", "grant ann@x.org db1").await, both.ask(Old, "ann", "grant ann@x.org db2").await);
     both.expect(New, "olga", "offboard bob@x.org -m left", 0, "is locked out").await;
-    both.expect(New, "bob", &format!("approve {first} --yes"), 3, "locked out").await;
-    both.expect(Old, "bob", &format!("approve {first} --yes"), 0, "APPROVED").await;
-    both.expect(New, "ann", &format!("watch {first}"), 0, "MERGED").await;
-
-    both.migrate("--fence-all").await;
-    both.expect_fenced("bob", &format!("approve {second} --yes")).await;
-    both.expect_fenced("bob", &format!("deny {second} --yes")).await;
-    both.expect_fenced("bob", "grant bob@x.org db3").await;
-    both.expect_fenced("bob", "set SHOP tag=v41").await;
-    both.expect(New, "cy", &format!("approve {second} --yes"), 0, "APPROVED").await;
-    both.expect(New, "ann", &format!("watch {second}"), 0, "MERGED").await;
-    // So the upgrade must also stop all processes of the release.
-    both.expect(Old, "bob", "accesses", 0, "ann@x.org").await;
-    both.expect(Old, "bob", "pause -m still-here", 0, "").await;
+    let new_edit = both.ask(New, "ann", "set SHOP worker.|tag=v2").await;
+    both.run_servers(&[Old]).await;
+    both.expect(Old, "bob", "grant bob@x.org db", 3, "locked out").await;
+    let paused = both.ask(Old, "ann", "set SHOP tag=v41").await;
+    both.expect(Old, "ann", "grant ann@x.org db --wait", 0, "MERGED").await;
+    both.assert_tag("v40");
+    both.expect(Old, "olga", "resume production -m reviewed", 0, "").await;
+    for id in [new_edit, paused] {
+        both.expect(Old, "ann", &format!("watch {id}"), 0, "MERGED").await;
+    }
+    both.assert_tag("v41");
     both.audit().await;
 }
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
-async fn after_a_rollback_a_new_edit_stops_the_rounds_until_it_is_withdrawn() {
+async fn the_release_revokes_the_entries_that_the_new_version_has_granted() {
     let mut both = Both::new().await;
+    let team = "access/teams/core.yaml";
+    both.journey.forge.push_as("dora", "main", &[(team, Some("members:\n- dora@x.org\n"))], "Add the team").await.expect("a push");
+    let template = r#"entry_template={"path":"access/teams/{target_key}.yaml","at":["members"],"value":"{subject_id}"}"#;
+    both.run_servers(&[New]).await;
+    both.expect(New, "olga", &format!("partition set default --set {template} -m teams"), 0, "").await;
+    both.expect(New, "ann", "grant ann@x.org core --wait", 0, "MERGED").await;
     both.expect(New, "olga", "pause -m rollback", 0, "").await;
-    let new_edit = both.ask(New, "ann", "set SHOP tag=v41 worker.|tag=v2").await;
-    let grant = both.ask(New, "ann", "grant ann@x.org db").await;
+    let waiting = both.ask(New, "bob", "grant bob@x.org core").await;
     both.run_servers(&[Old]).await;
     both.expect(Old, "olga", "resume -m rollback", 0, "").await;
-    let round = both.call(Old, Old, "olga", "round").await;
-    assert_eq!(both.journey.world.count("merge_batch").await, 0, "{round:?}");
-    both.expect(Old, "ann", &format!("withdraw {new_edit}"), 0, "").await;
-    both.expect(Old, "ann", &format!("watch {grant}"), 0, "MERGED").await;
-    both.assert_tag("v40");
+    both.expect(Old, "bob", &format!("watch {waiting}"), 0, "MERGED").await;
+    both.expect(Old, "ann", "revoke ann@x.org core --wait", 0, "MERGED").await;
+    assert_eq!(both.journey.file_on_main(team).as_deref(), Some("members:\n- dora@x.org\n- bob@x.org"));
     both.audit().await;
 }

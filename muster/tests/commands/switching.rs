@@ -49,6 +49,6 @@ async fn rules_go_on_after_the_fence_and_doctor_warns_while_they_are_off() {
     expect(operate(&["forget", "bob@example.com", "-m", "has left", "--dry-run"]).await, 0, "partition default names the person");
 
     expect(operate(&["rules", "off", "-m", "rollback"]).await, 0, "The open proposal");
-    expect(migrate("--fence-all").await, 0, "all older releases");
+    expect(migrate("--fence-all").await, 0, "has the fence");
     expect(migrate("--no-fence").await, 0, "has no fence");
 }

@@ -5,11 +5,12 @@ use places::Places;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::compat::PLACES_MARKER;
 use crate::paths;
 
 const SUBJECT: &str = "{subject_id}";
 const TARGET: &str = "{target_key}";
+/// The column stores `places` as a template with this path, which no file can have.
+const PLACES_MARKER: &str = "/places, which this version of Muster cannot write";
 /// The column is a TEXT.
 const COLUMN_BYTES_MAX: usize = 65_535;
 

@@ -41,12 +41,6 @@ impl Layout {
         Ok(Self { path_template: path_template.to_owned(), listing })
     }
 
-    /// The value for the column `path_template`.
-    pub fn stored_path_template(&self) -> String {
-        let prefix = if self.listing.is_some() { UNUSED_TEMPLATE_PREFIX } else { "" };
-        format!("{prefix}{}", self.path_template)
-    }
-
     /// The reader and writer of this layout's files.
     pub fn places(&self) -> Cow<'_, Places> {
         match &self.listing {
@@ -117,12 +111,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_version_without_entries_refuses_the_stored_path_template() {
+    fn a_path_template_is_read_with_and_without_its_released_prefix() {
         let listing = Listing::of_entry_template(json!({ "path": "teams/{target_key}.yaml", "value": "{subject_id}" })).unwrap();
         let layout = Layout { path_template: "access/{target_key}/{subject_id}".into(), listing: Some(listing.clone()) };
-        let column = layout.stored_path_template();
-        assert!(crate::paths::check_path(&column).unwrap_err().contains("is absolute"));
-        assert_eq!(Layout::stored(&column, Some(&listing.column())).unwrap(), layout);
+        for column in ["access/{target_key}/{subject_id}", "/access/{target_key}/{subject_id}"] {
+            assert_eq!(Layout::stored(column, Some(&listing.column())).unwrap(), layout);
+        }
     }
 
     #[test]

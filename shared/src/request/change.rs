@@ -195,7 +195,6 @@ fn by_path<'c>(edits: impl IntoIterator<Item = &'c FileEdit>) -> BTreeMap<&'c st
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use crate::compat::EDITS_MARKER;
     use serde_json::json;
 
     #[test]
@@ -211,14 +210,5 @@ mod tests {
         let stored = serde_json::to_value(&undone).unwrap();
         assert!(stored.is_object());
         assert_eq!(serde_json::from_value::<Change>(stored).unwrap(), undone);
-    }
-
-    #[test]
-    fn a_version_without_edits_cannot_delete_an_edited_file() {
-        let change: Change = serde_json::from_value(json!({ "edits": [{ "path": "a.yaml", "at": ["members"], "add": "ann" }] })).unwrap();
-        let rows = change.path_rows(|_| false);
-        let undone: Vec<&str> = rows.iter().filter(|row| !row.deletes).map(|row| row.path.as_str()).collect();
-        assert_eq!(undone, [EDITS_MARKER]);
-        assert!(crate::paths::check_path(EDITS_MARKER).unwrap_err().contains("is absolute"));
     }
 }

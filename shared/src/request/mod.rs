@@ -27,7 +27,6 @@ pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
 pub use replace::{is_same, replace};
 pub use stored::{LAYOUT_FILES, PathRow, place_of};
 
-pub use crate::compat::EDITS_MARKER as EDITED;
 pub use text::{other_than_json, text_of};
 pub use undo::{can_expire, tells_its_opposite, undo};
 

@@ -9,7 +9,6 @@ use serde_json::{Map, Value};
 use super::change::{Base, Change, FileChange, FileEdit};
 use super::earlier::Earlier;
 use super::entries::{Entries, Implied};
-use crate::compat::{self, SKIPPED_BY_OLD_UNDO};
 use crate::ids::OperationId;
 
 impl Serialize for Change {
@@ -75,7 +74,7 @@ impl<'de> Deserialize<'de> for Change {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PathRow {
     pub path: String,
-    /// The change deletes the file, or the row is [`SKIPPED_BY_OLD_UNDO`].
+    /// The change deletes the file. Releases up to 2a794981 also set it for an edited file.
     pub deletes: bool,
     /// JSON of the places that are edited; `None`: the whole file.
     pub places: Option<String>,
@@ -96,7 +95,7 @@ impl Change {
             places: None,
             creates: file.content.is_some() && !matches!(file.base, Some(Base::Sha256(_))),
         };
-        let edited = |path: &str, places| PathRow { path: path.to_owned(), deletes: SKIPPED_BY_OLD_UNDO, places, creates: false };
+        let edited = |path: &str, places| PathRow { path: path.to_owned(), deletes: false, places, creates: false };
         let mut rows: Vec<PathRow> = self.all_files().map(whole).collect();
         for (path, edits) in self.all_edits_by_path() {
             let places: Vec<Edit> = edits.into_iter().map(place_of).collect();
@@ -105,9 +104,6 @@ impl Change {
         let replaces_layout_file = self.all_files().any(|file| is_layout_file(&file.path));
         if replaces_layout_file || self.entries.is_some() {
             rows.push(edited(LAYOUT_FILES, (!replaces_layout_file).then(|| "[]".into())));
-        }
-        if self.all_edits().next().is_some() || self.entries.is_some() {
-            rows.push(compat::edits_marker_row());
         }
         rows
     }

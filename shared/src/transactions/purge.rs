@@ -2,14 +2,13 @@
 //!
 //! Rows are found by plain reads and deleted through their primary keys. A removable row stays removable, so the delete needs no
 //! further check. Two purges at the same time remove each row once.
-//! Locks, in house order: waiting rows, contents, paths, outbox, idempotency records, intents and their verdicts, proposals, decisions, their marks.
+//! Locks, in house order: waiting rows, contents, paths, outbox, idempotency records, proposals, decisions, their marks.
 //! Histories, audit, members, operations and batches are never removed.
 
 pub(super) mod proposals;
 
 use serde_json::json;
 
-use crate::compat;
 use crate::error::StoreError;
 use crate::ids::OperationId;
 use crate::sql::sql;
@@ -27,7 +26,7 @@ const WINDOW: u32 = 2_000;
 #[derive(Debug, Clone, Copy)]
 pub struct Purge;
 
-/// Idempotency records, outbox rows, intents and their verdicts, and proposals, after their retention time.
+/// Idempotency records, outbox rows and proposals, after their retention time.
 #[derive(Debug, Clone, Copy)]
 pub struct PurgeDated {
     pub dry_run: bool,
@@ -50,8 +49,6 @@ pub struct Purged {
     pub contents: u64,
     pub paths: u64,
     pub waiting_rows: u64,
-    /// Expired intents, and verdicts that are older than an hour.
-    pub intents: u64,
     /// Ended proposals, without their decisions.
     pub proposals: u64,
     /// Where [`PurgeContents`] continues; `None`: it has checked all contents.
@@ -60,7 +57,7 @@ pub struct Purged {
 
 impl Purged {
     pub fn total(&self) -> u64 {
-        self.idempotency + self.outbox + self.contents + self.paths + self.waiting_rows + self.intents + self.proposals
+        self.idempotency + self.outbox + self.contents + self.paths + self.waiting_rows + self.proposals
     }
 
     pub fn add(&mut self, other: &Self) {
@@ -69,7 +66,6 @@ impl Purged {
         self.contents += other.contents;
         self.paths += other.paths;
         self.waiting_rows += other.waiting_rows;
-        self.intents += other.intents;
         self.proposals += other.proposals;
         self.next.clone_from(&other.next);
     }
@@ -195,8 +191,7 @@ async fn dated(tx: &mut Tx<'_>) -> Result<Purged, StoreError> {
     keys.sort_unstable();
     let keys: Vec<_> = keys.into_iter().map(|(principal, key)| json!({ "p": principal, "k": key })).collect();
     let idempotency = tx.write_list(DELETE_EXPIRED_KEYS, &keys).await?;
-    let intents = compat::purge_intents(tx, DATED_MAX).await?;
-    Ok(Purged { outbox, idempotency, intents, proposals: proposals::remove_old(tx).await?, ..Purged::default() })
+    Ok(Purged { outbox, idempotency, proposals: proposals::remove_old(tx).await?, ..Purged::default() })
 }
 
 /// Begins at a random place. Otherwise a large system might check only contents of accesses in force, and never reach the removable ones

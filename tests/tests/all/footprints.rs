@@ -259,6 +259,6 @@ async fn the_clean_up_locks_only_the_rows_that_it_deletes() {
     world.add_history(60).await;
     let (purged, locks) = locks_of(&world, &PurgeDated { dry_run: false }).await;
     // One event of each request, one effect of each batch of twenty; and each request's key.
-    assert_eq!((purged.outbox, purged.idempotency, purged.intents), (63, 60, 63));
-    assert_eq!(locks, rows(&[("outbox", 63), ("idempotency_record", 60), ("hot_intent", 3), ("hot_verdict", 60)]));
+    assert_eq!((purged.outbox, purged.idempotency), (63, 60));
+    assert_eq!(locks, rows(&[("outbox", 63), ("idempotency_record", 60)]));
 }

@@ -1,4 +1,4 @@
-//! The fence: a CHECK that refuses the waiting rows of a version of Muster without rules. `migrate` adds and lifts it.
+//! Finds the fence by its CHECK, which every fence since release a482c83 has. `migrate` adds and lifts the fence.
 
 use crate::error::StoreError;
 use crate::store::Store;
@@ -6,7 +6,7 @@ use crate::store::Store;
 /// What an administrator does to add the fence.
 pub const ADD_FENCE: &str = "run `muster migrate --fence --database URL`, or call the function migrate with {\"fence\": true}";
 
-/// Returns the columns of [`Fence`].
+/// Returns the columns of [`FenceCheck`].
 pub const READ_FENCE: &str = concat!(
     "/* doctor.read_fence */ SELECT \
     EXISTS (SELECT 1 FROM information_schema.check_constraints \
@@ -20,21 +20,21 @@ pub const READ_FENCE: &str = concat!(
     ") AS is_disabled"
 );
 
-/// The parts of the fence that the database has.
+/// The parts of the CHECK that the database has.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, mysql_async::prelude::FromRow)]
-pub struct Fence {
+pub struct FenceCheck {
     pub has_check: bool,
     /// A row that does not name the column `cleared` gets 0.
     pub has_default: bool,
     pub is_disabled: bool,
 }
 
-impl Fence {
+impl FenceCheck {
     pub fn is_complete(self) -> bool {
         self.has_check && self.has_default && !self.is_disabled
     }
 }
 
 pub async fn is_fenced(store: &Store) -> Result<bool, StoreError> {
-    Ok(store.first::<Fence>(READ_FENCE, ()).await?.is_some_and(Fence::is_complete))
+    Ok(store.first::<FenceCheck>(READ_FENCE, ()).await?.is_some_and(FenceCheck::is_complete))
 }

@@ -255,7 +255,7 @@ async fn write(
         (&settings.project).into(),
         (&settings.target_branch).into(),
         settings.project_id.into(),
-        settings.layout().stored_path_template().into(),
+        settings.layout().path_template.into(),
         settings.listing.as_ref().map(Listing::column).into(),
         json!(settings.allowed_prefixes).to_string().into(),
         settings.message_template.as_deref().into(),

@@ -1,5 +1,6 @@
 //! Rules and proposals work with the rights of each function. No function can change what an owner decides about.
 
+use local::migrations::Fence;
 use muster_tests::journey::stop_at;
 use muster_tests::{admit, grant};
 use serde_json::json;
@@ -16,7 +17,7 @@ use crate::ops::rules::{push, rules, set_fence};
 async fn each_function_has_its_rights_for_rules_and_proposals() {
     let all = Divided::new().await;
     let (journey, world, store) = (&all.journey, &all.journey.world, &all.store("admit").await);
-    set_fence(world, true).await;
+    set_fence(world, Fence::On).await;
     push(journey, "main", FILE, Some(&rules("bob"))).await;
     all.ordered(json!({"action": "set_rules", "partition": "default", "on": true})).await;
     let approved = proposed(store, "ann", grant("ann", "db")).await;

@@ -2,6 +2,7 @@
 
 pub(crate) mod proposals;
 
+use local::migrations::Fence;
 use muster_tests::World;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::logged::Lines;
@@ -24,8 +25,8 @@ pub(crate) async fn push(journey: &Journey, branch: &str, path: &str, content: O
     journey.forge.push_as("dora", branch, &[(path, content)], "By hand").await.expect("a push")
 }
 
-pub(crate) async fn set_fence(world: &World, is_wanted: bool) {
-    local::migrations::set_fence(world.url(), &[], is_wanted).await.expect("an administrator may change the fence");
+pub(crate) async fn set_fence(world: &World, wanted: Fence) {
+    local::migrations::set_fence(world.url(), &[], wanted).await.expect("an administrator may change the fence");
 }
 
 fn switch(on: bool) -> Value {
@@ -34,7 +35,7 @@ fn switch(on: bool) -> Value {
 
 async fn with_rules(approvers: &str) -> Journey {
     let journey = Journey::new().await;
-    set_fence(&journey.world, true).await;
+    set_fence(&journey.world, Fence::On).await;
     push(&journey, "main", FILE, Some(&rules(approvers))).await;
     let done = order(&journey, "set_rules", switch(true)).await;
     assert_eq!(done["outcome"], "done", "{done}");
@@ -82,7 +83,7 @@ async fn rules_go_on_only_with_the_fence_and_a_valid_file_that_no_place_matches(
     push(&journey, "main", &in_a_folder, None).await;
     push(&journey, "main", FILE, Some(&rules("Bob, bea"))).await;
     refused(&journey, "set_rules", switch(true), "muster migrate --fence").await;
-    set_fence(world, true).await;
+    set_fence(world, Fence::On).await;
     push(&journey, "main", FILE, Some(&rules("bob").replace("approvers", "aprovers"))).await;
     refused(&journey, "set_rules", switch(true), "aprovers").await;
     let commit = push(&journey, "main", FILE, Some(&rules("Bob, bea"))).await;
@@ -99,7 +100,7 @@ async fn rules_go_on_only_with_the_fence_and_a_valid_file_that_no_place_matches(
     assert_eq!(check(&journey, "rules.default", true).await["problem"], Value::Null);
     refused(&journey, "set_partition", at_the_root, "path_template matches muster-rules.yaml").await;
     assert_eq!(check(&journey, "schema.fence", false).await["ok"], true);
-    set_fence(world, false).await;
+    set_fence(world, Fence::Off).await;
     assert_eq!(check(&journey, "schema.fence", false).await["ok"], false);
 
     rehearsed_then_done(&journey, "set_rules", switch(false)).await;

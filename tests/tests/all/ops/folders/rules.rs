@@ -1,5 +1,6 @@
 //! A branch has one rules file, so all of its partitions have rules, or none.
 
+use local::migrations::Fence;
 use muster_tests::rules::person;
 use muster_tests::*;
 use serde_json::json;
@@ -25,7 +26,7 @@ async fn owners(world: &World) -> Vec<String> {
 async fn rules_are_on_for_all_partitions_of_a_branch_or_for_none() {
     let journey = journey().await;
     let world = &journey.world;
-    set_fence(world, true).await;
+    set_fence(world, Fence::On).await;
     push(&journey, "main", FILE, Some(&rules("olga"))).await;
     done(&journey, "set_partition", sibling("first", &["first/"])).await;
     done(&journey, "set_rules", json!({ "partition": "first", "on": true })).await;
