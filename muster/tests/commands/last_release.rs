@@ -15,6 +15,7 @@ const SHOP: &str = "access/production/shop.yaml";
 
 const RULES: &str = "rules:
   - {name: db, actions: grant, targets: 'db*', callers: everyone, approvers: [bob@x.org, cy@x.org]}
+  - {name: review, actions: change, targets: default, callers: 'person:cy@x.org', subjects: '*', paths: access/production/, approvers: [bob@x.org]}
   - {name: deploy, actions: change, targets: default, callers: everyone, subjects: '*', paths: access/production/}
   - {name: give-up, actions: revoke, targets: '*', callers: everyone}
 ";
@@ -224,5 +225,58 @@ async fn the_release_revokes_the_entries_that_the_new_version_has_granted() {
     both.expect(Old, "bob", &format!("watch {waiting}"), 0, "MERGED").await;
     both.expect(Old, "ann", "revoke ann@x.org core --wait", 0, "MERGED").await;
     assert_eq!(both.journey.file_on_main(team).as_deref(), Some("members:\n- dora@x.org\n- bob@x.org"));
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn both_versions_change_a_file_in_turn_while_a_proposal_for_it_is_open() {
+    let mut both = Both::new().await;
+    both.migrate(New, "--fence").await;
+    both.expect(New, "olga", "rules on -m upgrade", 0, "").await;
+    let proposal = both.ask(New, "cy", "set SHOP worker.|tag=v2 --sequence 7").await;
+    // Each version lands its change alone, and then both run rounds.
+    for (number, servers) in [(41, &[Old][..]), (42, &[New]), (43, &[Old]), (44, &[New, Old]), (45, &[Old, New])] {
+        both.run_servers(servers).await;
+        both.expect(servers[0], "ann", &format!("set SHOP tag=v{number} --sequence {number} --wait"), 0, "MERGED").await;
+        both.expect(servers[0], "ann", &format!("set SHOP tag=v1 --sequence {}", number - 1), 7, "").await;
+        both.assert_tag(&format!("v{number}"));
+    }
+    // Each version replaces the waiting change of the other.
+    both.expect(Old, "olga", "pause -m upgrade", 0, "").await;
+    let mut waiting = Vec::new();
+    for (number, version) in [(46, Old), (47, New), (48, Old), (49, New)] {
+        waiting.push(both.ask(version, "ann", &format!("set SHOP tag=v{number} --sequence {number}")).await);
+    }
+    both.expect(Old, "bob", &format!("approve {proposal} --yes"), 0, "APPROVED").await;
+    both.expect(Old, "olga", "resume -m upgrade", 0, "").await;
+    waiting.push(proposal);
+    for id in waiting {
+        for version in [Old, New] {
+            both.expect(version, "olga", &format!("watch {id}"), 0, "MERGED").await;
+        }
+    }
+    assert_eq!(both.journey.file_on_main(SHOP).as_deref(), Some("tag: v49\nworker: registry/worker:v2"));
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn the_new_version_orders_a_proposal_that_the_release_has_made_after_the_migration() {
+    let mut both = Both::new().await;
+    both.migrate(New, "--fence").await;
+    both.expect(New, "olga", "rules on -m upgrade", 0, "").await;
+    let older = both.ask(Old, "cy", "set SHOP tag=v41 --sequence 41").await;
+    let newer = both.ask(New, "cy", "set SHOP tag=v42 --sequence 42").await;
+    both.expect(Old, "bob", &format!("approve {older} --yes"), 1, "").await;
+    both.expect(Old, "bob", &format!("approve {newer} --yes"), 0, "APPROVED").await;
+    both.expect(New, "cy", &format!("watch {newer}"), 0, "MERGED").await;
+    both.assert_tag("v42");
+
+    let before_hotfix = both.ask(Old, "cy", "set SHOP tag=v43 --sequence 43").await;
+    both.expect(New, "ann", "set SHOP tag=hotfix --subject incident --wait", 0, "MERGED").await;
+    both.call(New, New, "bob", &format!("approve {before_hotfix} --yes")).await;
+    both.call(New, New, "cy", &format!("watch {before_hotfix}")).await;
+    both.assert_tag("hotfix");
     both.audit().await;
 }

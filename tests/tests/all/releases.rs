@@ -1,5 +1,7 @@
 //! Today's functions continue with the database of a released version.
 
+mod order;
+
 use std::fs::File;
 use std::process::Command;
 
