@@ -1484,7 +1484,7 @@
 - id: R-entries-stays
   what: "the own file of a revoke does not keep the access"
   file: shared/src/decide/render/entries/checks.rs
-  text: "change.files.iter().any(|file| file.path == path)"
+  text: "change.files().iter().any(|file| file.path == path)"
   replacement: "false"
   killers: [places::revoking::a_revoke_with_its_own_change_removes_the_access_or_is_rejected]
 
@@ -1756,7 +1756,7 @@
 
 - id: R-admit-expiry-past
   what: "an expiry in the past is refused"
-  file: shared/src/transactions/admit/checks.rs
+  file: shared/src/transactions/admit/checks/grant.rs
   text: "at.to_sql() <= state.now"
   replacement: "false"
   killers: [admit_refusals::an_expiry_in_the_past_is_refused]
@@ -1791,15 +1791,15 @@
 
 - id: R-admit-held
   what: "an access that is held is not applied for"
-  file: shared/src/transactions/admit/checks.rs
+  file: shared/src/transactions/admit/checks/grant.rs
   text: "access.is_none_or(Access::takes_grant)"
   replacement: "true"
   killers: [admit_refusals::a_grant_of_an_existing_access_is_refused]
 
 - id: R-admit-revoke-held
   what: "only an ACTIVE access is revoked"
-  file: shared/src/transactions/admit/checks.rs
-  text: "access.is_some_and(|access| access.takes_revoke(&member.principal))"
+  file: shared/src/transactions/admit/checks/revoke.rs
+  text: "access.takes_revoke(&member.principal)"
   replacement: "true"
   killers: [admit_refusals::a_revoke_of_an_inactive_access_is_refused]
 
@@ -1903,8 +1903,8 @@
 
 - id: R-change-behind
   what: "a revoke that follows a merged change takes back what that wrote"
-  file: shared/src/transactions/admit/checks.rs
-  text: "one.underway.as_ref().is_some_and(Underway::is_in_batch)"
+  file: shared/src/transactions/admit/checks/revoke.rs
+  text: "access.underway.as_ref().is_some_and(Underway::is_in_batch)"
   replacement: "false"
   killers: [changes::overtaken::a_revoke_after_a_batched_change_removes_the_access]
 

@@ -35,7 +35,10 @@ pub async fn base(at: At<'_>, places: &Places, members: &Members) -> ForgeResult
     queries.extend(edited.iter().map(|path| PathQuery { path: path.clone(), hash: false }));
     queries.extend(folders_written(members).into_iter().map(|path| PathQuery { path, hash: false }));
     // A temporary grant must know the entries that its access has before it.
-    let present = |change: &Change| Change { purpose: change.own_temporary().cloned(), ..Change::listed(places::Attributes::new()) }.wish();
+    let present = |change: &Change| {
+        let access = change.as_grant()?.own_temporary()?.access.clone();
+        Some(Wish { access, attributes: Some(places::Attributes::new()), skips_unreadable: false })
+    };
     let wishes: Vec<Wish> = changes().filter_map(|change| change.wish().or_else(|| present(change))).collect();
     let sources = sources::of_wishes(at, places, &wishes).await?;
     let named: BTreeSet<&str> = queries.iter().map(|query| query.path.as_str()).collect();
@@ -47,7 +50,7 @@ pub async fn base(at: At<'_>, places: &Places, members: &Members) -> ForgeResult
     if places.needs_texts() {
         edited.extend(of_entries);
         // A revoke with its own change must not add an access to a file of the layout.
-        let of_revokes = changes().filter(|change| change.wish().is_some()).flat_map(|change| &change.files);
+        let of_revokes = changes().filter(|change| change.wish().is_some()).flat_map(Change::files);
         edited.extend(of_revokes.map(|file| file.path.clone()).filter(|path| places.is_source(path, None)));
     }
     let unexplained = unexplained(members, &found);
@@ -174,7 +177,7 @@ pub async fn missing(landed_by: At<'_>, start: &str, places: &Places, members: &
     // A folder at the path means that there is no file.
     now.retain(|_, found| found.kind != Kind::Folder);
     let whole: Vec<PathQuery> =
-        members.iter().flat_map(|(_, change)| &change.files).map(|file| PathQuery { path: file.path.clone(), hash: false }).collect();
+        members.iter().flat_map(|(_, change)| change.files()).map(|file| PathQuery { path: file.path.clone(), hash: false }).collect();
     let (start, mut before) = (At { commit: start, ..landed_by }, BaseFiles::new());
     if !landed::missing(members, &before, &now, Judged::AsRendered).is_empty() {
         before = exist(start, &whole).await?;

@@ -59,7 +59,7 @@ impl<'h> History<'h> {
     /// What the change would replace in this file at a commit. `None`: the file already has its values.
     async fn replaced(&mut self, commit: &str, path: &str, change: &Change) -> ForgeResult<Option<Value>> {
         let blob = self.blob(commit, path).await?;
-        if let Some(file) = change.files.iter().find(|file| file.path == path) {
+        if let Some(file) = change.files().iter().find(|file| file.path == path) {
             return Ok((file.content.as_deref().map(blob_id) != blob).then(|| json!(blob)));
         }
         if let Some(blob) = blob.as_ref().filter(|blob| !self.texts.contains_key(*blob)) {
@@ -67,7 +67,7 @@ impl<'h> History<'h> {
             self.texts.insert(blob.clone(), text);
         }
         let text = blob.and_then(|blob| self.texts.get(&blob)?.as_deref());
-        let edits = change.edits.iter().filter(|file| file.path == path).map(|file| Edit { was: None, ..file.edit.clone() }).collect();
+        let edits = change.edits().iter().filter(|file| file.path == path).map(|file| Edit { was: None, ..file.edit.clone() }).collect();
         // The edits that would undo the change contain the old values. A missing key and a missing file have no value.
         let mut undo = match edits::apply(path, text, &[edits]).outcomes.pop() {
             Some(Ok(result)) if !result.changed => return Ok(None),

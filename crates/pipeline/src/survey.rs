@@ -9,7 +9,7 @@ use std::ops::Bound;
 use places::Places;
 use shared::ids::{SubjectId, TargetKey};
 use shared::paths::is_excluded;
-use shared::request::{Change, FileChange};
+use shared::request::{FileChange, GrantChange, Writes};
 
 use crate::contents::{each_text, texts};
 use crate::forge::{At, FolderEntry, Forge, ForgeResult, Kind, PathQuery, ProjectRef};
@@ -116,7 +116,7 @@ impl<'s> Survey<'s> {
 }
 
 /// The grant that describes each access, in their order; own files are read now.
-pub async fn changes(at: At<'_>, accesses: &[&Found]) -> ForgeResult<Vec<Result<Change, String>>> {
+pub async fn changes(at: At<'_>, accesses: &[&Found]) -> ForgeResult<Vec<Result<GrantChange, String>>> {
     let own = |found: &&Found| match found {
         Found::File { path, blob_id } => Some((path.clone(), blob_id.clone())),
         Found::Entries(_) => None,
@@ -127,7 +127,7 @@ pub async fn changes(at: At<'_>, accesses: &[&Found]) -> ForgeResult<Vec<Result<
         Found::Entries(granted) => Ok((**granted).clone()),
         Found::File { path, .. } => {
             let content = texts.next().unwrap_or_else(|| Err("the file was not read".to_owned()))?;
-            Ok(Change::of_files(vec![FileChange { path: path.clone(), content: Some(content), base: None }]))
+            Ok(GrantChange::of(Writes::of_files(vec![FileChange { path: path.clone(), content: Some(content), base: None }])))
         }
     };
     Ok(accesses.iter().map(change).collect())

@@ -13,6 +13,7 @@ use shared::read::failed_job::failed_job;
 use shared::read::requests::{self as read, RequestFilter, RequestView};
 use shared::read::view::{Listed, Page};
 use shared::read::waits::waits_for;
+use shared::request::Change;
 use shared::state::{Action, OperationStatus};
 use shared::transactions::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 
@@ -135,8 +136,8 @@ async fn with_details(state: &AdmitState, mut request: RequestView) -> Result<Re
         request.added = shared::decide::words::added(change);
         request.skipped = skipped(&state.store, operation, change).await.map_err(|error| problems::store(&error))?;
     }
-    let granted = change.filter(|_| request.action == Action::Grant);
-    request.attributes = granted.and_then(|change| attributes(&change, request.subject_id.as_str(), request.target_key.as_str()));
+    let granted = change.as_ref().and_then(Change::as_grant);
+    request.attributes = granted.and_then(|grant| attributes(grant, request.subject_id.as_str(), request.target_key.as_str()));
     request.failed_job = failed_job(&state.store, &request).await.map_err(|error| problems::store(&error))?;
     request.waits = waits_for(&state.store, &request).await.map_err(|error| problems::store(&error))?;
     Ok(request)

@@ -90,7 +90,7 @@ async fn finish_part(
     };
     for (access, difference) in compared.differing.iter().filter(|(access, _)| !is_hidden(access)) {
         // A grant by the layout writes its entry over any other. A grant of a file or with its own edits would be refused.
-        if matches!(difference, Difference::Gone) || access.granted.entries.is_some() {
+        if matches!(difference, Difference::Gone) || access.granted.listed.is_some() {
             done.vanished += usize::from(record_gone(relay, access, command).await?);
         }
     }

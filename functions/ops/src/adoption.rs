@@ -124,9 +124,9 @@ impl Adoption {
     }
 }
 
-fn present(key: &Key, change: request::Change, branch: &Branch) -> Result<Present, String> {
+fn present(key: &Key, change: request::GrantChange, branch: &Branch) -> Result<Present, String> {
     let (subject, target) = key.clone();
-    let content = change.files.first().and_then(|file| file.content.as_deref());
+    let content = change.writes.files.first().and_then(|file| file.content.as_deref());
     let expires_at = content.map_or(Ok(None), expiry_in)?;
     Ok(Present { subject, target, operation: OperationId::new(), change, expires_at, from: branch.known.get(key).cloned() })
 }

@@ -13,7 +13,7 @@ use shared::decide::landed::unheld_wishes;
 use shared::decide::render::{Listed, Members, render, texts_of};
 use shared::ids::{OperationId, TargetKey};
 use shared::read::accesses::{self, Access};
-use shared::request::{Change, Purpose, PurposeKind};
+use shared::request::{Change, GrantChange, Purpose};
 use shared::transactions::command::{self, Command, Concerns};
 use shared::transactions::record_command::RecordCommand;
 
@@ -52,10 +52,7 @@ pub(crate) async fn compared(
     }
     let member = |access: &&Access| {
         let named = places::Access { subject: access.subject.to_string(), target: access.target.to_string() };
-        (
-            access.granted_by.clone(),
-            Change { purpose: Some(Purpose { access: named, kind: PurposeKind::Grant, shared: Vec::new() }), ..access.granted.lasting() },
-        )
+        (access.granted_by.clone(), Change::Grant(GrantChange { purpose: Some(Purpose::of(named)), ..access.granted.lasting() }))
     };
     let members: Members = accesses.iter().map(member).collect();
     let head = forge.target_head(project).await?;
@@ -102,9 +99,9 @@ pub(crate) async fn of_part(relay: &Relay, scope: &Scope, targets: &Targets, bra
 
 /// Whether the survey has already shown that the branch has the access as it was granted.
 fn is_as_granted(access: &Access, branch: &Branch) -> bool {
-    match (branch.found.accesses.get(&(access.subject.clone(), access.target.clone())), &access.granted.files[..]) {
-        (Some(Found::Entries(found)), _) => found.entries == access.granted.entries,
-        (Some(Found::File { path, blob_id }), [file]) if access.granted.edits.is_empty() => {
+    match (branch.found.accesses.get(&(access.subject.clone(), access.target.clone())), &access.granted.writes.files[..]) {
+        (Some(Found::Entries(found)), _) => found.listed == access.granted.listed,
+        (Some(Found::File { path, blob_id }), [file]) if access.granted.writes.edits.is_empty() => {
             file.path == *path && file.content.as_deref().is_some_and(|content| shared::request::blob_id(content) == *blob_id)
         }
         _ => false,

@@ -13,8 +13,9 @@ use shared::paths;
 use shared::read::partitions::{partition, unknown_partition};
 use shared::read::rules::{RuleSet, rule_sets};
 use shared::read::{siblings, spellings, targets};
-use shared::request::{Change, FileEdit};
+use shared::request::{Change, FileEdit, Writes};
 use shared::rules::Identity;
+use shared::state::Action;
 
 use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
@@ -54,7 +55,7 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
             return Ok(refused("forbidden", format!("{} may not read this value of {path}: {why}", caller.name())));
         }
     }
-    let members = vec![(OperationId::new(), Change { edits: vec![file.clone()], ..Change::default() })];
+    let members = vec![(OperationId::new(), Change::of(Action::Change, Writes::of_edits(vec![file.clone()])))];
     let read = match relay.forge.target_head(&project).await {
         Ok(head) => base(project.at(&*relay.forge, &head), &places, &members).await.map(|mut files| (head, files.remove(path))),
         Err(error) => Err(error),

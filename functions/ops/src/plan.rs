@@ -42,7 +42,7 @@ fn shown(plan: &Plan, members: &Members, changes: Value) -> Value {
         let change = changes_of.get(&one.operation);
         json!({
             "operation_id": one.operation,
-            "files": change.map(|change| change.paths()),
+            "files": change.map(|change| change.writes().paths().len()),
             "changes": asked(change.copied()),
             "bytes": one.bytes,
             "waited_s": one.waited_s,

@@ -116,7 +116,8 @@ async fn find_on_target(relay: &Relay, operation: &OperationId, known: &failed::
 
 fn paths_of(change: &Change) -> Vec<String> {
     let edited = change.all_edits_by_path().into_keys().map(str::to_owned);
-    let listed = change.undo.iter().filter(|_| change.entries.is_some()).map(|file| file.path.clone());
+    let removals = if change.has_entries() { change.undo() } else { &[] };
+    let listed = removals.iter().map(|file| file.path.clone());
     change.all_files().map(|file| file.path.clone()).chain(edited).chain(listed).collect()
 }
 

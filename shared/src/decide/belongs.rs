@@ -11,7 +11,7 @@ use places::{Access, Places};
 use crate::ids::{SubjectId, TargetKey};
 use crate::layout::{Layout, folded};
 use crate::paths::{self, folders_above};
-use crate::request::{Base, Change, FileChange, Request};
+use crate::request::{Base, FileChange, Request, Writes};
 use crate::state::Action;
 
 /// Most parts of a path that are looked up as ids. No layout is deeper.
@@ -57,10 +57,10 @@ impl Doing {
 }
 
 /// One sentence for each path in which a request with the action `change` may add, alter or remove an access of the layout.
-pub fn access_paths(change: &Change, layout: &Layout) -> Vec<String> {
+pub fn access_paths(writes: &Writes, layout: &Layout) -> Vec<String> {
     let places = layout.places();
-    let whole = change.files.iter().map(|file| (file.path.as_str(), None));
-    let edited = change.edits.iter().map(|file| (file.path.as_str(), Some(&file.edit)));
+    let whole = writes.files.iter().map(|file| (file.path.as_str(), None));
+    let edited = writes.edits.iter().map(|file| (file.path.as_str(), Some(&file.edit)));
     let paths: BTreeSet<&str> =
         whole.chain(edited).filter(|(path, edit)| places.touches_access(path, *edit)).map(|(path, _)| path).collect();
     let problem =
@@ -69,9 +69,9 @@ pub fn access_paths(change: &Change, layout: &Layout) -> Vec<String> {
 }
 
 /// One sentence for each path of the change that belongs to another access.
-pub fn others_paths(request: &Request, change: &Change, layout: &Layout, neighbours: &Neighbours) -> Vec<String> {
-    let files = change.files.iter().map(|file| (file.path.as_str(), Doing::of(file)));
-    let edited = change.edits_by_path().into_keys().map(|path| (path, Doing::Knowing));
+pub fn others_paths(request: &Request, writes: &Writes, layout: &Layout, neighbours: &Neighbours) -> Vec<String> {
+    let files = writes.files.iter().map(|file| (file.path.as_str(), Doing::of(file)));
+    let edited = writes.edits_by_path().into_keys().map(|path| (path, Doing::Knowing));
     let mut problems: Vec<String> = files
         .chain(edited)
         .filter_map(|(path, doing)| {
@@ -79,7 +79,7 @@ pub fn others_paths(request: &Request, change: &Change, layout: &Layout, neighbo
                 None => by_layout(&layout.path_template, request, path, doing, neighbours),
                 // `access_paths` checks these.
                 Some(_) if request.action == Action::Change => None,
-                Some(listing) => by_places(&listing.places, request, change, path),
+                Some(listing) => by_places(&listing.places, request, writes, path),
             };
             let why = why.or_else(|| by_creator(request, path, doing, neighbours))?;
             Some(format!("path {path:?} {why}; only an operator may change it with this request"))
@@ -115,9 +115,9 @@ fn by_layout(template: &str, request: &Request, path: &str, doing: Doing, neighb
     folders_above(template).any(is_known).then_some("is a folder for other accesses in the layout of the partition")
 }
 
-fn by_places(places: &Places, request: &Request, change: &Change, path: &str) -> Option<&'static str> {
-    let whole = change.files.iter().filter(|file| file.path == path).map(|_| None);
-    let edits = change.edits.iter().filter(|file| file.path == path).map(|file| Some(&file.edit));
+fn by_places(places: &Places, request: &Request, writes: &Writes, path: &str) -> Option<&'static str> {
+    let whole = writes.files.iter().filter(|file| file.path == path).map(|_| None);
+    let edits = writes.edits.iter().filter(|file| file.path == path).map(|file| Some(&file.edit));
     whole.chain(edits).find_map(|edit| places.touches_others(&request.access(), path, edit))
 }
 
@@ -139,7 +139,7 @@ mod tests {
     fn problems(layout: &Layout, change: &Value, neighbours: &Neighbours) -> Vec<String> {
         let body = json!({ "subject_id": "ann", "target_key": "db", "action": "grant", "change": change });
         let request = Request::parse(body.to_string().as_bytes()).unwrap();
-        others_paths(&request, request.change.as_ref().unwrap(), layout, neighbours)
+        others_paths(&request, request.change.as_ref().unwrap().writes(), layout, neighbours)
     }
 
     fn file(path: &str, content: Option<&str>) -> Value {

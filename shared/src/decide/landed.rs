@@ -9,7 +9,7 @@ use places::{Places, Wish};
 
 use crate::decide::render::{BaseFile, BaseFiles, Expelled, texts_of};
 use crate::ids::OperationId;
-use crate::request::{Change, FileChange, blob_id};
+use crate::request::{Change, FileChange, GrantChange, blob_id};
 
 /// How a file that a member created is compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub const OTHER_CONTENT: &str = "merged_other_content";
 /// Whole files that existed before and now differ from the written content. Their texts at the start commit and now show whether another
 /// commit changed only other lines.
 pub fn in_doubt(members: &[(OperationId, Change)], start: &BaseFiles, now: &BaseFiles) -> BTreeSet<String> {
-    let files = members.iter().flat_map(|(_, change)| &change.files);
+    let files = members.iter().flat_map(|(_, change)| change.files());
     let doubtful = files.filter(|file| {
         file.content.is_some() && !is_exact(file, now.get(&file.path)) && start.contains_key(&file.path) && now.contains_key(&file.path)
     });
@@ -96,8 +96,11 @@ fn unheld_edits<'m>(members: &'m [(OperationId, Change)], now: &BaseFiles) -> BT
     for (operation, change) in members {
         // In the files that the change edits, its own edits are compared. In all other files, the earlier grant's edits must be undone.
         // A grant by the layout may write its entry where the earlier one was.
-        let mut wanted = change.instead_of.as_deref().filter(|_| change.entries.is_none()).map(Change::edits_by_path).unwrap_or_default();
-        wanted.extend(change.edits_by_path());
+        let mut wanted = match change {
+            Change::Grant(GrantChange { instead_of: Some(earlier), listed: None, .. }) => earlier.edits_by_path(),
+            _ => BTreeMap::new(),
+        };
+        wanted.extend(change.writes().edits_by_path());
         for (path, edits) in wanted {
             let (operations, lists) = by_path.entry(path).or_default();
             operations.push(operation);
@@ -134,7 +137,7 @@ mod tests {
     }
 
     fn lost(change: Value, start: &[(&str, &str)], now: &[(&str, &str)]) -> bool {
-        let members = [(OperationId::new(), serde_json::from_value(change).unwrap())];
+        let members = [(OperationId::new(), Change::Grant(serde_json::from_value(change).unwrap()))];
         !missing(&members, &files(start), &files(now), Judged::AsRendered).is_empty()
     }
 
@@ -183,7 +186,7 @@ mod tests {
 
     #[test]
     fn an_operator_can_accept_a_created_file_with_other_content() {
-        let members = [(OperationId::new(), serde_json::from_value(json!([{ "path": "t", "content": "a" }])).unwrap())];
+        let members = [(OperationId::new(), Change::Grant(serde_json::from_value(json!([{ "path": "t", "content": "a" }])).unwrap()))];
         let missing = |now: &[(&str, &str)], judged| missing(&members, &BaseFiles::new(), &files(now), judged).len();
         assert_eq!(
             (missing(&[("t", "b")], Judged::AsRendered), missing(&[("t", "b")], Judged::AsItIs), missing(&[], Judged::AsItIs)),

@@ -9,7 +9,7 @@ use edits::Edit;
 
 use crate::ids::OperationId;
 use crate::paths;
-use crate::request::{Change, FileChange, FileEdit, blob_id, tells_its_opposite};
+use crate::request::{Change, FileChange, FileEdit, GrantChange, RevokeChange, ValueChange, blob_id, tells_its_opposite};
 pub use entries::{Listed, REQUIREMENT_REFUSED, explicit_part, render_with_places, texts_of};
 use misfit::misfit;
 pub use misfit::{OBSTRUCTED, mismatched, unexplained};
@@ -114,13 +114,8 @@ pub fn render(members: &[(OperationId, Change)], base: &BaseFiles, allowed_prefi
         rendered.expelled.extend(expelled);
     };
     for (operation, change) in left {
-        if change.behind.is_some() || !change.sets_values() && change.edits.iter().any(|file| !tells_its_opposite(file)) {
-            let undo = inverse.get(operation).cloned().unwrap_or_default();
-            rendered.learnt.push((operation.clone(), Change { undo, behind: None, ..change.clone() }));
-        }
-        if change.sets_values() {
-            let undo: Vec<FileEdit> = inverse.get(operation).into_iter().flatten().filter(|back| is_unset(back)).cloned().collect();
-            rendered.learnt.extend((undo != change.undo).then(|| (operation.clone(), Change { undo, ..change.clone() })));
+        if let Some(learnt) = with_undo(change, inverse.get(operation).cloned().unwrap_or_default()) {
+            rendered.learnt.push((operation.clone(), learnt));
         }
         let before = rendered.files.len();
         rendered.files.extend(change.all_files().filter_map(|file| difference(file, at(base, &file.path))));
@@ -130,6 +125,21 @@ pub fn render(members: &[(OperationId, Change)], base: &BaseFiles, allowed_prefi
     }
     rendered.files.extend(edited);
     rendered
+}
+
+/// The change with the edits that undo it. `None`: it needs none, or has them already.
+fn with_undo(change: &Change, mut undo: Vec<FileEdit>) -> Option<Change> {
+    let lacks_old_value = || change.edits().iter().any(|file| !tells_its_opposite(file));
+    match change {
+        Change::Value(value) => {
+            undo.retain(is_unset);
+            (undo != value.undo).then(|| Change::Value(ValueChange { undo, ..value.clone() }))
+        }
+        Change::Grant(grant) => lacks_old_value().then(|| Change::Grant(GrantChange { undo, ..grant.clone() })),
+        Change::Revoke(revoke) => {
+            (revoke.behind.is_some() || lacks_old_value()).then(|| Change::Revoke(RevokeChange { undo, behind: None, ..revoke.clone() }))
+        }
+    }
 }
 
 /// The object at this path, unless it is a folder.

@@ -53,8 +53,8 @@ pub fn twins(members: &Members, base: &BaseFiles, names: &Names) -> Vec<Expelled
 
 /// Paths that a change may create. Files with a `base` exist already.
 fn made(change: &Change) -> impl Iterator<Item = &str> {
-    let files = change.files.iter().filter(|file| file.content.is_some() && !matches!(file.base, Some(Base::Sha256(_))));
-    let edits = change.edits.iter().filter(|file| file.edit.create);
+    let files = change.files().iter().filter(|file| file.content.is_some() && !matches!(file.base, Some(Base::Sha256(_))));
+    let edits = change.edits().iter().filter(|file| file.edit.create);
     files.map(|file| file.path.as_str()).chain(edits.map(|file| file.path.as_str()))
 }
 
@@ -77,7 +77,7 @@ mod tests {
     }
 
     fn members(changes: &[Value]) -> Members {
-        changes.iter().map(|change| (OperationId::new(), serde_json::from_value(change.clone()).unwrap())).collect()
+        changes.iter().map(|change| (OperationId::new(), Change::Grant(serde_json::from_value(change.clone()).unwrap()))).collect()
     }
 
     fn written(path: &str) -> Value {

@@ -24,8 +24,10 @@ pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
     let (mut whole, mut edited) = (BTreeMap::new(), BTreeMap::<&str, Vec<Edit>>::new());
     let mut wanted = Vec::new();
     for change in changes {
-        if let Some(Wish { access, attributes, .. }) = change.wish().filter(|_| change.entries.is_some()) {
-            let is_change = change.earlier_at(Moment::EPOCH).is_some();
+        if change.has_entries()
+            && let Some(Wish { access, attributes, .. }) = change.wish()
+        {
+            let is_change = change.as_grant().is_some_and(|grant| grant.earlier_at(Moment::EPOCH).is_some());
             let sign = attributes.map_or("−", |_| if is_change { "new role or end for" } else { "+" });
             wanted.push(format!("entries of {}: {sign} {}", access.target, access.subject));
             // The edits of such a revoke only name where the entries were.
@@ -48,7 +50,7 @@ pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
 
 /// The keys that a change has added, such as `apps/shop.yaml: image.tag`.
 pub fn added(change: &Change) -> Vec<String> {
-    change.undo.iter().map(|file| format!("{}: {}", file.path, edits::place(&file.edit.at))).collect()
+    change.undo().iter().map(|file| format!("{}: {}", file.path, edits::place(&file.edit.at))).collect()
 }
 
 fn listed(edits: &[Edit]) -> String {
@@ -84,7 +86,7 @@ mod tests {
 
     #[test]
     fn requested_changes_are_listed_by_file() {
-        let change = |written| serde_json::from_value::<Change>(written).unwrap();
+        let change = |written| Change::Grant(serde_json::from_value(written).unwrap());
         let ann = change(
             json!({ "files": [{ "path": "a/ann", "content": "x" }], "edits": [{ "path": "t.yaml", "at": ["members"], "add": "ann" }] }),
         );

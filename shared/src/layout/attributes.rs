@@ -3,17 +3,17 @@
 use edits::Action;
 use serde_json::{Map, Value};
 
-use crate::request::Change;
+use crate::request::GrantChange;
 
 /// `None`: the change contains no attributes.
-pub fn attributes(change: &Change, subject: &str, target: &str) -> Option<Map<String, Value>> {
-    if let Some(listed) = change.listed_attributes() {
+pub fn attributes(change: &GrantChange, subject: &str, target: &str) -> Option<Map<String, Value>> {
+    if let Some(listed) = &change.listed {
         let given: Map<String, Value> =
             listed.iter().filter(|(_, value)| !value.is_null()).map(|(name, value)| (name.clone(), edits::rounded(value))).collect();
         return Some(given).filter(|given| !given.is_empty());
     }
-    let of_file = change.files.iter().filter_map(|file| file.content.as_deref()).find_map(|text| of_own_file(text, subject, target));
-    of_file.or_else(|| change.edits.iter().find_map(|file| of_entry(&file.edit.action, subject, target)))
+    let of_file = change.writes.files.iter().filter_map(|file| file.content.as_deref()).find_map(|text| of_own_file(text, subject, target));
+    of_file.or_else(|| change.writes.edits.iter().find_map(|file| of_entry(&file.edit.action, subject, target)))
 }
 
 /// Reads the attributes from the file that a grant without its own change writes.
@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     fn of(change: Value) -> Option<Value> {
-        let change: Change = serde_json::from_value(change).unwrap();
+        let change: GrantChange = serde_json::from_value(change).unwrap();
         attributes(&change, "ann@example.com", "db").map(Value::Object)
     }
 

@@ -11,7 +11,7 @@ use places::{Access, Attributes, Places};
 
 use crate::compat::UNUSED_TEMPLATE_PREFIX;
 use crate::paths;
-use crate::request::{Change, FileChange, Request};
+use crate::request::{FileChange, GrantChange, Request, Writes};
 use crate::rules::FILE as RULES_FILE;
 
 /// The `path_template` of a partition that keeps no accesses. No file has such a path, and every release refuses to write one.
@@ -62,31 +62,32 @@ impl Layout {
     }
 
     /// The change for a grant without its own change. The error says what the request lacks.
-    pub fn grant(&self, request: &Request) -> Result<Change, String> {
+    pub fn grant(&self, request: &Request) -> Result<GrantChange, String> {
         let Some(listing) = &self.listing else {
             if self.path_template == NO_ACCESSES {
                 return Err("the partition keeps no accesses; an operator must first give it places or a path_template".into());
             }
             let path = paths::from_template(&self.path_template, &request.subject, &request.target);
-            return Ok(Change::of_files(vec![FileChange { path, content: Some(request.template_file()), base: None }]));
+            let file = FileChange { path, content: Some(request.template_file()), base: None };
+            return Ok(GrantChange::of(Writes::of_files(vec![file])));
         };
         listing.places.check_grant(&request.access(), &request.attributes)?;
-        Ok(Change::listed(request.attributes.clone()))
+        Ok(GrantChange::listed(request.attributes.clone()))
     }
 
     /// The attributes of a grant, read from its change.
-    pub fn attributes_of(&self, granted: &Change, request: &Request) -> Attributes {
+    pub fn attributes_of(&self, granted: &GrantChange, request: &Request) -> Attributes {
         if self.listing.is_none() {
             return attributes::attributes(granted, request.subject.as_str(), request.target.as_str()).unwrap_or_default();
         }
-        let of_edits = || granted.edits.iter().find_map(|file| self.added_by(&file.path, &file.edit, &request.access()));
-        granted.listed_attributes().cloned().or_else(of_edits).unwrap_or_default()
+        let of_edits = || granted.writes.edits.iter().find_map(|file| self.added_by(&file.path, &file.edit, &request.access()));
+        granted.listed.clone().or_else(of_edits).unwrap_or_default()
     }
 
     /// A grant that consists of one edit which adds its entry, in the form of a grant by the layout.
-    pub fn as_listed(&self, granted: &Change, request: &Request) -> Option<Change> {
-        let ([file], []) = (&granted.edits[..], &granted.files[..]) else { return None };
-        self.added_by(&file.path, &file.edit, &request.access()).map(Change::listed)
+    pub fn as_listed(&self, granted: &GrantChange, request: &Request) -> Option<GrantChange> {
+        let ([file], []) = (&granted.writes.edits[..], &granted.writes.files[..]) else { return None };
+        self.added_by(&file.path, &file.edit, &request.access()).map(GrantChange::listed)
     }
 
     /// The attributes of the entry that this edit adds for the access. The layout reads the result of the edit on an empty file.
@@ -125,7 +126,7 @@ mod tests {
             json!({ "path": "{target_key}.yaml", "at": ["members"], "value": { "user": "{subject_id}", "role": "{attributes.role}" } });
         let layout = Layout { path_template: String::new(), listing: Some(Listing::of_entry_template(template).unwrap()) };
         let edit = json!({ "path": "db.yaml", "at": ["members"], "add": { "user": "ann", "role": "admin" }, "by": "user" });
-        let granted: Change = serde_json::from_value(json!({ "edits": [edit] })).unwrap();
+        let granted: GrantChange = serde_json::from_value(json!({ "edits": [edit] })).unwrap();
         let request = Request::parse(br#"{"subject_id": "Ann", "target_key": "db", "action": "grant"}"#).unwrap();
         assert_eq!(json!(layout.attributes_of(&granted, &request)), json!({ "role": "admin" }));
         assert_eq!(json!(layout.as_listed(&granted, &request)), json!({ "entries": { "listed": { "role": "admin" } } }));

@@ -20,7 +20,7 @@ use crate::read::origin::Origin;
 use crate::read::scope::{self, Scope};
 use crate::read::spellings;
 use crate::read::view::{Listed, MergeRequestView, Page, by_code, from_json, from_optional_json, truth};
-use crate::request::Change;
+use crate::request::GrantChange;
 use crate::state::AccessStatus;
 use crate::store::Store;
 pub use grants::EarlierGrants;
@@ -183,7 +183,7 @@ impl AccessFilter {
 fn view_from((access, merge_request, content): Columns) -> Result<AccessView, StoreError> {
     let mut access: AccessView = from_json("access_list", &access)?;
     access.merge_request = from_optional_json("access_list", merge_request)?;
-    let granted: Option<Change> = from_optional_json("access_list", content)?;
+    let granted: Option<GrantChange> = from_optional_json("access_list", content)?;
     access.attributes = granted.and_then(|change| attributes(&change, access.subject_id.as_str(), access.target_key.as_str()));
     Ok(access)
 }

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
-use crate::request::{Change, OFFBOARD_REASON};
+use crate::request::{GrantChange, OFFBOARD_REASON};
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::store::Store;
@@ -33,7 +33,7 @@ pub struct Access {
     #[mysql(rename = "operation_id")]
     pub granted_by: OperationId,
     #[mysql(rename = "content", json)]
-    pub granted: Change,
+    pub granted: GrantChange,
 }
 
 /// Number of ACTIVE accesses, and the hour by the database's clock.

@@ -12,7 +12,7 @@ use crate::decide::render::Members;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::read::waiting::touched_of;
-use crate::request::{Change, FileEdit, OFFBOARD_REASON, Purpose, PurposeKind, Touched, place_of, undo};
+use crate::request::{Change, FileEdit, GrantChange, OFFBOARD_REASON, Purpose, RevokeChange, Touched, Undoing, place_of, undo};
 use crate::sql::sql;
 use crate::state::Action;
 use crate::store::Store;
@@ -91,49 +91,73 @@ pub async fn skipped(store: &Store, operation: &OperationId, change: &Change) ->
     for (path, places) in store.rows(READ_ASKED_PLACES, (operation,)).await? {
         let Touched { path, places } = touched_of(operation, path, places)?;
         let Some(places) = places else {
-            skipped.extend(change.files.iter().all(|file| file.path != path).then_some(path));
+            skipped.extend(change.files().iter().all(|file| file.path != path).then_some(path));
             continue;
         };
-        let is_left = |place: &&Edit| change.edits.iter().any(|file| file.path == path && place_of(file.edit.clone()) == **place);
+        let is_left = |place: &&Edit| change.edits().iter().any(|file| file.path == path && place_of(file.edit.clone()) == **place);
         skipped.extend(places.iter().filter(|place| !is_left(place)).map(|place| Place(Some(place)).in_words(&path)));
     }
     Ok(skipped)
 }
 
-fn parsed(of: &dyn std::fmt::Display, content: &str) -> Result<Change, StoreError> {
-    serde_json::from_str(content).map_err(|why| StoreError::corrupt(format!("content of request {of}: {why}")))
+fn unreadable(of: impl std::fmt::Display, why: &serde_json::Error) -> StoreError {
+    StoreError::corrupt(format!("content of request {of}: {why}"))
+}
+
+fn parsed_grant(of: impl std::fmt::Display, content: &str) -> Result<GrantChange, StoreError> {
+    serde_json::from_str(content).map_err(|why| unreadable(of, &why))
+}
+
+impl Row {
+    fn access(&self) -> Access {
+        Access { subject: self.subject_id.clone(), target: self.target_key.clone() }
+    }
+
+    fn is_by_expiry(&self) -> bool {
+        self.requested_by == Principal::expiry().as_str()
+    }
 }
 
 /// Also says whether it matters that another grant may have made the same edits: for their undo, and for a temporary grant.
 fn with_purpose(row: &Row) -> Result<(Change, bool), StoreError> {
-    let mut change = parsed(&row.operation_id, &row.content)?;
-    let granted = row.granted_by.as_ref().zip(row.granted.as_ref()).map(|(id, content)| parsed(id, content)).transpose()?;
-    let undone = granted.as_ref().and_then(|granted| undo(granted).ok());
-    // A revoke may be requested while a grant of its access is in a batch. If that grant was merged, the revoke undoes it.
-    if let Some(undone) = undone.as_ref().filter(|_| row.is_granted && change.behind == row.granted_by) {
-        (change.files, change.edits) = (undone.files.clone(), undone.edits.clone());
-    }
-    let is_undo = change.behind.is_some()
-        || change.entries.is_some()
-        || undone.is_some_and(|undone| (&undone.files, &undone.edits) == (&change.files, &change.edits));
-    let (is_offboard, is_expiry) = (row.reason.as_deref() == Some(OFFBOARD_REASON), row.requested_by == Principal::expiry().as_str());
-    // The end of a temporary grant leaves what was there before.
-    let found = granted.as_ref().filter(|_| is_expiry).and_then(Change::by_hand).map(|found| &found.granted);
-    change.files.retain(|file| found.is_none_or(|found| found.files.iter().all(|own| own.path != file.path)));
-    let is_found = |file: &&FileEdit| found.is_some_and(|found| found.edits.iter().any(|own| own.collides(file)));
-    let shared = change.edits.iter().filter(is_found).cloned().collect();
-    let needs_file = row.is_granted && !row.is_target_closed && found.is_none_or(Change::is_empty);
-    let kind = match row.action {
-        Action::Grant if is_expiry => PurposeKind::Restore,
-        Action::Grant => PurposeKind::Grant,
-        Action::Revoke if is_undo => PurposeKind::Undo { needs_file, is_offboard },
-        Action::Revoke => PurposeKind::OwnRevoke,
-        Action::Change => PurposeKind::Values,
+    let mut change = Change::from_stored(row.action, &row.content).map_err(|why| unreadable(&row.operation_id, &why))?;
+    let may_share = match &mut change {
+        Change::Value(_) => false,
+        Change::Grant(grant) => {
+            grant.is_restore = row.is_by_expiry();
+            grant.purpose = Some(Purpose::of(row.access()));
+            grant.own_temporary().is_some() && !grant.writes.edits.is_empty()
+        }
+        Change::Revoke(revoke) => {
+            let granted = row.granted_by.as_ref().zip(row.granted.as_ref()).map(|(id, content)| parsed_grant(id, content)).transpose()?;
+            complete_revoke(revoke, granted.as_ref(), row);
+            revoke.undoing.is_some() && granted.is_some_and(|granted| !granted.writes.edits.is_empty())
+        }
     };
-    change.purpose = Some(Purpose { access: Access { subject: row.subject_id.clone(), target: row.target_key.clone() }, kind, shared });
-    let may_share =
-        change.own_temporary().is_some() && !change.edits.is_empty() || is_undo && granted.is_some_and(|granted| !granted.edits.is_empty());
     Ok((change, may_share))
+}
+
+/// Adds what depends on the grant of the access.
+fn complete_revoke(revoke: &mut RevokeChange, granted: Option<&GrantChange>, row: &Row) {
+    let undone = granted.and_then(|granted| undo(granted).ok()).map(|undone| undone.writes);
+    // A revoke may be requested while a grant of its access is in a batch. If that grant was merged, the revoke undoes it.
+    if row.is_granted
+        && revoke.behind == row.granted_by
+        && let Some(undone) = &undone
+    {
+        revoke.writes = undone.clone();
+    }
+    let is_undo = revoke.behind.is_some() || revoke.removes_entries || undone.is_some_and(|undone| undone == revoke.writes);
+    // The end of a temporary grant leaves what was there before.
+    let found = if row.is_by_expiry() { granted.and_then(GrantChange::by_hand).map(|found| &found.granted) } else { None };
+    revoke.writes.files.retain(|file| found.is_none_or(|found| found.writes.files.iter().all(|own| own.path != file.path)));
+    let is_found = |file: &&FileEdit| found.is_some_and(|found| found.writes.edits.iter().any(|own| own.collides(file)));
+    let shared = revoke.writes.edits.iter().filter(is_found).cloned().collect();
+    revoke.purpose = Some(Purpose { access: row.access(), shared });
+    if is_undo {
+        let needs_file = row.is_granted && !row.is_target_closed && found.is_none_or(GrantChange::is_empty);
+        revoke.undoing = Some(Undoing { needs_file, is_offboard: row.reason.as_deref() == Some(OFFBOARD_REASON) });
+    }
 }
 
 /// Notes the edits of each request that would remove, or add, an entry which another access of the same person needs. An access needs
@@ -156,17 +180,23 @@ async fn keep_shared_entries(
         for (subject, target, revoked_by, partition, content) in &grants {
             let is_revoked_too = || revoked_by.as_ref().is_some_and(|revoke| together.contains(&revoke));
             if *subject == row.subject_id && *target != row.target_key && *partition == row.partition_key && !is_revoked_too() {
-                let other = parsed(&format_args!("of an access to {target}"), content)?;
-                let found = other.by_hand().filter(|_| row.action == Action::Grant).map_or(&[][..], |found| &found.granted.edits);
-                let added = other.edits.iter().filter(|file| adds(file) && !found.contains(file)).cloned().collect();
-                needed.extend(if other.entries.is_some() { other.undo } else { added });
+                let other = parsed_grant(format_args!("of an access to {target}"), content)?;
+                let found = other.by_hand().filter(|_| row.action == Action::Grant).map_or(&[][..], |found| &found.granted.writes.edits);
+                let added = other.writes.edits.iter().filter(|file| adds(file) && !found.contains(file)).cloned().collect();
+                needed.extend(if other.listed.is_some() { other.undo } else { added });
             }
         }
         let is_needed = |file: &&FileEdit| {
             needed.iter().any(|other| other.path == file.path && other.edit.at == file.edit.at && collide(&other.edit, &file.edit))
         };
-        if let Some(Change { edits, purpose: Some(purpose), .. }) = changes.get_mut(&row.operation_id) {
-            purpose.shared.extend(edits.iter().filter(|file| adds(file) == (row.action == Action::Grant)).filter(is_needed).cloned());
+        if let Some(
+            Change::Grant(GrantChange { writes, purpose: Some(purpose), .. })
+            | Change::Revoke(RevokeChange { writes, purpose: Some(purpose), .. }),
+        ) = changes.get_mut(&row.operation_id)
+        {
+            purpose
+                .shared
+                .extend(writes.edits.iter().filter(|file| adds(file) == (row.action == Action::Grant)).filter(is_needed).cloned());
         }
     }
     Ok(())

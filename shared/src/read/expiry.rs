@@ -5,7 +5,7 @@ use mysql_async::prelude::FromRow;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, SubjectId, TargetKey};
 use crate::moment::Moment;
-use crate::request::{Change, Earlier};
+use crate::request::{Earlier, GrantChange};
 use crate::sql::sql;
 use crate::store::Store;
 
@@ -88,7 +88,8 @@ pub async fn expired_accesses(store: &Store, page: Page) -> Result<Vec<ExpiredAc
 pub async fn earlier_state(store: &Store, access: &ExpiredAccess) -> Result<Option<Earlier>, StoreError> {
     let row = store.first::<(String, bool, u64, String)>(READ_EXPIRED_GRANT, (&access.subject, &access.target, access.version)).await?;
     let Some((content, is_withdrawn, failures, now)) = row else { return Ok(None) };
-    let granted: Change = serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?;
+    let granted: GrantChange =
+        serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?;
     let returns = (granted.is_temporary || is_withdrawn) && failures < RESTORES_MAX;
     Ok(Moment::from_sql(&now).filter(|_| returns).and_then(|now| granted.restored_at(now)))
 }

@@ -6,10 +6,10 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
-use super::change::{Base, Change, FileChange, FileEdit};
 use super::json::{self, Members};
 use super::limits::NESTING_MAX;
 use super::text::other_than_json;
+use super::writes::{Base, FileChange, FileEdit, Writes};
 use super::{OrderOptions, PRIORITY_MAX, REASON_MAX};
 use crate::decide::route::NO_TARGET;
 use crate::moment::Span;
@@ -239,7 +239,7 @@ pub(super) fn keep<T>(problems: &mut Vec<String>, value: Result<T, String>) -> O
 }
 
 /// The change in its canonical form. Its files are sorted, so the order in which they are sent does not matter.
-pub(super) fn check_change(problems: &mut Vec<String>, body: BodyChange<'_>) -> Change {
+pub(super) fn check_change(problems: &mut Vec<String>, body: BodyChange<'_>) -> Writes {
     match (&body.files, &body.edits) {
         (None, None) => problems.push("change has neither files nor edits; omit change, or add one of them".into()),
         (Some(files), _) if files.is_empty() => {
@@ -254,15 +254,15 @@ pub(super) fn check_change(problems: &mut Vec<String>, body: BodyChange<'_>) -> 
     for (name, count, most) in [("files", files.len(), FILES_MAX), ("edits", edits.len(), EDITS_MAX)] {
         if count > most {
             problems.push(format!("change.{name} has {count} items, but a request may have {most}; split it into several requests"));
-            return Change::default();
+            return Writes::default();
         }
     }
     let mut files: Vec<FileChange> = files.into_iter().map(|file| check_file(problems, file)).collect();
     files.sort_by(|a, b| a.path.cmp(&b.path));
     let edits: Vec<FileEdit> = edits.into_iter().enumerate().filter_map(|(at, edit)| check_edit(problems, at, edit)).collect();
-    let change = Change { files, edits, ..Change::default() };
-    check_paths(problems, &change);
-    change
+    let writes = Writes { files, edits };
+    check_paths(problems, &writes);
+    writes
 }
 
 fn check_file(problems: &mut Vec<String>, file: BodyFile) -> FileChange {
@@ -295,10 +295,9 @@ fn check_edit(problems: &mut Vec<String>, at: usize, edit: &RawValue) -> Option<
 }
 
 /// Checks that each file is either written as a whole, and only once, or edited.
-fn check_paths(problems: &mut Vec<String>, change: &Change) {
+fn check_paths(problems: &mut Vec<String>, writes: &Writes) {
     let mut set = paths::PathSet::default();
-    let edited = change.edits_by_path();
-    for path in change.files.iter().map(|file| file.path.as_str()).chain(edited.into_keys()) {
+    for path in writes.paths() {
         if set.touches(path) {
             problems.push(format!("file {path:?} is named twice, or lies under another file of the change"));
         }

@@ -1,194 +1,181 @@
-//! The change that a request makes on the target branch, as `operation_content` stores it.
+//! The change that a request makes on the target branch. Each action has its own kind.
 
 use std::collections::BTreeMap;
 
 use edits::Edit;
+use places::Attributes;
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
-use sha1::{Digest, Sha1};
 
 use super::earlier::Earlier;
-use super::entries::{Entries, Implied, Purpose};
+use super::entries::Implied;
+use super::purpose::{Purpose, Undoing};
+use super::stored::Stored;
+use super::writes::{Base, FileChange, FileEdit, Writes, by_path};
 use crate::ids::OperationId;
+use crate::state::Action;
 
-/// Changes of whole files and of single entries. Either all of them are applied or none.
-///
-/// Stored as an array of files if that is enough, else as an object. A version of Muster that does not support edits reads the array, and
-/// refuses the object. Otherwise it would read an edit as the deletion of its file.
+/// The stored form does not name the action. So [`Change::from_stored`] needs it to read a change.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(into = "Stored")]
+pub enum Change {
+    Value(ValueChange),
+    Grant(GrantChange),
+    Revoke(RevokeChange),
+}
+
+/// The change of a request with the action `change`. It has no access, and is never undone.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Change {
-    pub files: Vec<FileChange>,
-    /// In the order in which they are applied.
-    pub edits: Vec<FileEdit>,
-    /// The edits that undo those `edits` that do not name the old value. They are known only after a round has applied `edits` to the file.
-    /// A request with the action `change` has only those that remove the keys which it added.
+pub struct ValueChange {
+    pub writes: Writes,
+    /// The edits that remove the keys which it added. Known only after a round has rendered it.
     pub undo: Vec<FileEdit>,
-    /// If a grant changes an existing access: the change that undoes the earlier grant. It is applied first.
-    pub instead_of: Option<Box<Change>>,
-    /// Only for a revoke: the request that was changing the same access in a batch when the revoke was admitted. If that request is merged,
-    /// the revoke undoes it.
-    pub behind: Option<OperationId>,
-    /// The wanted result in the places of the layout. For a grant, `undo` then has the edits that remove its entries.
-    pub entries: Option<Entries>,
-    /// Known only after a round has rendered the change.
+}
+
+/// The change that gives an access, or replaces an access in force.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Stored", into = "Stored")]
+pub struct GrantChange {
+    pub writes: Writes,
+    /// The places of the layout must list the person with these attributes.
+    pub listed: Option<Attributes>,
+    /// The edits that remove its listed entries, or that undo its edits without an old value. Known only after a round has rendered it.
+    pub undo: Vec<FileEdit>,
+    /// Undoes the grant of the access that this one replaces. It is applied first.
+    pub instead_of: Option<Writes>,
+    /// Known only after a round has rendered it.
     pub implied: Vec<Implied>,
-    /// Only for a grant: the state of the access before it. `None`: the person had no access.
+    /// The state of the access before it. `None`: the person had no access.
     pub earlier: Option<Box<Earlier>>,
-    /// Only for a grant: the earlier state returns at its end.
+    /// The earlier state returns at its end.
     pub is_temporary: bool,
+    /// Muster has asked for it, to restore the earlier state of an access. Not stored.
+    pub is_restore: bool,
     /// Not stored.
     pub purpose: Option<Purpose>,
 }
 
-/// A whole file that is written or deleted.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FileChange {
-    pub path: String,
-    /// The whole new content; `None` deletes the file.
-    pub content: Option<String>,
-    /// The state that the file must have on the target branch when the round is rendered.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub base: Option<Base>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Base {
-    Absent,
-    /// Lower-case hex SHA-256 of the content.
-    Sha256(String),
-    /// The file is as this access wrote it, or absent. The value is Git's id of the blob.
-    Written(String),
-}
-
-/// Git's object id of a file's content: SHA-1 over `blob <length>\0<content>`.
-pub fn blob_id(content: &str) -> String {
-    let mut hash = Sha1::new();
-    hash.update(format!("blob {}\0", content.len()));
-    hash.update(content);
-    hex::encode(hash.finalize())
-}
-
-/// A change of an entry in a file.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "Map<String, Value>", into = "Map<String, Value>")]
-pub struct FileEdit {
-    pub path: String,
-    pub edit: Edit,
-}
-
-/// A path that a change touches: the whole file, or these places in it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Touched {
-    pub path: String,
-    /// `None`: the whole file.
-    pub places: Option<Vec<Edit>>,
-}
-
-impl FileEdit {
-    /// Whether both may touch the same entry.
-    pub fn collides(&self, other: &Self) -> bool {
-        self.path == other.path && edits::collide(&self.edit, &other.edit)
-    }
-}
-
-impl TryFrom<Map<String, Value>> for FileEdit {
-    type Error = String;
-
-    fn try_from(mut members: Map<String, Value>) -> Result<Self, String> {
-        let path = match members.remove("path") {
-            Some(Value::String(path)) => path,
-            _ => return Err("path is missing, or no text".into()),
-        };
-        let edit = Edit::deserialize(Value::Object(members)).map_err(|why| format!("edit of {path:?}: {why}"))?;
-        Ok(Self { path, edit })
-    }
-}
-
-impl From<FileEdit> for Map<String, Value> {
-    fn from(file: FileEdit) -> Self {
-        // Each kind of edit is written as an object.
-        let mut members = match serde_json::to_value(file.edit) {
-            Ok(Value::Object(members)) => members,
-            _ => Self::new(),
-        };
-        members.insert("path".into(), file.path.into());
-        members
-    }
+/// The change that ends an access.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[serde(into = "Stored")]
+pub struct RevokeChange {
+    pub writes: Writes,
+    /// The access has entries in the places of a layout, and the round removes them.
+    pub removes_entries: bool,
+    /// The edits that undo its edits without an old value. Known only after a round has rendered it.
+    pub undo: Vec<FileEdit>,
+    /// The grant of the same access that was not merged when the revoke was admitted. If that grant is merged, the revoke undoes it.
+    pub behind: Option<OperationId>,
+    /// Known only after a round has rendered it.
+    pub implied: Vec<Implied>,
+    /// Set if Muster derived the change from the grant. Not stored.
+    pub undoing: Option<Undoing>,
+    /// Not stored.
+    pub purpose: Option<Purpose>,
 }
 
 impl Change {
-    pub fn of_files(files: Vec<FileChange>) -> Self {
-        Self { files, ..Self::default() }
+    /// The change of a request that names its files and edits.
+    pub fn of(action: Action, writes: Writes) -> Self {
+        match action {
+            Action::Change => Self::Value(ValueChange { writes, undo: Vec::new() }),
+            Action::Grant => Self::Grant(GrantChange::of(writes)),
+            Action::Revoke => Self::Revoke(RevokeChange { writes, ..RevokeChange::default() }),
+        }
     }
 
-    /// Whether a version of Muster that does not support edits can read the whole change.
-    pub(super) fn is_plain(&self) -> bool {
-        let is_plain_file = |file: &FileChange| !matches!(file.base, Some(Base::Written(_)));
-        let has_only_files = self.edits.is_empty() && self.entries.is_none() && self.implied.is_empty();
-        let stands_alone = self.instead_of.is_none() && self.behind.is_none() && self.earlier.is_none() && !self.is_temporary;
-        has_only_files && stands_alone && self.files.iter().all(is_plain_file)
+    /// Whether its request has the action `change`.
+    pub fn sets_values(&self) -> bool {
+        matches!(self, Self::Value(_))
     }
 
-    /// Whether it names nothing to change. So it is with a grant whose content is not stored.
-    pub fn is_empty(&self) -> bool {
-        self.paths() == 0 && self.entries.is_none()
+    pub fn as_grant(&self) -> Option<&GrantChange> {
+        match self {
+            Self::Grant(grant) => Some(grant),
+            Self::Value(_) | Self::Revoke(_) => None,
+        }
     }
 
-    /// The part of a grant's change that must stay on the branch while the access exists: the files that the grant created, and its
-    /// entries. A file that existed before may be changed by other people.
-    pub fn lasting(&self) -> Self {
-        let is_own = |file: &&FileChange| file.content.is_some() && !matches!(file.base, Some(Base::Sha256(_)));
-        let files = self.files.iter().filter(is_own).map(|file| FileChange { base: None, ..file.clone() }).collect();
-        let again = |file: &FileEdit| FileEdit { path: file.path.clone(), edit: Edit { was: None, ..file.edit.clone() } };
-        Self { files, edits: self.edits.iter().map(again).collect(), entries: self.entries.clone(), ..Self::default() }
+    pub fn writes(&self) -> &Writes {
+        match self {
+            Self::Value(value) => &value.writes,
+            Self::Grant(grant) => &grant.writes,
+            Self::Revoke(revoke) => &revoke.writes,
+        }
+    }
+
+    pub fn writes_mut(&mut self) -> &mut Writes {
+        match self {
+            Self::Value(value) => &mut value.writes,
+            Self::Grant(grant) => &mut grant.writes,
+            Self::Revoke(revoke) => &mut revoke.writes,
+        }
+    }
+
+    pub fn files(&self) -> &[FileChange] {
+        &self.writes().files
+    }
+
+    pub fn edits(&self) -> &[FileEdit] {
+        &self.writes().edits
+    }
+
+    /// The undoing edits that a round has found.
+    pub fn undo(&self) -> &[FileEdit] {
+        match self {
+            Self::Value(value) => &value.undo,
+            Self::Grant(grant) => &grant.undo,
+            Self::Revoke(revoke) => &revoke.undo,
+        }
+    }
+
+    fn instead_of(&self) -> Option<&Writes> {
+        self.as_grant()?.instead_of.as_ref()
     }
 
     /// All files that are written or deleted, also those of the earlier grant.
     pub fn all_files(&self) -> impl Iterator<Item = &FileChange> {
-        self.instead_of.iter().flat_map(|earlier| &earlier.files).chain(&self.files)
+        self.instead_of().into_iter().flat_map(|earlier| &earlier.files).chain(self.files())
     }
 
     /// All edits in the order in which they are done, also those that take back the earlier grant.
     pub fn all_edits(&self) -> impl Iterator<Item = &FileEdit> {
-        self.instead_of.iter().flat_map(|earlier| &earlier.edits).chain(&self.edits)
+        self.instead_of().into_iter().flat_map(|earlier| &earlier.edits).chain(self.edits())
+    }
+
+    /// [`Self::all_edits`] by file, each list in its order.
+    pub fn all_edits_by_path(&self) -> BTreeMap<&str, Vec<Edit>> {
+        by_path(self.all_edits())
     }
 
     /// Bytes that the change adds to a round.
     pub fn bytes(&self) -> usize {
         let files = self.all_files().map(|file| file.path.len() + file.content.as_ref().map_or(0, String::len));
         let edits = self.all_edits().map(|file| file.path.len() + serde_json::to_string(&file.edit).map_or(0, |text| text.len()));
-        let entries = self.listed_attributes().map_or(0, |attributes| serde_json::to_string(attributes).map_or(0, |text| text.len()));
+        let listed = self.as_grant().and_then(|grant| grant.listed.as_ref());
+        let entries = listed.map_or(0, |attributes| serde_json::to_string(attributes).map_or(0, |text| text.len()));
         files.sum::<usize>() + edits.sum::<usize>() + entries
-    }
-
-    /// Number of files that the change touches.
-    pub fn paths(&self) -> usize {
-        self.files.len() + self.edits_by_path().len()
-    }
-
-    /// The files that it writes, deletes or edits.
-    pub fn named_paths(&self) -> Vec<&str> {
-        self.files.iter().map(|file| file.path.as_str()).chain(self.edits_by_path().into_keys()).collect()
-    }
-
-    /// Its edits by file, each list in its order.
-    pub fn edits_by_path(&self) -> BTreeMap<&str, Vec<Edit>> {
-        by_path(&self.edits)
-    }
-
-    /// As [`Self::edits_by_path`], for [`Self::all_edits`].
-    pub fn all_edits_by_path(&self) -> BTreeMap<&str, Vec<Edit>> {
-        by_path(self.all_edits())
     }
 }
 
-fn by_path<'c>(edits: impl IntoIterator<Item = &'c FileEdit>) -> BTreeMap<&'c str, Vec<Edit>> {
-    let mut by_path: BTreeMap<&str, Vec<Edit>> = BTreeMap::new();
-    for file in edits {
-        by_path.entry(&file.path).or_default().push(file.edit.clone());
+impl GrantChange {
+    pub fn of(writes: Writes) -> Self {
+        Self { writes, ..Self::default() }
     }
-    by_path
+
+    /// Whether it names nothing to change. So it is with a grant whose content is not stored.
+    pub fn is_empty(&self) -> bool {
+        self.writes.is_empty() && self.listed.is_none()
+    }
+
+    /// The part that must stay on the branch while the access exists: the files that the grant created, and its entries. A file that
+    /// existed before may be changed by other people.
+    pub fn lasting(&self) -> Self {
+        let is_own = |file: &&FileChange| file.content.is_some() && !matches!(file.base, Some(Base::Sha256(_)));
+        let files = self.writes.files.iter().filter(is_own).map(|file| FileChange { base: None, ..file.clone() }).collect();
+        let again = |file: &FileEdit| FileEdit { path: file.path.clone(), edit: Edit { was: None, ..file.edit.clone() } };
+        let edits = self.writes.edits.iter().map(again).collect();
+        Self { writes: Writes { files, edits }, listed: self.listed.clone(), ..Self::default() }
+    }
 }
 
 #[cfg(test)]
@@ -200,15 +187,35 @@ mod tests {
     #[test]
     fn a_version_without_edits_cannot_read_stored_edits() {
         let files = json!([{ "path": "a", "content": "x" }, { "path": "b", "content": null, "base": { "sha256": "0" } }]);
-        let change: Change = serde_json::from_value(files.clone()).unwrap();
+        let change: GrantChange = serde_json::from_value(files.clone()).unwrap();
         assert_eq!(serde_json::to_value(&change).unwrap(), files);
         let edits = json!({ "edits": [{ "path": "a.yaml", "at": ["members"], "add": "ann" }] });
-        let change: Change = serde_json::from_value(edits.clone()).unwrap();
+        let change: GrantChange = serde_json::from_value(edits.clone()).unwrap();
         assert_eq!(serde_json::to_value(&change).unwrap(), edits);
         assert!(serde_json::from_value::<Vec<FileChange>>(edits).is_err());
-        let undone = Change::of_files(vec![FileChange { path: "a".into(), content: None, base: Some(Base::Written("0".into())) }]);
+        let undone = Writes::of_files(vec![FileChange { path: "a".into(), content: None, base: Some(Base::Written("0".into())) }]);
         let stored = serde_json::to_value(&undone).unwrap();
         assert!(stored.is_object());
-        assert_eq!(serde_json::from_value::<Change>(stored).unwrap(), undone);
+        assert_eq!(serde_json::from_value::<Writes>(stored).unwrap(), undone);
+    }
+
+    #[test]
+    fn each_kind_of_change_keeps_its_stored_bytes() {
+        let edits = r#"[{"at":["role"],"path":"a.yaml","set":"x"}]"#;
+        let files = r#"[{"path":"a","content":null}]"#;
+        let listed = r#""entries":{"listed":{"role":"x"}}"#;
+        let implied = format!(r#""implied":[{{"target":"org","granted":{{{listed}}}}}]"#);
+        let earlier = format!(r#""earlier":{{"granted":{files},"expires_at":null}}"#);
+        let behind = r#""behind":"0189ffff-0000-7000-8000-000000000001""#;
+        let common = format!(r#""files":{files},"edits":{edits},"undo":{edits}"#);
+        for (action, stored) in [
+            (Action::Change, format!("{{{common}}}")),
+            (Action::Grant, format!(r#"{{{common},"instead_of":{files},{listed},{implied},{earlier},"is_temporary":true}}"#)),
+            (Action::Revoke, format!(r#"{{{common},{behind},"entries":"removed","implied":[{{"target":"org","granted":null}}]}}"#)),
+        ] {
+            for stored in [stored.as_str(), files] {
+                assert_eq!(serde_json::to_string(&Change::from_stored(action, stored).unwrap()).unwrap(), stored);
+            }
+        }
     }
 }

@@ -3,34 +3,35 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::change::{Change, FileChange};
-use super::entries::Entries;
+use super::change::GrantChange;
+use super::writes::{FileChange, Writes};
 use crate::moment::Moment;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Earlier {
     /// A grant that gives this state. If that grant was temporary, it has its own earlier state.
-    pub granted: Change,
+    pub granted: GrantChange,
     /// [`Moment::EPOCH`]: the person had no access, and `granted` is the part of the grant that was on the branch already.
     pub expires_at: Option<Moment>,
 }
 
 impl Earlier {
     /// The state of an access with this grant and this end.
-    pub fn of(granted: &Change, expires_at: Option<Moment>) -> Self {
+    pub fn of(granted: &GrantChange, expires_at: Option<Moment>) -> Self {
         // The earlier grant is applied again over the later one, so its files get new bases then.
-        let files = granted.files.iter().map(|file| FileChange { base: None, ..file.clone() }).collect();
+        let files = granted.writes.files.iter().map(|file| FileChange { base: None, ..file.clone() }).collect();
         let earlier = expires_at
             .filter(|_| granted.is_temporary)
             .and_then(|end| granted.earlier_at(end).or(granted.by_hand()))
             .cloned()
             .map(Box::new);
-        let (edits, entries) = (granted.edits.clone(), granted.entries.clone());
-        Self { granted: Change { files, edits, entries, is_temporary: earlier.is_some(), earlier, ..Change::default() }, expires_at }
+        let writes = Writes { files, edits: granted.writes.edits.clone() };
+        let listed = granted.listed.clone();
+        Self { granted: GrantChange { listed, is_temporary: earlier.is_some(), earlier, ..GrantChange::of(writes) }, expires_at }
     }
 }
 
-impl Change {
+impl GrantChange {
     /// The newest earlier state that has not ended at this time.
     pub fn earlier_at(&self, now: Moment) -> Option<&Earlier> {
         let mut states = std::iter::successors(self.earlier.as_deref(), |state| state.granted.earlier.as_deref());
@@ -46,7 +47,7 @@ impl Change {
     /// The earlier state to which the access of this grant returns now. Attributes that only this grant gave are removed explicitly.
     pub fn restored_at(&self, now: Moment) -> Option<Earlier> {
         let mut earlier = self.earlier_at(now)?.clone();
-        if let (Some(Entries::Listed(attributes)), Some(given)) = (&mut earlier.granted.entries, self.listed_attributes()) {
+        if let (Some(attributes), Some(given)) = (&mut earlier.granted.listed, &self.listed) {
             for name in given.keys() {
                 attributes.entry(name).or_insert(Value::Null);
             }

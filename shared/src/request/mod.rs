@@ -7,10 +7,12 @@ mod earlier;
 mod entries;
 mod json;
 mod limits;
+mod purpose;
 mod replace;
 mod stored;
 mod text;
 mod undo;
+mod writes;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -20,15 +22,17 @@ use crate::moment::{Moment, Span};
 use crate::state::Action;
 use body::{Body, check_change, keep};
 pub use body::{EDITS_MAX, FILES_MAX, check_reason};
-pub use change::{Base, Change, FileChange, FileEdit, Touched, blob_id};
+pub use change::{Change, GrantChange, RevokeChange, ValueChange};
 pub use earlier::Earlier;
-pub use entries::{Entries, Implied, Purpose, PurposeKind};
+pub use entries::Implied;
 pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
+pub use purpose::{Purpose, Undoing};
 pub use replace::{is_same, replace};
 pub use stored::{LAYOUT_FILES, PathRow, place_of};
 
 pub use text::{other_than_json, text_of};
 pub use undo::{can_expire, tells_its_opposite, undo};
+pub use writes::{Base, FileChange, FileEdit, Touched, Writes, blob_id};
 
 /// Largest body of one request, in bytes.
 pub const BODY_BYTES_MAX: usize = 256 * 1024;
@@ -48,6 +52,8 @@ pub const REASON_MAX: usize = 1_000;
 
 /// A request with a valid form. `admit` checks the rules that depend on the database.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+// `remote` derives functions of the type. The traits are in `stored.rs`.
+#[serde(remote = "Self")]
 pub struct Request {
     pub subject: SubjectId,
     pub target: TargetKey,
@@ -55,7 +61,8 @@ pub struct Request {
     pub expires_at: Option<Moment>,
     pub attributes: Map<String, Value>,
     pub approval_ref: Option<String>,
-    /// `None`: a grant gets its change from the partition's layout, and a revoke undoes its grant.
+    /// Its kind is that of `action`. `None`: a grant gets its change from the partition's layout, and a revoke undoes its grant.
+    #[serde(skip_deserializing)]
     pub change: Option<Change>,
     pub priority: u8,
     /// Bytes of the body, or of the file that is written for it, if that is larger.
@@ -156,8 +163,8 @@ impl Request {
         if parsed.approval_ref.as_ref().is_some_and(|text| text.chars().count() > APPROVAL_REF_MAX || text.chars().any(char::is_control)) {
             problems.push(format!("approval_ref is longer than {APPROVAL_REF_MAX} characters or contains a control character"));
         }
-        let change = parsed.change.map(|change| check_change(&mut problems, change));
-        let mut edits = change.iter().flat_map(|change| &change.edits).filter(|_| parsed.action != Some(Action::Change));
+        let writes = parsed.change.map(|change| check_change(&mut problems, change));
+        let mut edits = writes.iter().flat_map(|writes| &writes.edits).filter(|_| parsed.action != Some(Action::Change));
         if let Some(FileEdit { path, .. }) = edits.find(|file| file.edit.is_only_for_changes()) {
             problems.push(format!("the edit of {path:?} has a format, a selector or anchors that only the action \"change\" may use"));
         }
@@ -172,7 +179,7 @@ impl Request {
         } else if expires_at.is_some() || parsed.duration_s.is_some() {
             if parsed.action == Some(Action::Revoke) {
                 problems.push(format!("{end} is for a grant; a revoke takes effect when it is merged"));
-            } else if let Some(Err(why)) = change.as_ref().map(undo::can_expire) {
+            } else if let Some(Err(why)) = writes.as_ref().map(undo::can_expire) {
                 problems.push(format!("{end} needs a change that Muster can undo at that time: {}", why.join("; ")));
             }
         }
@@ -193,7 +200,7 @@ impl Request {
             expires_at,
             attributes,
             approval_ref,
-            change,
+            change: writes.map(|writes| Change::of(action, writes)),
             priority,
             bytes,
             is_endless,
@@ -219,14 +226,15 @@ impl Request {
 
     /// The revoke of an offboard. With `by_places`, it needs no stored grant, and removes only what the places find.
     pub fn offboarding(subject: SubjectId, target: TargetKey, by_places: bool) -> Self {
-        let change = by_places.then(|| Change { entries: Some(Entries::Removed), ..Change::default() });
+        let change = by_places.then(|| Change::Revoke(RevokeChange { removes_entries: true, ..RevokeChange::default() }));
         Self { change, reason: Some(OFFBOARD_REASON.to_owned()), ..Self::expiry_revoke(subject, target) }
     }
 
     /// The grant that Muster itself admits to restore the earlier state of an access.
     pub fn restoring(subject: SubjectId, target: TargetKey, earlier: Earlier) -> Self {
         let Earlier { granted, expires_at } = earlier;
-        Self { expires_at, is_endless: expires_at.is_none(), bytes: granted.bytes(), change: Some(granted), ..Self::found(subject, target) }
+        let change = Change::Grant(granted);
+        Self { expires_at, is_endless: expires_at.is_none(), bytes: change.bytes(), change: Some(change), ..Self::found(subject, target) }
     }
 
     /// The subject and the target, as the places of a layout name them.

@@ -3,21 +3,25 @@
 use edits::Action;
 use sha2::{Digest, Sha256};
 
-use super::change::{Base, Change, FileChange, FileEdit, blob_id};
+use super::change::GrantChange;
 use super::undo::{is_same_place, tells_its_opposite, undo_part};
+use super::writes::{Base, FileChange, FileEdit, blob_id};
 
 /// Whether the new grant writes the same as the earlier one.
-pub fn is_same(granted: &Change, wanted: &Change) -> bool {
-    if granted.entries.is_some() || wanted.entries.is_some() {
-        let given = |change: &Change| {
-            let attributes = change.listed_attributes()?.iter().filter(|(_, value)| !value.is_null());
+pub fn is_same(granted: &GrantChange, wanted: &GrantChange) -> bool {
+    if granted.listed.is_some() || wanted.listed.is_some() {
+        let given = |change: &GrantChange| {
+            let attributes = change.listed.as_ref()?.iter().filter(|(_, value)| !value.is_null());
             Some(attributes.map(|(name, value)| (name.clone(), value.clone())).collect::<Vec<_>>())
         };
         return given(granted) == given(wanted);
     }
-    let written = |change: &Change| change.files.iter().map(|file| (file.path.clone(), file.content.clone())).collect::<Vec<_>>();
-    let edits = granted.edits.iter().zip(&wanted.edits);
-    written(granted) == written(wanted) && granted.edits.len() == wanted.edits.len() && edits.into_iter().all(|(a, b)| is_same_edit(a, b))
+    let written =
+        |change: &GrantChange| change.writes.files.iter().map(|file| (file.path.clone(), file.content.clone())).collect::<Vec<_>>();
+    let edits = granted.writes.edits.iter().zip(&wanted.writes.edits);
+    written(granted) == written(wanted)
+        && granted.writes.edits.len() == wanted.writes.edits.len()
+        && edits.into_iter().all(|(a, b)| is_same_edit(a, b))
 }
 
 fn is_same_edit(a: &FileEdit, b: &FileEdit) -> bool {
@@ -26,15 +30,15 @@ fn is_same_edit(a: &FileEdit, b: &FileEdit) -> bool {
 
 /// Turns the grant `wanted` into a change of the access that `granted` created. Its edits apply to the files without the earlier grant, so
 /// a revoke can undo all of it. If parts of the earlier grant cannot be undone, the error says for each part what to send.
-pub fn replace(granted: &Change, mut wanted: Change) -> Result<Change, Vec<String>> {
-    for file in &mut wanted.files {
-        if let Some(own) = granted.files.iter().find(|own| own.path == file.path) {
+pub fn replace(granted: &GrantChange, mut wanted: GrantChange) -> Result<GrantChange, Vec<String>> {
+    for file in &mut wanted.writes.files {
+        if let Some(own) = granted.writes.files.iter().find(|own| own.path == file.path) {
             file.base = base_over(own, file.base.take());
         }
     }
-    let edited = wanted.edits_by_path();
-    let is_written = |path: &str| wanted.files.iter().any(|file| file.path == path);
-    let own_whole = granted.files.iter().filter(|file| edited.contains_key(file.path.as_str()));
+    let edited = wanted.writes.edits_by_path();
+    let is_written = |path: &str| wanted.writes.files.iter().any(|file| file.path == path);
+    let own_whole = granted.writes.files.iter().filter(|file| edited.contains_key(file.path.as_str()));
     let problems: Vec<String> = own_whole
         .map(|file| format!("the file {:?} belongs to this access alone; send its new content in change.files instead of edits", file.path))
         .collect();
@@ -44,11 +48,12 @@ pub fn replace(granted: &Change, mut wanted: Change) -> Result<Change, Vec<Strin
     // Several edits of one key are undone together, because the undo of each expects the value that it wrote.
     let shares_key = |edit: &FileEdit| {
         matches!(edit.edit.action, Action::Set(_) | Action::Unset)
-            && granted.edits.iter().filter(|one| is_same_place(one, edit)).count() > 1
+            && granted.writes.edits.iter().filter(|one| is_same_place(one, edit)).count() > 1
     };
-    let stays = |edit: &FileEdit| wanted.edits.iter().any(|one| is_same_edit(one, edit)) && tells_its_opposite(edit) && !shares_key(edit);
+    let stays =
+        |edit: &FileEdit| wanted.writes.edits.iter().any(|one| is_same_edit(one, edit)) && tells_its_opposite(edit) && !shares_key(edit);
     let back = undo_part(granted, |file| !is_written(&file.path), |edit| !is_written(&edit.path) && !stays(edit))?;
-    wanted.instead_of = (back.paths() > 0).then(|| Box::new(back));
+    wanted.instead_of = (!back.is_empty()).then_some(back);
     Ok(wanted)
 }
 
@@ -73,7 +78,7 @@ mod tests {
     use crate::request::undo;
     use serde_json::{Value, json};
 
-    fn change(written: &Value) -> Change {
+    fn change(written: &Value) -> GrantChange {
         serde_json::from_value(written.clone()).unwrap()
     }
 

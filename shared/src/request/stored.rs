@@ -1,29 +1,28 @@
-//! A change as the tables `operation_content` and `request_path` store it.
+//! A change as the tables `operation_content`, `proposal` and `request_path` store it.
 
 use edits::{Action, Edit};
+use places::Attributes;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
-use serde::de::{Deserializer, MapAccess, SeqAccess, Visitor};
+use serde::de::{Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value};
 
-use super::change::{Base, Change, FileChange, FileEdit};
+use super::Request;
+use super::change::{Change, GrantChange, RevokeChange, ValueChange};
 use super::earlier::Earlier;
-use super::entries::{Entries, Implied};
+use super::entries::Implied;
+use super::writes::{Base, FileChange, FileEdit, Writes};
 use crate::ids::OperationId;
+use crate::state;
 
-impl Serialize for Change {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.is_plain() {
-            return self.files.serialize(serializer);
-        }
-        let Self { files, edits, undo, instead_of, behind, entries, implied, earlier, is_temporary, purpose: _ } = self.clone();
-        Stored { files, edits, undo, instead_of, behind, entries, implied, earlier, is_temporary }.serialize(serializer)
-    }
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Stored {
+/// The members of all kinds of changes. Each kind reads only its own. Released versions and payload hashes depend on these bytes.
+///
+/// Stored as an array of files if that is enough, else as an object. A version of Muster that does not support edits reads the array, and
+/// refuses the object. Otherwise it would read an edit as the deletion of its file.
+#[derive(Default, Serialize, Deserialize)]
+// `remote` derives the object as functions of the type. The traits below choose between the array and the object.
+#[serde(remote = "Self", deny_unknown_fields)]
+pub(super) struct Stored {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     files: Vec<FileChange>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -31,7 +30,7 @@ struct Stored {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     undo: Vec<FileEdit>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    instead_of: Option<Box<Change>>,
+    instead_of: Option<Writes>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     behind: Option<OperationId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -44,29 +43,139 @@ struct Stored {
     is_temporary: bool,
 }
 
-impl<'de> Deserialize<'de> for Change {
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Entries {
+    Listed(Attributes),
+    Removed,
+}
+
+impl Stored {
+    /// Whether a version of Muster that does not support edits can read the whole change.
+    fn is_plain(&self) -> bool {
+        let is_plain_file = |file: &FileChange| !matches!(file.base, Some(Base::Written(_)));
+        let has_only_files = self.edits.is_empty() && self.entries.is_none() && self.implied.is_empty();
+        let stands_alone = self.instead_of.is_none() && self.behind.is_none() && self.earlier.is_none() && !self.is_temporary;
+        has_only_files && stands_alone && self.files.iter().all(is_plain_file)
+    }
+
+    fn into_change(self, action: state::Action) -> Change {
+        match action {
+            state::Action::Change => Change::Value(self.into()),
+            state::Action::Grant => Change::Grant(self.into()),
+            state::Action::Revoke => Change::Revoke(self.into()),
+        }
+    }
+}
+
+impl Change {
+    /// Reads the content of a request with this action.
+    pub fn from_stored(action: state::Action, content: &str) -> serde_json::Result<Self> {
+        serde_json::from_str(content).map(|stored: Stored| stored.into_change(action))
+    }
+}
+
+impl From<Stored> for Writes {
+    fn from(Stored { files, edits, .. }: Stored) -> Self {
+        Self { files, edits }
+    }
+}
+
+impl From<Stored> for ValueChange {
+    fn from(Stored { files, edits, undo, .. }: Stored) -> Self {
+        Self { writes: Writes { files, edits }, undo }
+    }
+}
+
+impl From<Stored> for GrantChange {
+    fn from(Stored { files, edits, undo, instead_of, entries, implied, earlier, is_temporary, .. }: Stored) -> Self {
+        let listed = match entries {
+            Some(Entries::Listed(attributes)) => Some(attributes),
+            Some(Entries::Removed) | None => None,
+        };
+        Self { writes: Writes { files, edits }, listed, undo, instead_of, implied, earlier, is_temporary, is_restore: false, purpose: None }
+    }
+}
+
+impl From<Stored> for RevokeChange {
+    fn from(Stored { files, edits, undo, behind, entries, implied, .. }: Stored) -> Self {
+        Self { writes: Writes { files, edits }, removes_entries: entries.is_some(), undo, behind, implied, undoing: None, purpose: None }
+    }
+}
+
+impl From<Writes> for Stored {
+    fn from(Writes { files, edits }: Writes) -> Self {
+        Self { files, edits, ..Self::default() }
+    }
+}
+
+impl From<GrantChange> for Stored {
+    fn from(grant: GrantChange) -> Self {
+        let GrantChange { writes, listed, undo, instead_of, implied, earlier, is_temporary, is_restore: _, purpose: _ } = grant;
+        Self { entries: listed.map(Entries::Listed), undo, instead_of, implied, earlier, is_temporary, ..writes.into() }
+    }
+}
+
+impl From<RevokeChange> for Stored {
+    fn from(revoke: RevokeChange) -> Self {
+        let RevokeChange { writes, removes_entries, undo, behind, implied, undoing: _, purpose: _ } = revoke;
+        Self { entries: removes_entries.then_some(Entries::Removed), undo, behind, implied, ..writes.into() }
+    }
+}
+
+impl From<Change> for Stored {
+    fn from(change: Change) -> Self {
+        match change {
+            Change::Value(ValueChange { writes, undo }) => Self { undo, ..writes.into() },
+            Change::Grant(grant) => grant.into(),
+            Change::Revoke(revoke) => revoke.into(),
+        }
+    }
+}
+
+impl Serialize for Stored {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if self.is_plain() { self.files.serialize(serializer) } else { Self::serialize(self, serializer) }
+    }
+}
+
+impl<'de> Deserialize<'de> for Stored {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct Either;
 
         impl<'de> Visitor<'de> for Either {
-            type Value = Change;
+            type Value = Stored;
 
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
                 f.write_str("an array of files, or an object with files and edits")
             }
 
-            fn visit_seq<A: SeqAccess<'de>>(self, files: A) -> Result<Change, A::Error> {
-                Vec::deserialize(SeqAccessDeserializer::new(files)).map(Change::of_files)
+            fn visit_seq<A: SeqAccess<'de>>(self, files: A) -> Result<Stored, A::Error> {
+                Ok(Stored { files: Vec::deserialize(SeqAccessDeserializer::new(files))?, ..Stored::default() })
             }
 
-            fn visit_map<A: MapAccess<'de>>(self, members: A) -> Result<Change, A::Error> {
-                let Stored { files, edits, undo, instead_of, behind, entries, implied, earlier, is_temporary } =
-                    Stored::deserialize(MapAccessDeserializer::new(members))?;
-                Ok(Change { files, edits, undo, instead_of, behind, entries, implied, earlier, is_temporary, purpose: None })
+            fn visit_map<A: MapAccess<'de>>(self, members: A) -> Result<Stored, A::Error> {
+                Stored::deserialize(MapAccessDeserializer::new(members))
             }
         }
 
         deserializer.deserialize_any(Either)
+    }
+}
+
+impl Serialize for Request {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Self::serialize(self, serializer)
+    }
+}
+
+/// Reads the change last, because its kind depends on the action.
+impl<'de> Deserialize<'de> for Request {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let mut members = Map::deserialize(deserializer)?;
+        let change: Option<Stored> = serde_json::from_value(members.remove("change").unwrap_or_default()).map_err(D::Error::custom)?;
+        let request = Self::deserialize(Value::Object(members)).map_err(D::Error::custom)?;
+        Ok(Self { change: change.map(|stored| stored.into_change(request.action)), ..request })
     }
 }
 
@@ -102,7 +211,7 @@ impl Change {
             rows.push(edited(path, Some(serde_json::to_string(&places).unwrap_or_default())));
         }
         let replaces_layout_file = self.all_files().any(|file| is_layout_file(&file.path));
-        if replaces_layout_file || self.entries.is_some() {
+        if replaces_layout_file || self.has_entries() {
             rows.push(edited(LAYOUT_FILES, (!replaces_layout_file).then(|| "[]".into())));
         }
         rows

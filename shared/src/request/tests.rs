@@ -37,6 +37,17 @@ fn numbers_keep_their_digits_and_the_hash_is_stable() {
 }
 
 #[test]
+fn a_stored_request_reads_its_change_by_its_action() {
+    for action in ["grant", "revoke", "change"] {
+        let change = r#"{"edits":[{"path":"a.yaml","at":["tag"],"set":1.10}]}"#;
+        let body = format!(r#"{{"subject_id":"a","target_key":"t","action":"{action}","change":{change}}}"#);
+        let request = Request::parse(body.as_bytes()).expect("valid").keeping(None, None);
+        let stored = serde_json::to_string(&request).expect("JSON");
+        assert_eq!(serde_json::from_str::<Request>(&stored).expect("a request"), request);
+    }
+}
+
+#[test]
 fn empty_fields_count_as_missing() {
     let plain = Request::parse(br#"{"subject_id":"a","target_key":"t","action":"grant"}"#).expect("valid");
     let form = br#"{"subject_id":"a","target_key":"t","action":"grant","priority":"","attributes":"","approval_ref":null,"change":null}"#;

@@ -2,28 +2,28 @@
 
 use edits::{Action, Edit, Format};
 
-use super::change::{Base, Change, FileChange, FileEdit, blob_id};
-use super::entries::Entries;
+use super::change::{GrantChange, RevokeChange};
+use super::writes::{Base, FileChange, FileEdit, Writes, blob_id};
 
 /// The change for a revoke without its own change. If parts of the grant cannot be undone, the error says for each part what to send.
 ///
 /// A file that the grant created is deleted if it still has the content that the grant wrote. An added entry is removed.
-pub fn undo(granted: &Change) -> Result<Change, Vec<String>> {
-    let entries = granted.entries.as_ref().map(|_| Entries::Removed);
-    Ok(Change { entries, ..undo_part(granted, |_| true, |_| true)? })
+pub fn undo(granted: &GrantChange) -> Result<RevokeChange, Vec<String>> {
+    let writes = undo_part(granted, |_| true, |_| true)?;
+    Ok(RevokeChange { writes, removes_entries: granted.listed.is_some(), ..RevokeChange::default() })
 }
 
 /// As [`undo`], for the chosen files and edits. It needs the whole grant to find the stored inverse of each edit.
 pub(super) fn undo_part(
-    granted: &Change,
+    granted: &GrantChange,
     has_file: impl Fn(&FileChange) -> bool,
     has_edit: impl Fn(&FileEdit) -> bool,
-) -> Result<Change, Vec<String>> {
-    let (mut undone, mut problems) = (Change::default(), Vec::new());
-    if granted.entries.is_some() {
+) -> Result<Writes, Vec<String>> {
+    let (mut undone, mut problems) = (Writes::default(), Vec::new());
+    if granted.listed.is_some() {
         undone.edits.extend(granted.undo.iter().filter(|file| has_edit(file)).cloned());
     }
-    for file in granted.files.iter().filter(|file| has_file(file)) {
+    for file in granted.writes.files.iter().filter(|file| has_file(file)) {
         match (&file.content, &file.base) {
             (Some(content), None | Some(Base::Absent | Base::Written(_))) => {
                 let base = Some(Base::Written(blob_id(content)));
@@ -37,7 +37,7 @@ pub(super) fn undo_part(
             (None, _) => problems.push(format!("the grant deleted the file {:?}; send \"change\" with the content to restore", file.path)),
         }
     }
-    for (file, inverse) in granted.edits.iter().zip(inverses(granted)).rev().filter(|(file, _)| has_edit(file)) {
+    for (file, inverse) in granted.writes.edits.iter().zip(inverses(granted)).rev().filter(|(file, _)| has_edit(file)) {
         let FileEdit { path, edit } = file;
         let takes_away = matches!(edit.action, Action::Remove { .. } | Action::Unset);
         let create = takes_away && granted.undo.iter().any(|seen| is_same_place(seen, file) && seen.edit.create);
@@ -58,7 +58,7 @@ pub(super) fn undo_part(
 ///
 /// The stored inverses are in reverse order and include those of `instead_of`. An edit that changed nothing has none. So each edit, in the
 /// order of application, takes the oldest unused inverse at its place, if that one fits.
-fn inverses(granted: &Change) -> Vec<Option<Edit>> {
+fn inverses(granted: &GrantChange) -> Vec<Option<Edit>> {
     let is_of_key = |seen: &&FileEdit| matches!(seen.edit.action, Action::Set(_) | Action::Unset);
     let stored: Vec<&FileEdit> = granted.undo.iter().filter(is_of_key).collect();
     let mut unused = stored.clone();
@@ -78,8 +78,9 @@ fn inverses(granted: &Change) -> Vec<Option<Edit>> {
         let is_known = stored.iter().any(|seen| is_same_place(seen, file));
         is_known.then(|| Edit { was: Some(after), create: false, ..file.edit.clone() })
     };
-    let mut all: Vec<Option<Edit>> = granted.all_edits().map(inverse).collect();
-    all.split_off(all.len() - granted.edits.len())
+    let replaced = granted.instead_of.iter().flat_map(|earlier| &earlier.edits);
+    let mut all: Vec<Option<Edit>> = replaced.chain(&granted.writes.edits).map(inverse).collect();
+    all.split_off(all.len() - granted.writes.edits.len())
 }
 
 /// An edit may omit its document, and an inverse names it only in a file with several documents.
@@ -87,10 +88,10 @@ pub(super) fn is_same_place(a: &FileEdit, b: &FileEdit) -> bool {
     a.path == b.path && a.edit.at == b.edit.at && a.edit.document.zip(b.edit.document).is_none_or(|(a, b)| a == b)
 }
 
-/// Checks whether a grant with this change may expire: then Muster must be able to undo it. Only the files are checked, because the old
+/// Checks whether a grant with these writes may expire: then Muster must be able to undo it. Only the files are checked, because the old
 /// values of its edits are known only later.
-pub fn can_expire(change: &Change) -> Result<(), Vec<String>> {
-    undo(&Change::of_files(change.files.clone())).map(|_| ())
+pub fn can_expire(writes: &Writes) -> Result<(), Vec<String>> {
+    undo(&GrantChange::of(Writes::of_files(writes.files.clone()))).map(|_| ())
 }
 
 /// Whether the edit alone shows how to undo it. A removal from a TOML file does not: the tables around the removed value may disappear,
@@ -156,12 +157,12 @@ mod tests {
             { "path": "a.yaml", "at": ["members"], "remove": { "user": "ann", "role": "dev" }, "by": "user" },
             { "path": "a.yaml", "at": ["members"], "add": { "user": "ann", "role": "lead" }, "by": "user" },
         ]});
-        let mut granted: Change = serde_json::from_value(written).unwrap();
-        let edits_of = |change: &Change| change.edits.iter().map(|file| file.edit.clone()).collect::<Vec<_>>();
-        let applied = edits::apply("a.yaml", Some(text), &[edits_of(&granted)]);
+        let mut granted: GrantChange = serde_json::from_value(written).unwrap();
+        let edits_of = |writes: &Writes| writes.edits.iter().map(|file| file.edit.clone()).collect::<Vec<_>>();
+        let applied = edits::apply("a.yaml", Some(text), &[edits_of(&granted.writes)]);
         let inverse = applied.outcomes[0].clone().unwrap().inverse;
         granted.undo = inverse.into_iter().map(|edit| FileEdit { path: "a.yaml".into(), edit }).collect();
-        let revoked = edits::apply("a.yaml", applied.text.as_deref(), &[edits_of(&undo(&granted).unwrap())]);
+        let revoked = edits::apply("a.yaml", applied.text.as_deref(), &[edits_of(&undo(&granted).unwrap().writes)]);
         assert_eq!(revoked.text.as_deref(), Some(text), "{:?}", revoked.outcomes);
     }
 

@@ -124,7 +124,7 @@ impl Rule {
     }
 
     fn wrong_paths(&self, request: &Request) -> Option<String> {
-        let change = request.change.as_ref()?;
+        let writes = request.change.as_ref()?.writes();
         if self.paths.is_empty() {
             return Some("allows no request with its own \"change\"".into());
         }
@@ -132,7 +132,7 @@ impl Rule {
         if request.action == Action::Revoke && self.needed() > 0 {
             return Some("needs approval, so it allows no revoke with its own \"change\"".into());
         }
-        let mut paths = change.files.iter().map(|file| &file.path).chain(change.edits.iter().map(|file| &file.path));
+        let mut paths = writes.files.iter().map(|file| &file.path).chain(writes.edits.iter().map(|file| &file.path));
         let outside = paths.find(|path| !self.has_path(path))?;
         Some(format!("allows only the paths {}, and not {outside:?}", listed(&self.paths)))
     }

@@ -15,7 +15,7 @@ use crate::outbox::{self, Effect, PublishedRequest};
 use crate::packet::{Statement, guarded, insert};
 pub use crate::read::accesses::AccessState;
 use crate::read::spellings::{READ_STORED, names};
-use crate::request::{Change, PathRow};
+use crate::request::{Change, GrantChange, PathRow};
 use crate::sql::{require, sql};
 use crate::state::{Action, OperationStatus};
 use crate::transactions::admit::spelled::{Stored, first_of, spell_first};
@@ -32,7 +32,7 @@ pub struct Present {
     /// Id of the grant that is stored for it, chosen before BEGIN.
     pub operation: OperationId,
     /// The change that a revoke undoes.
-    pub change: Change,
+    pub change: GrantChange,
     pub expires_at: Option<Moment>,
     /// The stored access before the branch was read.
     pub from: Option<AccessState>,
@@ -161,7 +161,7 @@ impl Adopt {
         for one in &accesses {
             contents.push((&one.operation, serde_json::to_string(&one.change)?).into());
             let row = |row: PathRow| Params::from((&one.operation, row.path, partition, row.deletes, row.places, row.creates));
-            paths.extend(one.change.path_rows(|_| false).into_iter().map(row));
+            paths.extend(Change::Grant(one.change.clone()).path_rows(|_| false).into_iter().map(row));
         }
         let expires_at = |one: &Present| one.expires_at.map(Moment::to_sql);
         let operation =

@@ -191,7 +191,7 @@ fn admission(own: &str, request: Request) -> Admit {
 fn adoption(own: &str, subject: &str, on: &str) -> Adopt {
     let Request { subject, target, .. } = grant(subject, on);
     let file = FileChange { path: format!("access/{on}/{subject}.json"), content: Some("{}\n".into()), base: None };
-    let change = request::Change::of_files(vec![file]);
+    let change = request::GrantChange::of(request::Writes::of_files(vec![file]));
     let present = Present { subject, target, operation: operation_of(own), change, expires_at: None, from: None };
     Adopt {
         partition: partition_key("default"),

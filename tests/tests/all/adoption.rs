@@ -3,14 +3,21 @@
 use muster_tests::probes::{At, Meddle};
 use muster_tests::{OPERATOR, World, grant, partition_key, principal, withdraw};
 use shared::ids::OperationId;
-use shared::request::{Change, FileChange, Request};
+use shared::request::{FileChange, GrantChange, Request, Writes};
 use shared::state::AccessStatus;
 use shared::transactions::adopt::{AccessState, Adopt, AdoptOutcome, Present};
 
 fn adoption(from: Option<AccessState>) -> Adopt {
     let Request { subject, target, .. } = grant("alice", "db");
     let file = FileChange { path: "access/db/alice.json".into(), content: Some("{}\n".into()), base: None };
-    let access = Present { subject, target, operation: OperationId::new(), change: Change::of_files(vec![file]), expires_at: None, from };
+    let access = Present {
+        subject,
+        target,
+        operation: OperationId::new(),
+        change: GrantChange::of(Writes::of_files(vec![file])),
+        expires_at: None,
+        from,
+    };
     Adopt {
         partition: partition_key("default"),
         accesses: vec![access],

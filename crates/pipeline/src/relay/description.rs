@@ -88,12 +88,10 @@ fn approval(one: &Requested) -> String {
 
 /// The role that a grant writes, by the partition's layout or by its own change.
 fn role(layout: &Layout, one: &Requested, change: &Change) -> Option<String> {
-    if one.action != Action::Grant {
-        return None;
-    }
+    let grant = change.as_grant()?;
     let request = Request::found(SubjectId::parse(one.subject_id.clone()).ok()?, TargetKey::parse(one.target_key.clone()).ok()?);
-    let of_own_change = || attributes(change, &one.subject_id, &one.target_key)?.remove("role");
-    Some(match layout.attributes_of(change, &request).remove("role").or_else(of_own_change)? {
+    let of_own_change = || attributes(grant, &one.subject_id, &one.target_key)?.remove("role");
+    Some(match layout.attributes_of(grant, &request).remove("role").or_else(of_own_change)? {
         Value::String(text) => text,
         other => other.to_string(),
     })

@@ -96,7 +96,7 @@ async fn judged(
     if let Some(refusal) = refusal_as_late(history, &split, &rest).await? {
         return Ok(Err(refusal));
     }
-    for mark in own.iter().filter(|mark| !mark.overwrites && rest.named_paths().contains(&mark.path.as_str())) {
+    for mark in own.iter().filter(|mark| !mark.overwrites && rest.writes().paths().contains(&mark.path.as_str())) {
         let Some(noted) = &mark.head_sha else { continue };
         let by = match history.changer(noted, &mark.path, &rest).await? {
             None => continue,
@@ -121,8 +121,8 @@ async fn judged(
 /// The change with only these of its places.
 fn with_places(change: &Change, is_wanted: impl Fn(&str, Place<'_>) -> bool) -> Change {
     let mut part = change.clone();
-    part.files.retain(|file| is_wanted(&file.path, Place(None)));
-    part.edits.retain(|file| is_wanted(&file.path, Place(Some(&place_of(file.edit.clone())))));
+    part.writes_mut().files.retain(|file| is_wanted(&file.path, Place(None)));
+    part.writes_mut().edits.retain(|file| is_wanted(&file.path, Place(Some(&place_of(file.edit.clone())))));
     part
 }
 
@@ -160,7 +160,7 @@ async fn refusal_as_late(history: &mut History<'_>, split: &Split<'_>, rest: &Ch
         (_, None) => (LATE_SEQUENCE, format!("request {} by {} has set {} since", by.operation_id, by.asked_by, by.place())),
     };
     let mut is_late = split.are_all_covered();
-    for path in rest.named_paths() {
+    for path in rest.writes().paths() {
         is_late = is_late && history.has_values(path, rest).await?;
     }
     Ok(match split.verdict() {
@@ -175,7 +175,7 @@ async fn refusal_as_late(history: &mut History<'_>, split: &Split<'_>, rest: &Ch
 /// A whole file may replace what an older build wrote over the same base, if the file is still as that build left it.
 async fn follows_older_builds(history: &mut History<'_>, own: &[&Mark], all: &[Mark], change: &mut Change) -> Result<bool, EffectError> {
     let mut follows = false;
-    for file in &mut change.files {
+    for file in &mut change.writes_mut().files {
         let Some(older) = own.iter().find(|mark| mark.path == file.path).and_then(|mark| mark.older_build(all)) else { continue };
         if history.blob(history.head, &file.path).await? == older.blob_id {
             (file.base, follows) = (Some(older.blob_id.clone().map_or(Base::Absent, Base::Written)), true);

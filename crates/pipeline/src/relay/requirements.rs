@@ -11,8 +11,8 @@ use shared::store::Store;
 pub(super) async fn refused(store: &Store, learnt: &Members) -> Result<Vec<Expelled>, StoreError> {
     let mut expelled = Vec::new();
     for (operation, change) in learnt {
-        let Some(purpose) = &change.purpose else { continue };
-        for required in change.implied.iter().filter(|implied| implied.granted.is_some()) {
+        let Some(purpose) = change.purpose() else { continue };
+        for required in change.implied().iter().filter(|implied| implied.granted.is_some()) {
             let (subject, target) = (SubjectId::parse(purpose.access.subject.as_str())?, spellings::target(store, &required.target).await?);
             let clearance = rules::clearances(store, &[operation]).await?.pop();
             let why = if clearance.is_some_and(|(_, cleared)| !Pattern::any_name(&cleared.requires, target.as_str())) {

@@ -7,7 +7,7 @@ use shared::decide::render::{Expelled, Members};
 use shared::ids::{OperationId, Principal, RequestKey, SubjectId, TargetKey};
 use shared::read::batch::{self, Batch};
 use shared::read::{accesses, spellings};
-use shared::request::{Change, Entries, PurposeKind, Request, undo};
+use shared::request::{Change, Request, RevokeChange, undo};
 use shared::state::AccessStatus;
 use shared::store::Store;
 use shared::transactions::admit::{Member, Terms, admit_all};
@@ -29,7 +29,7 @@ pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Resul
         let Some(wish) = change.wish() else { continue };
         let subject = SubjectId::parse(wish.access.subject)?;
         // An older release also noted the accesses of which a revoke left an entry.
-        let named = change.implied.iter().filter(|one| one.granted.is_some() == wish.attributes.is_some());
+        let named = change.implied().iter().filter(|one| one.granted.is_some() == wish.attributes.is_some());
         implied.extend(named.map(|one| ((subject.clone(), one.target.clone()), one.granted.clone())));
     }
     let implied = spellings::as_stored(store, implied).await?;
@@ -70,11 +70,11 @@ pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Resul
 
 /// An offboard cannot see the accesses that a grant in a batch will add by `requires`. So Muster revokes them when that grant is merged.
 async fn revoke_required(store: &Store, batch: &Batch, members: &Members) -> Result<(), StoreError> {
-    for (grant, change) in members.iter().filter(|(_, change)| !change.implied.is_empty()) {
+    for (grant, change) in members.iter().filter(|(_, change)| !change.implied().is_empty()) {
         let Some(access) = change.wish().filter(|wish| wish.attributes.is_some()).map(|wish| wish.access) else { continue };
         let subject = SubjectId::parse(access.subject)?;
         if accesses::is_offboarded_since(store, &subject, &TargetKey::parse(access.target)?, grant).await? {
-            for (number, required) in change.implied.iter().enumerate() {
+            for (number, required) in change.implied().iter().enumerate() {
                 let request = Request::offboarding(subject.clone(), required.target.clone(), true);
                 admit(store, batch, &[by_muster(format!("required:{}:{grant}:{number}", batch.token.hex()), request)?]).await;
             }
@@ -88,13 +88,11 @@ pub(super) async fn revoke_again(store: &Store, batch: &Batch) -> Result<(), Sto
     let (members, mut revokes) = (batch::kept_contents(store, batch.id).await?, Vec::new());
     revoke_required(store, batch, &members).await?;
     for (grant, change) in members {
-        let Some(purpose) = change.purpose.as_ref().filter(|purpose| matches!(purpose.kind, PurposeKind::Grant | PurposeKind::Restore))
-        else {
-            continue;
-        };
+        let Change::Grant(granted) = change else { continue };
+        let Some(purpose) = &granted.purpose else { continue };
         let (subject, target) = (SubjectId::parse(purpose.access.subject.as_str())?, TargetKey::parse(purpose.access.target.as_str())?);
         if accesses::is_revoked_since(store, &subject, &target, &grant).await? {
-            let change = Change { entries: Some(Entries::Removed), ..undo(&change).unwrap_or_default() };
+            let change = Change::Revoke(RevokeChange { removes_entries: true, ..undo(&granted).unwrap_or_default() });
             let request = Request { change: Some(change), ..Request::expiry_revoke(subject, target) };
             revokes.push(by_muster(format!("late:{}:{grant}", batch.token.hex()), request)?);
         }

@@ -22,6 +22,6 @@ pub(super) async fn read(relay: &Relay, batch: &Batch, observed: &Observed) -> R
 
 /// For a grant by places, only `undo` has the files.
 fn paths(change: &Change) -> Vec<&str> {
-    let edited = change.all_edits().chain(&change.undo).map(|edit| edit.path.as_str());
+    let edited = change.all_edits().chain(change.undo()).map(|edit| edit.path.as_str());
     change.all_files().map(|file| file.path.as_str()).chain(edited).collect()
 }

@@ -7,7 +7,7 @@ use places::{Access, Entry, Places, Reading};
 use shared::decide::forgotten::Forgotten;
 use shared::ids::{SubjectId, TargetKey};
 use shared::layout::folded;
-use shared::request::Change;
+use shared::request::GrantChange;
 
 use super::Only;
 use crate::forge::FolderEntry;
@@ -23,7 +23,7 @@ pub enum Found {
     /// It has a file of its own, which is not read yet.
     File { path: String, blob_id: String },
     /// The grant that describes its entries.
-    Entries(Box<Change>),
+    Entries(Box<GrantChange>),
 }
 
 /// A line that names a person, and is not an entry.
@@ -155,7 +155,7 @@ impl Part {
         match subject.and_then(|subject| Ok((subject, TargetKey::parse(first.access.target.as_str())?))) {
             Ok(key) if places.needs_texts() => {
                 let entries: Vec<&Entry> = found.iter().map(|(entry, _)| entry).collect();
-                self.accesses.insert(key, Found::Entries(Box::new(Change::of_entries(places, &entries))));
+                self.accesses.insert(key, Found::Entries(Box::new(GrantChange::of_entries(places, &entries))));
             }
             Ok(key) => drop(self.accesses.insert(key, Found::File { path: first.path.clone(), blob_id: blob_id.clone() })),
             Err(why) => self.unreadable.push(format!("{}: {why}", first.path)),

@@ -130,7 +130,7 @@ fn in_form_of_request(change: &Change) -> Value {
         }
         file
     };
-    json!({ "files": change.files.iter().map(file).collect::<Vec<_>>(), "edits": change.edits })
+    json!({ "files": change.files().iter().map(file).collect::<Vec<_>>(), "edits": change.edits() })
 }
 
 /// An approver must read `1.10` as it will be written.

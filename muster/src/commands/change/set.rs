@@ -7,7 +7,7 @@ use clap::Args;
 use edits::{Action, Edit, Format, Step};
 use serde_json::{Value, json};
 use shared::decide::words::asked;
-use shared::request::{Change, FileEdit};
+use shared::request::{Change, FileEdit, Writes};
 
 use super::assignment::{Assignment, place, text_value};
 use super::location::Location;
@@ -52,13 +52,13 @@ pub struct Set {
 
 pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(), Failure> {
     let location = Location::current().map_err(wrong)?;
-    let change = Change { edits: set.edits(&location).map_err(wrong)?, ..Change::default() };
-    let body = set.options.body(&subject(&change.edits), json!({ "edits": change.edits }));
+    let change = Change::of(shared::state::Action::Change, Writes::of_edits(set.edits(&location).map_err(wrong)?));
+    let body = set.options.body(&subject(change.edits()), json!({ "edits": change.edits() }));
     if !set.options.dry_run {
         return set.options.send(connection, &body, &asked([&change]).join("; "), screen).await;
     }
     let mut diffs = Some(String::new());
-    for (path, edits) in change.edits_by_path() {
+    for (path, edits) in change.writes().edits_by_path() {
         if let Some(before) = read(&location.root.join(path)).map_err(|why| wrong(format!("{path} cannot be read: {why}")))? {
             let changed = tried(path, &before, edits, screen)?;
             diffs = diffs.map(|diffs| diffs + &changed);

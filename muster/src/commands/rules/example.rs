@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Args;
 use shared::ids::{Principal, SubjectId, TargetKey};
 use shared::moment::Moment;
-use shared::request::{Change, FileChange, Request};
+use shared::request::{Change, FileChange, Request, Writes};
 use shared::rules::{Identity, Kind};
 use shared::state::Action;
 
@@ -106,7 +106,7 @@ impl Example {
             action,
             attributes,
             duration_s: self.length.map(|length| length.as_secs()),
-            change: (!files.is_empty()).then(|| Change { files, ..Change::default() }),
+            change: (!files.is_empty()).then(|| Change::of(action, Writes::of_files(files))),
             is_break_glass: self.break_glass,
             reason: Some("an example".to_owned()),
             ..Request::found(subject.clone(), target.clone())

@@ -2,7 +2,7 @@
 
 use super::{Mark, Terms};
 use crate::error::StoreError;
-use crate::request::{Change, place_of};
+use crate::request::{Writes, place_of};
 use crate::transactions::proposals::Content;
 
 /// Every reader of marks passes them through this function.
@@ -10,17 +10,17 @@ pub(crate) fn complete_marks(mut marks: Vec<Mark>) -> Result<Vec<Mark>, StoreErr
     for mark in &mut marks {
         let Some(content) = &mark.content else { continue };
         let corrupt = |why| StoreError::corrupt(format!("the content of {}: {why}", mark.operation_id));
-        let change: Change = if mark.status.is_some() {
+        let writes: Writes = if mark.status.is_some() {
             serde_json::from_str(content).map_err(corrupt)?
         } else {
             let Content { request, .. } = serde_json::from_str(content).map_err(corrupt)?;
-            let change = request.change.unwrap_or_default();
+            let writes = request.change.map(|change| change.writes().clone()).unwrap_or_default();
             mark.is_of_place = request.order.sequence_of_place;
             mark.holds = request.order.hold;
-            mark.places = change.edits_by_path().remove(mark.path.as_str()).map(|edits| edits.into_iter().map(place_of).collect());
-            change
+            mark.places = writes.edits_by_path().remove(mark.path.as_str()).map(|edits| edits.into_iter().map(place_of).collect());
+            writes
         };
-        let mut terms = change.named_paths().into_iter().zip(Terms::of(&change));
+        let mut terms = writes.paths().into_iter().zip(Terms::of(&writes));
         mark.terms = terms.find(|(path, _)| *path == mark.path).map(|(_, terms)| terms).unwrap_or_default();
     }
     for at in 0..marks.len() {

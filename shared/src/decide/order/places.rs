@@ -4,7 +4,7 @@ use edits::{Action, Edit, collide};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::request::{Base, Change, canonical};
+use crate::request::{Base, Writes, canonical};
 
 /// A key or a list entry, as an edit without its value. `None`: the whole file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,15 +75,15 @@ fn hash(value: &Value) -> u64 {
 }
 
 impl Terms {
-    /// The terms for each file of a change, in the order of [`Change::named_paths`].
-    pub fn of(change: &Change) -> Vec<Self> {
-        let (files, digest) = (change.paths(), hash(&json!([change.files, change.edits])));
-        let whole = change.files.iter().map(|file| {
+    /// The terms for each file of a change, in the order of [`Writes::paths`].
+    pub fn of(writes: &Writes) -> Vec<Self> {
+        let (files, digest) = (writes.paths().len(), hash(&json!([writes.files, writes.edits])));
+        let whole = writes.files.iter().map(|file| {
             // A file without a base is written only if it is absent.
             let base = file.base.clone().or(file.content.as_ref().map(|_| Base::Absent));
             vec![PlaceTerms { expects: base.map(|base| hash(&json!(base))), ..PlaceTerms::default() }]
         });
-        let edited = change.edits_by_path().into_values().map(|edits| edits.iter().map(PlaceTerms::of).collect());
+        let edited = writes.edits_by_path().into_values().map(|edits| edits.iter().map(PlaceTerms::of).collect());
         whole.chain(edited).map(|places| Self { files, digest, places }).collect()
     }
 }

@@ -12,7 +12,7 @@ use places::{Files, Outcome, Places, Wish};
 
 use super::{BaseFiles, Expelled, Idle, Kind, Members, Rendered, RenderedFile, at, render};
 use crate::ids::OperationId;
-use crate::request::{Base, Change, FileEdit, PurposeKind};
+use crate::request::{Base, Change, FileEdit, GrantChange, RevokeChange};
 pub use checks::REQUIREMENT_REFUSED;
 pub use listed::{Listed, texts_of};
 
@@ -22,10 +22,10 @@ type Outcomes<'m> = BTreeMap<&'m OperationId, (&'m Wish, Outcome)>;
 /// Renders the members on the base. A member that cannot be rendered is expelled alone.
 pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, allowed_prefixes: &[String]) -> Rendered {
     let wishes: BTreeMap<&OperationId, Wish> = members.iter().filter_map(|(operation, change)| Some((operation, change.wish()?))).collect();
-    let needs_check = |change: &Change| match change.purpose.as_ref().map(|purpose| &purpose.kind) {
-        Some(PurposeKind::Restore) => true,
-        Some(PurposeKind::Values) => super::touched(change).any(|(path, _)| places.is_source(path, None)),
-        _ => change.own_temporary().is_some(),
+    let needs_check = |change: &Change| match change {
+        Change::Value(_) => super::touched(change).any(|(path, _)| places.is_source(path, None)),
+        Change::Grant(grant) => grant.is_restore || grant.own_temporary().is_some(),
+        Change::Revoke(_) => false,
     };
     if wishes.is_empty() && !members.iter().any(|(_, change)| needs_check(change)) {
         return render(members, base, allowed_prefixes);
@@ -79,7 +79,7 @@ pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, 
 /// The change without the parts that the places do instead, or that must not be done.
 pub fn explicit_part(change: &Change, listed: &Listed, base: &BaseFiles) -> Change {
     let mut part = change.clone();
-    let Some(purpose) = &change.purpose else { return part };
+    let Some(purpose) = change.purpose() else { return part };
     let entries = listed.of(&purpose.access);
     let removals = listed.removals(&purpose.access);
     let is_left_to_places = |file: &FileEdit| {
@@ -87,13 +87,13 @@ pub fn explicit_part(change: &Change, listed: &Listed, base: &BaseFiles) -> Chan
         let is_moved = base.get(&file.path).is_some_and(|found| found.kind != Kind::File) && listed.has_list(&purpose.access.target);
         matches!(file.edit.action, Action::Remove { .. } | Action::Unset) && (is_moved || removals.iter().any(removes_entry))
     };
-    let undone = match (&purpose.kind, part.instead_of.as_deref_mut()) {
-        (PurposeKind::Undo { is_offboard, .. }, _) => {
-            part.edits.retain(|file| !(*is_offboard && listed.unreadable.contains(&file.path)));
-            part.edits.retain(|file| !purpose.shared.contains(file) && !is_left_to_places(file));
-            &mut part.files
+    let undone = match &mut part {
+        Change::Revoke(RevokeChange { writes, undoing: Some(undoing), .. }) => {
+            writes.edits.retain(|file| !(undoing.is_offboard && listed.unreadable.contains(&file.path)));
+            writes.edits.retain(|file| !purpose.shared.contains(file) && !is_left_to_places(file));
+            &mut writes.files
         }
-        (PurposeKind::Grant | PurposeKind::Restore, Some(earlier)) if change.entries.is_some() => {
+        Change::Grant(GrantChange { instead_of: Some(earlier), listed: Some(_), .. }) => {
             earlier.edits.retain(|file| !is_left_to_places(file));
             &mut earlier.files
         }
@@ -146,10 +146,10 @@ fn idle_of((operation, change): &(OperationId, Change), outcomes: &Outcomes<'_>,
         // Another member removed the entry, which depended on its own.
         Some((Wish { access, attributes: None, .. }, _)) if !start.of(access).is_empty() => return None,
         Some((Wish { attributes: None, .. }, outcome)) => {
-            let edited = change.edits.iter().map(|file| format!("{}: {}", file.path, edits::place(&file.edit.at)));
-            let named: BTreeSet<String> = edited.chain(change.files.iter().map(|file| file.path.clone())).collect();
+            let edited = change.edits().iter().map(|file| format!("{}: {}", file.path, edits::place(&file.edit.at)));
+            let named: BTreeSet<String> = edited.chain(change.files().iter().map(|file| file.path.clone())).collect();
             let named = named.iter().map(|place| place.trim_end_matches([':', ' '])).collect::<Vec<_>>().join(", ");
-            if named.is_empty() || change.entries.is_some() && start.has_list(&outcomes[operation].0.access.target) {
+            if named.is_empty() || change.has_entries() && start.has_list(&outcomes[operation].0.access.target) {
                 outcome.looked_at.clone()
             } else {
                 named

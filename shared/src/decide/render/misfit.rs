@@ -87,7 +87,7 @@ fn misplaced(file: &FileChange, found: Option<&BaseFile>) -> Option<Misfit> {
 
 /// Files with a content that differs from a member's `base`. Their text shows whether only the line endings differ.
 pub fn mismatched(members: &[(OperationId, Change)], base: &BaseFiles) -> BTreeSet<String> {
-    let files = members.iter().flat_map(|(_, change)| &change.files);
+    let files = members.iter().flat_map(|(_, change)| change.files());
     let differs = |file: &&FileChange| {
         let found = at(base, &file.path).and_then(|found| found.sha256.as_ref());
         matches!((&file.base, found), (Some(Base::Sha256(expected)), Some(found)) if found != expected)

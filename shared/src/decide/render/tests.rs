@@ -3,7 +3,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::*;
-use crate::request::{Base, replace, undo};
+use crate::request::{Base, Writes, replace, undo};
 
 fn file(path: &str, content: Option<&str>, base: Option<Base>) -> FileChange {
     FileChange { path: path.into(), content: content.map(str::to_owned), base }
@@ -19,8 +19,12 @@ fn base() -> BaseFiles {
     BTreeMap::from([("a/old".to_owned(), found("old")), ("a/list.txt".to_owned(), found("# team\nben\n"))])
 }
 
+fn grant_of(files: Vec<FileChange>) -> Change {
+    Change::Grant(GrantChange::of(Writes::of_files(files)))
+}
+
 fn world(files: Vec<FileChange>) -> Rendered {
-    render(&[(OperationId::new(), Change::of_files(files))], &base(), &["a/".to_owned()])
+    render(&[(OperationId::new(), grant_of(files))], &base(), &["a/".to_owned()])
 }
 
 #[test]
@@ -60,9 +64,9 @@ fn an_obstructed_path_refuses_only_its_own_request() {
     let modes = [("a", "40000"), ("a/file", "100755"), ("a/folder", "040000"), ("a/link", "120000"), ("a/module", "160000")];
     let base: BaseFiles = modes.iter().map(|(path, mode)| ((*path).to_owned(), entry(mode))).collect();
     let edit = |path: &str, action: &str| {
-        serde_json::from_value(json!({ "edits": [{ "path": path, action: "ann", "create": action == "add" }] })).unwrap()
+        Change::Grant(serde_json::from_value(json!({ "edits": [{ "path": path, action: "ann", "create": action == "add" }] })).unwrap())
     };
-    let whole = |path: &str, content| Change::of_files(vec![file(path, content, None)]);
+    let whole = |path: &str, content| grant_of(vec![file(path, content, None)]);
     for (change, named) in [
         (whole("a/folder", Some("x")), Some("\"a/folder\" is a folder")),
         (whole("a/file/x/y", Some("x")), Some("\"a/file\" is a file")),
@@ -93,7 +97,7 @@ fn an_obstructed_path_refuses_only_its_own_request() {
 
 #[test]
 fn a_refusal_names_the_hash_to_send() {
-    let members = [(OperationId::new(), Change::of_files(vec![file("a/old", Some("x"), None)]))];
+    let members = [(OperationId::new(), grant_of(vec![file("a/old", Some("x"), None)]))];
     let mut unhashed = base();
     unhashed.get_mut("a/old").unwrap().sha256 = None;
     assert_eq!(unexplained(&members, &unhashed), ["a/old"]);
@@ -104,7 +108,7 @@ fn a_refusal_names_the_hash_to_send() {
 #[test]
 fn a_hash_that_differs_only_by_line_endings_is_explained() {
     let refused = |copy: &str| {
-        let change = Change::of_files(vec![file("a/list.txt", Some("x"), Some(Base::Sha256(hex::encode(Sha256::digest(copy)))))]);
+        let change = grant_of(vec![file("a/list.txt", Some("x"), Some(Base::Sha256(hex::encode(Sha256::digest(copy)))))]);
         let members = [(OperationId::new(), change)];
         assert_eq!(mismatched(&members, &base()).into_iter().collect::<Vec<_>>(), ["a/list.txt"]);
         render(&members, &base(), &[String::new()]).expelled.remove(0).reason
@@ -114,7 +118,7 @@ fn a_hash_that_differs_only_by_line_endings_is_explained() {
 }
 
 fn edits(members: &[Value]) -> (Rendered, Vec<OperationId>) {
-    let change = |edits: &Value| serde_json::from_value(json!({ "edits": edits })).unwrap();
+    let change = |edits: &Value| Change::Grant(serde_json::from_value(json!({ "edits": edits })).unwrap());
     let members: Members = members.iter().map(|edits| (OperationId::new(), change(edits))).collect();
     (render(&members, &base(), &["a/".to_owned()]), members.into_iter().map(|(operation, _)| operation).collect())
 }
@@ -151,8 +155,8 @@ fn an_edit_that_changes_nothing_renders_no_file() {
     );
 }
 
-/// The text of `a/t.yaml` after this change, and the change as it is read from the store.
-fn after_round(text: &str, change: Change) -> (String, Change) {
+/// The text of `a/t.yaml` after this change, and the change as the store reads a grant.
+fn after_round(text: &str, change: Change) -> (String, GrantChange) {
     let found = BaseFile { kind: Kind::File, blob_id: blob_id(text), sha256: None, text: Some(Ok(text.into())) };
     let base = BTreeMap::from([("a/t.yaml".to_owned(), found)]);
     let mut rendered = render(&[(OperationId::new(), change.clone())], &base, &["a/".to_owned()]);
@@ -163,16 +167,16 @@ fn after_round(text: &str, change: Change) -> (String, Change) {
 
 /// Renders each grant as a change of the one before it, then the revoke. A grant is a list of edits of the key `role`.
 fn assert_revoke_restores(start: &str, grants: &Value) {
-    let (mut text, mut granted) = (start.to_owned(), Change::default());
+    let (mut text, mut granted) = (start.to_owned(), GrantChange::default());
     for mut edits in grants.as_array().unwrap().iter().cloned() {
         for edit in edits.as_array_mut().unwrap() {
             edit["path"] = json!("a/t.yaml");
             edit["at"] = json!(["role"]);
         }
         let wanted = serde_json::from_value(json!({ "edits": edits })).unwrap();
-        (text, granted) = after_round(&text, replace(&granted, wanted).unwrap());
+        (text, granted) = after_round(&text, Change::Grant(replace(&granted, wanted).unwrap()));
     }
-    assert_eq!(after_round(&text, undo(&granted).unwrap()).0, start, "{grants}");
+    assert_eq!(after_round(&text, Change::Revoke(undo(&granted).unwrap())).0, start, "{grants}");
 }
 
 #[test]

@@ -12,7 +12,7 @@ use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::moment::Moment;
 use crate::outbox::PublishedRequest;
-use crate::request::{Change, PathRow, Request};
+use crate::request::{Change, GrantChange, PathRow, Request};
 use crate::rules::Clearance;
 use crate::state::{AccessStatus, Action, OperationStatus};
 
@@ -194,7 +194,7 @@ fn ordered(admitted: &Admitted<'_>, is_proposal: bool, state: &mut StoredState, 
 
 /// A request without approval passes: its round reads the newest files.
 fn is_in_no_file(one: &Admitted<'_>, state: &StoredState) -> bool {
-    one.change.entries.is_some() && state.rules.get(&one.partition).is_some_and(|set| set.lacks(&one.member.request.target))
+    one.change.has_entries() && state.rules.get(&one.partition).is_some_and(|set| set.lacks(&one.member.request.target))
 }
 
 pub(super) fn holds_seat(access: Option<&Access>) -> bool {
@@ -219,7 +219,7 @@ fn take(admitted: &Admitted<'_>, state: &mut StoredState) -> u64 {
         status,
         operation: member.operation.clone(),
         version: 0,
-        granted: Change::default(),
+        granted: GrantChange::default(),
         expires_at: None,
         underway: None,
         is_gone: false,

@@ -58,7 +58,7 @@ pub(super) struct Position {
 /// No statement if no member is a change.
 pub(super) fn read(members: &[Member]) -> Option<Statement> {
     let changes = members.iter().filter(|one| one.request.action == Action::Change).filter_map(|one| one.request.change.as_ref());
-    let paths: BTreeSet<&str> = changes.flat_map(|change| change.named_paths()).collect();
+    let paths: BTreeSet<&str> = changes.flat_map(|change| change.writes().paths()).collect();
     (!paths.is_empty()).then(|| (READ_MARKS_OF_PATHS, (json!(paths).to_string(),).into()))
 }
 
@@ -79,7 +79,7 @@ impl Marks {
 
     /// A proposal stays in its partition if its folder moves. So the marks of proposals join the partition that has their files now.
     pub fn follow_folders(&mut self, Admitted { partition, change, .. }: &Admitted<'_>, siblings: &[Sibling]) {
-        let paths = change.named_paths();
+        let paths = change.writes().paths();
         for mark in self.all.iter_mut().filter(|mark| mark.status.is_none() && paths.contains(&mark.path.as_str())) {
             if siblings.iter().any(|sibling| sibling.key == mark.partition_key) {
                 mark.partition_key = partition.clone();
@@ -90,12 +90,12 @@ impl Marks {
     /// The new marks of a change, one for each file. `has_rules`: a rule has allowed it.
     pub fn draft(&self, admitted: &Admitted<'_>, is_proposal: bool, has_rules: bool, now: Moment) -> Vec<Mark> {
         let Admitted { member, partition, change, paths, .. } = admitted;
-        let (request, named) = (&member.request, change.named_paths());
+        let (request, named) = (&member.request, change.writes().paths());
         let is_before =
             |(at, mark): &(usize, &Mark)| *at >= self.stored || mark.partition_key == *partition && named.contains(&&*mark.path);
         let created_at = self.all.iter().enumerate().filter(is_before).map(|(_, mark)| mark.created_at.plus_us(1)).fold(now, Moment::max);
         let draft = |(path, terms): (&&str, Terms)| {
-            let whole = change.files.iter().find(|file| file.path == *path);
+            let whole = change.files().iter().find(|file| file.path == *path);
             let places = paths.iter().find(|row| row.path == *path).and_then(|row| row.places.as_deref());
             let mut mark = Mark {
                 operation_id: member.operation.clone(),
@@ -137,7 +137,7 @@ impl Marks {
             self.take_age(&mut mark);
             mark
         };
-        named.iter().zip(Terms::of(change)).map(draft).collect()
+        named.iter().zip(Terms::of(change.writes())).map(draft).collect()
     }
 
     /// A change is as old as the first run of its job, its proposal, or the request whose value it sends again.

@@ -18,7 +18,7 @@ use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
 use crate::moment::Moment;
 use crate::packet::{Statement, insert};
-use crate::request::{Change, Purpose, PurposeKind, Request};
+use crate::request::{Change, Purpose, Request};
 use crate::rules::{Pattern, Rule};
 use crate::state::{Action, OperationStatus, ProposalStatus};
 use crate::transactions::proposals::{Closing, Content, Current, Ending, Heading, access_key};
@@ -279,13 +279,15 @@ fn content_of(one: &Admitted<'_>, rule: &Rule, state: &StoredState) -> Content {
         attributes: partition.layout.attributes_of(&access.granted, request),
         expires_at: access.expires_at.as_deref().and_then(Moment::from_sql),
     });
-    let kind = if request.action == Action::Change { PurposeKind::Values } else { PurposeKind::Grant };
-    let change = Change { purpose: Some(Purpose { access: request.access(), kind, shared: Vec::new() }), ..one.change.clone() };
+    let mut change = one.change.clone();
+    if let Change::Grant(grant) = &mut change {
+        grant.purpose = Some(Purpose::of(request.access()));
+    }
     let mut asked = words::asked([&change]);
     asked.extend(request.order.hold.then(|| "and a hold of these places, which stops other changes until it is released".to_owned()));
     asked.extend(request.order.overwrite.then(|| "also over a later commit of somebody else".to_owned()));
     let has_requirements = state.partitions.get(&one.partition).is_some_and(|partition| partition.layout.places().has_requirements());
-    if has_requirements && change.entries.is_some() && !rule.requires.is_empty() {
+    if has_requirements && change.has_entries() && !rule.requires.is_empty() {
         let targets = rule.requires.iter().map(Pattern::as_str).collect::<Vec<_>>().join(", ");
         asked.push(format!("and, without an end, each access that this target requires; the rule allows the targets {targets}"));
     }

@@ -160,7 +160,7 @@ fn named_paths(members: &[Member], names: &[Names]) -> (Vec<Value>, BTreeSet<Str
     let (mut touched, mut named) = (Vec::new(), BTreeSet::new());
     for (member, names) in members.iter().zip(names).filter(|(member, _)| !member.is_operator) {
         let Some(change) = &member.request.change else { continue };
-        let paths = change.named_paths();
+        let paths = change.writes().paths();
         touched.extend(paths.iter().map(|path| json!({ "target": names.target, "partition": names.sibling, "path": path })));
         named.extend(named_ids(paths));
     }

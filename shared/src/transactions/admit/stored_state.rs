@@ -16,7 +16,7 @@ use crate::layout::Layout;
 use crate::moment::Moment;
 use crate::read::rules::RuleSet;
 use crate::read::standing::Party;
-use crate::request::{Change, Request};
+use crate::request::{Change, GrantChange, Request};
 use crate::state::{AccessStatus, Action};
 
 /// The rows that were read for the members of one transaction.
@@ -62,9 +62,9 @@ impl StoredState {
     /// The partition of a request with this stored target. The error says why a change fits no single partition.
     pub fn route(&self, request: &Request, target: &TargetKey) -> Result<PartitionKey, String> {
         let home = self.targets.get(target).map_or_else(PartitionKey::default_partition, |target| target.partition.clone());
-        match request.change.as_ref().filter(|_| request.action == Action::Change) {
-            Some(change) => route(target, &home, self.siblings_of(target), &change.named_paths()),
-            None => Ok(home),
+        match &request.change {
+            Some(Change::Value(value)) => route(target, &home, self.siblings_of(target), &value.writes.paths()),
+            Some(Change::Grant(_) | Change::Revoke(_)) | None => Ok(home),
         }
     }
 
@@ -131,8 +131,8 @@ pub(super) struct Access {
     pub operation: OperationId,
     pub version: u64,
     /// The change of the grant that gave this access, or of the grant that failed. It is read for a revoke, for an access in force, and
-    /// after a failed request.
-    pub granted: Change,
+    /// after a failed request. After a failed revoke it has no meaning, and the access takes no request.
+    pub granted: GrantChange,
     pub expires_at: Option<String>,
     /// The grant that has not ended, if the access is APPLYING or CHANGING.
     pub underway: Option<Underway>,

@@ -169,7 +169,7 @@ fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     };
     let audit = |one: &Admitted<'_>| {
         let (member, request) = (one.member, &one.member.request);
-        let mut after = json!({ "status": OperationStatus::Waiting.name(), "action": request.action.name(), "files": one.change.paths() });
+        let mut after = json!({ "status": OperationStatus::Waiting.name(), "action": request.action.name(), "files": one.change.writes().paths().len() });
         let Cleared { requester, clearance } = &one.cleared;
         for (name, value) in
             [("requester", json!(requester)), ("clearance", json!(clearance))].into_iter().filter(|(_, value)| !value.is_null())

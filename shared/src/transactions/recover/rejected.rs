@@ -66,8 +66,8 @@ const FIND_OPEN_PARTITION: &str =
 pub(super) async fn reopen(transaction: &Recover, tx: &mut Tx<'_>, known: &Known) -> TxResult<RecoverOutcome> {
     let operation = &transaction.operation;
     let Some((content,)) = tx.first::<(String,)>(READ_KEPT_CONTENT, (operation,)).await? else { return refuse(RecoverOutcome::TooLate) };
-    let change: Change =
-        serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("content of request {operation}: {why}")))?;
+    let change =
+        Change::from_stored(known.action, &content).map_err(|why| StoreError::corrupt(format!("content of request {operation}: {why}")))?;
     match tx.insert_new(INSERT_WAITING_ROW, (change.bytes(), operation)).await? {
         Inserted::New(_) => {}
         Inserted::Duplicate(_) => return refuse(RecoverOutcome::Preempted),

@@ -104,7 +104,7 @@ async fn a_grant_does_not_inherit_the_return_of_an_earlier_role() {
     merge(&world).await;
     let downgrade = approved(&world, &world.proposed(&person(CY), with_role(ANN, "db", "reader")).await, BOB).await;
     let stored: String = world.scalar("SELECT content FROM operation_content WHERE operation_id = ?", (&downgrade,)).await;
-    assert!(!serde_json::from_str::<shared::request::Change>(&stored).expect("a change").is_temporary);
+    assert!(!serde_json::from_str::<shared::request::GrantChange>(&stored).expect("a change").is_temporary);
 }
 
 #[tokio::test]

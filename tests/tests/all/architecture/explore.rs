@@ -12,7 +12,7 @@ use std::time::Duration;
 use muster_tests::*;
 use shared::ids::{BatchId, OperationId, Principal};
 use shared::read::accesses;
-use shared::request::{Change, Request};
+use shared::request::{GrantChange, Request};
 use shared::state::OperationStatus;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::adopt::{Adopt, AdoptOutcome, Present};
@@ -247,7 +247,7 @@ impl Scene<'_> {
         let from = known.get(&key).cloned();
         let (subject, target) = key;
         let operation = OperationId::new();
-        let access = Present { subject, target, operation: operation.clone(), change: Change::default(), expires_at: None, from };
+        let access = Present { subject, target, operation: operation.clone(), change: GrantChange::default(), expires_at: None, from };
         let partition = partition_key(&format!("p{}", self.number));
         let transaction =
             Adopt { partition, accesses: vec![access], actor: principal(OPERATOR), person: None, reason: "it was there".into() };

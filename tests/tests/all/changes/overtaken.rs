@@ -115,7 +115,7 @@ async fn a_revoke_knows_the_content_of_a_change_that_merged_late() {
     // The content of the revoke is made when its round begins.
     let members = shared::read::batch::contents(&world.store(), world.claimed("revoke").await).await.expect("contents");
     let written = shared::request::blob_id(&access("admin", Some("2099-01-01T00:00:00Z")).template_file());
-    assert_eq!(members[0].1.files[0].base, Some(shared::request::Base::Written(written)));
+    assert_eq!(members[0].1.files()[0].base, Some(shared::request::Base::Written(written)));
 }
 
 /// Changes rows by hand when the revoke reaches the statement. Returns the outcome of the revoke, the state of the change, and whether the

@@ -53,7 +53,7 @@ impl Branch {
     /// Merges the batch into the current file, as Git does; every member's change must be in the result.
     pub fn land(&mut self, batch: BatchId) {
         let Some((members, start)) = self.open.remove(&batch.0) else { return };
-        let edits: Vec<_> = members.iter().map(|(_, change)| change.edits_by_path().remove(TEAM).unwrap_or_default()).collect();
+        let edits: Vec<_> = members.iter().map(|(_, change)| change.writes().edits_by_path().remove(TEAM).unwrap_or_default()).collect();
         let merged = edits::apply(TEAM, Some(&self.text), &edits);
         assert!(merged.outcomes.iter().all(Result::is_ok), "{:?} on {}", merged.outcomes, self.text);
         self.text = merged.text.expect("the file");

@@ -24,7 +24,7 @@ async fn a_number_belongs_to_its_place_unless_the_job_has_its_own_subject() {
     let newer = world.admitted(job(42, &[("tag", "v42"), ("schema", "s2")])).await;
     let older = job(41, &[("tag", "v41")]);
     let mut in_document = older.clone();
-    in_document.change.as_mut().expect("a change").edits[0].edit.document = Some(0);
+    in_document.change.as_mut().expect("a change").writes_mut().edits[0].edit.document = Some(0);
     for is_merged in [false, true] {
         for request in [older.clone(), in_document.clone(), Request { target: target("prodution"), ..older.clone() }] {
             assert_eq!(world.run(&admit(request)).await, late(42, &newer, is_merged));

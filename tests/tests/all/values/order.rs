@@ -3,7 +3,7 @@
 use muster_tests::probes::{At, Pause};
 use muster_tests::*;
 use serde_json::json;
-use shared::request::Request;
+use shared::request::{Change, Request};
 use shared::state::{Action, FailCause};
 use shared::transactions::claim::ClaimOutcome;
 use shared::transactions::recover::{RecoverOutcome, RecoverTo};
@@ -12,7 +12,9 @@ use super::{failed, merged, outdated, recovery, round, state, tag};
 
 /// Sets the tag of the shop, with a subject of its own.
 fn build(value: &str, action: Action) -> Request {
-    Request { subject: subject(value), action, ..tag(value) }
+    let request = tag(value);
+    let change = request.change.as_ref().map(|change| Change::of(action, change.writes().clone()));
+    Request { subject: subject(value), action, change, ..request }
 }
 
 #[tokio::test]

@@ -6,13 +6,13 @@ use std::slice::from_ref;
 use super::Listed;
 use crate::decide::render::{BaseFiles, at, is_written};
 use crate::moment::Moment;
-use crate::request::{Change, Earlier, FileChange, FileEdit, Purpose, tells_its_opposite};
+use crate::request::{Earlier, FileChange, FileEdit, GrantChange, Purpose, Writes, tells_its_opposite};
 
 /// `is_idle`: the grant changes nothing now.
-pub(super) fn note(change: &mut Change, purpose: &Purpose, is_idle: bool, start: &Listed, base: &BaseFiles) {
+pub(super) fn note(change: &mut GrantChange, purpose: &Purpose, is_idle: bool, start: &Listed, base: &BaseFiles) {
     let text = |path: &str| at(base, path).and_then(|file| file.text.as_ref()?.as_deref().ok());
     let holds = |file: &&FileEdit| edits::holds(&file.path, text(&file.path), from_ref(&file.edit)) == Ok(true);
-    let (mut found, applied): (Vec<&FileEdit>, Vec<&FileEdit>) = change.edits.iter().partition(holds);
+    let (mut found, applied): (Vec<&FileEdit>, Vec<&FileEdit>) = change.writes.edits.iter().partition(holds);
     found.retain(|file| !applied.iter().any(|other| other.collides(file)));
     // Such an edit has found its own value, so it is its own inverse.
     change.undo.extend(found.extract_if(.., |file| !tells_its_opposite(file)).cloned());
@@ -29,19 +29,19 @@ pub(super) fn note(change: &mut Change, purpose: &Purpose, is_idle: bool, start:
             let back = edits::inverse(&path, text(&path), &[edit]).unwrap_or_default();
             edits.extend(back.into_iter().map(|edit| FileEdit { path: path.clone(), edit }));
         }
-        let files = change.files.iter().filter(|file| at(base, &file.path).is_some_and(|found| is_written(file, found)));
-        let granted = Change::of_files(files.map(|file| FileChange { base: None, ..file.clone() }).collect());
+        let files = change.writes.files.iter().filter(|file| at(base, &file.path).is_some_and(|found| is_written(file, found)));
+        let granted = GrantChange::of(Writes::of_files(files.map(|file| FileChange { base: None, ..file.clone() }).collect()));
         Box::new(Earlier { granted, expires_at: (!is_listed).then_some(Moment::EPOCH) })
     });
-    let whole: BTreeSet<String> = earlier.granted.files.iter().map(|file| file.path.clone()).collect();
+    let whole: BTreeSet<String> = earlier.granted.writes.files.iter().map(|file| file.path.clone()).collect();
     for file in edits.into_iter().filter(|file| !whole.contains(&file.path)) {
-        if earlier.granted.entries.is_none() && !earlier.granted.edits.iter().any(|known| known.collides(&file)) {
-            earlier.granted.edits.push(file);
+        if earlier.granted.listed.is_none() && !earlier.granted.writes.edits.iter().any(|known| known.collides(&file)) {
+            earlier.granted.writes.edits.push(file);
         }
     }
     // The person has an own file, which the grant does not name.
     if is_listed && earlier.granted.is_empty() {
-        earlier.granted = Change::listed(places::Attributes::new());
+        earlier.granted = GrantChange::listed(places::Attributes::new());
     }
     change.earlier = Some(earlier);
 }

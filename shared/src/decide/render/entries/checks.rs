@@ -9,7 +9,7 @@ use super::{Listed, Outcomes, overlay};
 use crate::decide::render::{BaseFiles, Expelled, Kind, Members, OBSTRUCTED, at, render};
 use crate::ids::OperationId;
 use crate::paths;
-use crate::request::{Base, Change, PurposeKind};
+use crate::request::{Base, Change, GrantChange, RevokeChange, Undoing};
 
 /// Code of a revoke if the file that should contain the entry does not exist. The entry may be in a file that Muster does not read.
 const ENTRY_FILE_MISSING: &str = "entry_file_missing";
@@ -25,23 +25,23 @@ fn expel(operation: &OperationId, (code, reason): Misfit) -> Expelled {
 
 /// Checks that need only the start commit.
 pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &BaseFiles) -> Vec<Expelled> {
-    let misfit = |member @ (_, change): &(OperationId, Change)| {
-        let purpose = change.purpose.as_ref()?;
-        match purpose.kind {
-            PurposeKind::Grant => None,
-            PurposeKind::Values => alters_access(places, change, base),
-            PurposeKind::Restore => {
-                let is_deleted =
-                    change.files.iter().any(|file| matches!(file.base, Some(Base::Written(_))) && at(base, &file.path).is_none());
-                let is_listed = change.entries.is_some() || change.edits.iter().any(|file| places.is_source(&file.path, None));
-                let is_removed = is_listed && start.of(&purpose.access).is_empty();
-                let reason = "the access is not on the target branch any more, so its earlier state is not restored";
-                (is_deleted || is_removed).then(|| ("base_mismatch", reason.to_owned()))
-            }
-            PurposeKind::OwnRevoke | PurposeKind::Undo { .. } => adds_access(places, member, start, base),
-        }
+    let misfit = |member @ (_, change): &(OperationId, Change)| match change {
+        Change::Value(_) => alters_access(places, change, base),
+        Change::Grant(grant) if grant.is_restore => restores_lost_access(places, grant, start, base),
+        Change::Grant(_) => None,
+        Change::Revoke(_) => adds_access(places, member, start, base),
     };
     members.iter().filter_map(|member| Some(expel(&member.0, misfit(member)?))).collect()
+}
+
+/// An access that a person has removed from the branch gets no earlier state back.
+fn restores_lost_access(places: &Places, grant: &GrantChange, start: &Listed, base: &BaseFiles) -> Option<Misfit> {
+    let access = &grant.purpose.as_ref()?.access;
+    let is_deleted = grant.writes.files.iter().any(|file| matches!(file.base, Some(Base::Written(_))) && at(base, &file.path).is_none());
+    let is_listed = grant.listed.is_some() || grant.writes.edits.iter().any(|file| places.is_source(&file.path, None));
+    let is_removed = is_listed && start.of(access).is_empty();
+    let reason = "the access is not on the target branch any more, so its earlier state is not restored";
+    (is_deleted || is_removed).then(|| ("base_mismatch", reason.to_owned()))
 }
 
 /// A change never adds, alters or removes an access. Admission checks its edits; this checks their result, with the present layout.
@@ -55,16 +55,16 @@ fn alters_access(places: &Places, change: &Change, base: &BaseFiles) -> Option<M
         let after = places.is_source(path, None).then(|| edits::apply(path, before, &[edits]).text)??;
         (accesses(path, before) != accesses(path, Some(&after))).then(|| path.to_owned())
     };
-    let whole = change.files.iter().find(|file| places.touches_access(&file.path, None)).map(|file| file.path.clone());
-    let path = whole.or_else(|| change.edits_by_path().into_iter().find_map(differs))?;
+    let whole = change.files().iter().find(|file| places.touches_access(&file.path, None)).map(|file| file.path.clone());
+    let path = whole.or_else(|| change.writes().edits_by_path().into_iter().find_map(differs))?;
     Some(("change_alters_access", format!("the change would alter an access in {path:?}; send a grant or a revoke for that")))
 }
 
 /// A revoke never adds an access.
 fn adds_access(places: &Places, member: &(OperationId, Change), start: &Listed, base: &BaseFiles) -> Option<Misfit> {
     let change = &member.1;
-    let written = change.files.iter().filter(|file| file.content.is_some()).map(|file| &file.path);
-    let added = change.edits.iter().filter(|file| matches!(file.edit.action, Action::Add { .. } | Action::Set(_))).map(|file| &file.path);
+    let written = change.files().iter().filter(|file| file.content.is_some()).map(|file| &file.path);
+    let added = change.edits().iter().filter(|file| matches!(file.edit.action, Action::Add { .. } | Action::Set(_))).map(|file| &file.path);
     if !written.chain(added).any(|path| places.is_source(path, None)) {
         return None;
     }
@@ -101,14 +101,14 @@ pub(super) fn after(
 
 /// A revoke found nothing to remove. That is no proof if the file which had the entry is gone.
 fn lost_file(places: &Places, change: &Change, wish: &Wish, outcome: &Outcome, start: &Listed, base: &BaseFiles) -> Option<Misfit> {
-    let Some(PurposeKind::Undo { needs_file: true, .. }) = change.purpose.as_ref().map(|purpose| &purpose.kind) else { return None };
-    if start.has_list(&wish.access.target) && change.entries.is_some() {
+    let Change::Revoke(RevokeChange { undoing: Some(Undoing { needs_file: true, .. }), .. }) = change else { return None };
+    if start.has_list(&wish.access.target) && change.has_entries() {
         return None;
     }
     let is_lost = |path: &&String| at(base, path).is_none() && (outcome.is_file_missing || !places.is_source(path, Some(wish)));
-    let place = match change.edits.iter().map(|file| &file.path).find(is_lost) {
+    let place = match change.edits().iter().map(|file| &file.path).find(is_lost) {
         Some(path) => path,
-        None if change.paths() == 0 && outcome.is_file_missing => &outcome.looked_at,
+        None if change.writes().is_empty() && outcome.is_file_missing => &outcome.looked_at,
         None => return None,
     };
     let reason = format!(
@@ -120,7 +120,8 @@ fn lost_file(places: &Places, change: &Change, wish: &Wish, outcome: &Outcome, s
 
 /// An access that `requires` adds has no end, so the earlier state would not return.
 fn outlasting(change: &Change, outcome: &Outcome) -> Option<Misfit> {
-    let required = &outcome.implied.iter().find(|wish| change.is_temporary && wish.attributes.is_some())?.access.target;
+    let grant = change.as_grant()?;
+    let required = &outcome.implied.iter().find(|wish| grant.is_temporary && wish.attributes.is_some())?.access.target;
     let reason = format!("the person must also have {required}, which would stay after this temporary grant; grant {required} first");
     Some((REQUIREMENT_REFUSED, reason))
 }
@@ -133,7 +134,7 @@ fn wrong_path(path: &str, change: &Change, wish: &Wish, base: &BaseFiles, allowe
     if wish.attributes.is_some() && !paths::is_allowed(path, allowed_prefixes) {
         return Some(("path_not_allowed", format!("{path:?} is outside the path prefixes that the partition allows")));
     }
-    if change.files.iter().any(|file| file.path == path) {
+    if change.files().iter().any(|file| file.path == path) {
         return Some(("entry_stays", format!("the access would still be in {path:?} after the change; remove it there")));
     }
     let is_in_the_way = |part: &&str| base.get(*part).is_some_and(|found| (found.kind == Kind::Folder) == (*part == path));

@@ -7,7 +7,7 @@ use places::{Outcome, Places, Wish};
 use super::{Listed, Outcomes, by_hand};
 use crate::decide::render::{BaseFiles, Members};
 use crate::ids::{OperationId, TargetKey};
-use crate::request::{Change, Earlier, Implied, PurposeKind};
+use crate::request::{Change, Earlier, GrantChange, Implied, RevokeChange, ValueChange};
 
 /// The changes that differ from the stored ones. `of_edits`: the changes with the inverses of their own edits.
 pub(super) fn learnt(
@@ -19,27 +19,30 @@ pub(super) fn learnt(
     base: &BaseFiles,
     idle: &BTreeSet<OperationId>,
 ) -> Members {
-    let mut of_edits: BTreeMap<OperationId, Change> = of_edits.into_iter().collect();
+    let of_edits: BTreeMap<OperationId, Change> = of_edits.into_iter().collect();
     let complete = |(operation, stored): &(OperationId, Change)| {
-        let mut change = stored.clone();
-        if let Some(Change { undo, .. }) = of_edits.remove(operation) {
-            change.undo = undo;
-        }
-        if let Some(purpose) = stored.own_temporary() {
-            by_hand::note(&mut change, purpose, idle.contains(operation), start, base);
-        }
-        let is_restore = stored.purpose.as_ref().is_some_and(|purpose| purpose.kind == PurposeKind::Restore);
-        if let Some((wish, outcome)) = outcomes.get(operation) {
-            change.implied = implied(places, outcome, end);
-            if wish.attributes.is_some() {
-                // An earlier batch of this request may have been merged late. Its entry is not the state before the request.
-                let finds_own_entry = !stored.undo.is_empty() && outcome.edits.is_empty();
-                if !is_restore && !finds_own_entry {
-                    change.earlier = earlier(places, change.earlier, wish, start);
+        let undo = of_edits.get(operation).unwrap_or(stored).undo().to_vec();
+        let outcome = outcomes.get(operation);
+        let implied = outcome.map_or_else(|| stored.implied().to_vec(), |(_, outcome)| implied(places, outcome, end));
+        let change = match stored {
+            Change::Value(stored) => Change::Value(ValueChange { undo, ..stored.clone() }),
+            Change::Revoke(stored) => Change::Revoke(RevokeChange { undo, implied, ..stored.clone() }),
+            Change::Grant(stored) => {
+                let mut grant = GrantChange { undo, implied, ..stored.clone() };
+                if let Some(purpose) = stored.own_temporary() {
+                    by_hand::note(&mut grant, purpose, idle.contains(operation), start, base);
                 }
-                change.undo = end.removals(&wish.access);
+                if let Some((wish, outcome)) = outcome {
+                    // An earlier batch of this request may have been merged late. Its entry is not the state before the request.
+                    let finds_own_entry = !stored.undo.is_empty() && outcome.edits.is_empty();
+                    if !stored.is_restore && !finds_own_entry {
+                        grant.earlier = earlier(places, grant.earlier, wish, start);
+                    }
+                    grant.undo = end.removals(&wish.access);
+                }
+                Change::Grant(grant)
             }
-        }
+        };
         (change != *stored).then(|| (operation.clone(), change))
     };
     members.iter().filter_map(complete).collect()
@@ -47,20 +50,20 @@ pub(super) fn learnt(
 
 /// The branch shows the earlier attributes, and the database the earlier end.
 fn earlier(places: &Places, stored: Option<Box<Earlier>>, wish: &Wish, start: &Listed) -> Option<Box<Earlier>> {
-    if stored.as_ref().is_some_and(|earlier| earlier.granted.entries.is_none()) {
+    if stored.as_ref().is_some_and(|earlier| earlier.granted.listed.is_none()) {
         return stored;
     }
     let entries = start.of(&wish.access);
-    let found = Change::listed(places.attributes(Some(&entries[..]).filter(|entries| !entries.is_empty())?));
+    let found = GrantChange::listed(places.attributes(Some(&entries[..]).filter(|entries| !entries.is_empty())?));
     Some(Box::new(match stored {
-        Some(earlier) => Earlier { granted: Change { entries: found.entries, ..earlier.granted }, ..*earlier },
+        Some(earlier) => Earlier { granted: GrantChange { listed: found.listed, ..earlier.granted }, ..*earlier },
         None => Earlier { granted: found, expires_at: None },
     }))
 }
 
 fn implied(places: &Places, outcome: &Outcome, end: &Listed) -> Vec<Implied> {
     let one = |wish: &Wish| {
-        let granted = wish.attributes.as_ref().map(|_| Change::of_entries(places, &end.of(&wish.access)));
+        let granted = wish.attributes.as_ref().map(|_| GrantChange::of_entries(places, &end.of(&wish.access)));
         Some(Implied { target: TargetKey::parse(wish.access.target.as_str()).ok()?, granted })
     };
     outcome.implied.iter().filter_map(one).collect()

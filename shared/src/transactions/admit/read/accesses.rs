@@ -12,7 +12,7 @@ use super::statements::{READ_BINDINGS, READ_GRANTS};
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::packet::Statement;
-use crate::request::Change;
+use crate::request::GrantChange;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::admit::Member;
 use crate::transactions::admit::replace::FailedGrant;
@@ -128,7 +128,7 @@ impl AccessRow {
             expires_at: self.expires_at.clone(),
             underway,
             failed_grant,
-            granted: Change::default(),
+            granted: GrantChange::default(),
             is_gone: false,
             unmerged_grant: None,
         })

@@ -1,0 +1,46 @@
+//! Facts about a grant or a revoke that a round needs besides the change. They are read with the change, and are not stored in it.
+
+use places::Access;
+
+use super::change::{Change, GrantChange};
+use super::writes::FileEdit;
+
+/// The access that a grant or a revoke is for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Purpose {
+    pub access: Access,
+    /// The edits of an entry that something else needs: another access of the person, or the state before a temporary grant.
+    pub shared: Vec<FileEdit>,
+}
+
+/// How a revoke undoes its grant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Undoing {
+    /// The file of the entry must exist: the grant was merged, and the target is not closed.
+    pub needs_file: bool,
+    /// An offboard has asked for it. So it removes what it can, and the offboard reports what cannot be read.
+    pub is_offboard: bool,
+}
+
+impl Purpose {
+    pub fn of(access: Access) -> Self {
+        Self { access, shared: Vec::new() }
+    }
+}
+
+impl Change {
+    pub fn purpose(&self) -> Option<&Purpose> {
+        match self {
+            Self::Value(_) => None,
+            Self::Grant(grant) => grant.purpose.as_ref(),
+            Self::Revoke(revoke) => revoke.purpose.as_ref(),
+        }
+    }
+}
+
+impl GrantChange {
+    /// Its purpose, if this is a caller's temporary grant that names its files and edits.
+    pub fn own_temporary(&self) -> Option<&Purpose> {
+        if self.is_temporary && !self.is_restore && self.listed.is_none() { self.purpose.as_ref() } else { None }
+    }
+}

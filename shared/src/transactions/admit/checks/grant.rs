@@ -1,0 +1,82 @@
+//! Checks a grant, and finds its change.
+
+use super::{Routed, refused};
+use crate::decide::wanted::base_on_own_files;
+use crate::ids::Principal;
+use crate::moment::Moment;
+use crate::request::{Change, Earlier, GrantChange, can_expire, is_same, replace};
+use crate::state::AccessStatus;
+use crate::transactions::admit::decide::{Admitted, holds_seat};
+use crate::transactions::admit::stored_state::{Access, Partition, Seats};
+use crate::transactions::admit::{AdmitOutcome, Member};
+
+pub(super) fn judge<'m>(routed: Routed<'m, '_>, own: Option<&GrantChange>) -> Result<Admitted<'m>, AdmitOutcome> {
+    let Routed { member, state, target, access, .. } = routed;
+    let request = &member.request;
+    routed.check_open_target()?;
+    if let Some(Seats { capacity, used }) = target.seats.filter(|seats| seats.used >= seats.capacity && !holds_seat(access)) {
+        return Err(AdmitOutcome::SeatsExhausted { capacity, used });
+    }
+    let partition = routed.accepting_partition()?;
+    if let Some(ended) = access.filter(|access| access.needs_sweep_before(request, &state.now)) {
+        // The answer ACTIVE would tell the caller that the person has the access.
+        return Err(AdmitOutcome::BindingHeld { status: Some(AccessStatus::Revoking), operation: Some(ended.operation.clone()) });
+    }
+    if request.expires_at.is_some_and(|at| at.to_sql() <= state.now) {
+        return Err(AdmitOutcome::ExpiresInThePast);
+    }
+    // An access that is gone gets no earlier state back.
+    let is_allowed = if is_restore(member) { access.is_some_and(Access::is_changeable) } else { access.is_none_or(Access::takes_grant) };
+    if !is_allowed {
+        return Err(routed.held());
+    }
+    let mut grant = match own {
+        Some(own) => own.clone(),
+        None => by_layout(&routed, partition).map_err(|why| refused(vec![why]))?,
+    };
+    grant.is_temporary |= request.is_temporary;
+    match access {
+        Some(access) if access.is_changeable() => grant = replacing(&routed, access, grant, partition)?,
+        // A grant that failed or is gone may have left its files.
+        Some(access) => base_on_own_files(&mut grant.writes, &access.granted),
+        None => {}
+    }
+    routed.check_paths(&grant.writes, partition)?;
+    Ok(routed.admitted(Change::Grant(grant), partition))
+}
+
+/// The change of a grant without its own change. The error says what the request lacks.
+fn by_layout(routed: &Routed<'_, '_>, Partition { layout, .. }: &Partition) -> Result<GrantChange, String> {
+    let request = &routed.member.request;
+    if layout.listing.is_some() && routed.access.is_some_and(Access::is_changeable) {
+        layout.places().check_change(&request.access(), &request.attributes)?;
+        return Ok(GrantChange::listed(request.attributes.clone()));
+    }
+    layout.grant(request)
+}
+
+/// Turns the wanted grant into one that replaces the access in force.
+fn replacing(routed: &Routed<'_, '_>, access: &Access, wanted: GrantChange, partition: &Partition) -> Result<GrantChange, AdmitOutcome> {
+    let request = &routed.member.request;
+    let as_listed = if wanted.listed.is_some() { partition.layout.as_listed(&access.granted, request) } else { None };
+    let granted = as_listed.as_ref().unwrap_or(&access.granted);
+    let has_same_end = access.expires_at == request.expires_at.map(Moment::to_sql);
+    if is_same(granted, &wanted) && has_same_end {
+        return Err(routed.held());
+    }
+    let mut grant = replace(&access.granted, wanted).map_err(refused)?;
+    if request.expires_at.is_some() {
+        can_expire(&grant.writes).map_err(refused)?;
+    }
+    if !is_restore(routed.member) {
+        // With rules, no state returns that the request does not ask for: no rule and no approver would have judged it.
+        grant.is_temporary |= has_same_end && access.granted.is_temporary && !partition.has_rules;
+        grant.earlier = Some(Box::new(Earlier::of(granted, access.expires_at.as_deref().and_then(Moment::from_sql))));
+    }
+    Ok(grant)
+}
+
+/// Whether Muster itself asks for this grant, to restore the earlier state of an expired access.
+fn is_restore(member: &Member) -> bool {
+    member.principal == Principal::expiry()
+}

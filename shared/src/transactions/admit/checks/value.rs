@@ -1,0 +1,20 @@
+//! Checks a request with the action `change`.
+
+use super::{Routed, refused};
+use crate::decide::belongs::access_paths;
+use crate::request::{Change, ValueChange};
+use crate::transactions::admit::AdmitOutcome;
+use crate::transactions::admit::decide::Admitted;
+
+pub(super) fn judge<'m>(routed: Routed<'m, '_>, own: &ValueChange) -> Result<Admitted<'m>, AdmitOutcome> {
+    routed.check_open_target()?;
+    let partition = routed.accepting_partition()?;
+    // This reason is more helpful than the other problems of the same path.
+    let accesses = access_paths(&own.writes, &partition.layout);
+    if !accesses.is_empty() {
+        return Err(refused(accesses));
+    }
+    routed.check_paths(&own.writes, partition)?;
+    // A change may have the subject and the target of an access, but has nothing to do with it.
+    Ok(Admitted { from: None, ..routed.admitted(Change::Value(own.clone()), partition) })
+}
