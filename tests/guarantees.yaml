@@ -392,3 +392,25 @@
       by: [admit, succeed, fail, withdraw, recover, reconcile_late_merge]
       tests: ["changes::a_change_updates_the_role_and_expiry_in_an_entry", "changes::a_change_with_a_failed_pipeline_keeps_the_old_entry", "changes::states::a_change_in_a_failed_batch_does_not_alter_the_access", "changes::overtaken::a_revoke_after_a_batched_change_removes_the_access"]
       mutants: [S-change-active, S-change-holder, S-change-version, S-change-ends-whole, S-change-renews-older, S-overtake-unclaimed, S-overtake-version, S-overtake-batched, R-change-prolonging, R-change-behind]
+- about: "The order of values"
+  rows:
+    - says: "An older change never replaces a later value."
+      how: "each change takes the next position of its files in `place_mark`; a round judges it again, and compares the branch with the head of its first run"
+      by: [admit, note_head]
+      tests: ["values::incidents::a_job_that_runs_again_does_not_replace_a_fix_by_a_person", "values::proposing::an_approved_change_is_as_old_as_its_proposal", "values::holding::a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job"]
+      mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round]
+    - says: "The newest good value lands."
+      how: "a guarded UPDATE links a replaced request to the one request that sends its value again"
+      by: [admit, send_again]
+      tests: ["values::returning::a_replaced_value_lands_if_its_replacement_does_not", "values::returning::a_value_that_is_withdrawn_after_the_read_does_not_return", "values::proposing::a_newer_build_replaces_the_proposal_of_an_older_one"]
+      mutants: [R-order-returns, S-order-return-version, R-order-proposal-replaced]
+    - says: "What a job was told stays true."
+      how: "each place is judged alone, and only an operator lets a FAILED change wait again"
+      by: [admit, record_render]
+      tests: ["values::parts::a_late_job_lands_on_the_places_that_have_no_later_value", "values::returning::no_sweep_tries_a_failed_change_or_hold_again"]
+      mutants: [R-order-free-places, S-order-no-retry, R-order-no-retry-after-pause]
+    - says: "A hold gets through."
+      how: "its admission ends the proposals of its place; a running batch gives way, and a claim takes holds first"
+      by: [admit, claim]
+      tests: ["values::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame", "values::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule"]
+      mutants: [R-order-proposal-held, R-order-hold-first, R-order-hold-slot, R-order-freeze-reason]

@@ -1236,13 +1236,6 @@
   replacement: "(Pattern::any_name(&cleared.requires, target.as_str()) || true)"
   killers: [approvals::asking::a_grant_adds_a_required_access_only_if_its_rule_lists_the_target]
 
-- id: S-values-pair-version
-  what: "the pair is in the version read"
-  statement: admit.advance_read_pairs
-  text: " WHERE pair.version = asked.version"
-  replacement: ""
-  killers: [values::admitting::a_late_sequence_is_refused_if_the_newer_one_arrives_after_the_read]
-
 - id: S-values-replaced-version
   what: "the replaced change is in the version read"
   statement: admit.close_read_changes
@@ -1269,7 +1262,7 @@
   statement: recover.read_newer_places
   text: "newer.status IN (2, 3)"
   replacement: "newer.status = 2"
-  killers: [values::histories::no_history_puts_an_older_value_over_a_newer_one]
+  killers: [values::order::a_failed_or_rejected_request_does_not_wait_again_after_a_newer_value]
 
 - id: S-values-only-newer
   what: "an older request does not stop a recovery"
@@ -1293,11 +1286,11 @@
   killers: [values::order::a_priority_does_not_overtake_an_older_value_in_a_long_waiting_set]
 
 - id: R-values-sequence
-  what: "a lower sequence is refused"
-  file: shared/src/transactions/admit/pairs.rs
-  text: "own < *highest"
-  replacement: "false"
-  killers: [values::holding::a_number_belongs_to_its_place_unless_the_job_has_its_own_subject]
+  what: "a number of the pair counts without its marks"
+  file: shared/src/transactions/admit/numbers.rs
+  text: "own >= last.sequence"
+  replacement: "true"
+  killers: [values::admitting::a_merged_number_counts_without_its_marks_after_the_next_one_is_withdrawn]
 
 - id: S-order-last-mark
   what: "no later mark of the file was added since the read"
@@ -1322,30 +1315,23 @@
 
 - id: R-order-number
   what: "a lower number of the same place is refused"
-  file: shared/src/decide/marks.rs
+  file: shared/src/decide/order/mark.rs
   text: "self.is_of_place && other.is_of_place"
   replacement: "false"
   killers: [values::holding::a_number_belongs_to_its_place_unless_the_job_has_its_own_subject]
 
-- id: R-order-number-back
-  what: "a request that does not land gives its number back"
-  file: shared/src/decide/marks.rs
-  text: "other.counts()"
-  replacement: "true"
-  killers: [values::holding::a_request_that_does_not_land_gives_its_number_and_its_hold_back]
-
 - id: R-order-hold
   what: "a hold stops other changes"
-  file: shared/src/decide/marks.rs
-  text: "other.holds && !self.holds"
-  replacement: "false && other.holds"
+  file: shared/src/decide/order/mod.rs
+  text: "facts.is_held"
+  replacement: "false"
   killers: [values::holding::a_hold_stays_until_it_is_released_once]
 
 - id: R-order-repeat
   what: "a job that has landed does not land over a later change"
-  file: shared/src/decide/marks.rs
-  text: "!self.overwrites && other.own_sequence() == self.sequence"
-  replacement: "false && other.holds"
+  file: shared/src/decide/order/verdict.rs
+  text: "own.overwrites"
+  replacement: "true"
   killers: [values::incidents::a_job_that_has_landed_does_not_land_over_a_rollback]
 
 - id: S-order-recovered
@@ -1357,10 +1343,10 @@
 
 - id: R-order-rollback-stays
   what: "a repeated job replaces no waiting rollback"
-  file: shared/src/transactions/admit/marks.rs
-  text: "!runs.is_empty()"
-  replacement: "false"
-  killers: [values::holding::a_file_keeps_few_marks_and_a_job_that_runs_again_replaces_no_rollback]
+  file: shared/src/decide/order/mark.rs
+  text: "runs.iter().map(|run| run.asked_at).fold(self.asked_at, Moment::min)"
+  replacement: "self.asked_at"
+  killers: [values::holding::a_file_keeps_few_marks_and_a_job_that_runs_again_replaces_no_rollback, values::incidents::a_job_that_runs_again_does_not_replace_a_fix_by_a_person]
 
 - id: R-order-hotfix
   what: "a commit of somebody else rejects a change"
@@ -1371,22 +1357,15 @@
 
 - id: R-order-first-run
   what: "a job that runs again does not replace a hotfix"
-  file: shared/src/decide/marks.rs
-  text: "run.is_unfinished()"
-  replacement: "false"
-  killers: [values::incidents::a_job_that_runs_again_does_not_replace_a_hotfix]
-
-- id: R-order-first-run-kept
-  what: "the mark of a replaced run stays for the next run of its job"
-  file: shared/src/decide/marks.rs
-  text: "continues(later)"
-  replacement: "false"
+  file: shared/src/decide/order/mark.rs
+  text: "first.unwrap_or(self).head_sha.clone()"
+  replacement: "first.and(None)"
   killers: [values::incidents::a_job_that_runs_again_does_not_replace_a_hotfix]
 
 - id: R-order-first-run-repaired
   what: "the repair of a file does not reject the job that needed it"
-  file: shared/src/decide/marks.rs
-  text: "self.code.as_deref() == Some(CHANGED_BY_OTHERS)"
+  file: shared/src/decide/order/mark.rs
+  text: "!run.is_misfit()"
   replacement: "true"
   killers: [values::incidents::a_job_that_runs_again_lands_after_a_person_has_repaired_its_file]
 
@@ -1398,25 +1377,137 @@
   killers: [values::incidents::the_commits_of_muster_reject_nothing_but_a_force_push_does]
 
 - id: R-order-late-in-round
-  what: "a round rejects a change after a higher number has landed"
+  what: "a round rejects a change after a later one has landed"
   file: crates/pipeline/src/relay/order.rs
-  text: "newer.is_merged()"
+  text: "met.ruling == Ruling::Late"
   replacement: "false"
-  killers: [values::incidents::a_lower_number_does_not_land_after_the_retry_of_a_higher_one]
+  killers: [values::returning::a_late_job_that_waits_in_turn_lands_only_if_the_later_one_does_not]
 
 - id: R-order-held-batch
   what: "a hold withdraws a batch that changes its place"
-  file: crates/pipeline/src/relay/order.rs
-  text: "!is_held"
-  replacement: "true"
-  killers: [values::incidents::a_hold_stops_jobs_that_wait_or_are_in_a_batch]
+  file: crates/pipeline/src/relay/before_round.rs
+  text: "held_by(&members, &all).is_some()"
+  replacement: "false"
+  killers: [values::incidents::a_batch_with_a_held_place_is_not_armed]
 
 - id: R-order-held-arm
   what: "a batch with a held place is not armed"
   file: crates/pipeline/src/relay/merge.rs
-  text: "self.stops_for_hold(batch.id).await?"
+  text: "self.stops_for_hold(&batch.partition, batch.id).await?"
   replacement: "false"
   killers: [values::incidents::a_batch_with_a_held_place_is_not_armed]
+
+- id: R-values-newer-change
+  what: "a later change stops the recovery of a change"
+  file: shared/src/transactions/recover/order.rs
+  text: "verdict::obstacle(&marks, &all)"
+  replacement: "verdict::obstacle(&marks, &[])"
+  killers: [values::order::a_failed_or_rejected_request_does_not_wait_again_after_a_newer_value]
+
+- id: R-order-hold-ends
+  what: "the hold of a request that does not land ends"
+  file: shared/src/decide/order/mark.rs
+  text: "matches!(self.stage(), Stage::Waiting | Stage::InBatch | Stage::Landed)"
+  replacement: "true"
+  killers: [values::holding::a_request_that_does_not_land_gives_its_number_and_its_hold_back]
+
+- id: R-order-proposal-age
+  what: "an approved change is as old as its proposal"
+  file: shared/src/transactions/admit/marks.rs
+  text: "earlier.first_run(&self.all)"
+  replacement: "(mark.created_at, earlier.head_sha.clone())"
+  killers: [values::proposing::an_approved_change_is_as_old_as_its_proposal]
+
+- id: R-order-proposal-replaced
+  what: "a newer build replaces the proposal of an older one"
+  file: shared/src/decide/order/replacing.rs
+  text: "covers(new, &proposal)"
+  replacement: "false"
+  killers: [values::proposing::a_hold_ends_each_proposal_of_its_place_and_an_allowed_change_those_that_it_covers]
+
+- id: R-order-proposal-held
+  what: "a hold ends the proposals of its place"
+  file: shared/src/decide/order/replacing.rs
+  text: "found.contains(&Ruling::EndsProposal)"
+  replacement: "false"
+  killers: [values::proposing::a_hold_ends_each_proposal_of_its_place_and_an_allowed_change_those_that_it_covers]
+
+- id: R-order-returns
+  what: "a replaced value returns"
+  file: shared/src/decide/order/replacing.rs
+  text: "older[0].terms.digest != new[0].terms.digest"
+  replacement: "false"
+  killers: [values::returning::a_replaced_value_lands_if_its_replacement_does_not]
+
+- id: R-order-return-waits
+  what: "a value does not return while its replacement waits"
+  file: shared/src/decide/order/replacing.rs
+  text: "successor(Stage::Waiting).is_none()"
+  replacement: "true"
+  killers: [values::returning::replaced_values_return_one_at_a_time_and_the_newest_first]
+
+- id: S-order-return-version
+  what: "the replaced request is in the version read"
+  statement: send_again.link_read_requests
+  text: " WHERE request.version = asked.version"
+  replacement: ""
+  killers: [values::returning::a_value_that_is_withdrawn_after_the_read_does_not_return]
+
+- id: R-order-free-places
+  what: "a late job lands on its other places"
+  file: shared/src/decide/order/verdict.rs
+  text: "self.free.is_empty()"
+  replacement: "true"
+  killers: [values::parts::a_late_job_lands_on_the_places_that_have_no_later_value]
+
+- id: R-order-skipped
+  what: "no run of a job lands on a place that it has skipped"
+  file: crates/pipeline/src/relay/order.rs
+  text: "has_skipped(run, place)"
+  replacement: "false"
+  killers: [values::parts::no_run_of_a_job_lands_on_a_place_that_it_has_skipped]
+
+- id: S-order-no-retry
+  what: "the sweep does not try a failed change again"
+  statement: convictions.list_doubtful_grants
+  text: "request.action = 1"
+  replacement: "request.action <> 2"
+  killers: [values::returning::no_sweep_tries_a_failed_change_or_hold_again]
+
+- id: R-order-no-retry-after-pause
+  what: "a pause for a broken pipeline lets no failed change wait again"
+  file: crates/pipeline/src/settlement/convictions.rs
+  text: "action == Action::Change"
+  replacement: "false"
+  killers: [values::returning::a_broken_pipeline_pauses_once_and_leaves_the_failed_changes_failed]
+
+- id: R-order-hold-first
+  what: "a round takes holds first"
+  file: shared/src/read/waiting.rs
+  text: "!holds.is_empty()"
+  replacement: "false"
+  killers: [values::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
+
+- id: R-order-hold-slot
+  what: "a running batch gives way to a hold"
+  file: crates/pipeline/src/relay/before_round.rs
+  text: "self.is_awaited_by_hold(partition, &members).await?"
+  replacement: "false"
+  killers: [values::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
+
+- id: R-order-freeze-reason
+  what: "a hold needs a reason to pass a freeze"
+  file: shared/src/transactions/admit/marks.rs
+  text: "request.reason.is_some()"
+  replacement: "true"
+  killers: [values::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule]
+
+- id: R-order-freeze-right
+  what: "a hold needs an operator or a rule to pass a freeze"
+  file: shared/src/transactions/admit/marks.rs
+  text: "member.is_operator || has_rules"
+  replacement: "true"
+  killers: [values::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule]
 
 - id: R-order-rule
   what: "only a rule with hold allows a hold"
@@ -2636,8 +2727,8 @@
 - id: R-claim-spared
   what: "of a paused partition only revokes are claimed"
   file: shared/src/transactions/claim.rs
-  text: "pause.is_some()"
-  replacement: "false"
+  text: "Claimable::Revokes"
+  replacement: "Claimable::All"
   killers: [revokes::a_pause_except_for_revokes_claims_only_revokes]
 
 - id: R-claim-frozen

@@ -41,9 +41,7 @@ async fn a_null_is_removed_on_each_way_to_the_server() {
 fn every_json_table_reads_a_flat_list_from_a_parameter() {
     let mut lists = 0;
     for statement in statements::all() {
-        // This list is a stored column, which has no nulls.
-        let stored = statement.sql.matches("JSON_TABLE(CONVERT(pair.open_changes ").count();
-        let found = statement.sql.to_uppercase().matches("JSON_TABLE").count() - stored;
+        let found = statement.sql.to_uppercase().matches("JSON_TABLE").count();
         assert_eq!(statement.sql.matches("JSON_TABLE(?, '$[*]' COLUMNS (").count(), found, "{}", statement.name);
         let mut paths = statement.sql.split(" PATH '$").skip(1).filter_map(|rest| rest.split('\'').next());
         assert!(

@@ -118,7 +118,7 @@ pub struct Proposed {
     pub is_duplicate: bool,
     pub rule: String,
     /// The persons who may decide.
-    pub approvers: Vec<String>,
+    pub approvers: Box<[String]>,
     pub needed: u8,
     /// RFC 3339, UTC, microseconds.
     pub deadline: String,

@@ -22,7 +22,7 @@ const READ_LAST_NUMBERS: &str = sql!(
     "/* admit.read_last_numbers */ \
     SELECT numbered.subject_id, numbered.target_key, numbered.operation_id, numbered.sequence, numbered.status, \
         EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (PRIMARY) WHERE mark.operation_id = numbered.operation_id) AS has_marks \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$[0]', target_key {NAME} PATH '$[1]')) AS asked \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target')) AS asked \
     STRAIGHT_JOIN operation numbered FORCE INDEX (PRIMARY) ON numbered.operation_id = ( \
         SELECT earlier.operation_id FROM operation earlier FORCE INDEX (idx_subject_target) \
         WHERE earlier.subject_id = asked.subject_id AND earlier.target_key = asked.target_key AND earlier.sequence IS NOT NULL \
@@ -47,6 +47,7 @@ struct Numbered {
 
 /// No statement if there is no pair.
 pub(super) fn read(pairs: &[(&SubjectId, &TargetKey)]) -> Option<Statement> {
+    let pairs: Vec<_> = pairs.iter().map(|(subject, target)| json!({ "subject": subject, "target": target })).collect();
     (!pairs.is_empty()).then(|| (READ_LAST_NUMBERS, (json!(pairs).to_string(),).into()))
 }
 

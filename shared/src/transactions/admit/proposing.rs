@@ -200,7 +200,7 @@ fn requester(member: &Member) -> &str {
     member.caller.as_ref().map_or(member.principal.as_str(), |caller| caller.name())
 }
 
-fn approvers(rule: &Rule, member: &Member) -> Vec<String> {
+fn approvers(rule: &Rule, member: &Member) -> Box<[String]> {
     rule.approvers_of(requester(member), &member.request.subject).into_iter().map(ToString::to_string).collect()
 }
 

@@ -158,7 +158,7 @@ async fn too_few_possible_approvers_mean_a_refusal_at_once() {
     let world = with_rules().await;
     assert!(reason(world.ask(&person(BOB), grant(CY, "vault")).await).contains("too few approvers: it needs 2, and has 1"));
     let AdmitOutcome::Proposed(proposed) = world.ask(&person(BOB), grant(ANN, "vault")).await else { panic!("not proposed") };
-    assert_eq!((proposed.approvers, proposed.needed), (vec![CY.to_owned(), DEE.to_owned()], 2));
+    assert_eq!((proposed.approvers.into_vec(), proposed.needed), (vec![CY.to_owned(), DEE.to_owned()], 2));
 }
 
 #[tokio::test]

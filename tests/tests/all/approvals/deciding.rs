@@ -124,7 +124,6 @@ async fn a_refused_admission_ends_the_proposal_with_its_reason() {
 async fn an_approved_change_enters_with_its_edits() {
     let world = with_rules().await;
     let proposal = world.proposed(&person(ANN), set("shop", &[("tag", "v1")])).await;
-    assert_eq!(world.ask(&person(ANN), set("shop", &[("tag", "v2")])).await.name(), "proposal_open");
     let operation = approved(&world, &proposal, BOB).await;
     let content: String = world.scalar("SELECT content FROM operation_content WHERE operation_id = ?", (&operation,)).await;
     assert_eq!(content, serde_json::to_string(&set("shop", &[("tag", "v1")]).change).expect("JSON"));

@@ -55,9 +55,9 @@ async fn a_failed_or_rejected_request_does_not_wait_again_after_a_newer_value() 
 
 #[tokio::test]
 async fn a_request_waits_again_after_older_values_and_newer_ones_of_other_places() {
-    for cause in [FailCause::Content, FailCause::Rejected] {
+    for (cause, first) in [(FailCause::Content, tag("v0")), (FailCause::Rejected, build("v0", Action::Grant))] {
         let world = World::new().await;
-        world.admitted(tag("v0")).await;
+        world.admitted(first).await;
         merged(&world).await;
         let older = failed(&world, tag("v1"), cause).await;
         world.admitted(set("shop", &[("replicas", "2")])).await;
