@@ -62,7 +62,8 @@ async fn a_hotfix_and_a_hold_stop_the_jobs_that_wait_in_a_pause() {
     shop.expect("holds", 0, &format!("{SHOP}\ttag\t")).await;
     shop.expect("release FILE replicas", 4, "there is no hold").await;
     shop.expect("release FILE tag", 0, "Released").await;
-    shop.admitted("set FILE tag=v42 --sequence 42").await;
+    shop.expect("set FILE tag=v42 --sequence 42", 7, "a later change was sent after its first run").await;
+    shop.admitted("set FILE tag=v43 --sequence 43").await;
 }
 
 #[tokio::test]

@@ -67,8 +67,8 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
     let bad = demo.get("ann", &format!("requests/{}", others[0]["operation_id"].as_str().expect("an id"))).await;
     assert_eq!(bad["failed_job"]["lines"], json!(["apps/reports.yaml: the role superuser is forbidden"]), "{bad:#}");
     let batches = demo.get("olga", "batches?partition=apps").await;
-    let first = batches["batches"].as_array().and_then(|all| all.last()).expect("a batch");
-    assert_eq!((&first["status"], &first["member_count"]), (&json!("FAILED"), &json!(3)), "{batches:#}");
+    let mut all = batches["batches"].as_array().expect("a list").iter();
+    assert!(all.any(|batch| batch["code"] == "pipeline_failed" && batch["member_count"] == 3), "{batches:#}");
     assert!(demo.file("apps/shop.yaml").await.contains("tag: v41  # set by the deploy job"));
     assert!(demo.file("apps/reports.yaml").await.contains("role: reader"));
     assert_eq!(demo.get("olga", "holds").await["holds"][0]["path"], "apps/search.yaml");

@@ -17,10 +17,14 @@ type Part = (String, String, String, String, bool);
 /// Changes of the schema with which the previous version cannot work. A text column may accept more characters than before.
 /// `uk_project_branch` may gain a column that is 0 in all rows of the previous version, so it refuses the same rows of that version.
 /// `uk_decision_account` and `ck_decision_account` have only columns that the previous version leaves NULL, so they refuse none of its rows.
+/// `place_mark.partition_key` may be NULL, and the previous version reads no such row.
 fn obstacles(before: &BTreeSet<Part>, after: &BTreeSet<Part>) -> Vec<String> {
     let known: BTreeSet<&str> = before.iter().map(|part| part.1.as_str()).collect();
     let widened = |part: &Part| {
         let added = if part.2 == "uk_project_branch" { ",branch_position" } else { "" };
+        if (part.1.as_str(), part.2.as_str()) == ("place_mark", "partition_key") {
+            return (part.0.clone(), part.1.clone(), part.2.clone(), part.3.clone(), false);
+        }
         (part.0.clone(), part.1.clone(), part.2.clone(), part.3.replace(" ascii_bin", " utf8mb4_bin") + added, part.4)
     };
     let before: BTreeSet<Part> = before.iter().map(|part| if after.contains(part) { part.clone() } else { widened(part) }).collect();
@@ -142,7 +146,7 @@ async fn the_previous_version_works_after_each_migration() {
 }
 
 /// Admissions and claims use columns of this migration.
-const NEEDED: i32 = 29;
+const NEEDED: i32 = 30;
 
 #[tokio::test]
 async fn requests_land_without_the_last_migration() {

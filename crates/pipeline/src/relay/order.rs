@@ -93,7 +93,7 @@ async fn judged(
         met.ruling == Ruling::Late || met.ruling == Ruling::RunsAgain && changed.contains(&(&mark.path, place))
     });
     let rest = with_places(change, |path, place| split.free.iter().any(|(mark, free)| mark.path == path && *free == place));
-    if let Some(refusal) = refusal_as_late(history, &split, &rest).await? {
+    if let Some(refusal) = refusal_as_late(history, &split, all, &rest).await? {
         return Ok(Err(refusal));
     }
     for mark in own.iter().filter(|mark| !mark.overwrites && rest.writes().paths().contains(&mark.path.as_str())) {
@@ -148,7 +148,12 @@ async fn changed_since_landing<'m>(
 }
 
 /// `rest`: the part of the change on the free places. If the branch already has that part, each place has its value or a later one.
-async fn refusal_as_late(history: &mut History<'_>, split: &Split<'_>, rest: &Change) -> Result<Option<Refusal>, EffectError> {
+async fn refusal_as_late(
+    history: &mut History<'_>,
+    split: &Split<'_>,
+    all: &[Mark],
+    rest: &Change,
+) -> Result<Option<Refusal>, EffectError> {
     let Some(first) = split.overtaken.first() else { return Ok(None) };
     let (place, by) = (first.place.in_words(&first.own.path), first.by);
     let (code, cause) = match (first.ruling, by.own_sequence()) {
@@ -159,6 +164,11 @@ async fn refusal_as_late(history: &mut History<'_>, split: &Split<'_>, rest: &Ch
         (_, Some(sequence)) => (LATE_SEQUENCE, format!("request {} has set {} with the sequence {sequence}", by.operation_id, by.place())),
         (_, None) => (LATE_SEQUENCE, format!("request {} by {} has set {} since", by.operation_id, by.asked_by, by.place())),
     };
+    // A change that is new to a free place goes on, so that its number or its hold counts there.
+    let is_new = split.free.iter().any(|(mark, place)| mark.holds || landed_run(mark, *place, all).is_none());
+    if is_new && split.verdict() == Verdict::Lands {
+        return Ok(None);
+    }
     let mut is_late = split.are_all_covered();
     for path in rest.writes().paths() {
         is_late = is_late && history.has_values(path, rest).await?;

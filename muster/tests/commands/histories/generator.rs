@@ -12,6 +12,8 @@ use super::steps::{Author, Change, FILES, Place, Step};
 
 /// The seeds below this number are steered: together they put each kind of step directly before each other kind.
 pub const STEERED_SEEDS: u64 = KINDS.len() as u64;
+/// From this number on, each seed plans only one pair of steps.
+const PAIR_SEEDS: u64 = 1_000_000;
 /// Planned steps in the history of another seed.
 const PLANNED_STEPS: usize = 20;
 /// A planned step is left out if this many steps have not given it an object.
@@ -37,6 +39,10 @@ fn steered(stride: usize) -> Vec<Kind> {
     (0..=KINDS.len()).map(|at| KINDS[at * stride % KINDS.len()]).collect()
 }
 
+pub fn seed_of((first, second): (Kind, Kind)) -> u64 {
+    PAIR_SEEDS + first as u64 * STEERED_SEEDS + second as u64
+}
+
 enum Choice {
     Planned(Step),
     /// The planned step has no object yet, such as a proposal to approve.
@@ -56,6 +62,8 @@ impl Generator {
         let mut random = StdRng::seed_from_u64(seed);
         let plan = if seed < STEERED_SEEDS {
             steered(seed as usize).into_iter().map(|kind| (kind, BUSY_PLACE)).collect()
+        } else if let Some(pair) = seed.checked_sub(PAIR_SEEDS) {
+            [pair / STEERED_SEEDS, pair].map(|at| (KINDS[at as usize % KINDS.len()], BUSY_PLACE)).into()
         } else {
             let mut any = || {
                 let kind = *KINDS.choose_weighted(&mut random, |kind| weight(*kind)).expect("a kind");

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Mutex;
 
-use generator::{Generator, STEERED_SEEDS};
+use generator::{Generator, STEERED_SEEDS, seed_of};
 use pairs::{KINDS, KindsByPlace, Pairs};
 use player::Player;
 use promises::{Broken, Verdict};
@@ -90,7 +90,7 @@ fn in_thread<T: Send>(seed: u64, work: impl FnOnce() -> T + Send) -> T {
     ended.unwrap_or_else(|_| panic!("the history of seed {seed} could not go on"))
 }
 
-fn play_seeds(seeds: Range<u64>) -> BTreeMap<u64, Played> {
+fn play_seeds(seeds: impl Iterator<Item = u64> + Send) -> BTreeMap<u64, Played> {
     let (seeds, played) = (Mutex::new(seeds), Mutex::new(BTreeMap::new()));
     let next_seed = || seeds.lock().expect("no panic").next();
     std::thread::scope(|scope| {
@@ -110,13 +110,18 @@ fn play_seeds(seeds: Range<u64>) -> BTreeMap<u64, Played> {
 }
 
 fn check_seeds(seeds: Range<u64>) {
-    let played = play_seeds(seeds);
+    let mut played = play_seeds(seeds);
     let mut pairs = Pairs::default();
+    played.values().for_each(|history| pairs.add(&history.kinds));
+    // The steps that prepare a step can separate it from the planned step before it.
+    for (seed, history) in play_seeds(pairs.missing().into_iter().map(seed_of)) {
+        pairs.add(&history.kinds);
+        played.insert(seed, history);
+    }
     let mut shortest_first: Vec<(&u64, &Played)> = played.iter().collect();
     shortest_first.sort_by_key(|(_, history)| history.steps);
     let mut reports = BTreeMap::new();
     for (seed, history) in shortest_first {
-        pairs.add(&history.kinds);
         if let Err(broken) = &history.verdict {
             reports.entry((broken.promise, broken.rule)).or_insert_with(|| history.report(*seed, broken));
         }

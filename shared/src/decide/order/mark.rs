@@ -127,6 +127,12 @@ impl Mark {
         self.is_in_file_of(other) && other.each_place().all(|place| self.covers_place(place))
     }
 
+    /// As [`Self::covers`], but without the places that it has skipped.
+    pub(super) fn sets(&self, other: &Self) -> bool {
+        let is_set = |place| self.places_with_terms().any(|(own, terms)| !terms.is_skipped && own.covers(place));
+        self.is_in_file_of(other) && other.each_place().all(is_set)
+    }
+
     pub fn has_pair_of(&self, other: &Self) -> bool {
         let is_same = |a: &str, b: &str| a == b || folded(a) == folded(b);
         is_same(self.subject_id.as_str(), other.subject_id.as_str()) && is_same(self.target_key.as_str(), other.target_key.as_str())
@@ -175,7 +181,12 @@ impl Mark {
     /// Judges this change against each other change of one of its places.
     pub fn meetings_on<'m>(&self, place: Place<'_>, all: &'m [Self]) -> Vec<Meeting<'m>> {
         let is_there = |other: &&Self| {
-            self.is_in_file_of(other) && other.operation_id != self.operation_id && other.each_place().any(|theirs| theirs.touches(place))
+            if !self.is_in_file_of(other) || other.operation_id == self.operation_id {
+                return false;
+            }
+            // On a place that a change has skipped, its number counts, and its age does not.
+            let is_numbered = self.own_sequence().is_some() && other.sequence.is_some() && self.shares_numbers_with(other);
+            other.places_with_terms().any(|(theirs, terms)| theirs.touches(place) && (is_numbered || !terms.is_skipped))
         };
         let others: Vec<&Self> = all.iter().filter(is_there).collect();
         let has_landed = others.iter().any(|run| run.stage() == Stage::Landed && self.is_same_job(run));

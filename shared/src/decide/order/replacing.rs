@@ -48,11 +48,18 @@ fn may_need(later: &[&Mark], older: &[&Mark]) -> bool {
     })
 }
 
-/// The rulings about each change that the new one meets.
+/// The rulings about each change that the new one meets. It replaces nothing on a place that it may skip.
 fn rulings<'m>(new: &[&Mark], all: &'m [Mark]) -> BTreeMap<&'m OperationId, Vec<Ruling>> {
     let mut rulings: BTreeMap<_, Vec<Ruling>> = BTreeMap::new();
-    for met in new.iter().flat_map(|mark| mark.meetings(all)) {
-        rulings.entry(&met.other.operation_id).or_default().push(met.ruling);
+    for meetings in new.iter().flat_map(|mark| mark.each_place().map(|place| mark.meetings_on(place, all))) {
+        let may_skip = meetings.iter().any(|met| matches!(met.ruling, Ruling::Late | Ruling::Behind));
+        for met in meetings {
+            let ruling = match met.ruling {
+                Ruling::Replaces | Ruling::Closes | Ruling::ReplacesProposal if may_skip => Ruling::NoEffect,
+                ruling => ruling,
+            };
+            rulings.entry(&met.other.operation_id).or_default().push(ruling);
+        }
     }
     rulings
 }
@@ -122,17 +129,17 @@ pub struct Returns<'m> {
     pub next: Option<Marked<'m>>,
 }
 
-/// `all`: the marks of the files in which a request has `may_return`.
-pub fn returns(all: &[Mark]) -> Returns<'_> {
+/// `all`: the marks of the files of the requests in `replaced`.
+pub fn returns<'m>(replaced: &[OperationId], all: &'m [Mark]) -> Returns<'m> {
     let changes = by_change(all);
     let is_later = |later: &[&Mark], own: &[&Mark]| {
-        let is_later_there = |own: &&Mark| later.iter().any(|mark| mark.covers(own) && own.order_of(mark, false) == Order::Later);
+        let is_later_there = |own: &&Mark| later.iter().any(|mark| mark.sets(own) && own.order_of(mark, false) == Order::Later);
         // A job that follows a hold would report success. So its value returns, and the round rejects it.
         (own[0].holds || !later[0].holds) && own.iter().all(is_later_there) && later[0].has_pair_of(own[0])
     };
     let mut returns = Returns::default();
     let mut due: Vec<&Marked<'_>> = Vec::new();
-    for own in changes.iter().filter(|change| change[0].may_return) {
+    for own in changes.iter().filter(|change| change[0].may_return && replaced.contains(&change[0].operation_id)) {
         let successor = |stage| changes.iter().rfind(|later| later[0].stage() == stage && is_later(later, own));
         if let Some(landed) = successor(Stage::Landed) {
             returns.ended.push((own[0], Some(landed[0])));

@@ -28,13 +28,13 @@ pub fn is_obsolete(mark: &Mark, all: &[Mark]) -> bool {
 }
 
 fn successors<'m>(mark: &'m Mark, all: &'m [Mark]) -> impl Iterator<Item = &'m Mark> {
-    all.iter().filter(|later| later.created_at > mark.created_at && later.covers(mark))
+    all.iter().filter(|later| later.created_at > mark.created_at && later.sets(mark))
 }
 
 /// Whether a later change has landed on all its places, and refuses all changes that this mark would refuse.
 fn is_overwritten(mark: &Mark, all: &[Mark]) -> bool {
     let has_its_number = |later: &Mark| {
-        let has_same_scope = if mark.is_of_place { later.is_of_place } else { mark.has_pair_of(later) };
+        let has_same_scope = if mark.is_of_place { later.is_of_place } else { mark.has_pair_of(later) && !later.is_inherited };
         has_same_scope && (later.sequence, later.is_inherited) >= (mark.sequence, mark.is_inherited)
     };
     successors(mark, all)

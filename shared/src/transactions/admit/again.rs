@@ -84,7 +84,7 @@ impl Guarded for SendAgain {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SendAgainOutcome> {
         let all = complete_marks(tx.look_one(READ_MARKS_BESIDE, (json!(self.replaced).to_string(),)).await?)?;
-        let Returns { ended, next } = returns(&all);
+        let Returns { ended, next } = returns(&self.replaced, &all);
         match next {
             Some(marks) => self.send(tx, marks[0]).await,
             None if ended.is_empty() => refuse(SendAgainOutcome::NotDue),

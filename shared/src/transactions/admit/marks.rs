@@ -13,7 +13,7 @@ use super::decide::Admitted;
 use super::numbers::Numbers;
 use super::{AdmitOutcome, Member};
 use crate::decide::order::replacing::{self, Replaced};
-use crate::decide::order::verdict::{Split, Verdict, held_by};
+use crate::decide::order::verdict::{Split, Verdict, held_by, landed_run};
 use crate::decide::order::{Mark, Ruling, Stage, Terms};
 use crate::decide::route::Sibling;
 use crate::ids::{OperationId, ProposalId};
@@ -187,11 +187,15 @@ impl Marks {
             return Err(AdmitOutcome::ProposalOpen { proposal: Some(ProposalId::from(&newer.by.operation_id)) });
         }
         let underway = Split::by_rulings(&own, &self.all, &[Ruling::Late, Ruling::Behind]);
-        if underway.verdict() != Verdict::Late {
-            return self.numbers.check(&member.request, underway.without_value());
-        }
         let waits_in_turn = member.request.order.wait_in_turn || self.continued.is_some();
-        if waits_in_turn { Ok(()) } else { Err(late(&underway, false)) }
+        if underway.verdict() == Verdict::Late {
+            return if waits_in_turn { Ok(()) } else { Err(late(&underway, false)) };
+        }
+        // The round judges a job that has landed on all these places before.
+        if underway.are_all_covered() && underway.free.iter().all(|(mark, place)| landed_run(mark, *place, &self.all).is_some()) {
+            return Ok(());
+        }
+        self.numbers.check(&member.request, waits_in_turn, underway.without_value())
     }
 
     /// Ends the proposals that the change replaces or holds, and returns one mark of each with the ruling.

@@ -80,13 +80,13 @@ impl Numbers {
     }
 
     /// `without_value`: the places of the change that have no later value.
-    pub fn check(&self, request: &Request, without_value: Vec<String>) -> Result<(), AdmitOutcome> {
+    pub fn check(&self, request: &Request, waits_in_turn: bool, without_value: Vec<String>) -> Result<(), AdmitOutcome> {
         let Some(last) = self.0.get(&pair_key(request.subject.as_str(), request.target.as_str())) else { return Ok(()) };
-        if request.sequence.is_none_or(|own| own >= last.sequence) {
+        let is_merged = last.status == OperationStatus::Merged;
+        if request.sequence.is_none_or(|own| own >= last.sequence) || waits_in_turn && !is_merged {
             return Ok(());
         }
         let (sequence, operation) = (last.sequence, last.operation_id.clone());
-        let is_merged = last.status == OperationStatus::Merged;
         Err(if last.has_marks {
             AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value }
         } else {

@@ -27,6 +27,7 @@ const FIND_CONTENTS: &str = sql!(
             AND (o.action = {Action::Change} OR b.status IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
                 OR (b.operation_id <> o.operation_id AND NOT b.granted_by_operation_id <=> o.operation_id))) \
                 OR o.status IN ({OperationStatus::Rejected}, {OperationStatus::Withdrawn}, {OperationStatus::Closed})) \
+            AND NOT EXISTS (SELECT 1 FROM place_mark mark WHERE mark.operation_id = o.operation_id AND mark.may_return = 1) \
             AND COALESCE(o.batch_id, 0) NOT IN (SELECT x.batch_id FROM outbox x FORCE INDEX (idx_due) \
                 WHERE x.delivered_at IS NULL AND x.given_up_at IS NULL AND x.kind <> 'publish' AND x.batch_id IS NOT NULL), 0) AS has_ended \
     FROM operation_content c FORCE INDEX (PRIMARY) \

@@ -126,11 +126,16 @@ const FIND_OPEN_REQUESTS: &str = sql!(
     ORDER BY operation_id"
 );
 
+/// A replaced request has not ended while its value may return.
+const FIND_REPLACED_REQUESTS: &str = "/* forget.find_replaced_requests */ \
+    SELECT o.operation_id, o.requested_by, o.requester FROM place_mark mark FORCE INDEX (idx_may_return) \
+    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = mark.operation_id WHERE mark.may_return = 1";
+
 /// A change has no access that would show that it has not ended.
 const FIND_OPEN_CHANGES: &str = sql!(
     "/* forget.find_open_changes */ SELECT o.operation_id FROM spelling z FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN operation o FORCE INDEX (idx_subject_target) ON o.subject_id = z.spelled AND o.action = {Action::Change} \
-        AND o.settled_at IS NULL \
+        AND (o.settled_at IS NULL OR EXISTS (SELECT 1 FROM place_mark mark WHERE mark.operation_id = o.operation_id AND mark.may_return = 1)) \
     WHERE z.kind = {Spelling::Subject} AND z.folded = ? LIMIT ?"
 );
 
@@ -204,7 +209,8 @@ impl Forget {
         let accesses = tx.rows(FIND_LIVE_ACCESSES, (name, NAMED_MAX)).await?;
         let person = Forgotten::new(&self.subject, "-", &[], &[]);
         let [pattern, ..] = person.patterns();
-        let open = tx.rows::<(String, String, Option<String>)>(FIND_OPEN_REQUESTS, (&pattern, &pattern)).await?;
+        let mut open = tx.rows::<(String, String, Option<String>)>(FIND_OPEN_REQUESTS, (&pattern, &pattern)).await?;
+        open.extend(tx.rows(FIND_REPLACED_REQUESTS, ()).await?);
         let is_own = |principal: &String, requester: &Option<String>| requester.iter().chain([principal]).any(|id| person.id(id).is_some());
         let open = open.into_iter().filter(|(_, principal, requester)| is_own(principal, requester)).map(|(operation, ..)| operation);
         let changes = tx.rows::<String>(FIND_OPEN_CHANGES, (name, NAMED_MAX)).await?;

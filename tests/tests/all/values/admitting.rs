@@ -193,9 +193,14 @@ async fn the_subject_of_a_change_is_forgotten_only_after_the_change_has_ended() 
     let command = Command::new("forget", principal(OPERATOR), "a test", false);
     let outcome = world.run(&Forget { subject: subject("shop"), goes_on: false, command }).await;
     assert!(matches!(&outcome, CommandOutcome::Refused(held) if held.to_string().contains(waiting.as_str())), "{outcome:?}");
-    let _ = world.run(&withdraw(&waiting)).await;
+    let _ = world.run(&withdraw(&world.admitted(tag("v2")).await)).await;
     world.sql("UPDATE outbox SET delivered_at = due_at", ()).await;
+    let command = Command::new("forget", principal(OPERATOR), "a test", false);
+    let outcome = world.run(&Forget { subject: subject("shop"), goes_on: false, command }).await;
+    assert!(matches!(&outcome, CommandOutcome::Refused(held) if held.to_string().contains(waiting.as_str())), "it may return: {outcome:?}");
+    let _ = world.run(&withdraw(&waiting)).await;
     let journey = muster_tests::journey::Journey::with_world(world).await;
+    super::incidents::prepare(&journey).await;
     let done = crate::places::order(&journey, "forget", json!({ "subject_id": "shop" })).await;
     let left = (journey.world.count("operation WHERE subject_id = 'shop'").await, journey.world.count("change_pair").await);
     assert_eq!(left, (0, 0), "{done}");

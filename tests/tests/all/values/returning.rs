@@ -201,3 +201,21 @@ async fn a_split_does_not_divide_a_value_that_may_return() {
     let refused = crate::places::order(&journey, "split_partition", split).await.to_string();
     assert!(refused.contains(&format!("the replaced request {replaced} may return")), "{refused}");
 }
+
+#[tokio::test]
+async fn a_value_that_is_replaced_while_a_round_is_prepared_can_still_return() {
+    let world = World::new().await;
+    world.admitted(build(1)).await;
+    world.admitted(build(2)).await;
+    let prepared = sending_again(&world).await;
+    let in_two_files = |number| {
+        let mut request = job(number, &[("replicas", &number.to_string()), ("replicas2", "x")]);
+        request.change.as_mut().expect("a change").writes_mut().edits[1].path = "access/apps/cart.yaml".to_owned();
+        request
+    };
+    let good = world.admitted(in_two_files(1)).await;
+    let bad = world.admitted(in_two_files(2)).await;
+    assert_eq!(world.run(&prepared).await, SendAgainOutcome::NotDue);
+    let _ = world.run(&withdraw(&bad)).await;
+    assert_eq!(sent_again(&world).await.expect("a value").0, good);
+}

@@ -19,7 +19,6 @@ use std::path::{Path, PathBuf};
 
 use local::gitea::Gitea;
 
-use load::Kind;
 use parts::Part;
 use results::Results;
 
@@ -58,9 +57,9 @@ async fn report(folder: &Path, parts: &[Part], file_of: impl Fn(&Part) -> PathBu
     write(&folder.join("day.md"), &page);
     write(&folder.join("day.svg"), &plot::svg(&results));
     println!("{page}");
-    // A missed goal is a result. A bad value on the branch, or a lost value without any failure, is a defect.
+    // A missed goal is a result. A bad value on the branch, or a lost value, is a defect.
     for run in results.runs.iter().filter(|run| run.way.is_muster()) {
-        assert!(run.refused + run.bad_merged == 0 && (run.load == Kind::RoughDay || run.old_values == 0), "Muster has a defect: {run:?}");
+        assert!(run.refused + run.bad_merged + run.old_values == 0, "Muster has a defect: {run:?}");
     }
 }
 

@@ -20,7 +20,6 @@ const LIMITS: &str = "\
 ## Limits
 
 - Every pipeline takes the same time. The CI posts one status at its end, and does not check the target branch.
-- If a bad change replaces a good one that still waits, neither lands. The file then keeps an old value, and the good change has no time to merge.
 - Batches of different partitions are not tested together. Nor are the pull requests of (b), (d) and (e).
 - Muster's timers do not run in the skipped time. Without skipping, Muster also looks at an open pull request four times in its first
   five minutes, and once or twice a minute. Each further status causes a look, too. A look costs six or seven calls, and the deletion of the branch one.
