@@ -63,12 +63,12 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
     let (merged, others): (Vec<_>, Vec<_>) = requests.iter().partition(|one| one["status"] == "MERGED");
     assert_eq!((merged.len(), others.len()), (9, 1), "{others:#?}");
 
-    // The bad change has shared its first batch with two others, and its requester reads the error of the CI.
+    // The bad change has shared its first batch with another one, and its requester reads the error of the CI.
     let bad = demo.get("ann", &format!("requests/{}", others[0]["operation_id"].as_str().expect("an id"))).await;
     assert_eq!(bad["failed_job"]["lines"], json!(["apps/reports.yaml: the role superuser is forbidden"]), "{bad:#}");
     let batches = demo.get("olga", "batches?partition=apps").await;
     let mut all = batches["batches"].as_array().expect("a list").iter();
-    assert!(all.any(|batch| batch["code"] == "pipeline_failed" && batch["member_count"] == 3), "{batches:#}");
+    assert!(all.any(|batch| batch["code"] == "pipeline_failed" && batch["member_count"] == 2), "{batches:#}");
     assert!(demo.file("apps/shop.yaml").await.contains("tag: v41  # set by the deploy job"));
     assert!(demo.file("apps/reports.yaml").await.contains("role: reader"));
     assert_eq!(demo.get("olga", "holds").await["holds"][0]["path"], "apps/search.yaml");
