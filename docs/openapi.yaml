@@ -768,6 +768,23 @@ paths:
                   type: [array, "null"]
                   maxItems: 50
                   items: { type: string, minLength: 1, maxLength: 255 }
+                labels:
+                  description: "For `set_partition`: the labels of each merge request. Null removes all."
+                  type: [array, string, "null"]
+                  maxItems: 20
+                  items: { type: string, minLength: 1, maxLength: 50 }
+                reviewers:
+                  description: "For `set_partition`: the accounts, or teams as `acme/platform`, that are asked for a review. Null removes all."
+                  type: [array, string, "null"]
+                  maxItems: 15
+                  items: { type: string, minLength: 1, maxLength: 255 }
+                generated_paths:
+                  description: >-
+                    For `set_partition`: the folders (with `/` at the end) and files that others may change on the branch of a batch.
+                    Null removes all.
+                  type: [array, string, "null"]
+                  maxItems: 30
+                  items: { type: string, minLength: 1 }
                 freeze_windows:
                   description: >-
                     For `set_partition`: the parts of each week in which rounds claim only revokes, such as `Fri 16:00-Mon 08:00`,

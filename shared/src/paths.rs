@@ -15,6 +15,9 @@ const ENCODED_IN_PATHS: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').
 /// Most bytes in one part of an encoded path. File systems accept no longer names, so a repository with a longer one could not be cloned.
 pub const NAME_BYTES_MAX: usize = 255;
 
+/// The file into which `muster init` writes the places.
+const PLACES_FILE: &str = "muster-places.yaml";
+
 /// Files and folders that decide which code runs, or who may approve. No request may change them, at any depth. The names are in lower
 /// case. A name that ends with a dot stands for every extension. Names that begin with `.git` are refused separately, including the files
 /// of GitLab and GitHub.
@@ -153,6 +156,21 @@ pub fn check_prefix(prefix: &str) -> Result<(), String> {
         return Ok(());
     }
     check_path(prefix.strip_suffix('/').unwrap_or(prefix)).map_err(|why| format!("allowed prefix {prefix:?}: {why}"))
+}
+
+/// Whether others may change this file on a batch's branch. Never true for a file of the CI, the rules or the places.
+pub fn is_generated(path: &str, generated_paths: &[String]) -> bool {
+    let is_below = |prefix: &String| if prefix.ends_with('/') { path.starts_with(prefix) } else { path == prefix };
+    generated_paths.iter().any(is_below) && check_generated(path).is_ok()
+}
+
+/// Checks that a file, or a folder without its final slash, can be generated.
+pub(crate) fn check_generated(path: &str) -> Result<(), String> {
+    check_path(path)?;
+    if path.split('/').any(|part| part.eq_ignore_ascii_case(PLACES_FILE)) {
+        return Err(format!("path {path:?} names the file of the places"));
+    }
+    Ok(())
 }
 
 /// An id as a part of a path.

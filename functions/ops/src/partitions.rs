@@ -91,7 +91,10 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         allowed_prefixes: fields.texts("allowed_prefixes"),
         message_template: fields.text("message_template"),
         required_checks: required_checks(fields),
-        freeze: FreezeWish { windows: freeze_windows(fields), time_zone: fields.text("freeze_time_zone") },
+        labels: text_list(fields, "labels"),
+        reviewers: text_list(fields, "reviewers"),
+        generated_paths: text_list(fields, "generated_paths"),
+        freeze: FreezeWish { windows: text_list(fields, "freeze_windows"), time_zone: fields.text("freeze_time_zone") },
         limits,
         project_id: None,
         closed: fields.flag("closed"),
@@ -104,12 +107,12 @@ fn required_checks(fields: &mut Fields) -> Option<Option<Vec<String>>> {
     serde_json::from_value(value).map_err(|_| fields.wrong("required_checks is neither a list of texts nor null")).ok()
 }
 
-/// One text, or a list of texts. `null` and an empty list remove the windows.
-fn freeze_windows(fields: &mut Fields) -> Option<Vec<String>> {
-    match fields.value_or_null("freeze_windows")? {
+/// One text, or a list of texts. `null` and an empty list remove all entries.
+fn text_list(fields: &mut Fields, name: &str) -> Option<Vec<String>> {
+    match fields.value_or_null(name)? {
         Value::Null => Some(Vec::new()),
         Value::String(text) => Some(vec![text]),
-        other => serde_json::from_value(other).map_err(|_| fields.wrong("freeze_windows is neither a text nor a list of texts")).ok(),
+        other => serde_json::from_value(other).map_err(|_| fields.wrong(format!("{name} is neither a text nor a list of texts"))).ok(),
     }
 }
 

@@ -184,14 +184,17 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
         }
         Partition::Set(set) => set,
     };
-    let prefixes = if set.allowed_prefixes.is_empty() { Value::Null } else { json!(set.allowed_prefixes) };
+    let if_given = |list: &[String]| if list.is_empty() { Value::Null } else { json!(list) };
     let members = [
         ("partition", json!(set.partition)),
         ("project", json!(set.project)),
         ("target_branch", json!(set.branch)),
         ("path_template", json!(set.path_template)),
         ("places", json!(set.places.as_deref().map(places).transpose()?)),
-        ("allowed_prefixes", prefixes),
+        ("allowed_prefixes", if_given(&set.allowed_prefixes)),
+        ("labels", if_given(&set.labels)),
+        ("reviewers", if_given(&set.reviewers)),
+        ("generated_paths", if_given(&set.generated_paths)),
         ("required_checks", json!((set.no_checks || !set.checks.is_empty()).then_some(&set.checks))),
         ("freeze_windows", json!((set.no_freeze || !set.freeze.is_empty()).then_some(&set.freeze))),
         ("freeze_time_zone", json!(set.time_zone)),

@@ -207,6 +207,15 @@ pub struct SetPartition {
     /// The repository has no CI: merge without a check, unless the forge requires one
     #[arg(long, conflicts_with = "checks")]
     pub no_checks: bool,
+    /// Label of each merge request; repeat the option for several labels, which replace the present ones
+    #[arg(long = "label", value_name = "NAME")]
+    pub labels: Vec<String>,
+    /// Account or ORGANIZATION/TEAM that is asked to review each merge request; repeat the option as --label
+    #[arg(long = "reviewer", value_name = "NAME")]
+    pub reviewers: Vec<String>,
+    /// Folder (with / at its end) or file that others, such as a bot, may change in a merge request; repeat the option as --label
+    #[arg(long = "generated", value_name = "PREFIX")]
+    pub generated_paths: Vec<String>,
     /// Another setting, such as max_requests=200; repeat the option for several settings
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub settings: Vec<String>,

@@ -7,7 +7,7 @@ use crate::ids::{SubjectId, composed, folded};
 use crate::paths::encoded;
 
 /// Members of stored JSON that contain a fixed word of Muster, or a name that is not a person's. They are never changed.
-const OTHER_MEMBERS: [&str; 18] = [
+const OTHER_MEMBERS: [&str; 20] = [
     "type",
     "status",
     "action",
@@ -24,6 +24,8 @@ const OTHER_MEMBERS: [&str; 18] = [
     "allowed_prefixes",
     "message_template",
     "required_checks",
+    "labels",
+    "generated_paths",
     "rule",
     "requires",
 ];

@@ -45,6 +45,12 @@ pub struct Batch {
     /// As in [`Settings`](crate::settings::Settings).
     #[mysql(json)]
     pub required_checks: Option<Vec<String>>,
+    #[mysql(json)]
+    pub labels: Vec<String>,
+    #[mysql(json)]
+    pub reviewers: Vec<String>,
+    #[mysql(json)]
+    pub generated_paths: Vec<String>,
     infra_attempts: u64,
     infra_attempts_max: u64,
     sibling_merged: bool,
@@ -113,6 +119,8 @@ const READ_BATCH: &str = sql!(
            TIMESTAMPDIFF(SECOND, b.merge_attempt_at, CURRENT_TIMESTAMP(6)) AS merge_attempt_age_s, FALSE AS sibling_merged, \
            p.project, p.project_id, p.target_branch, p.allowed_prefixes, JSON_ARRAY(p.path_template, p.entry_template) AS layout, \
            p.message_template, COALESCE(p.required_checks, 'null') AS required_checks, p.infra_attempts AS infra_attempts_max, \
+           COALESCE(p.labels, '[]') AS labels, COALESCE(p.reviewers, '[]') AS reviewers, \
+           COALESCE(p.generated_paths, '[]') AS generated_paths, \
            p.job_retries, p.convictions, p.log_lines, claimed.members, claimed.infra_attempts, claimed.lone_failures \
     FROM (SELECT COUNT(*) AS members, CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED) AS infra_attempts, \
         CAST(COALESCE(MAX(lone_failures), 0) AS UNSIGNED) AS lone_failures FROM merge_batch_request WHERE batch_id = ?) claimed \

@@ -61,7 +61,8 @@ macro_rules! select_partition {
             "/* ",
             $name,
             " */ SELECT partition_key, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, message_template, \
-             required_checks, freeze_windows, freeze_time_zone, \
+             required_checks, freeze_windows, freeze_time_zone, COALESCE(labels, '[]') AS labels, COALESCE(reviewers, '[]') AS reviewers, \
+             COALESCE(generated_paths, '[]') AS generated_paths, \
              JSON_OBJECT('max_requests', max_requests, 'max_bytes', max_bytes, 'min_requests', min_requests, \
                  'max_wait_s', max_wait_s, 'not_started_s', not_started_s, 'no_progress_s', no_progress_s, 'total_s', total_s, \
                  'content_attempts', content_attempts, 'infra_attempts', infra_attempts, 'job_retries', job_retries, 'convictions', convictions, \
@@ -94,6 +95,12 @@ pub(crate) struct Row {
     allowed_prefixes: Vec<String>,
     message_template: Option<String>,
     required_checks: Option<String>,
+    #[mysql(json)]
+    labels: Vec<String>,
+    #[mysql(json)]
+    reviewers: Vec<String>,
+    #[mysql(json)]
+    generated_paths: Vec<String>,
     freeze_windows: Option<String>,
     freeze_time_zone: Option<String>,
     #[mysql(json)]
@@ -148,6 +155,9 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             allowed_prefixes: row.allowed_prefixes,
             message_template: row.message_template,
             required_checks,
+            labels: row.labels,
+            reviewers: row.reviewers,
+            generated_paths: row.generated_paths,
             freeze: Freeze { windows: row.freeze_windows, time_zone: row.freeze_time_zone },
             limits: row.limits,
             closed: row.closed_at.is_some(),
@@ -178,6 +188,9 @@ impl Partition {
             })),
             "closed_at": self.closed_at, "created_at": self.created_at, "updated_at": self.updated_at, "version": self.version,
         });
+        shown["labels"] = json!(self.settings.labels);
+        shown["reviewers"] = json!(self.settings.reviewers);
+        shown["generated_paths"] = json!(self.settings.generated_paths);
         shown["split_from"] = json!(self.position.split_from);
         for (name, value) in Limits::NAMES.iter().zip(self.settings.limits.values()) {
             shown[*name] = value.into();

@@ -96,7 +96,7 @@ pub(super) fn wrong_template(template: &str, prefixes: &[String]) -> Vec<String>
     problems
 }
 
-fn cut(text: &str) -> String {
+pub(super) fn cut(text: &str) -> String {
     text.chars().take(120).collect()
 }
 

@@ -2,9 +2,12 @@
 
 mod forms;
 pub mod limits;
+mod lists;
 
 use forms::{wrong_branch, wrong_checks, wrong_prefixes, wrong_project, wrong_template};
 use limits::{Limits, LimitsWish};
+pub use lists::generated_with_accesses;
+use lists::{wrong_generated, wrong_labels, wrong_reviewers};
 
 use crate::decide::message;
 use crate::freeze::{Freeze, FreezeWish};
@@ -28,6 +31,9 @@ pub struct PartitionWish {
     pub message_template: Option<String>,
     /// `Some(None)`: back to the default.
     pub required_checks: Option<Option<Vec<String>>>,
+    pub labels: Option<Vec<String>>,
+    pub reviewers: Option<Vec<String>>,
+    pub generated_paths: Option<Vec<String>>,
     pub freeze: FreezeWish,
     pub limits: LimitsWish,
     /// The forge's id of the project, from preflight.
@@ -50,6 +56,12 @@ pub struct Settings {
     /// Checks that must pass besides those that the forge requires. An empty list allows a merge without any check. `None`: the forge
     /// must require one.
     pub required_checks: Option<Vec<String>>,
+    /// Labels of its merge requests.
+    pub labels: Vec<String>,
+    /// Accounts on the forge, or teams as `organization/team`, that are asked to review its merge requests.
+    pub reviewers: Vec<String>,
+    /// Folders (with a final slash) and files that others may change on a batch's branch. See [`is_generated`](crate::paths::is_generated).
+    pub generated_paths: Vec<String>,
     pub freeze: Freeze,
     pub limits: Limits,
     pub closed: bool,
@@ -96,6 +108,14 @@ impl PartitionWish {
         }
         let required_checks = self.required_checks.clone().unwrap_or_else(|| current.and_then(|now| now.required_checks.clone()));
         problems.extend(required_checks.as_deref().and_then(wrong_checks));
+        let labels = self.labels.as_ref().or(current.map(|now| &now.labels)).cloned().unwrap_or_default();
+        let reviewers = self.reviewers.as_ref().or(current.map(|now| &now.reviewers)).cloned().unwrap_or_default();
+        let generated_paths = self.generated_paths.as_ref().or(current.map(|now| &now.generated_paths)).cloned().unwrap_or_default();
+        problems.extend(wrong_labels(&labels));
+        problems.extend(wrong_reviewers(&reviewers));
+        if !generated_paths.is_empty() {
+            problems.extend(wrong_generated(&generated_paths, &Layout { path_template: path_template.clone(), listing: listing.clone() }));
+        }
         let freeze = self.freeze.over(current.map(|now| &now.freeze), &mut problems);
         problems.extend(limits.problems());
         if self.project_id == Some(0) {
@@ -116,6 +136,9 @@ impl PartitionWish {
                     allowed_prefixes,
                     message_template,
                     required_checks,
+                    labels,
+                    reviewers,
+                    generated_paths,
                     freeze,
                     limits,
                     closed,

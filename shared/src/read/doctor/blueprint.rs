@@ -29,10 +29,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V29__a_fence_for_older_releases.sql"),
     include_str!("../../../../migrations/V30__one_record_of_each_change.sql"),
     include_str!("../../../../migrations/V31__marks_of_stored_changes.sql"),
+    include_str!("../../../../migrations/V32__labels_reviewers_and_generated_paths.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 31;
+pub const VERSION: i64 = 32;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

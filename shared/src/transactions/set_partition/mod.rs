@@ -23,7 +23,7 @@ use crate::layout::Listing;
 use crate::packet::CHUNK;
 use crate::paths::overlap;
 use crate::read::partitions::{self, Partition, Position, partition_from, select_partition};
-use crate::settings::{PartitionWish, Settings};
+use crate::settings::{PartitionWish, Settings, generated_with_accesses};
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::tx::{Guarded, Inserted, Tx, TxResult, refuse, rerun};
@@ -64,14 +64,15 @@ const READ_ACTIVE_BATCH: &str =
 
 const INSERT_ABSENT_PARTITION: &str = "/* set_partition.insert_absent_partition */ \
     INSERT INTO merge_partition (branch_position, split_from, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, \
-        message_template, required_checks, freeze_windows, freeze_time_zone, \
+        message_template, required_checks, labels, reviewers, generated_paths, freeze_windows, freeze_time_zone, \
         max_requests, max_bytes, min_requests, max_wait_s, not_started_s, no_progress_s, total_s, content_attempts, infra_attempts, \
         job_retries, convictions, log_lines, gather_ms, priority_max, waiting_max, closed_at, partition_key) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
+    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
 
 const UPDATE_READ_PARTITION: &str = "/* set_partition.update_read_partition */ \
     UPDATE merge_partition SET branch_position = ?, split_from = ?, project = ?, target_branch = ?, project_id = ?, path_template = ?, entry_template = ?, \
-        allowed_prefixes = ?, message_template = ?, required_checks = ?, freeze_windows = ?, freeze_time_zone = ?, \
+        allowed_prefixes = ?, message_template = ?, required_checks = ?, labels = ?, reviewers = ?, generated_paths = ?, \
+        freeze_windows = ?, freeze_time_zone = ?, \
         max_requests = ?, max_bytes = ?, min_requests = ?, max_wait_s = ?, not_started_s = ?, no_progress_s = ?, total_s = ?, \
         content_attempts = ?, infra_attempts = ?, job_retries = ?, convictions = ?, log_lines = ?, gather_ms = ?, \
         priority_max = ?, waiting_max = ?, \
@@ -194,6 +195,12 @@ impl SetPartition {
                     other.allowed_prefixes
                 ))));
             }
+            let own = generated_with_accesses(&settings.generated_paths, &other.layout());
+            if let Some(part) = own.or_else(|| generated_with_accesses(&other.generated_paths, &settings.layout())) {
+                return Ok(Some(PartitionRefusal::Sibling(format!(
+                    "this partition shares its branch with {key}, and {part:?} in the generated_paths of one can contain accesses of the other"
+                ))));
+            }
         }
         let own_rules = tx.exists(FIND_RULES, (&self.partition,)).await?;
         let branch_rules = if let Some(sibling) = siblings.first() { tx.exists(FIND_RULES, (&sibling.key,)).await? } else { own_rules };
@@ -260,6 +267,9 @@ async fn write(
         json!(settings.allowed_prefixes).to_string().into(),
         settings.message_template.as_deref().into(),
         settings.required_checks.as_ref().map(|names| json!(names).to_string()).into(),
+        json!(settings.labels).to_string().into(),
+        json!(settings.reviewers).to_string().into(),
+        json!(settings.generated_paths).to_string().into(),
         settings.freeze.windows.as_deref().into(),
         settings.freeze.time_zone.as_deref().into(),
     ];
