@@ -317,8 +317,8 @@ paths:
       operationId: deleteRequest
       summary: Withdraw a request
       description: >-
-        Muster withdraws a waiting request at once. If the request is in a batch, Muster notes the wish. If this batch fails, the
-        request is withdrawn instead of waiting again. If it merges, Muster revokes the access by itself, unless the request
+        Muster withdraws a waiting request at once. If the request is in a batch, Muster notes the wish, and makes the batch
+        again without it. If the merge comes first, the request is MERGED. Muster then revokes the access by itself, unless the request
         changed an existing access. For a FAILED grant, Muster also notes the wish. The next sweep closes the grant unless its
         change is on the target branch. With `may_return`, the request stays CLOSED, and its value does not return.
         Only the caller who sent the request and operators can withdraw it. In a partition with

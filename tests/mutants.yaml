@@ -896,6 +896,7 @@
 - id: R-folder-attempt
   what: "the merge of a sibling blocks no batch"
   file: shared/src/decide/settlement.rs
+  within: "code == \"needs_rebase\" && batch.sibling_merged"
   text: "batch.sibling_merged"
   replacement: "false"
   killers: [ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
@@ -1393,7 +1394,7 @@
 - id: R-order-held-arm
   what: "a batch with a held place is not armed"
   file: crates/pipeline/src/relay/merge.rs
-  text: "self.stops_for_hold(&batch.partition, batch.id).await?"
+  text: "self.gives_way(&batch.partition, batch.id).await?"
   replacement: "false"
   killers: [values::incidents::a_batch_with_a_held_place_is_not_armed]
 
@@ -4020,7 +4021,7 @@
 - id: R-target-moved-attempt
   what: "a moved target uses up no attempt"
   file: shared/src/transactions/members.rs
-  text: "matches!(\n            end.code.as_deref(),\n            Some(HELD | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)\n        )"
+  text: "matches!(\n            end.code.as_deref(),\n            Some(HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)\n        )"
   replacement: "end.code.as_deref() == Some(COMMIT_TOO_SLOW)"
   killers: [slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
 
@@ -4093,3 +4094,45 @@
   text: "doubtful.len() + count"
   replacement: "doubtful.len()"
   killers: [ops::adopting::accesses_that_no_try_can_store_are_reported_with_the_cause]
+
+- id: S-review-head-read
+  what: "the batch has the head that was compared"
+  statement: accept_head.replace_read_head
+  text: " AND head_sha = ?"
+  replacement: " AND ? IS NOT NULL"
+  killers: [record::only_a_running_batch_with_the_compared_head_accepts_a_new_one]
+
+- id: S-review-head-failing
+  what: "a failing batch accepts no head"
+  statement: accept_head.replace_read_head
+  text: " AND fail_code IS NULL"
+  replacement: ""
+  killers: [record::only_a_running_batch_with_the_compared_head_accepts_a_new_one]
+
+- id: S-review-number
+  what: "the newer change inherits the number of the replaced member"
+  statement: replace_waiting.inherit_numbers
+  text: "mark.sequence = asked.sequence, mark.is_inherited = 1, "
+  replacement: ""
+  killers: [values::returning::a_member_that_waits_again_is_replaced_and_leaves_its_number]
+
+- id: R-order-skip-replaces
+  what: "a change replaces nothing on a place that it may skip"
+  file: shared/src/decide/order/replacing.rs
+  text: "meetings.iter().any(|met| matches!(met.ruling, Ruling::Late | Ruling::Behind))"
+  replacement: "false"
+  killers: [values::parts::a_job_replaces_nothing_on_a_place_that_it_skips]
+
+- id: R-order-skip-hides
+  what: "a skipped place does not overwrite a mark"
+  file: shared/src/decide/order/retention.rs
+  text: "later.sets(mark)"
+  replacement: "later.covers(mark)"
+  killers: [values::parts::a_skipped_place_does_not_hide_a_fix_from_an_older_job]
+
+- id: R-order-return-listed
+  what: "a round judges only the replaced requests whose files it has read"
+  file: shared/src/decide/order/replacing.rs
+  text: "replaced.contains(&change[0].operation_id)"
+  replacement: "!replaced.is_empty()"
+  killers: [values::returning::a_value_that_is_replaced_while_a_round_is_prepared_can_still_return]

@@ -3,7 +3,7 @@
 /// A sentence names no person and no file, so every caller may read it. It fits a batch and the requests that were in it.
 pub const SENTENCES: &[(&str, &str)] = &[
     // The batch is BLOCKED.
-    ("foreign_head", "the branch of the batch has a commit that Muster did not make"),
+    ("foreign_head", "another user has pushed changes to the branch of the batch, and they are not generated paths"),
     ("forge_refused", "the forge refuses a call of Muster, for example because a token or a right is missing"),
     ("held_past_deadline", "the forge blocks the merge although the checks have passed, and names no reason"),
     ("infra_attempts_exhausted", "too many batches with the same request failed, and their content was not the cause"),
@@ -18,6 +18,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("dropped_from_train", "the pipeline of the merge train failed, and the forge removed the batch from the train"),
     ("failed_alone", "a job failed for this request alone, maybe by chance, so Muster tries it again"),
     ("jobs_not_run", "the pipeline failed, but no script did: for example, a runner was lost"),
+    ("member_withdrawn", "a request of the batch was withdrawn, so Muster makes the batch again without it"),
     ("needs_rebase", "the target branch has newer commits, and the forge merges only branches that are up to date"),
     ("no_progress_in_time", "the batch made no progress within the limit no_progress_s"),
     ("not_finished_in_time", "the batch did not end within the limit total_s"),
@@ -31,6 +32,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("pipeline_skipped", "the pipeline was skipped, and the project does not merge without one"),
     ("requeued", "an operator ended the batch and let its requests wait again"),
     ("sibling_merged", "another partition merges into the same branch, and the forge merges only branches that are up to date"),
+    ("value_replaced", "a newer value has arrived before the review, so Muster makes the batch again with it"),
     ("target_changed", "a user of the forge pointed the batch at another target branch"),
     ("target_moved", "the target branch got a new commit while Muster made the commit of the batch"),
     (

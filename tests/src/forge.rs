@@ -1,5 +1,7 @@
 //! Starts the forge of a test with a new repository, and does there what people and CI do.
 
+mod reviews;
+
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::Duration;

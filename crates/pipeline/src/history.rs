@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use edits::{Action, Edit};
 use serde_json::{Value, json};
+use shared::read::marks::OwnCommits;
 use shared::request::{Change, blob_id};
 
 use crate::contents::texts;
+use crate::forge::trailer::carries;
 use crate::forge::{Commit, ExistingFile, Forge, ForgeError, ForgeResult, PathQuery, ProjectRef};
 
 pub enum Changer {
@@ -26,6 +28,8 @@ pub struct History<'h> {
     paths: Vec<PathQuery>,
     /// The commits that Muster made.
     ours: BTreeSet<String>,
+    /// The heads of batches that are not listed yet, each with the token of its batch.
+    heads: BTreeMap<String, String>,
     /// The commits that follow those in `starts`.
     commits: BTreeMap<String, Commit>,
     starts: BTreeSet<String>,
@@ -34,7 +38,9 @@ pub struct History<'h> {
 }
 
 impl<'h> History<'h> {
-    pub fn new(forge: &'h dyn Forge, project: &'h ProjectRef, head: &'h str, paths: BTreeSet<String>, ours: BTreeSet<String>) -> Self {
+    pub fn new(forge: &'h dyn Forge, project: &'h ProjectRef, head: &'h str, paths: BTreeSet<String>, batches: Vec<OwnCommits>) -> Self {
+        let heads = batches.iter().filter_map(|batch| Some((batch.head_sha.clone()?, batch.token.hex()))).collect();
+        let ours = batches.into_iter().flat_map(|batch| batch.merge_sha.into_iter().chain(batch.head_sha)).collect();
         let paths = paths.into_iter().map(|path| PathQuery { path, hash: false }).collect();
         Self {
             forge,
@@ -42,6 +48,7 @@ impl<'h> History<'h> {
             head,
             paths,
             ours,
+            heads,
             commits: BTreeMap::new(),
             starts: BTreeSet::new(),
             files: BTreeMap::new(),
@@ -101,6 +108,20 @@ impl<'h> History<'h> {
         std::iter::successors(Some(tip.to_owned()), |id| self.commits.get(id)?.parents.first().cloned()).collect()
     }
 
+    /// Others may have added commits to the branch of a batch, so Muster's commit can lie below its head. A head that merges the target
+    /// branch brings the commits of others with it.
+    fn look_below_heads(&mut self) {
+        let listed: Vec<(String, String)> = self.heads.extract_if(.., |head, _| self.commits.contains_key(head)).collect();
+        for (head, token) in listed {
+            if self.commits[&head].parents.len() > 1 {
+                self.ours.remove(&head);
+            }
+            let mut line = std::iter::successors(self.commits.get(&head), |commit| self.commits.get(commit.parents.first()?));
+            let own = line.find(|commit| carries(&commit.message, &token)).map(|commit| commit.id.clone());
+            self.ours.extend(own);
+        }
+    }
+
     /// Who besides Muster has changed the places of the change in this file after `since`. No file is read if all commits are Muster's.
     pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
         if since != self.head && !self.commits.contains_key(since) && self.starts.insert(since.to_owned()) {
@@ -109,6 +130,7 @@ impl<'h> History<'h> {
                 listed => listed?,
             };
             self.commits.extend(listed.into_iter().map(|commit| (commit.id.clone(), commit)));
+            self.look_below_heads();
         }
         let line = self.line_of(self.head);
         let is_all_ours = line.iter().position(|id| id == since).is_some_and(|end| line[..end].iter().all(|id| self.ours.contains(id)));

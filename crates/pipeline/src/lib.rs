@@ -5,6 +5,7 @@
 
 pub mod contents;
 pub mod deadline;
+mod difference;
 pub mod forge;
 mod history;
 pub mod known_targets;

@@ -9,6 +9,7 @@ mod before_round;
 mod branch;
 mod budget;
 mod circuit;
+mod comment;
 mod description;
 mod merge;
 mod message;
@@ -216,11 +217,12 @@ impl Relay {
                 let opened = self.open(batch, delivery, token).await?;
                 if matches!(opened, Performed::Recorded) {
                     self.outbound.remind(project_id, &branch).await;
+                    self.name_successor(id).await?;
                 }
                 Ok(opened)
             }
             kind::ARM_MERGE => self.arm(batch, seen).await,
-            kind::DISARM_MERGE => self.disarm(batch).await,
+            kind::DISARM_MERGE => self.disarm(batch, delivery).await,
             kind::WITHDRAW_MERGE_REQUEST => self.withdraw(batch, delivery).await,
             kind::DELETE_BRANCH => self.delete_branch(batch).await,
             other => Ok(Performed::GiveUp { why: format!("this version does not know effects of the kind {other}") }),

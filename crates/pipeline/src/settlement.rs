@@ -5,9 +5,11 @@
 
 mod convictions;
 mod deciding;
+mod head;
 pub mod implied;
 mod job_output;
 mod look;
+pub mod newer_values;
 mod red_target;
 mod waiting;
 
@@ -15,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use shared::BoxFuture;
 use shared::StoreError;
-use shared::decide::settlement::{FAILED_ALONE, MergeRequestState, Next, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN};
+use shared::decide::settlement::{FAILED_ALONE, MergeRequestState, Next, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN, VALUE_REPLACED};
 use shared::ids::{BatchId, Principal};
 use shared::read::batch::{self, Batch, UNBLOCKED};
 use shared::read::convictions::FAILS_EVERYBODY;
@@ -34,10 +36,11 @@ use shared::transactions::succeed::{Missing, Succeed};
 use crate::forge::{Forge, ForgeWords, MrFacts, MrState, Rerun};
 use crate::relay::{Relay, begin_fail, project_of, signature};
 use deciding::{Decided, decide_fully};
+pub(crate) use head::OUTDATED;
 pub use look::{Held, Look, carried, held_now, look};
 use look::{Observed, observe, report};
 use waiting::wait;
-pub(crate) use waiting::{PIPELINE_PASSED, WAITS_FOR_PEOPLE};
+pub(crate) use waiting::{PIPELINE_PASSED, WAITS_FOR_APPROVAL, WAITS_FOR_PEOPLE};
 
 /// Step of a batch whose target branch is red without the batch.
 const WAITS_FOR_TARGET: &str = "waits_for_target";
@@ -120,8 +123,19 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
     let message = |code: &str| clip(&explain(relay.forge.words(), code, observed.facts.as_ref(), decided.said.as_deref()));
     let failing = |cause, code: &str| begin_fail(batch.id, cause, code, message(code));
     let (outcome, progress) = match decided.next {
-        Next::AskTarget | Next::AskStart | Next::AskDrops | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => {
+        Next::AskTarget
+        | Next::AskHead
+        | Next::AskStart
+        | Next::AskDrops
+        | Next::AskJobs
+        | Next::AskTargetPipeline
+        | Next::AskConvictions => {
             return Ok(Step::Wait(None));
+        }
+        Next::AcceptHead => return head::accept(store, batch, observed, decided.start_sha).await,
+        Next::UpdateBranch => return head::update(relay, batch, observed).await,
+        Next::WaitForPeople if observed.has_no_approval() && newer_values::are_due(store, batch).await? => {
+            (store.run(&failing(FailCause::Infrastructure, VALUE_REPLACED)).await?, None)
         }
         Next::Wait | Next::WaitForPeople => return Ok(Step::Wait(None)),
         Next::WaitWithAlarm => {
@@ -158,7 +172,13 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
             let transaction = Succeed { batch: batch.id, by: signature("settlement"), merge_sha: decided.merge_sha, code: None, missing };
             (store.run(&transaction).await?, Some(Progress::Succeeded))
         }
-        Next::Fail => (store.run(&Fail { batch: batch.id, by: signature("settlement") }).await?, Some(Progress::Failed)),
+        Next::Fail => {
+            let outcome = store.run(&Fail { batch: batch.id, by: signature("settlement") }).await?;
+            if matches!(batch.fail_code.as_deref(), Some(VALUE_REPLACED | TARGET_RED)) {
+                newer_values::replace(store, batch).await?;
+            }
+            (outcome, Some(Progress::Failed))
+        }
         Next::Block { code } => {
             (store.run(&Block { batch: batch.id, code: code.into(), message: message(code) }).await?, Some(Progress::Blocked))
         }
@@ -191,12 +211,14 @@ async fn run_again(forge: &dyn Forge, batch: &Batch, facts: Option<&MrFacts>) ->
     Some(rerun)
 }
 
-/// Whether the effects that were just performed may have decided the batch: a withdrawal, or a merge by Muster.
+/// Whether the effects that were just performed may have decided the batch: a withdrawal, or a merge by Muster or its refusal.
 async fn may_be_decided(relay: &Relay, before: &Batch) -> Result<bool, StoreError> {
     if before.is_failing() || relay.forge.has_auto_merge() {
         return Ok(before.is_failing());
     }
-    Ok(batch::find(&relay.store, before.id).await?.is_some_and(|now| now.is_failing() || now.state().is_merge_uncertain()))
+    Ok(batch::find(&relay.store, before.id)
+        .await?
+        .is_some_and(|now| now.is_failing() || now.state().is_merge_uncertain() || now.step == OUTDATED))
 }
 
 /// Checks the merge request of a batch that is on the target branch of a forge without auto-merge.

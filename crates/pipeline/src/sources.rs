@@ -73,7 +73,7 @@ impl Sources {
                 folders_above(path).filter_map(|folder| found.get(folder)).find(|above| matches!(above.kind, Kind::Link | Kind::Submodule));
             found.extend(link.cloned().map(|link| (path.clone(), link)));
         }
-        for FolderEntry { path, kind, blob_id } in listed {
+        for FolderEntry { path, kind, blob_id, .. } in listed {
             found.entry(path.clone()).or_insert(BaseFile { kind, blob_id, sha256: None, text: None });
             paths.insert(path);
         }

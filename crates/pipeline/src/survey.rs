@@ -56,7 +56,10 @@ impl<'s> Survey<'s> {
         if !named.is_empty() {
             let found =
                 at.forge.existing_paths(at.project, at.commit, &named).await?.into_iter().filter(|(_, file)| file.kind != Kind::Folder);
-            files.extend(found.map(|(path, file)| (path.clone(), FolderEntry { path, kind: file.kind, blob_id: file.blob_id })));
+            files
+                .extend(found.map(|(path, file)| {
+                    (path.clone(), FolderEntry { path, kind: file.kind, blob_id: file.blob_id, is_executable: false })
+                }));
         }
         let (mut by_target, mut others) = (BTreeMap::<String, Vec<FolderEntry>>::new(), Vec::new());
         let wanted = only.target.map(TargetKey::folded);

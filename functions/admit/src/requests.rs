@@ -78,7 +78,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     answer::ok(&Shown::to(&sight, with_details(state, request).await?))
 }
 
-/// Withdraws a request: at once if it waits, otherwise when its batch fails or its failure is closed.
+/// Withdraws a request: at once if it waits, otherwise when its batch has given way or its failure is closed.
 pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
     let (request, sight) = (stored(state, id).await?, Sight::of(state, caller).await?);
     if !sight.sees(&About::request(&request)) {
@@ -88,10 +88,10 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> A
     let operation = request.operation_id;
     let transaction = Withdraw { operation: operation.clone(), actor: caller.principal.clone(), ending: WaitingEnd::Withdrawn };
     let outcome = caller.run(state, &transaction).await?;
-    // The change may have replaced a value, which the round sends again.
+    // The round makes the batch again, or sends again a value that the change has replaced.
+    let may_have_replaced = request.action == Action::Change && outcome == WithdrawOutcome::Withdrawn;
     if let (Some(rounds), Ok(partition)) = (&state.rounds, PartitionKey::parse(request.partition))
-        && request.action == Action::Change
-        && outcome == WithdrawOutcome::Withdrawn
+        && (may_have_replaced || outcome == WithdrawOutcome::Noted { status: OperationStatus::InBatch })
     {
         rounds.ask(&partition).await;
     }

@@ -2,8 +2,8 @@
 
 use pipeline::relay::Relay;
 use serde_json::Value;
-use shared::ids::OperationId;
-use shared::read::{marks, ops_show};
+use shared::ids::{OperationId, PartitionKey};
+use shared::read::{marks, ops_show, requests};
 use shared::state::OperationStatus;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::commanded::{Commanded, Subject};
@@ -19,10 +19,13 @@ pub async fn withdraw(relay: &Relay, mut fields: Fields) -> Answered {
     let (command, operation) = fields.checked(command.zip(operation))?;
     let transaction = Withdraw { operation: operation.clone(), actor: command.actor.clone(), ending: WaitingEnd::Withdrawn };
     let answer = run(relay, transaction, &operation, command, |refusal, now| explain(refusal, &operation, now)).await?;
-    // The request may have replaced a value, which the round sends again. If this start is lost, the schedule starts the next round.
-    let beside = marks::beside(&relay.store, &[&operation]).await?;
-    if let Some(replaced) = beside.iter().find(|mark| mark.may_return) {
-        let _ = relay.outbound.start_round(&replaced.partition_key).await;
+    // The round makes the batch again, or sends again a value that the request has replaced. If this start is lost, the schedule starts
+    // the next round.
+    let may_return = marks::beside(&relay.store, &[&operation]).await?.iter().any(|mark| mark.may_return);
+    if let Some(request) = requests::request(&relay.store, &operation).await?
+        && (may_return || request.status == OperationStatus::InBatch)
+    {
+        let _ = relay.outbound.start_round(&PartitionKey::parse(request.partition).map_err(StoreError::from)?).await;
     }
     Ok(answer)
 }

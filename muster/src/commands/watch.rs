@@ -213,6 +213,8 @@ fn in_words(batch: &Value) -> String {
         "rendered" => "its commit is being made",
         "merge_request_opened" => &format!("its {} is open", forge.merge_request),
         "armed" => "it merges when its pipeline passes",
+        "branch_outdated" | "updating_branch" => "its branch is being brought up to date",
+        "head_accepted" => "its branch has a new commit, which needs a pipeline",
         "failing" => "it is being withdrawn",
         "unblocked" => "an operator has unblocked it",
         "merging" => &format!("Muster waits for the result of a merge on {}", forge.name),

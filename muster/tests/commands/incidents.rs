@@ -84,3 +84,18 @@ async fn a_late_job_waits_for_the_newer_one_and_lands_if_that_fails() {
     shop.expect("set FILE tag=v41 --sequence 41 --wait", 7, "--overwrite").await;
     shop.expect("set FILE tag=v41 --sequence 41 --wait --overwrite", 0, "MERGED").await;
 }
+
+#[tokio::test]
+async fn withdraw_takes_a_request_out_of_its_batch_or_says_that_it_has_merged() {
+    let shop = Shop::new(&[]).await;
+    let armed = async || shop.journey.forge.merge_requests().into_iter().find(|one| one.auto_merge);
+    let unwanted = shop.admitted("set FILE tag=v41").await;
+    until("a merge request", armed).await;
+    shop.expect(&format!("withdraw {unwanted}"), 0, "is WITHDRAWN").await;
+
+    let merged = shop.admitted("set FILE tag=v42").await;
+    let pipeline = until("a pipeline", async || armed().await?.pipeline).await;
+    shop.journey.forge.end_pipeline(pipeline.id, local::gitlab::PipelineStatus::Success);
+    until("the merge", async || shop.journey.file_on_main(SHOP).filter(|text| text.contains("v42"))).await;
+    shop.expect(&format!("withdraw {merged}"), 1, "MERGED").await;
+}

@@ -6,7 +6,7 @@
 mod facts;
 
 use crate::state::{BatchStatus, FailCause};
-pub use facts::{BatchState, FetchedFacts, Jobs, MERGE_UNCERTAIN_S, MergeRequestState, OnTarget, Overdue, Pipeline, Stuck, Target};
+pub use facts::{BatchState, FetchedFacts, Head, Jobs, MERGE_UNCERTAIN_S, MergeRequestState, OnTarget, Overdue, Pipeline, Stuck, Target};
 
 /// Code of a batch that is on the target branch with other content than was rendered: its partition is paused.
 const MERGED_OTHER_CONTENT: &str = "merged_other_content";
@@ -32,6 +32,12 @@ pub const TARGET_CHANGED: &str = "target_changed";
 /// Code of a batch that must be up to date, after a merge of another partition on its branch. It uses up no attempt.
 pub const SIBLING_MERGED: &str = "sibling_merged";
 
+/// Code of a batch that is made again without a member, because its requester has withdrawn it.
+pub const MEMBER_WITHDRAWN: &str = "member_withdrawn";
+
+/// Code of a batch that is made again with a newer value, before its review.
+pub const VALUE_REPLACED: &str = "value_replaced";
+
 /// A call to merge has ended after this time, with or without an answer.
 const MERGE_CALL_S: i64 = 20;
 
@@ -45,6 +51,7 @@ pub enum Next {
     /// A time limit has passed, but the batch cannot be ended safely without an answer of the forge. Operators get an alarm.
     WaitWithAlarm,
     AskTarget,
+    AskHead,
     AskStart,
     AskDrops,
     AskJobs,
@@ -52,6 +59,10 @@ pub enum Next {
     AskConvictions,
     /// Run the failed jobs again.
     RunAgain,
+    /// The batch goes on with the new head of its branch.
+    AcceptHead,
+    /// Let the forge bring the branch up to date.
+    UpdateBranch,
     Succeed,
     BeginFail {
         cause: FailCause,
@@ -67,6 +78,21 @@ pub enum Next {
     LateMerge,
     /// The batch has ended, and Git agrees.
     Ended,
+}
+
+impl Next {
+    pub const fn is_question(&self) -> bool {
+        matches!(
+            self,
+            Self::AskTarget
+                | Self::AskHead
+                | Self::AskStart
+                | Self::AskDrops
+                | Self::AskJobs
+                | Self::AskTargetPipeline
+                | Self::AskConvictions
+        )
+    }
 }
 
 /// Decides one step. If the result is a question, call this function again with the answer.
@@ -140,7 +166,7 @@ fn finish_failing(merge_request: &MergeRequestState, asked: FetchedFacts) -> Nex
 /// Asks Git before a batch is given up. If its commit is on the target branch, the batch has succeeded, even if the verdict was a failure.
 fn confirm(verdict: Next, asked: FetchedFacts) -> Next {
     let waits = matches!(verdict, Next::Wait | Next::WaitForTarget | Next::WaitForPeople | Next::RunAgain);
-    if waits || matches!(verdict, Next::AskStart | Next::AskDrops | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions) {
+    if waits || (verdict.is_question() && verdict != Next::AskTarget) {
         return verdict;
     }
     match asked.on_target {
@@ -163,7 +189,12 @@ fn run(batch: &BatchState, merge_request: &MergeRequestState, asked: FetchedFact
     match merge_request {
         MergeRequestState::Unreachable => Next::Wait,
         MergeRequestState::None => within_limits(batch, Next::Wait),
-        MergeRequestState::Opened { foreign_head: true, .. } => Next::Block { code: "foreign_head" },
+        MergeRequestState::Opened { foreign_head: true, .. } => match asked.head {
+            None => Next::AskHead,
+            Some(Head::SameEdits) => Next::AcceptHead,
+            Some(Head::Outdated) => infrastructure(batch, "conflict"),
+            Some(Head::OtherEdits) => Next::Block { code: "foreign_head" },
+        },
         MergeRequestState::Opened { pipeline, stuck, .. } => opened(batch, *pipeline, *stuck, asked),
         MergeRequestState::Locked => match batch.overdue {
             Some(_) => Next::Block { code: "locked_past_deadline" },
@@ -190,7 +221,9 @@ fn opened(batch: &BatchState, pipeline: Pipeline, stuck: Option<Stuck>, asked: F
         (Pipeline::Failed, _) => failed(batch, asked),
         (Pipeline::FailedOnTrain, _) => failed_on_train(batch, asked),
         (_, Some(Stuck::Conflict)) => infrastructure(batch, "conflict"),
-        (_, Some(Stuck::NeedsRebase)) => infrastructure(batch, "needs_rebase"),
+        // The new batch gets its turn before the other partitions. No approval is lost.
+        (_, Some(Stuck::NeedsRebase)) if batch.sibling_merged => infrastructure(batch, "needs_rebase"),
+        (_, Some(Stuck::NeedsRebase | Stuck::ReviewedNeedsRebase)) => within_limits(batch, Next::UpdateBranch),
         (Pipeline::Canceled, _) => infrastructure(batch, "pipeline_canceled"),
         (Pipeline::Skipped, _) => infrastructure(batch, "pipeline_skipped"),
         (Pipeline::Open, Some(Stuck::Person)) => Next::WaitForPeople,

@@ -5,6 +5,7 @@ use serde::Deserialize;
 use crate::answers::{ActiveBatch, Paused, Waits};
 use crate::codes;
 use crate::decide::order::HELD;
+use crate::decide::settlement::{MEMBER_WITHDRAWN, VALUE_REPLACED};
 use crate::forge_words::ForgeWords;
 use crate::freeze::Frozen;
 use crate::read::view::truth;
@@ -163,6 +164,9 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
         }
         Wait::Withdrawal if batch.is_some_and(|batch| batch.fail_code.as_deref() == Some(HELD)) => {
             say(format!("{what} is being withdrawn, so that a hold lands first; its requests wait again"), None)
+        }
+        Wait::Withdrawal if batch.is_some_and(|batch| matches!(batch.fail_code.as_deref(), Some(MEMBER_WITHDRAWN | VALUE_REPLACED))) => {
+            say(format!("{what} is being made again, because one of its requests was withdrawn or replaced"), None)
         }
         Wait::Withdrawal => say(format!("{what} has failed and is being withdrawn; then the next round begins"), None),
         Wait::TargetBranch => say(

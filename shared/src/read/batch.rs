@@ -10,7 +10,7 @@ use crate::layout::Layout;
 use crate::read::changes::changes;
 use crate::read::siblings::shares_branch;
 use crate::sql::sql;
-use crate::state::BatchStatus;
+use crate::state::{BatchStatus, FailCause};
 use crate::store::Store;
 
 /// A batch, the settings of its partition, and the time limit that has passed.
@@ -23,6 +23,10 @@ pub struct Batch {
     pub status: BatchStatus,
     pub version: u64,
     pub fail_code: Option<String>,
+    pub fail_cause: Option<FailCause>,
+    /// Why it is BLOCKED, or has ended.
+    pub code: Option<String>,
+    pub message: Option<String>,
     pub mr_iid: Option<u64>,
     pub mr_url: Option<String>,
     pub start_sha: Option<String>,
@@ -108,7 +112,8 @@ impl Batch {
 /// [`find`] reads `sibling_merged` separately, because only a batch with an open merge request needs it.
 const READ_BATCH: &str = sql!(
     "/* batch.read_batch */ \
-    SELECT b.id, b.partition_key, b.claim_token AS token, b.status, b.fail_code, b.mr_iid, b.mr_url, b.start_sha, b.head_sha, b.step, \
+    SELECT b.id, b.partition_key, b.claim_token AS token, b.status, b.fail_code, b.fail_cause, b.code, b.message, \
+           b.mr_iid, b.mr_url, b.start_sha, b.head_sha, b.step, \
            CASE WHEN LEFT(b.step, 6) = 'waits_' THEN 0 \
                 WHEN b.mr_iid IS NULL AND b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.not_started_s SECOND \
                     THEN {Overdue::NotStarted} \

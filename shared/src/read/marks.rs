@@ -1,13 +1,12 @@
 //! The marks of changes, and the commits that Muster made.
 
-use std::collections::BTreeSet;
-
+use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::decide::order::Mark;
 use crate::decide::order::complete_marks;
 use crate::error::StoreError;
-use crate::ids::{BatchId, OperationId, PartitionKey};
+use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey};
 use crate::moment::Moment;
 use crate::sql::sql;
 use crate::store::Store;
@@ -81,7 +80,8 @@ const READ_UNNOTED: &str = "/* marks.read_unnoted */ SELECT DISTINCT mark.operat
     WHERE mark.head_sha IS NULL AND COALESCE(mark.partition_key, proposal.partition_key) = ?";
 
 const READ_OWN_COMMITS: &str = sql!(
-    "/* marks.read_own_commits */ SELECT batch.merge_sha, batch.head_sha FROM merge_batch batch FORCE INDEX (idx_status_updated) \
+    "/* marks.read_own_commits */ SELECT batch.merge_sha, batch.head_sha, batch.claim_token AS token \
+    FROM merge_batch batch FORCE INDEX (idx_status_updated) \
     STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = batch.partition_key \
     WHERE batch.status IN ({BatchStatus::Running}, {BatchStatus::Succeeded}, {BatchStatus::Failed}, {BatchStatus::Blocked}) \
         AND batch.updated_at >= CAST(? AS DATETIME(6)) AND settings.project = ?"
@@ -115,8 +115,15 @@ pub async fn unnoted(store: &Store, partition: &PartitionKey) -> Result<Vec<Oper
     store.rows(READ_UNNOTED, (partition,)).await
 }
 
-/// The commits and merges of the batches that all partitions of a project have had since this time.
-pub async fn own_commits(store: &Store, project: &str, since: Moment) -> Result<BTreeSet<String>, StoreError> {
-    let rows = store.rows::<(Option<String>, Option<String>)>(READ_OWN_COMMITS, (since, project)).await?;
-    Ok(rows.into_iter().flat_map(|(merge, head)| merge.into_iter().chain(head)).collect())
+/// The commits of one batch.
+#[derive(Debug, FromRow)]
+pub struct OwnCommits {
+    pub merge_sha: Option<String>,
+    pub head_sha: Option<String>,
+    pub token: ClaimToken,
+}
+
+/// The commits of the batches that all partitions of a project have had since this time.
+pub async fn own_commits(store: &Store, project: &str, since: Moment) -> Result<Vec<OwnCommits>, StoreError> {
+    store.rows(READ_OWN_COMMITS, (since, project)).await
 }

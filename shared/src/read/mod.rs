@@ -8,6 +8,7 @@ pub mod batches;
 pub mod breaches;
 pub mod changes;
 pub mod convictions;
+pub mod corrections;
 pub mod doctor;
 pub mod events;
 pub mod expiry;

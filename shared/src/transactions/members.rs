@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::decide::order::HELD;
 use crate::decide::render::Idle;
-use crate::decide::settlement::{PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED};
+use crate::decide::settlement::{MEMBER_WITHDRAWN, PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED, VALUE_REPLACED};
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, Principal};
 use crate::outbox::{self, CausingBatch, Effect, PublishedRequest};
@@ -230,11 +230,11 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
     let revokes = |end: &MemberEnd| i64::from(end.member.action == Action::Revoke);
     let is_requeued = |end: &&MemberEnd| end.outcome == MemberOutcome::Requeued;
     let requeued = ends.iter().filter(is_requeued).filter(|end| end.peer_limit.is_none());
-    // Halving ends by itself. A hold, a push of another writer, a red target branch and another member's error are no faults. So none uses up an attempt.
+    // Halving ends by itself. A hold, a correction, a push of another writer, a red target branch and another member's error are no faults. So none uses up an attempt.
     let counts = |end: &MemberEnd| {
         i64::from(!matches!(
             end.code.as_deref(),
-            Some(HELD | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)
+            Some(HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)
         ))
     };
     let requeued = requeued.map(|end| json!({ "i": end.member.waiting_row, "r": revokes(end), "c": counts(end) }));

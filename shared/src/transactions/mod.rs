@@ -1,5 +1,6 @@
 //! Guarded transactions, one in each file.
 
+pub mod accept_head;
 pub mod admit;
 pub mod adopt;
 pub mod announce_ends;

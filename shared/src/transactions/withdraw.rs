@@ -35,7 +35,7 @@ outcomes! {
     #[derive(Copy)]
     pub enum WithdrawOutcome {
         Withdrawn = "withdrawn",
-        /// The request is in a batch or FAILED. It ends when the batch fails, or after the sweep has asked Git about the FAILED request.
+        /// The request is in a batch or FAILED. A round then makes its batch again without it, unless the batch has merged. Otherwise it ends after the sweep has asked Git about the FAILED request.
         /// If it is CLOSED, its value does not return.
         Noted { status: OperationStatus } = "noted",
         /// The request has ended already.

@@ -61,6 +61,7 @@ macro_rules! commands {
             AdmitSuperseding: "admit",
             /// For a change whose replacement was withdrawn.
             SendAgain: "send_again",
+            ReplaceWaiting: "replace_waiting",
             /// A request that needs approval.
             AdmitProposing: "admit",
             /// The last approval, which admits the request.
@@ -106,6 +107,7 @@ macro_rules! commands {
             RecordDeliveries: "record_deliveries",
             Rearm: "rearm",
             NoteProgress: "note_progress",
+            AcceptHead: "accept_head",
             BeginMerge: "note_merge_attempt",
             MergeRefused: "note_merge_attempt",
             NoteHead: "note_head",

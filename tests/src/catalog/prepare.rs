@@ -74,7 +74,7 @@ impl Command {
         let admitted =
             async |name: &str, of: fn(&str, &str) -> Request| admitted(&world, of(&named(name, &fresh), "db"), name, &fresh).await;
         let change: fn(&str, &str) -> Request = |subject, _| Request { target: target("db"), ..set(subject, &[("tag", "v1")]) };
-        let member = admitted("alice", if self == Self::RecoverValue { change } else { grant }).await;
+        let member = admitted("alice", if matches!(self, Self::RecoverValue | Self::ReplaceWaiting) { change } else { grant }).await;
         if !self.is_about_one() {
             admitted("bob", grant).await;
         }
@@ -119,6 +119,14 @@ impl Command {
                 let newer = admitted(world, newer, "newer", &cast.fresh).await;
                 assert_eq!(world.run(&withdraw(&newer)).await, WithdrawOutcome::Withdrawn);
             }
+            Self::ReplaceWaiting => {
+                let newer = Request { target: target("db"), ..set(&cast.subject("alice"), &[("tag", "v2")]) };
+                admitted(world, newer, "newer", &cast.fresh).await;
+                world.sql("UPDATE place_mark SET sequence = 1 WHERE operation_id = ?", (&cast.member,)).await;
+                assert_eq!(world.run(&begin_fail(cast.batch, FailCause::Infrastructure)).await, SettleOutcome::Settled);
+                assert_eq!(world.run(&fail(cast.batch, "earlier")).await, SettleOutcome::Settled);
+            }
+            Self::AcceptHead => world.sql("UPDATE merge_batch SET head_sha = ? WHERE id = ?", ("b".repeat(40), cast.batch)).await,
             Self::AdmitProposing => world.set_rules(&rules("olga")).await,
             Self::Approve | Self::Deny | Self::EndProposal | Self::StoreRules | Self::NoteRules | Self::NoteTargets => {
                 world.set_rules(&rules("olga")).await;

@@ -10,7 +10,8 @@ use shared::read::standing::Account;
 use shared::request::{self, FileChange, Request};
 use shared::settings::PartitionWish;
 use shared::state::{FailCause, ForgeState, OwnerVerdict};
-use shared::transactions::admit::{Member, SendAgain};
+use shared::transactions::accept_head::AcceptHead;
+use shared::transactions::admit::{Member, ReplaceWaiting, SendAgain};
 use shared::transactions::adopt::{Adopt, Present};
 use shared::transactions::announce_ends::AnnounceEnds;
 use shared::transactions::begin_fail::BeginFail;
@@ -135,6 +136,10 @@ impl Command {
             Self::RecordDeliveries => spawned(store, RecordDeliveries { token: cast.lease(), outcomes: outcomes(cast) }),
             Self::Rearm => spawned(store, Rearm { batch, effect: RepeatedEffect::Arm }),
             Self::NoteProgress => spawned(store, NoteProgress { batch, step: "pipeline_underway" }),
+            Self::ReplaceWaiting => spawned(store, ReplaceWaiting { operations: vec![cast.member.clone()] }),
+            Self::AcceptHead => {
+                spawned(store, AcceptHead { batch, old_head_sha: "b".repeat(40), head_sha: "c".repeat(40), start_sha: "d".repeat(40) })
+            }
             Self::BeginMerge => spawned(store, NoteMergeAttempt { batch, token: LeaseToken(token(&own).0), attempt: Attempt::Begins }),
             Self::MergeRefused => spawned(store, NoteMergeAttempt { batch, token: cast.lease(), attempt: Attempt::Refused }),
             Self::NoteHead => spawned(store, NoteHead { operations: [cast.waiting.clone()].into(), head_sha: "d".repeat(40) }),

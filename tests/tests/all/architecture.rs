@@ -17,7 +17,8 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 28] = [
+const STATELESS: [&str; 29] = [
+    "accept_head",
     "announce_ends",
     "begin_fail",
     "bind",
@@ -48,7 +49,7 @@ const STATELESS: [&str; 28] = [
     "store_rules",
 ];
 /// These run the statements of `admit`. Their other statements change no state of a request.
-const ADMITTING: [&str; 2] = ["decide", "send_again"];
+const ADMITTING: [&str; 3] = ["decide", "replace_waiting", "send_again"];
 
 /// The common part of a row in the table and an observed transition.
 type Edge = (String, String, String, String);

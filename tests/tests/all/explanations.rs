@@ -71,7 +71,7 @@ fn codes_in_the_source() -> BTreeSet<String> {
         if path.ends_with("proposals/end.rs") {
             codes.extend(text.split("=> Some(\"").skip(1).filter_map(|rest| rest.split('"').next()));
         }
-        if path.ends_with("decide/order/mod.rs") {
+        if path.ends_with("decide/order/mod.rs") || path.ends_with("decide/settlement.rs") {
             codes.extend(text.split(": &str = \"").skip(1).filter_map(|rest| rest.split('"').next()));
         }
         if ONLY_CODES.iter().any(|part| path.to_string_lossy().contains(part)) {

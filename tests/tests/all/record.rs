@@ -175,3 +175,18 @@ async fn only_a_new_step_counts_as_progress() {
     assert!(world.scalar::<String>(moved, ()).await > first);
     assert_eq!(BatchStatus::Running.code(), world.scalar::<i64>("SELECT status FROM merge_batch", ()).await);
 }
+
+#[tokio::test]
+async fn only_a_running_batch_with_the_compared_head_accepts_a_new_one() {
+    use shared::transactions::accept_head::{AcceptHead, AcceptHeadOutcome};
+    let world = World::new().await;
+    world.admitted(grant("alice", "db")).await;
+    let batch = world.claimed("round").await;
+    world.sql("UPDATE merge_batch SET head_sha = ?", ("a".repeat(40),)).await;
+    let accept =
+        |old: &str, new: &str| AcceptHead { batch, old_head_sha: old.repeat(40), head_sha: new.repeat(40), start_sha: "f".repeat(40) };
+    assert_eq!(world.run(&accept("a", "b")).await, AcceptHeadOutcome::Accepted);
+    assert_eq!(world.run(&accept("a", "c")).await, AcceptHeadOutcome::Preempted);
+    let _ = world.run(&begin_fail(batch, shared::state::FailCause::Infrastructure)).await;
+    assert_eq!(world.run(&accept("b", "c")).await, AcceptHeadOutcome::Preempted);
+}

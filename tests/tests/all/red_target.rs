@@ -72,10 +72,7 @@ async fn a_repair_replaces_an_older_value_of_its_place() {
     journey.world.admitted(set("kiosk", &[("tag", "good")])).await;
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
     run_batch(&journey).await;
-    assert_eq!(
-        (journey.status_of(&old).await.as_str(), journey.round().await["outcome"].as_str()),
-        ("WITHDRAWN", Some("nothing_to_claim"))
-    );
+    assert_eq!((journey.status_of(&old).await.as_str(), journey.round().await["outcome"].as_str()), ("CLOSED", Some("nothing_to_claim")));
     assert_eq!(journey.file_on_main(file).expect("the file").trim(), "tag: good");
     journey.world.assert_invariants().await;
 }

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use muster_tests::reviewed::{assert_reviewed, with_section};
 use shared::decide::settlement::{
-    BatchState, FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Overdue, Pipeline, Stuck, Target, decide,
+    BatchState, FetchedFacts, Head, Jobs, MergeRequestState, Next, OnTarget, Overdue, Pipeline, Stuck, Target, decide,
 };
 use shared::state::BatchStatus;
 
@@ -39,6 +39,7 @@ fn merge_request_states() -> Vec<(&'static str, MergeRequestState)> {
         ("opened, pipeline skipped, which is no success there", opened(false, Pipeline::Skipped, None)),
         ("opened, conflict", opened(false, Pipeline::Open, Some(Stuck::Conflict))),
         ("opened, needs rebase", opened(false, Pipeline::Open, Some(Stuck::NeedsRebase))),
+        ("opened, needs rebase, has or needs an approval", opened(false, Pipeline::Open, Some(Stuck::ReviewedNeedsRebase))),
         ("opened, waits for people", opened(false, Pipeline::Open, Some(Stuck::Person))),
         ("opened, blocked without a reason", opened(false, Pipeline::Open, Some(Stuck::Unexplained))),
         ("opened, with another target branch", opened(false, Pipeline::Open, Some(Stuck::OtherTarget))),
@@ -55,6 +56,7 @@ fn merge_request_states() -> Vec<(&'static str, MergeRequestState)> {
 /// A script of the project failed, the pipeline of the target branch passed, and no request was convicted before.
 const ANSWERS: FetchedFacts = FetchedFacts {
     on_target: None,
+    head: Some(Head::OtherEdits),
     start_on_target: Some(true),
     dropped_before: Some(false),
     jobs: Some(Jobs::Script { runs: 2 }),
@@ -84,6 +86,7 @@ fn act(batch: &BatchState, merge_request: &MergeRequestState, on_target: OnTarge
     for _ in 0..7 {
         match decide(batch, merge_request, asked) {
             Next::AskTarget => asked.on_target = Some(on_target),
+            Next::AskHead => asked.head = answers.head,
             Next::AskStart => asked.start_on_target = answers.start_on_target,
             Next::AskDrops => asked.dropped_before = answers.dropped_before,
             Next::AskJobs => asked.jobs = answers.jobs,
@@ -102,6 +105,8 @@ fn in_words(next: &Next) -> String {
         Next::WaitForPeople => "wait for people".into(),
         Next::WaitWithAlarm => "wait, alarm `batch_overdue`".into(),
         Next::RunAgain => "run its failed jobs again".into(),
+        Next::AcceptHead => "accept_head".into(),
+        Next::UpdateBranch => "update its branch".into(),
         Next::HoldPartition => "hold the partition, then begin_fail infrastructure `pipeline_fails_everybody`".into(),
         Next::Succeed => "succeed".into(),
         Next::Fail => "fail".into(),
@@ -109,7 +114,13 @@ fn in_words(next: &Next) -> String {
         Next::Block { code } => format!("block `{code}`"),
         Next::LateMerge => "reconcile_late_merge".into(),
         Next::Ended => "nothing".into(),
-        Next::AskTarget | Next::AskStart | Next::AskDrops | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => {
+        Next::AskTarget
+        | Next::AskHead
+        | Next::AskStart
+        | Next::AskDrops
+        | Next::AskJobs
+        | Next::AskTargetPipeline
+        | Next::AskConvictions => {
             unreachable!("`act` answers every question")
         }
     }
@@ -142,7 +153,12 @@ fn table() -> String {
 
 type Also = (&'static str, fn(&mut BatchState, &mut FetchedFacts));
 
-const ALSO: [Also; 13] = [
+const ALSO: [Also; 16] = [
+    ("the head differs from the target branch only by the batch's edits and generated paths", |_, answers| {
+        answers.head = Some(Head::SameEdits)
+    }),
+    ("the head has newer commits of the target branch, which the batch does not fit", |_, answers| answers.head = Some(Head::Outdated)),
+    ("another partition has merged into the target branch", |batch, _| batch.sibling_merged = true),
     ("a merge train has dropped a member before", |_, answers| answers.dropped_before = Some(true)),
     ("a merge train has dropped a member before, and no script has failed now", |_, answers| {
         (answers.dropped_before, answers.jobs) = (Some(true), Some(Jobs::Infrastructure));

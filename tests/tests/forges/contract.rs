@@ -4,6 +4,7 @@ mod gitea_only;
 mod jobs;
 mod queues;
 mod required_checks;
+mod reviewers;
 
 use crate::handlers::Handlers;
 use adapters::forge::{
@@ -20,6 +21,10 @@ use queues::a_request_that_fails_only_in_the_merge_queue_is_found;
 use required_checks::{
     a_partition_never_weakens_what_the_forge_requires, a_partition_without_checks_merges_at_the_first_order,
     the_checks_that_a_partition_names_must_pass,
+};
+use reviewers::{
+    a_bot_may_add_generated_paths_and_no_other_file, a_hotfix_in_the_new_base_stays, a_newer_value_replaces_an_older_one_before_the_review,
+    a_withdrawn_request_leaves_the_merge_request_and_one_comment_says_so, an_approved_batch_keeps_its_merge_request_when_it_is_outdated,
 };
 use serde_json::json;
 use shared::request::blob_id;
@@ -58,6 +63,11 @@ on_every_forge! {
     a_gate_is_judged_by_the_jobs_before_it,
     the_end_of_the_log_of_the_failed_job_is_read,
     a_foreign_head_is_not_merged,
+    a_bot_may_add_generated_paths_and_no_other_file,
+    a_hotfix_in_the_new_base_stays,
+    an_approved_batch_keeps_its_merge_request_when_it_is_outdated,
+    a_withdrawn_request_leaves_the_merge_request_and_one_comment_says_so,
+    a_newer_value_replaces_an_older_one_before_the_review,
     a_conflict_is_reported,
     a_hotfix_rejects_a_waiting_change_with_its_commit_and_author,
     a_force_push_removes_a_commit_from_the_target,

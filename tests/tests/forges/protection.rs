@@ -23,7 +23,7 @@ async fn a_batch_waits_for_its_approval_without_a_time_limit() {
 }
 
 #[tokio::test]
-async fn an_outdated_branch_is_replaced_if_it_must_be_up_to_date() {
+async fn an_outdated_branch_is_updated_if_it_must_be_up_to_date() {
     let site = Site::new().await;
     site.protect(json!({ "block_on_outdated_branch": true })).await;
     site.grant("ann").await;
@@ -38,7 +38,7 @@ async fn an_outdated_branch_is_replaced_if_it_must_be_up_to_date() {
     })
     .await;
     site.finish().await;
-    assert_eq!(site.codes().await, ["needs_rebase"]);
+    assert_eq!(site.codes().await, [""; 0]);
     assert_eq!(site.world.scalar::<String>("SELECT start_sha FROM merge_batch WHERE status = 2", ()).await, pushed);
     site.assert_landed(&["ann"]).await;
 }

@@ -41,7 +41,7 @@ impl Reading<'_> {
         let name = self.name_in_use(forge, "FORGE_TOKEN", "GITLAB_TOKEN");
         let meaning = match forge {
             ForgeKind::GitLab => "a GitLab token with scope api",
-            ForgeKind::Gitea => "a Gitea token with the scopes write:repository and read:issue",
+            ForgeKind::Gitea => "a Gitea token with the scopes write:repository and write:issue",
             ForgeKind::GitHub => "a GitHub token with the scope repo, or set FORGE_APP_ID and give the private key of that App",
         };
         self.secret(name, meaning)

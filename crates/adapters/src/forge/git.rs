@@ -17,6 +17,9 @@ const SEARCHED_MAX: usize = 5_000;
 /// Commits that are read to find out who changed a place.
 const LISTED_MAX: usize = 1_000;
 
+/// A branch of a batch has fewer commits than this, besides those of the target branch.
+pub(super) const OWN_COMMITS_MAX: usize = 50;
+
 /// One repository and its target branch, as a forge's API shows them.
 pub(super) trait Git: Sync {
     /// The commit, if the target branch contains it.
@@ -24,6 +27,10 @@ pub(super) trait Git: Sync {
 
     /// One page of the target's commits after `start`, the newest first, and the query of the next page.
     fn commits_since(&self, start: &str, page: Option<&str>) -> impl Future<Output = ForgeResult<(Vec<Commit>, Option<String>)>> + Send;
+
+    /// The commits of `head` that `other` does not contain, the newest first; at least [`OWN_COMMITS_MAX`] if there are so many. `None`
+    /// stands for the target branch.
+    fn commits_beyond(&self, other: Option<&str>, head: &str) -> impl Future<Output = ForgeResult<Vec<Commit>>> + Send;
 
     fn existing_paths(&self, commit: &str, paths: &[PathQuery])
     -> impl Future<Output = ForgeResult<BTreeMap<String, ExistingFile>>> + Send;
@@ -64,6 +71,27 @@ pub(super) async fn newest_commits(git: &impl Git, start: &str) -> ForgeResult<V
         all.extend(more);
     }
     Ok(all)
+}
+
+/// The only merge base of a head and the target branch: the commit of that branch which contains all others that the head contains.
+/// `rebases`: the forge drops the merges of the branch, and applies its other commits. Their sum may then differ from the head.
+pub(super) async fn merge_base(git: &impl Git, head: &str, rebases: bool) -> ForgeResult<Option<String>> {
+    let own = git.commits_beyond(None, head).await?;
+    let merges = own.iter().filter(|commit| commit.parents.len() > 1).count();
+    if rebases && merges > 0 && own.len() - merges > 1 {
+        return Ok(None);
+    }
+    if own.len() >= OWN_COMMITS_MAX || own.iter().any(|commit| commit.parents.is_empty()) {
+        return Ok(None);
+    }
+    let parents = own.iter().flat_map(|commit| commit.parents.iter().rev());
+    let bases: Vec<&String> = parents.filter(|parent| own.iter().all(|commit| commit.id != **parent)).collect();
+    for base in &bases {
+        if bases.len() == 1 || git.commits_beyond(Some(base), head).await?.len() == own.len() {
+            return Ok(Some((*base).clone()));
+        }
+    }
+    Ok(None)
 }
 
 /// A commit, as Gitea and GitHub list it. Gitea writes an empty list as null.

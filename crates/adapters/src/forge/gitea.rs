@@ -4,6 +4,7 @@
 //! because that also merges a commit that another writer pushes later.
 
 mod checks;
+mod comments;
 mod commits;
 mod facts;
 mod history;
@@ -14,6 +15,7 @@ mod preflight;
 mod pulls;
 mod repository;
 mod trees;
+mod update;
 pub(super) mod webhook;
 mod wire;
 
@@ -29,9 +31,9 @@ use super::http::client::Client;
 use super::kept::Kept;
 use super::remembered::Remembered;
 use super::{
-    ArmAnswer, BadForgeOptions, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
-    Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef,
-    MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
+    ArmAnswer, BadForgeOptions, Carried, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
+    FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan,
+    MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
 };
 
 const API: Api = Api {
@@ -165,6 +167,19 @@ impl Forge for Gitea {
         };
         let Some(number) = number else { return Ok(None) };
         repository.find_facts(number).await
+    }
+
+    async fn update_branch(&self, project: &ProjectRef, iid: u64, head_sha: &str) -> ForgeResult<Update> {
+        self.repository(project).await?.update_branch(iid, head_sha).await
+    }
+
+    async fn ensure_comment(&self, project: &ProjectRef, iid: u64, comment: &Comment) -> ForgeResult<()> {
+        self.repository(project).await?.ensure_comment(iid, comment).await
+    }
+
+    async fn merge_base(&self, project: &ProjectRef, head_sha: &str) -> ForgeResult<Option<String>> {
+        let repository = self.repository(project).await?;
+        git::merge_base(&repository, head_sha, repository.settings.rebases()).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment> {

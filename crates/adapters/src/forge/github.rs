@@ -6,6 +6,7 @@
 mod address;
 mod calls;
 mod checks;
+mod comments;
 mod commits;
 mod facts;
 mod files;
@@ -19,6 +20,7 @@ mod pulls;
 mod repository;
 mod rules;
 mod sign_in;
+mod update;
 pub(super) mod webhook;
 
 use std::collections::BTreeMap;
@@ -29,9 +31,9 @@ use super::http::Api;
 use super::http::client::Client;
 use super::remembered::Remembered;
 use super::{
-    ArmAnswer, BadForgeOptions, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
-    Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef,
-    MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
+    ArmAnswer, BadForgeOptions, Carried, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
+    FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan,
+    MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
 };
 use async_trait::async_trait;
 use sign_in::{App, SignIn};
@@ -167,6 +169,19 @@ impl Forge for GitHub {
         let Some(number) = number else { return Ok(None) };
         let Some(pull) = repository.find_pull(number).await? else { return Ok(None) };
         repository.facts_of(pull).await.map(Some)
+    }
+
+    async fn update_branch(&self, project: &ProjectRef, iid: u64, head_sha: &str) -> ForgeResult<Update> {
+        self.repository(project).await?.update_branch(iid, head_sha).await
+    }
+
+    async fn ensure_comment(&self, project: &ProjectRef, iid: u64, comment: &Comment) -> ForgeResult<()> {
+        self.repository(project).await?.ensure_comment(iid, comment).await
+    }
+
+    async fn merge_base(&self, project: &ProjectRef, head_sha: &str) -> ForgeResult<Option<String>> {
+        let repository = self.repository(project).await?;
+        git::merge_base(&repository, head_sha, repository.rules().await?.methods.first() == Some(&"rebase")).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment> {

@@ -6,6 +6,7 @@
 mod approvals;
 mod arming;
 mod branches;
+mod comments;
 mod commits;
 mod contains;
 mod files;
@@ -22,6 +23,7 @@ mod refusal;
 mod repository;
 mod route;
 mod token;
+mod update;
 pub(super) mod webhook;
 mod wire;
 mod withdraw;
@@ -37,9 +39,9 @@ use super::git::{self, Git};
 use super::http::{Api, client, reply};
 use super::kept::Kept;
 use super::{
-    ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry, Forge,
+    ArmAnswer, Carried, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry, Forge,
     ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
-    OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm,
+    OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;
@@ -162,6 +164,18 @@ impl Forge for GitLab {
 
     async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> Result<Option<MrFacts>, ForgeError> {
         self.repository(project).observe(branch, iid).await
+    }
+
+    async fn update_branch(&self, project: &ProjectRef, iid: u64, _: &str) -> Result<Update, ForgeError> {
+        self.repository(project).update_branch(iid).await
+    }
+
+    async fn ensure_comment(&self, project: &ProjectRef, iid: u64, comment: &Comment) -> Result<(), ForgeError> {
+        self.repository(project).ensure_comment(iid, comment).await
+    }
+
+    async fn merge_base(&self, project: &ProjectRef, head_sha: &str) -> Result<Option<String>, ForgeError> {
+        git::merge_base(&self.repository(project), head_sha, false).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Result<Containment, ForgeError> {

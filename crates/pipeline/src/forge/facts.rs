@@ -110,6 +110,8 @@ pub struct MrFacts {
     pub mergeability: Mergeability,
     /// Given and missing approvals; read only while the forge waits for approvals.
     pub approvals: Option<Approvals>,
+    /// It has an approval, or needs one. It is certain only if the forge would merge it, or demands an update of its branch.
+    pub is_reviewed: bool,
     pub merge_commit_sha: Option<String>,
     pub squash_commit_sha: Option<String>,
     pub merge_error: Option<String>,

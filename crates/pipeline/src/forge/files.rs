@@ -37,6 +37,14 @@ pub struct FolderEntry {
     pub kind: Kind,
     /// Git's object id.
     pub blob_id: String,
+    pub is_executable: bool,
+}
+
+impl FolderEntry {
+    /// `mode`: the entry's mode in Git, in octal digits.
+    pub fn new(path: String, mode: &str, blob_id: String) -> Self {
+        Self { path, kind: Kind::of_mode(mode), blob_id, is_executable: mode == "100755" }
+    }
 }
 
 /// Largest file that is read for an edit, in bytes.

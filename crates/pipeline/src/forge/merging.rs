@@ -93,6 +93,24 @@ pub enum MergeAnswer {
     },
 }
 
+/// Result of the order to bring a branch up to date.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Update {
+    /// The branch has a new head, or gets one soon.
+    Started,
+    Refused {
+        reason: String,
+    },
+}
+
+/// The one comment that Muster writes on a merge request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Comment {
+    /// Part of the text, by which Muster finds its comment again.
+    pub mark: String,
+    pub text: String,
+}
+
 /// The changes that a batch leaves on the target branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Carried {

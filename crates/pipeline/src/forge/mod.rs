@@ -17,7 +17,8 @@ pub use error::ForgeError;
 pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, PipelineState, Rerun, TargetHealth};
 pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FolderEntry, PathQuery};
 pub use merging::{
-    ArmAnswer, Carried, CommitAnswer, CommitPlan, Containment, MergeAnswer, MergeRequestPlan, MergeRequestRef, OpenMergeRequest,
+    ArmAnswer, Carried, Comment, CommitAnswer, CommitPlan, Containment, MergeAnswer, MergeRequestPlan, MergeRequestRef, OpenMergeRequest,
+    Update,
 };
 use serde::Serialize;
 pub use shared::decide::job_output::JobOutput;
@@ -186,6 +187,15 @@ pub trait Forge: Send + Sync {
 
     /// The merge request, read by itself: by `iid` if known, else the one of `branch`; `None` if there is none.
     async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> ForgeResult<Option<MrFacts>>;
+
+    /// Lets the forge bring the branch up to date with the target branch, unless its head is not `head_sha` any more.
+    async fn update_branch(&self, project: &ProjectRef, iid: u64, head_sha: &str) -> ForgeResult<Update>;
+
+    /// Writes the comment, or replaces the text of the one with the same mark.
+    async fn ensure_comment(&self, project: &ProjectRef, iid: u64, comment: &Comment) -> ForgeResult<()>;
+
+    /// The commit from which a merge of `head_sha` takes its changes. `None`: the head has no single such commit, or too many own commits.
+    async fn merge_base(&self, project: &ProjectRef, head_sha: &str) -> ForgeResult<Option<String>>;
 
     /// Asks Git, not the merge request, whether the batch's work is reachable from the target branch.
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment>;

@@ -1,21 +1,22 @@
-//! The steps around a round that the rules of order need: noted heads, replaced values, and a free slot for a hold.
+//! The steps around a round that the rules of order need: noted heads, replaced values, and a batch that must give way.
 
 use std::time::{Duration, Instant};
 
 use shared::StoreError;
 use shared::decide::order::verdict::held_by;
 use shared::decide::order::{HELD, Mark, Stage};
+use shared::decide::settlement::MEMBER_WITHDRAWN;
 use shared::ids::{BatchId, OperationId, PartitionKey};
 use shared::moment::Moment;
 use shared::read::waits::situation;
-use shared::read::{batch, marks};
+use shared::read::{batch, corrections, marks};
 use shared::state::FailCause;
 use shared::transactions::admit::{SendAgain, SendAgainOutcome};
 use shared::transactions::note_head::NoteHead;
 
 use super::{Relay, begin_fail};
 use crate::forge::ProjectRef;
-use crate::settlement::settle;
+use crate::settlement::{WAITS_FOR_APPROVAL, newer_values, settle};
 
 impl Relay {
     /// Notes the head of the target branch for the changes that have none, by one call. If the forge does not answer, the next round
@@ -36,22 +37,26 @@ impl Relay {
         Ok(())
     }
 
-    /// Sends the replaced values again that are due, and withdraws a batch that is in the way of a hold. Returns whether the round has
-    /// new work.
+    /// Sends the replaced values again that are due, and withdraws a batch that must give way. Returns whether the round has new work.
     ///
     /// # Errors
     /// Only if the database did not answer.
     pub async fn prepare_round(&self, partition: &PartitionKey, deadline: Instant) -> Result<bool, StoreError> {
         let has_sent = self.send_replaced_again(partition, deadline).await?;
-        if self.waiting_holds(partition).await?.is_empty() {
-            return Ok(has_sent);
+        let has_holds = !self.waiting_holds(partition).await?.is_empty();
+        let Some(active) = corrections::active(&self.store, partition).await? else { return Ok(has_sent || has_holds) };
+        let has_stopped = (has_holds || active.has_withdrawn_member) && self.gives_way(partition, active.id).await?;
+        // The settlement reads the reviews again before it decides.
+        let may_be_replaced = active.step == WAITS_FOR_APPROVAL && self.has_newer_values(active.id).await?;
+        if has_stopped || may_be_replaced {
+            let _ = settle(self, active.id, Duration::ZERO, deadline).await?;
         }
-        if let Some((active, _)) = situation(&self.store, partition.as_str(), None).await?.batch
-            && self.stops_for_hold(partition, active.batch_id).await?
-        {
-            let _ = settle(self, active.batch_id, Duration::ZERO, deadline).await?;
-        }
-        Ok(true)
+        Ok(has_sent || has_holds)
+    }
+
+    async fn has_newer_values(&self, id: BatchId) -> Result<bool, StoreError> {
+        let Some(batch) = batch::find(&self.store, id).await? else { return Ok(false) };
+        newer_values::are_due(&self.store, &batch).await
     }
 
     async fn send_replaced_again(&self, partition: &PartitionKey, deadline: Instant) -> Result<bool, StoreError> {
@@ -84,21 +89,24 @@ impl Relay {
         Ok(holds)
     }
 
-    /// Begins to fail the active batch if a place of a member is held, or if a hold waits for its slot. Its members wait again.
-    pub(super) async fn stops_for_hold(&self, partition: &PartitionKey, batch: BatchId) -> Result<bool, StoreError> {
+    /// Begins to fail the active batch if a member is withdrawn, a place of a member is held, or a hold waits for its slot. The other
+    /// members wait again.
+    pub(super) async fn gives_way(&self, partition: &PartitionKey, batch: BatchId) -> Result<bool, StoreError> {
         let all = marks::of_batch(&self.store, batch).await?;
         let members: Vec<&Mark> = all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect();
-        let message = if held_by(&members, &all).is_some() {
-            "a place that the batch changes is now held"
+        let (code, message) = if corrections::active(&self.store, partition).await?.is_some_and(|active| active.has_withdrawn_member) {
+            (MEMBER_WITHDRAWN, "a request of the batch was withdrawn")
+        } else if held_by(&members, &all).is_some() {
+            (HELD, "a place that the batch changes is now held")
         } else if self.is_awaited_by_hold(partition, &members).await? {
-            "a hold lands first; the requests of this batch wait again"
+            (HELD, "a hold lands first; the requests of this batch wait again")
         } else {
             return Ok(false);
         };
         if !batch::find(&self.store, batch).await?.is_some_and(|now| now.may_proceed()) {
             return Ok(false);
         }
-        let _ = self.store.run(&begin_fail(batch, FailCause::Infrastructure, HELD, message.to_owned())).await?;
+        let _ = self.store.run(&begin_fail(batch, FailCause::Infrastructure, code, message.to_owned())).await?;
         Ok(true)
     }
 

@@ -16,7 +16,7 @@ impl Relay {
         let (true, Some(iid), Some(head_sha)) = (batch.may_proceed(), batch.mr_iid, batch.head_sha.as_deref()) else {
             return Ok(Performed::Done);
         };
-        if self.stops_for_hold(&batch.partition, batch.id).await? {
+        if self.gives_way(&batch.partition, batch.id).await? {
             self.outbound.remind(batch.project_id, &batch.branch()).await;
             return Ok(Performed::Done);
         }
@@ -56,10 +56,10 @@ impl Relay {
             }
             ArmAnswer::Ready => self.merge(&batch, iid, head_sha, &message).await,
             ArmAnswer::Waits | ArmAnswer::Closed => Ok(Performed::Done),
-            ArmAnswer::ForeignHead { head_sha } => {
-                let message =
-                    format!("the head of {} is {head_sha}, which is not Muster's commit, so Muster does not merge it", batch.branch());
-                self.block_foreign_head(&batch, &head_sha, &message).await
+            // The settlement compares that head.
+            ArmAnswer::ForeignHead { .. } => {
+                self.outbound.remind(batch.project_id, &batch.branch()).await;
+                Ok(Performed::Done)
             }
         }
     }
@@ -80,13 +80,14 @@ impl Relay {
         Ok(true)
     }
 
-    pub(super) async fn disarm(&self, batch: Batch) -> Effected {
+    pub(super) async fn disarm(&self, batch: Batch, delivery: &Delivery) -> Effected {
         let (BatchStatus::Blocked, Some(iid)) = (batch.status, batch.mr_iid) else { return Ok(Performed::Done) };
         let facts = self.forge.disarm(&project_of(&batch), iid).await?;
         match facts.state {
             MrState::Opened if facts.armed => Ok(Performed::Later { delay_s: None, why: "auto-merge is still set".into() }),
             MrState::Locked | MrState::Unknown => Ok(Performed::Later { delay_s: None, why: "a merge is in progress".into() }),
-            MrState::Opened | MrState::Merged | MrState::Closed => Ok(Performed::Done),
+            MrState::Opened => self.explain(&batch, iid, delivery).await,
+            MrState::Merged | MrState::Closed => Ok(Performed::Done),
         }
     }
 
@@ -102,6 +103,7 @@ impl Relay {
         let left = if facts.state == MrState::Opened { self.forge.withdraw(&project, facts.iid).await? } else { facts };
         let word = self.forge.words().merge_request;
         match left.state {
+            MrState::Closed if left.closed_by_us && batch.mr_iid == Some(left.iid) => self.explain(&batch, left.iid, delivery).await,
             MrState::Merged | MrState::Closed => Ok(Performed::Done),
             MrState::Opened => Ok(Performed::Later {
                 delay_s: None,

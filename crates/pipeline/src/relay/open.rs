@@ -71,6 +71,11 @@ impl Relay {
         let plan = commit_plan(&batch, start_sha, &requested, rendered.files, &message);
         let head_sha = match self.forge.ensure_commit(&project, &plan).await? {
             CommitAnswer::Committed { head_sha } => head_sha,
+            // The batch was unblocked. The settlement compares the head of its merge request.
+            CommitAnswer::Foreign { .. } if batch.mr_iid.is_some() => {
+                self.outbound.remind(batch.project_id, &batch.branch()).await;
+                return Ok(Performed::Done);
+            }
             CommitAnswer::Foreign { head_sha } => {
                 let message = format!("the branch {} exists, but its head is not Muster's commit: {head_sha}", plan.branch);
                 return self.block_foreign_head(&batch, &head_sha, &message).await;

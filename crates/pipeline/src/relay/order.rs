@@ -18,7 +18,7 @@ const ADVICE: &str = "to replace that value, send the change again with --overwr
 
 /// What the rules of order do to the members of a batch.
 #[derive(Default)]
-pub(super) struct Ordered {
+pub(crate) struct Ordered {
     /// They must not land on this head.
     pub refused: Vec<Expelled>,
     /// They have lost places, or got a new `base`.
@@ -32,7 +32,7 @@ type Refusal = (&'static str, String);
 
 impl Relay {
     /// Also adjusts the changes in `members`.
-    pub(super) async fn check_order(
+    pub(crate) async fn check_order(
         &self,
         batch: &Batch,
         project: &ProjectRef,
@@ -52,7 +52,7 @@ impl Relay {
         let has_moved = |mark: &&&Mark| mark.head_sha.as_ref().is_some_and(|noted| noted != head);
         let ours = match own.iter().filter(has_moved).map(|mark| mark.asked_at).min() {
             Some(oldest) => marks::own_commits(&self.store, &batch.project, oldest).await?,
-            None => BTreeSet::new(),
+            None => Vec::new(),
         };
         let mut history = History::new(&*self.forge, project, head, own.iter().map(|mark| mark.path.clone()).collect(), ours);
         // The commits since the oldest change also serve the later ones.

@@ -11,7 +11,7 @@ use shared::transactions::note_progress::NoteProgress;
 
 use super::{Effected, Performed, Relay, begin_fail, project_of};
 use crate::forge::{Containment, MergeAnswer};
-use crate::settlement::{PIPELINE_PASSED, WAITS_FOR_PEOPLE, carried};
+use crate::settlement::{OUTDATED, PIPELINE_PASSED, WAITS_FOR_PEOPLE, carried};
 
 impl Relay {
     /// If the result of the call is unknown, the effect ends. The settlement asks Git, and orders a new attempt when that is safe.
@@ -49,8 +49,11 @@ impl Relay {
                 let _ = self.store.run(&NoteProgress { batch: batch.id, step: PIPELINE_PASSED }).await?;
                 return Ok(Performed::Later { delay_s: None, why: reason });
             }
-            MergeAnswer::Conflict => self.make_again(batch, "conflict").await?,
-            MergeAnswer::NeedsRebase => self.make_again(batch, "needs_rebase").await?,
+            MergeAnswer::Conflict => self.make_again(batch, "conflict", "").await?,
+            MergeAnswer::NeedsRebase => {
+                let _ = self.store.run(&NoteProgress { batch: batch.id, step: OUTDATED }).await?;
+                self.outbound.remind(batch.project_id, &batch.branch()).await;
+            }
             MergeAnswer::NeedsPeople { reason } => {
                 tracing::info!(event = "arming_refused", batch = %batch.id, iid, reason);
                 let _ = self.store.run(&NoteProgress { batch: batch.id, step: WAITS_FOR_PEOPLE }).await?;
@@ -62,9 +65,9 @@ impl Relay {
         Ok(Performed::Done)
     }
 
-    /// The batch is outdated, and only the answer to the merge shows that. Its members wait again, unless this was their last attempt.
-    async fn make_again(&self, batch: &Batch, code: &'static str) -> Result<(), StoreError> {
-        let message = clip(&format!("{code}: {}", batch.mr_url.as_deref().unwrap_or_default()));
+    /// The batch is outdated, and only an answer of the forge shows that. Its members wait again, unless this was their last attempt.
+    pub(crate) async fn make_again(&self, batch: &Batch, code: &'static str, detail: &str) -> Result<(), StoreError> {
+        let message = clip(&format!("{code}: {}{detail}", batch.mr_url.as_deref().unwrap_or_default()));
         let _ = match infrastructure(&batch.state(), code) {
             Next::Block { code } => self.store.run(&Block { batch: batch.id, code: code.into(), message }).await?,
             Next::BeginFail { cause, code } => self.store.run(&begin_fail(batch.id, cause, code, message)).await?,

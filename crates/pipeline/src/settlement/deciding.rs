@@ -6,11 +6,11 @@ use shared::read::batch::Batch;
 use shared::read::convictions::was_dropped_before;
 use shared::transactions::record_render::Expelled;
 
-use super::convictions;
 use super::look::{Observed, ask_target, report};
 use super::pause;
+use super::{convictions, head};
 use crate::forge::{ForgeError, JobFailure, TargetHealth};
-use crate::relay::{Relay, project_of};
+use crate::relay::{EffectError, Relay, project_of};
 
 pub(super) struct Decided {
     pub next: Next,
@@ -18,13 +18,15 @@ pub(super) struct Decided {
     pub merge_sha: Option<String>,
     /// The members with a change that is not on the target branch as rendered.
     pub missing: Vec<Expelled>,
-    /// Why its jobs failed, if its content is not the cause.
+    /// Why its jobs failed, if its content is not the cause; or what is wrong with its head.
     pub said: Option<String>,
+    /// The base of a new head of its branch.
+    pub start_sha: Option<String>,
 }
 
 pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Decided, StoreError> {
     let mut asked = FetchedFacts::default();
-    let (mut merge_sha, mut missing, mut said) = (None, Vec::new(), None);
+    let (mut merge_sha, mut missing, mut said, mut start_sha) = (None, Vec::new(), None, None);
     loop {
         match decide(&batch.state(), &observed.merge_request, asked) {
             Next::AskTarget if asked.on_target.is_none() => {
@@ -34,6 +36,14 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                 }
                 asked.on_target = Some(landed.on_target);
                 (merge_sha, missing) = (landed.commit, landed.missing);
+            }
+            Next::AskHead if asked.head.is_none() => {
+                let Some(head_sha) = observed.facts.as_ref().and_then(|facts| facts.head_sha.as_deref()) else { return Ok(unknown(batch)) };
+                match Box::pin(head::compare(relay, batch, head_sha)).await {
+                    Ok(compared) => (asked.head, start_sha, said) = (Some(compared.head), compared.start_sha, compared.said),
+                    Err(EffectError::Forge(error)) => return Ok(unanswered(&error, batch)),
+                    Err(EffectError::Store(error)) => return Err(error),
+                }
             }
             Next::AskStart if asked.start_on_target.is_none() && observed.orders_first_merge(&*relay.forge, batch) => {
                 asked.start_on_target = Some(true);
@@ -74,10 +84,8 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
             Next::AskConvictions if asked.convicted_in_a_row.is_none() => {
                 asked.convicted_in_a_row = Some(convictions::before(&relay.store, batch).await?);
             }
-            Next::AskTarget | Next::AskStart | Next::AskDrops | Next::AskJobs | Next::AskTargetPipeline | Next::AskConvictions => {
-                return Ok(unknown(batch));
-            }
-            next => return Ok(Decided { next, merge_sha, missing, said }),
+            next if next.is_question() => return Ok(unknown(batch)),
+            next => return Ok(Decided { next, merge_sha, missing, said, start_sha }),
         }
     }
 }
@@ -89,5 +97,5 @@ fn unanswered(error: &ForgeError, batch: &Batch) -> Decided {
 
 /// The batch waits, because facts for the decision are missing.
 fn unknown(batch: &Batch) -> Decided {
-    Decided { next: undecided(&batch.state()), merge_sha: None, missing: Vec::new(), said: None }
+    Decided { next: undecided(&batch.state()), merge_sha: None, missing: Vec::new(), said: None, start_sha: None }
 }

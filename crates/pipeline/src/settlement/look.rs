@@ -9,6 +9,7 @@ use shared::read::batch::{self, Batch};
 use shared::store::Store;
 use shared::transactions::record_render::Expelled;
 
+use super::head::OUTDATED;
 use crate::contents::missing;
 use crate::forge::{Carried, Containment, Forge, ForgeError, Mergeability, MrFacts, MrState, PipelineState};
 use crate::relay::{Relay, project_of};
@@ -25,6 +26,12 @@ pub(super) struct Observed {
 }
 
 impl Observed {
+    /// Whether the merge request needs an approval, and no reviewer has given one.
+    pub fn has_no_approval(&self) -> bool {
+        let is_unapproved = |facts: &MrFacts| facts.approvals.as_ref().is_none_or(|approvals| approvals.given == 0);
+        self.facts.as_ref().is_some_and(|facts| facts.mergeability.lacks_approval() && is_unapproved(facts))
+    }
+
     /// Whether this look is the first that orders a merge by Muster. That merge checks the start commit itself, directly before its call.
     /// If it refuses, the next look finds the batch in another step, and asks.
     pub fn orders_first_merge(&self, forge: &dyn Forge, batch: &Batch) -> bool {
@@ -69,7 +76,10 @@ fn state_of(batch: &Batch, facts: &MrFacts) -> MergeRequestState {
                 Mergeability::MaybeConflict if batch.step == CONFLICT_SUSPECTED && batch.step_age_s >= CONFLICT_CERTAIN_S => {
                     Some(Stuck::Conflict)
                 }
-                Mergeability::NeedsRebase => Some(Stuck::NeedsRebase),
+                // Gitea shows only in its answer to a merge that the branch must be up to date.
+                _ if facts.mergeability == Mergeability::NeedsRebase || batch.step == OUTDATED => {
+                    Some(if facts.is_reviewed { Stuck::ReviewedNeedsRebase } else { Stuck::NeedsRebase })
+                }
                 Mergeability::Blocked => Some(Stuck::Unexplained),
                 Mergeability::Held(_) if facts.mergeability.awaited().is_some() => Some(Stuck::Person),
                 _ => None,

@@ -3,7 +3,7 @@
 use shared::StoreError;
 use shared::decide::job_output::Findings;
 use shared::decide::order::Stage;
-use shared::decide::order::replacing::{Marked, by_change, would_replace};
+use shared::decide::order::replacing::{self, Marked, by_change, would_replace};
 use shared::ids::{OperationId, Principal};
 use shared::read::batch::Batch;
 use shared::read::marks;
@@ -35,15 +35,16 @@ pub(super) async fn gives_way(relay: &Relay, batch: &Batch, observed: &Observed)
     Ok((has_withdrawn || has_other_work).then(Findings::default))
 }
 
-/// A newer change of the same places cannot be claimed before the member has ended, and the member cannot pass before the repair. An
-/// admission replaces no change that is in a batch, so Muster withdraws the member here. Returns whether there was such a member.
+/// A newer change of the same places cannot be claimed before the member has ended, and the member cannot pass before the repair. A member
+/// of the same subject is replaced after the batch has ended. Muster withdraws one of another subject here. Returns whether there was such a member.
 async fn withdraw_replaced(store: &Store, waiting: &[Queued]) -> Result<bool, StoreError> {
     let untried: Vec<&OperationId> = waiting.iter().filter(|one| !one.failed_on_red).map(|one| &one.operation_id).collect();
     let all = marks::beside(store, &untried).await?;
     let changes = by_change(&all);
     let newer: Vec<&Marked<'_>> = changes.iter().filter(|change| untried.contains(&&change[0].operation_id)).collect();
-    let mut has_withdrawn = false;
-    for member in changes.iter().filter(|change| change[0].stage() == Stage::InBatch) {
+    let replaced = replacing::members(&all);
+    let mut has_withdrawn = !replaced.is_empty();
+    for member in changes.iter().filter(|change| change[0].stage() == Stage::InBatch && !replaced.contains(&change[0].operation_id)) {
         let old = member[0];
         if newer.iter().any(|new| would_replace(new, member, &all)) {
             let transaction = Withdraw { operation: old.operation_id.clone(), actor: Principal::muster(), ending: WaitingEnd::Withdrawn };

@@ -8,11 +8,14 @@ use shared::state::BatchStatus;
 use shared::transactions::note_progress::{NoteProgress, NoteProgressOutcome};
 use shared::transactions::rearm::{Rearm, RepeatedEffect};
 
+use super::head::OUTDATED;
 use super::look::{CONFLICT_SUSPECTED, Observed, report};
 use crate::forge::{Mergeability, MrFacts, MrState, PipelineState};
 use crate::relay::{Relay, RelayReport, project_of};
 
 pub(crate) const PIPELINE_PASSED: &str = "pipeline_passed";
+/// Step of a batch that needs an approval, and has none.
+pub(crate) const WAITS_FOR_APPROVAL: &str = "waits_for_approval";
 /// Step of a batch that needs something other than an approval from people.
 pub(crate) const WAITS_FOR_PEOPLE: &str = "waits_for_people";
 
@@ -70,6 +73,8 @@ fn step_of(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> &'static str
         (MrState::Merged, _) => "merged",
         _ if batch.state().is_merge_uncertain() => "merging",
         (MrState::Closed, _) => "closed",
+        // The step stays until the settlement has ordered the update.
+        _ if batch.step == OUTDATED => OUTDATED,
         (_, PipelineState::Failed) => "pipeline_failed",
         (_, PipelineState::FailedOnTrain) => "pipeline_failed_on_train",
         (_, PipelineState::Canceled) => "pipeline_canceled",
@@ -77,7 +82,7 @@ fn step_of(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> &'static str
         _ if facts.mergeability == Mergeability::MaybeConflict => CONFLICT_SUSPECTED,
         _ if facts.mergeability == Mergeability::Blocked => "held_by_forge",
         _ if facts.mergeability.lacks_approval() => match facts.approvals.as_ref().map_or(0, |approvals| approvals.given) {
-            0 => "waits_for_approval",
+            0 => WAITS_FOR_APPROVAL,
             1 => "waits_for_approval_after_1",
             2 => "waits_for_approval_after_2",
             _ => "waits_for_approval_after_3_or_more",

@@ -11,7 +11,7 @@ use crate::sample::secret;
 /// The owner of all repositories.
 pub const ORGANIZATION: &str = "acme";
 /// The least that Muster's token needs.
-const MUSTER_SCOPES: [&str; 2] = ["write:repository", "read:issue"];
+const MUSTER_SCOPES: [&str; 2] = ["write:repository", "write:issue"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum User {

@@ -3,6 +3,7 @@
 //! It has only the routes and GraphQL operations that the adapter uses. If `GITHUB_CALLS` names a folder, it writes each call with its
 //! answer there, and `make test-github` validates them against GitHub's published schemas. The schemas lack the texts of errors.
 
+mod comments;
 mod git_data;
 mod graphql;
 mod pulls;

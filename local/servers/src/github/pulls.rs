@@ -115,6 +115,19 @@ impl World {
         Ok(refused(status, message))
     }
 
+    /// Merges the base into the branch. Approvals stay.
+    pub(super) async fn update_branch(&mut self, at: usize, body: &Value) -> Result<StatusAndBody> {
+        let pull = &self.pulls[at];
+        if body["expected_head_sha"].as_str().is_some_and(|sha| sha != pull.head) {
+            return Ok(refused(422, "expected head sha didn't match current head ref."));
+        }
+        let Some(tree) = self.merged_tree(pull).await? else { return Ok(refused(422, "merge conflict between base and head")) };
+        let base = self.repo.branch(&pull.base).await?.context("the base branch is gone")?;
+        let head = self.commit(BOT, &tree, &[&pull.head, &base], "Merge the base branch\n").await?;
+        self.repo.force_ref(&format!("refs/heads/{}", pull.branch), &head).await?;
+        Ok((202, json!({ "message": "Updating pull request branch.", "url": self.url })))
+    }
+
     async fn land(&mut self, at: usize, squashes: bool, message: &str) -> Result<String> {
         let pull = &self.pulls[at];
         let tree = self.merged_tree(pull).await?.context("the pull request conflicts")?;

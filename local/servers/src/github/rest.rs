@@ -53,6 +53,12 @@ impl World {
                 None => not_found(),
             },
             ("PUT", ["pulls", number, "merge"]) if index(number) < self.pulls.len() => self.merge(index(number), body).await?,
+            ("PUT", ["pulls", number, "update-branch"]) if index(number) < self.pulls.len() => {
+                self.update_branch(index(number), body).await?
+            }
+            ("GET", ["issues", number, "comments"]) if index(number) < self.pulls.len() => self.list_comments(index(number) + 1),
+            ("POST", ["issues", number, "comments"]) if index(number) < self.pulls.len() => self.add_comment(index(number) + 1, body),
+            ("PATCH", ["issues", "comments", id]) if index(id) < self.comments.len() => self.change_comment(index(id), body),
             ("GET", ["actions", "jobs", job, "logs"]) if index(job) < self.checks.len() => (302, Value::Null),
             (method, ["actions", "runs", run, action]) if index(run) < self.checks.len() => self.run(index(run), method, action),
             _ => not_found(),

@@ -107,6 +107,8 @@ pub struct World {
     pub refusals: Vec<Refusal>,
     /// The first has the number 1.
     pub pulls: Vec<Pull>,
+    /// The number of the pull request, and the text. The first has the id 1.
+    pub comments: Vec<(usize, String)>,
     pub checks: Vec<Check>,
     /// Each call so far: `POST git/trees`, `query Pull`, `mutation Open`.
     pub calls: Vec<String>,
@@ -155,6 +157,7 @@ impl World {
             calls_left: 5_000,
             refusals: Vec::new(),
             pulls: Vec::new(),
+            comments: Vec::new(),
             checks: Vec::new(),
             calls: Vec::new(),
         }

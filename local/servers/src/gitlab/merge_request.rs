@@ -119,6 +119,8 @@ pub(crate) struct MergeRequest {
     pub merged: Option<(OffsetDateTime, Person)>,
     pub closed: Option<(OffsetDateTime, Person)>,
     pub approved_by: Vec<Person>,
+    /// The first has the id 1.
+    pub notes: Vec<String>,
     pub prepared_at: Option<OffsetDateTime>,
     pub created_at: OffsetDateTime,
     pub updated_at: OffsetDateTime,

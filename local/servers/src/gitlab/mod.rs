@@ -38,6 +38,7 @@ mod routes_merge_requests;
 mod routes_pipelines;
 mod routes_project;
 mod routes_repository;
+mod routes_review;
 mod scenario;
 mod settings;
 mod signing;

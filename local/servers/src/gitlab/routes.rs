@@ -15,6 +15,7 @@ use serde_json::json;
 use super::{
     admin, app::App, errors::ApiError, faults, graphql, pages, routes_close, routes_commits as commits, routes_merge,
     routes_merge_requests as merge_requests, routes_pipelines as pipelines, routes_project as project, routes_repository as repository,
+    routes_review as review,
 };
 
 /// GitLab's limit on the body of a call.
@@ -54,6 +55,9 @@ fn project_routes() -> Router<Arc<App>> {
         .route("/merge_requests/{iid}/merge", put(routes_merge::merge))
         .route("/merge_requests/{iid}/cancel_merge_when_pipeline_succeeds", post(routes_merge::cancel_auto_merge))
         .route("/merge_trains/merge_requests/{iid}", post(routes_merge::board))
+        .route("/merge_requests/{iid}/rebase", put(review::rebase))
+        .route("/merge_requests/{iid}/notes", get(review::notes).post(review::add_note))
+        .route("/merge_requests/{iid}/notes/{note}", put(review::change_note))
         .route("/merge_requests/{iid}/commits", get(merge_requests::commits))
         .route("/merge_requests/{iid}/approvals", get(merge_requests::approvals))
         .route("/merge_requests/{iid}/approval_state", get(merge_requests::approval_state))

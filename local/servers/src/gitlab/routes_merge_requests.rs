@@ -66,6 +66,7 @@ pub(crate) async fn create(call: Call) -> ApiResult {
         merged: None,
         closed: None,
         approved_by: Vec::new(),
+        notes: Vec::new(),
         prepared_at: None,
         created_at: now,
         updated_at: now,

@@ -101,7 +101,7 @@ async fn recognize(addresses: &[String]) -> Result<(ForgeKind, String), String> 
 fn scopes(kind: ForgeKind) -> &'static str {
     match kind {
         ForgeKind::GitLab => "the scope api",
-        ForgeKind::Gitea => "the scopes write:repository and read:issue",
+        ForgeKind::Gitea => "the scopes write:repository and write:issue",
         ForgeKind::GitHub => "the scope repo",
     }
 }

@@ -211,7 +211,8 @@ impl Player {
     async fn withdraw(&mut self, change: &Change) {
         let Some((index, id)) = self.accepted_run(change) else { return };
         note(&mut self.kinds, Kind::Withdraw, &change.places);
-        if self.succeeds(name_of(change.author), &format!("withdraw {id}")).await {
+        // With exit 6, the withdrawal is stored, and the batch has not given way yet.
+        if matches!(self.muster.command(name_of(change.author), &format!("withdraw {id} --timeout 1s")).await.code, Some(0 | 6)) {
             self.seen.note_setback(&change.value);
             self.seen.runs[index].is_withdrawn |= !self.seen.is_tested(change);
         }

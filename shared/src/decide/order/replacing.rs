@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::places::PlaceTerms;
 use super::{Mark, Order, Place, Ruling, Stage};
 use crate::ids::OperationId;
+use crate::state::OperationStatus;
 
 /// The marks of one change, as far as they were read. It is never empty.
 pub type Marked<'m> = Vec<&'m Mark>;
@@ -79,7 +80,9 @@ pub fn requests<'m>(new: &[&Mark], all: &'m [Mark]) -> Vec<Replaced<'m>> {
         return Vec::new();
     }
     let is_open = |mark: &&Mark| matches!(mark.stage(), Stage::Waiting | Stage::InBatch | Stage::Failed);
-    let is_beside = |mark: &&Mark| new.iter().any(|own| own.is_in_file_of(mark)) && new[0].has_pair_of(mark);
+    let is_beside = |mark: &&Mark| {
+        mark.operation_id != new[0].operation_id && new.iter().any(|own| own.is_in_file_of(mark)) && new[0].has_pair_of(mark)
+    };
     let mut replaced = Vec::new();
     let mut staying: Vec<Marked<'m>> = Vec::new();
     for older in by_change(all.iter().filter(is_open).filter(is_beside)).into_iter().rev() {
@@ -95,7 +98,32 @@ pub fn requests<'m>(new: &[&Mark], all: &'m [Mark]) -> Vec<Replaced<'m>> {
     replaced
 }
 
-/// Whether the new change would replace this member of a batch if the member waited.
+/// The waiting requests that other waiting requests replace, each with its successor. An admission leaves such a request, if it is in a
+/// batch at that time.
+pub fn waiting(all: &[Mark]) -> Vec<(Marked<'_>, Marked<'_>)> {
+    let mut found: Vec<(Marked<'_>, Marked<'_>)> = Vec::new();
+    for new in by_change(all.iter().filter(|mark| mark.stage() == Stage::Waiting)).into_iter().rev() {
+        for Replaced { marks: old, .. } in requests(&new, all) {
+            let is_taken = |change: &[&Mark]| found.iter().any(|(known, _)| known[0].operation_id == change[0].operation_id);
+            if old[0].stage() == Stage::Waiting && !is_taken(&old) && !is_taken(&new) {
+                found.push((old, new.clone()));
+            }
+        }
+    }
+    found
+}
+
+/// The members of the active batch that [`waiting`] would find after the end of that batch.
+pub fn members(all: &[Mark]) -> Vec<OperationId> {
+    let mut after = all.to_vec();
+    for mark in after.iter_mut().filter(|mark| mark.stage() == Stage::InBatch) {
+        mark.status = Some(OperationStatus::Waiting);
+    }
+    let is_member = |id: &OperationId| all.iter().any(|mark| mark.operation_id == *id && mark.stage() == Stage::InBatch);
+    waiting(&after).into_iter().map(|(old, _)| old[0].operation_id.clone()).filter(is_member).collect()
+}
+
+/// Whether the new change sets all places of this member of a batch, and is later. Their subjects may differ.
 pub fn would_replace(new: &[&Mark], member: &[&Mark], all: &[Mark]) -> bool {
     let meetings = new.iter().flat_map(|mark| mark.meetings(all));
     let mut with_member = meetings.filter(|met| met.other.operation_id == member[0].operation_id);

@@ -90,13 +90,26 @@ pub enum Pipeline {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stuck {
     Conflict,
+    /// The forge merges only a branch that is up to date.
     NeedsRebase,
+    /// The same, for a merge request that has an approval or needs one.
+    ReviewedNeedsRebase,
     /// A person must approve it, answer, or mark it as ready.
     Person,
     /// A person has changed its target branch.
     OtherTarget,
     /// The forge blocks the merge, and names no reason.
     Unexplained,
+}
+
+/// How a head that Muster did not make differs from the target branch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Head {
+    /// By exactly the batch's edits, and by generated paths.
+    SameEdits,
+    /// It has newer commits of the target branch, and the batch does not fit them.
+    Outdated,
+    OtherEdits,
 }
 
 /// Git's answer to the question whether the batch's commit is on the target branch.
@@ -136,6 +149,7 @@ pub enum Target {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct FetchedFacts {
     pub on_target: Option<OnTarget>,
+    pub head: Option<Head>,
     /// Whether the target branch still contains the batch's start commit.
     pub start_on_target: Option<bool>,
     /// Whether a merge train has dropped an earlier batch with one of the members. For a single member, it was alone there, too.

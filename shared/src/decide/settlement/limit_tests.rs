@@ -14,6 +14,7 @@ fn results(batch: &BatchState, merge_request: &MergeRequestState, asked: Fetched
         Next::AskTargetPipeline => {
             [Target::Green, Target::Red, Target::Recovered].map(|answer| FetchedFacts { target: Some(answer), ..asked }).into()
         }
+        Next::AskHead => [Head::SameEdits, Head::Outdated, Head::OtherEdits].map(|answer| FetchedFacts { head: Some(answer), ..asked }).into(),
         Next::AskConvictions => [0, 2].map(|answer| FetchedFacts { convicted_in_a_row: Some(answer), ..asked }).into(),
         next => return vec![(next, asked)],
     };
@@ -49,6 +50,8 @@ fn past_its_limit_no_decision_leaves_a_batch_running_without_an_alarm() {
                     // These two waits stop the limits, so the batch is no longer past them.
                     Next::WaitForPeople => matches!(merge_request, MergeRequestState::Opened { stuck: Some(Stuck::Person), .. }),
                     Next::WaitForTarget => asked.target == Some(Target::Red),
+                    // The same settlement then decides again, about the accepted head.
+                    Next::AcceptHead => asked.head == Some(Head::SameEdits),
                     _ => false,
                 };
                 assert!(is_allowed, "{batch:?} {merge_request:?} {asked:?}: {next:?}");

@@ -42,6 +42,7 @@ pub(super) fn merge_request_states() -> Vec<MergeRequestState> {
                 None,
                 Some(Stuck::Conflict),
                 Some(Stuck::NeedsRebase),
+                Some(Stuck::ReviewedNeedsRebase),
                 Some(Stuck::Person),
                 Some(Stuck::OtherTarget),
                 Some(Stuck::Unexplained),
@@ -55,6 +56,7 @@ pub(super) fn merge_request_states() -> Vec<MergeRequestState> {
 
 /// Answers that convict a request: its script failed twice, the target is green, and no request was convicted directly before it.
 const CONVICTED: FetchedFacts = FetchedFacts {
+    head: Some(Head::OtherEdits),
     on_target: None,
     start_on_target: Some(true),
     dropped_before: Some(false),
@@ -73,6 +75,7 @@ fn act_on(batch: &BatchState, merge_request: &MergeRequestState, answers: Fetche
     for _ in 0..7 {
         match decide(batch, merge_request, asked) {
             Next::AskTarget => asked.on_target = answers.on_target,
+            Next::AskHead => asked.head = answers.head,
             Next::AskStart => asked.start_on_target = answers.start_on_target,
             Next::AskDrops => asked.dropped_before = answers.dropped_before,
             Next::AskJobs => asked.jobs = answers.jobs,

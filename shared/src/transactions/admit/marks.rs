@@ -3,7 +3,7 @@
 //! Guard: no other change of the same files was admitted since the read. Each new mark takes the next position of its file. The marks of a
 //! proposal take no position: its last approval is an admission, which judges it again.
 
-mod write;
+pub(super) mod write;
 
 use std::collections::BTreeSet;
 

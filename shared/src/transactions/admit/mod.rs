@@ -25,6 +25,7 @@ mod overtake;
 mod proposing;
 mod read;
 mod replace;
+mod replace_waiting;
 pub(crate) mod spelled;
 mod stored_state;
 mod supersede;
@@ -46,6 +47,7 @@ use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, r
 pub use admissions::{Admissions, MemberAnswer, admit_all, admit_one};
 pub use again::{SendAgain, SendAgainOutcome};
 pub(crate) use approved::Approved;
+pub use replace_waiting::{ReplaceWaiting, ReplaceWaitingOutcome};
 pub(crate) use write::EXPECT_READ_PARTITION;
 
 /// Members of one transaction, at most.

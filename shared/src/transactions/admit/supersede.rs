@@ -7,11 +7,11 @@ use serde_json::{Value, json};
 
 use super::decide::Admitted;
 use crate::decide::order::Mark;
-use crate::ids::OperationId;
+use crate::ids::{OperationId, Principal};
 use crate::outbox::{Effect, PublishedRequest};
 use crate::packet::{Statement, guarded_list, insert};
 use crate::sql::sql;
-use crate::state::OperationStatus;
+use crate::state::{Action, OperationStatus};
 
 /// It needs no guard of its own: a transaction that changes such a row also raises the version of its operation.
 const DELETE_SUPERSEDED_ROWS: &str = "/* admit.delete_superseded_rows */ \
@@ -33,15 +33,23 @@ const INSERT_SUPERSESSIONS: &str = "/* admit.insert_supersessions */ \
     INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id, before_state, after_state) \
     VALUES (?, 'supersede', ?, ?, ?, ?, ?, ?)";
 
-/// The replaced changes, by their ids, each with its successor.
-pub(super) struct Superseded<'a, 'm>(BTreeMap<&'a OperationId, (&'a Mark, &'a Admitted<'m>)>);
+/// The replaced changes, by their ids, each with its successor and the caller who sent that.
+pub(super) struct Superseded<'a>(BTreeMap<&'a OperationId, (&'a Mark, &'a OperationId, &'a Principal)>);
 
-impl<'a, 'm> Superseded<'a, 'm> {
-    pub fn by(admitted: &'a [Admitted<'m>]) -> Self {
-        let replaced_by = |new: &'a Admitted<'m>| {
-            new.position.iter().flat_map(|position| &position.superseded).map(move |old| (&old.operation_id, (old, new)))
-        };
-        Self(admitted.iter().flat_map(replaced_by).collect())
+impl<'a> Superseded<'a> {
+    pub fn by(admitted: &'a [Admitted<'_>]) -> Self {
+        let mut superseded = BTreeMap::new();
+        for new in admitted {
+            for old in new.position.iter().flat_map(|position| &position.superseded) {
+                superseded.insert(&old.operation_id, (old, &new.member.operation, &new.member.principal));
+            }
+        }
+        Self(superseded)
+    }
+
+    /// From one mark of each replaced change, with one of its successor.
+    pub fn of(pairs: impl Iterator<Item = (&'a Mark, &'a Mark)>) -> Self {
+        Self(pairs.map(|(old, new)| (&old.operation_id, (old, &new.operation_id, &new.principal))).collect())
     }
 
     pub fn contains(&self, operation: &OperationId) -> bool {
@@ -49,31 +57,39 @@ impl<'a, 'm> Superseded<'a, 'm> {
     }
 
     pub fn waiting_rows(&self) -> Option<Statement> {
-        let mut rows: Vec<u64> = self.0.values().filter_map(|(old, _)| old.waiting_row).collect();
+        let mut rows: Vec<u64> = self.0.values().filter_map(|(old, ..)| old.waiting_row).collect();
         rows.sort_unstable();
         (!rows.is_empty()).then(|| (DELETE_SUPERSEDED_ROWS, (json!(rows).to_string(),).into()))
     }
 
     pub fn operations(&self) -> Vec<Statement> {
         let rows: Vec<Value> =
-            self.0.iter().map(|(id, (old, new))| json!({ "operation": id, "version": old.version, "by": new.member.operation })).collect();
+            self.0.iter().map(|(id, (old, new, _))| json!({ "operation": id, "version": old.version, "by": new })).collect();
         guarded_list(CLOSE_READ_CHANGES, &rows)
     }
 
     pub fn records(&self) -> Vec<Statement> {
-        let row = |(id, (old, new)): (&&OperationId, &(&Mark, &Admitted<'_>))| -> Params {
+        let row = |&(old, new, actor): &(&Mark, &OperationId, &Principal)| -> Params {
             let [before, after] = [old.status, Some(OperationStatus::Closed)].map(|status| json!({ "status": status }).to_string());
-            let reason = format!("superseded by {}", new.member.operation);
-            (format!("supersede:{id}"), &new.member.principal, reason, &new.partition, *id, before, after).into()
+            let reason = format!("superseded by {new}");
+            (format!("supersede:{}", old.operation_id), actor, reason, &old.partition_key, &old.operation_id, before, after).into()
         };
-        insert(INSERT_SUPERSESSIONS, self.0.iter().map(row))
+        insert(INSERT_SUPERSESSIONS, self.0.values().map(row))
     }
 
     pub fn effects(&self) -> Vec<Effect> {
-        let event = |(old, new): &(&Mark, &Admitted<'_>)| {
-            let (operation, version) = (&old.operation_id, old.version + 1);
-            let closed = PublishedRequest { operation, version, status: OperationStatus::Closed, ..new.published() };
-            Effect::publish_superseded(&closed, &new.member.operation)
+        let event = |&(old, new, _): &(&Mark, &OperationId, &Principal)| {
+            let closed = PublishedRequest {
+                operation: &old.operation_id,
+                version: old.version + 1,
+                partition: &old.partition_key,
+                batch: None,
+                subject_id: old.subject_id.as_str(),
+                target_key: old.target_key.as_str(),
+                action: Action::Change,
+                status: OperationStatus::Closed,
+            };
+            Effect::publish_superseded(&closed, new)
         };
         self.0.values().map(event).collect()
     }

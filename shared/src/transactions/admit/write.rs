@@ -112,7 +112,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState, beside: Besid
 }
 
 /// The rows that a round reads. A round claims them in the order of this list.
-fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_, '_>, now: &str) -> Result<Vec<Statement>, StoreError> {
+fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_>, now: &str) -> Result<Vec<Statement>, StoreError> {
     let (mut waiting, mut contents, mut paths, mut operations) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for one @ Admitted { member, partition, change, turn, position, .. } in admitted {
         let (operation, request) = (&member.operation, &member.request);

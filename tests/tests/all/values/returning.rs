@@ -8,7 +8,7 @@ use shared::ids::OperationId;
 use shared::read::marks;
 use shared::request::Request;
 use shared::state::{FailCause, OperationStatus};
-use shared::transactions::admit::{SendAgain, SendAgainOutcome};
+use shared::transactions::admit::{ReplaceWaiting, ReplaceWaitingOutcome, SendAgain, SendAgainOutcome};
 use shared::transactions::withdraw::WithdrawOutcome;
 
 use super::incidents::{assert_ends, by_hand, prepare, sent, shop, text};
@@ -218,4 +218,20 @@ async fn a_value_that_is_replaced_while_a_round_is_prepared_can_still_return() {
     assert_eq!(world.run(&prepared).await, SendAgainOutcome::NotDue);
     let _ = world.run(&withdraw(&bad)).await;
     assert_eq!(sent_again(&world).await.expect("a value").0, good);
+}
+
+#[tokio::test]
+async fn a_member_that_waits_again_is_replaced_and_leaves_its_number() {
+    let world = World::new().await;
+    let older = world.admitted(build(7)).await;
+    let (batch, _) = round(&world).await.expect("a batch");
+    let fix = world.admitted(by_person(&[("tag", "fix")])).await;
+    let replace = ReplaceWaiting { operations: vec![older.clone()] };
+    assert_eq!(world.run(&replace).await, ReplaceWaitingOutcome::Nothing, "it is in a batch");
+    end_by(&world, batch, FailCause::Infrastructure).await;
+    assert_eq!(world.run(&replace).await, ReplaceWaitingOutcome::Replaced);
+    assert_eq!((state(&world, &older).await, merged(&world).await), (superseded_by(&fix), vec![fix]));
+    assert_eq!(world.run(&sending_again(&world).await).await, SendAgainOutcome::Ended);
+    assert_eq!(world.run(&admit(build(6))).await.name(), "stale_sequence");
+    world.assert_invariants().await;
 }

@@ -11,6 +11,7 @@ use time::format_description::well_known::Rfc3339;
 use super::repository::{Repository, parsed};
 use super::wire::{Branch, FAST_FORWARD_ONLY, Pull, User};
 use crate::forge::checks::CheckState;
+use crate::forge::git::Git;
 use crate::forge::own_merge::{held, held_without_checks};
 use crate::forge::{Approvals, ForgeResult, Mergeability, MrFacts, MrState, PipelineState};
 
@@ -61,6 +62,7 @@ fn plain_facts(pull: &Pull) -> MrFacts {
         pipeline_note: None,
         mergeability: Mergeability::Waiting,
         approvals: None,
+        is_reviewed: false,
         merge_commit_sha: pull.merge_commit_sha.clone().filter(|sha| pull.merged && !sha.is_empty()),
         squash_commit_sha: None,
         merge_error: None,
@@ -99,7 +101,8 @@ impl Repository<'_> {
         let may_merge = plain.state == MrState::Closed && pipeline == PipelineState::Passed && self.was_just_closed(&pull, reply.clock);
         let state = if may_merge && !self.may_conflict(&pull, &target).await? { MrState::Locked } else { plain.state };
         let (is_open, is_closed) = (state == MrState::Opened, state == MrState::Closed);
-        let (mergeability, approvals) = if is_open { self.mergeability(&pull, &target).await? } else { (Mergeability::Waiting, None) };
+        let (mergeability, approvals, is_reviewed) =
+            if is_open { self.mergeability(&pull, &target).await? } else { (Mergeability::Waiting, None, false) };
         let events = if is_open || is_closed { self.timeline(&pull).await? } else { Vec::new() };
         let last = |kinds: &[&str]| events.iter().rfind(|event| kinds.contains(&event.kind.as_str()));
         let closer = last(&["close"]).filter(|_| is_closed).and_then(|event| event.user.clone());
@@ -114,6 +117,7 @@ impl Repository<'_> {
             pipeline_note: checks.note(),
             mergeability,
             approvals,
+            is_reviewed,
             ..plain
         }))
     }
@@ -133,33 +137,43 @@ impl Repository<'_> {
 
     /// A conflict looks like an unfinished check. It is possible only if the target branch has changed one of our files.
     async fn may_conflict(&self, pull: &Pull, target: &Branch) -> ForgeResult<bool> {
-        Ok(!pull.mergeable && self.differ_in_files_of(&pull.head.sha, &pull.merge_base, &target.commit.id).await?)
+        Ok(!pull.mergeable && self.differ_in_files_of(pull.number, &pull.merge_base, &target.commit.id).await?)
     }
 
-    async fn mergeability(&self, pull: &Pull, target: &Branch) -> ForgeResult<(Mergeability, Option<Approvals>)> {
+    /// Also returns whether it has an approval or needs one.
+    async fn mergeability(&self, pull: &Pull, target: &Branch) -> ForgeResult<(Mergeability, Option<Approvals>, bool)> {
         if target.lacks_names() {
-            return Ok((held_without_checks(), None));
+            return Ok((held_without_checks(), None, false));
         }
         if pull.draft {
-            return Ok((held("draft", "a person marks it as ready: it is a draft", false), None));
+            return Ok((held("draft", "a person marks it as ready: it is a draft", false), None, false));
         }
         if self.may_conflict(pull, target).await? {
-            return Ok((Mergeability::MaybeConflict, None));
-        }
-        // Gitea would answer the merge with 500.
-        if self.settings.merge_style() == Some(FAST_FORWARD_ONLY) && pull.merge_base != target.commit.id {
-            return Ok((Mergeability::NeedsRebase, None));
+            return Ok((Mergeability::MaybeConflict, None, false));
         }
         let verdicts = self.verdicts(pull.number).await?;
         let given = verdicts.iter().filter(|state| *state == APPROVED).count() as u64;
-        Ok(if verdicts.iter().any(|state| state == CHANGES_REQUESTED) {
+        let is_reviewed = !verdicts.is_empty() || target.required_approvals > 0;
+        // The base of a pull request follows a new head with a delay.
+        let is_outdated = pull.merge_base != target.commit.id
+            && self.must_be_up_to_date(target).await?
+            && !self.commits_beyond(Some(&pull.head.sha), &target.commit.id).await?.is_empty();
+        let (mergeability, approvals) = if is_outdated {
+            (Mergeability::NeedsRebase, None)
+        } else if verdicts.iter().any(|state| state == CHANGES_REQUESTED) {
             (held("requested changes", "a reviewer withdraws the request for changes", false), None)
         } else if given < target.required_approvals {
             let missing = vec![format!("{} of the reviewers of {}", target.required_approvals - given, self.target_branch)];
             (held("not enough approvals", "people approve it", true), Some(Approvals { given, missing }))
         } else {
             (if pull.mergeable { Mergeability::Ready } else { Mergeability::Unchecked }, None)
-        })
+        };
+        Ok((mergeability, approvals, is_reviewed))
+    }
+
+    /// `false` also if Muster may not read the protection. Then only the answer to a merge shows it.
+    async fn must_be_up_to_date(&self, target: &Branch) -> ForgeResult<bool> {
+        Ok(self.settings.merge_style() == Some(FAST_FORWARD_ONLY) || self.protection(target).await?["block_on_outdated_branch"] == true)
     }
 
     /// The last approval or request for changes of each reviewer who counts.

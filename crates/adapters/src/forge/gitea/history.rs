@@ -1,12 +1,12 @@
 //! Reads commits. Gitea can call a pull request open or closed while its commit is on the target branch, so only they show a merge.
 
 use std::collections::BTreeMap;
+use std::convert::identity;
 
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::repository::{Repository, parsed};
-use crate::forge::git::{Commit, Git, ListedCommit};
+use crate::forge::git::{Commit, Git, ListedCommit, OWN_COMMITS_MAX};
 use crate::forge::http::encoding::encoded;
 use crate::forge::{ExistingFile, ForgeError, ForgeResult, PathQuery};
 
@@ -34,6 +34,19 @@ impl Git for Repository<'_> {
             (commits, Some(_)) if !commits.is_empty() => self.commits(&format!("sha={}&{rest}", commits[0].id)).await,
             all => Ok(all),
         }
+    }
+
+    async fn commits_beyond(&self, other: Option<&str>, head: &str) -> ForgeResult<Vec<Commit>> {
+        let other = other.map_or_else(|| self.target_ref(), str::to_owned);
+        let (mut all, mut page) = self.commits(&format!("sha={head}&not={other}&limit={OWN_COMMITS_MAX}&files=false&{BRIEF}")).await?;
+        while let Some(query) = page.take() {
+            let (more, next) = if all.len() < OWN_COMMITS_MAX { self.commits(&query).await? } else { break };
+            if !more.is_empty() {
+                page = next;
+            }
+            all.extend(more);
+        }
+        Ok(all)
     }
 
     async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
@@ -70,21 +83,18 @@ impl Repository<'_> {
     }
 
     pub async fn commit(&self, id: &str) -> ForgeResult<Commit> {
-        self.read_commit::<ListedCommit>(id, false).await.map(Commit::from)
+        let found = self.find::<ListedCommit>("read a commit", &format!("git/commits/{id}?files=false&{BRIEF}")).await?;
+        found.map(Commit::from).ok_or_else(|| self.lacks(&format!("commit {id}")))
     }
 
-    /// Whether a file that the commit `ours` changes is different in two other commits.
-    pub async fn differ_in_files_of(&self, ours: &str, one: &str, other: &str) -> ForgeResult<bool> {
+    /// Whether a file that the pull request changes is different in two commits.
+    pub async fn differ_in_files_of(&self, number: u64, one: &str, other: &str) -> ForgeResult<bool> {
         if one == other {
             return Ok(false);
         }
-        let commit: Value = self.read_commit(ours, true).await?;
-        let paths = commit["files"].as_array().into_iter().flatten().filter_map(|file| file["filename"].as_str()).collect();
+        let route = format!("pulls/{number}/files");
+        let files: Vec<Value> = self.list("list the changed files", &route, self.gitea.page_size().await?, identity).await?;
+        let paths = files.iter().filter_map(|file| file["filename"].as_str()).collect();
         Ok(self.entries(one, &paths).await? != self.entries(other, &paths).await?)
-    }
-
-    async fn read_commit<T: DeserializeOwned>(&self, id: &str, with_files: bool) -> ForgeResult<T> {
-        let found = self.find("read a commit", &format!("git/commits/{id}?files={with_files}&{BRIEF}")).await?;
-        found.ok_or_else(|| self.lacks(&format!("commit {id}")))
     }
 }

@@ -94,7 +94,7 @@ impl Objects {
                 let (head, id) = rest.split_off(..=end + ID_BYTES)?.split_at(end);
                 let head = String::from_utf8_lossy(head);
                 let (mode, name) = head.split_once(' ')?;
-                let entry = FolderEntry { path: format!("{prefix}{name}"), kind: Kind::of_mode(mode), blob_id: hex::encode(&id[1..]) };
+                let entry = FolderEntry::new(format!("{prefix}{name}"), mode, hex::encode(&id[1..]));
                 unread.extend((is_deep && entry.kind == Kind::Folder).then(|| (entry.blob_id.clone(), format!("{}/", entry.path))));
                 all.push(entry);
             }

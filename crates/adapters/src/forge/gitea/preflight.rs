@@ -61,7 +61,7 @@ impl Repository<'_> {
             ),
             (
                 settings.merge_style() == Some(FAST_FORWARD_ONLY),
-                format!("The merge style is fast-forward only, so each other push to {branch} makes Muster start its batch again"),
+                format!("The merge style is fast-forward only, so each other push to {branch} costs each open batch another pipeline"),
             ),
         ];
         Ok(Preflight {
@@ -74,7 +74,7 @@ impl Repository<'_> {
     }
 
     /// Null if there is none. Only an administrator can read it.
-    async fn protection(&self, target: &Branch) -> ForgeResult<Value> {
+    pub async fn protection(&self, target: &Branch) -> ForgeResult<Value> {
         let name = &target.effective_branch_protection_name;
         if name.is_empty() || !self.settings.permissions.admin {
             return Ok(Value::Null);

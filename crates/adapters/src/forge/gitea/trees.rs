@@ -142,8 +142,7 @@ impl Repository<'_> {
                 page
             }
         };
-        let entry =
-            |one: Entry| FolderEntry { path: format!("{}{}", tree.prefix, one.path), kind: Kind::of_mode(&one.mode), blob_id: one.sha };
+        let entry = |one: Entry| FolderEntry::new(format!("{}{}", tree.prefix, one.path), &one.mode, one.sha);
         // Older servers fill the last page with empty entries.
         let entries: Vec<FolderEntry> = page.tree.into_iter().flatten().filter(|one| !one.path.is_empty()).map(entry).collect();
         let pages = page.total_count.div_ceil(entries.len().max(1));

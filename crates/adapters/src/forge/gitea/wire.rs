@@ -33,6 +33,11 @@ pub(super) struct Permissions {
 pub(super) const FAST_FORWARD_ONLY: &str = "fast-forward-only";
 
 impl Settings {
+    /// Whether a merge applies the commits of a branch one by one.
+    pub fn rebases(&self) -> bool {
+        matches!(self.merge_style(), Some("rebase" | "rebase-merge"))
+    }
+
     /// The repository's default style if it is allowed, else the first allowed one.
     pub fn merge_style(&self) -> Option<&'static str> {
         let styles = [

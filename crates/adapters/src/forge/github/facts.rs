@@ -179,6 +179,7 @@ impl Repository<'_> {
             }
             Queue::Outside | Queue::RemovedByPerson => (of_checks, checks.note()),
         };
+        let has_reviews = pull.reviews.iter().any(|page| !page.nodes.is_empty());
         let close = pull.closes.nodes.last().filter(|_| state == MrState::Closed);
         Ok(MrFacts {
             iid: pull.number,
@@ -201,6 +202,7 @@ impl Repository<'_> {
             pipeline_note,
             mergeability,
             approvals,
+            is_reviewed: has_reviews || rules.approvals > 0 || pull.review_decision.is_some(),
             merge_commit_sha: pull.merge_commit.filter(|_| state == MrState::Merged).map(|commit| commit.oid),
             squash_commit_sha: None,
             merge_error: None,

@@ -169,7 +169,7 @@ impl Repository<'_> {
     async fn tree(&self, prefix: &str, route: &str) -> ForgeResult<Option<Vec<FolderEntry>>> {
         let Some(reply) = self.try_call("list a folder", Method::GET, route, None).await? else { return Ok(None) };
         let Tree { tree, truncated } = self.parsed(&reply, route)?;
-        let entry = |one: Listed| FolderEntry { path: format!("{prefix}{}", one.path), kind: Kind::of_mode(&one.mode), blob_id: one.sha };
+        let entry = |one: Listed| FolderEntry::new(format!("{prefix}{}", one.path), &one.mode, one.sha);
         Ok((!truncated).then(|| tree.into_iter().map(entry).collect()))
     }
 }

@@ -49,6 +49,15 @@ impl Git for Repository<'_> {
         Ok((commits, (number > 1).then(|| format!("{head}:{}", number - 1))))
     }
 
+    async fn commits_beyond(&self, other: Option<&str>, head: &str) -> ForgeResult<Vec<Commit>> {
+        let other = match other {
+            Some(other) => other.to_owned(),
+            None => self.target_head().await?,
+        };
+        let found: Comparison = self.get("list commits", &format!("compare/{other}...{head}?per_page={PAGE_SIZE}")).await?;
+        Ok(found.commits.into_iter().rev().map(Commit::from).collect())
+    }
+
     async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
         self.files(commit, paths).await
     }

@@ -94,8 +94,8 @@ impl Repository<'_> {
         let warnings = found([(
             is_strict.is_none(),
             format!(
-                "Muster may not read whether the protection of {branch} requires pull requests to be up to date, which would make it \
-                     start its batch again after each other push; give the App \"Administration: read\", or require the checks in a ruleset"
+                "Muster may not read whether the protection of {branch} requires pull requests to be up to date, which would cost \
+                     a batch another pipeline after each other push; give the App \"Administration: read\", or require the checks in a ruleset"
             ),
         )]);
         let problems = found([
@@ -124,7 +124,7 @@ impl Repository<'_> {
             (cannot_queue, format!("The branch {branch} has a merge queue, and the App lacks the permission \"Merge queues: write\"")),
             (
                 is_strict == Some(true),
-                format!("A pull request must be up to date, so each other push to {branch} makes Muster start its batch again"),
+                format!("A pull request must be up to date, so each other push to {branch} costs each open batch another pipeline"),
             ),
             (
                 rules.has("required_deployments"),

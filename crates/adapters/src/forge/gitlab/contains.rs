@@ -37,6 +37,17 @@ impl Git for Repository<'_> {
         Ok((commits.into_iter().map(Into::into).collect(), reply.next_page))
     }
 
+    async fn commits_beyond(&self, other: Option<&str>, head: &str) -> ForgeResult<Vec<git::Commit>> {
+        let other = match other {
+            Some(other) => other.to_owned(),
+            None => self.target_head().await?,
+        };
+        let range = format!("{other}..{head}");
+        let reply = self.get("list commits", &with_query("repository/commits", &[("ref_name", &range), ("per_page", "100")])).await?;
+        let commits: Vec<Commit> = self.required(&reply, &format!("commits {range}"))?;
+        Ok(commits.into_iter().map(Into::into).collect())
+    }
+
     async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
         existing_paths(&self.gitlab.client, self.project, commit, paths).await
     }

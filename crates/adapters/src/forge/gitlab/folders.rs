@@ -5,7 +5,7 @@ use serde::Deserialize;
 use super::GitLab;
 use super::branches::missing;
 use super::route::{of_project, with_query};
-use crate::forge::{Depth, FolderEntry, ForgeError, ForgeResult, Kind, ProjectRef};
+use crate::forge::{Depth, FolderEntry, ForgeError, ForgeResult, ProjectRef};
 
 /// GitLab's largest page, and the most pages that are read of one folder.
 const A_PAGE: &str = "100";
@@ -48,7 +48,7 @@ async fn page(gitlab: &GitLab, project: &ProjectRef, route: &str, is_first: bool
         404 if is_first => Vec::new(),
         _ => return Err(reply.unexpected()),
     };
-    let entry = |entry: Entry| FolderEntry { kind: Kind::of_mode(&entry.mode), path: entry.path, blob_id: entry.id };
+    let entry = |entry: Entry| FolderEntry::new(entry.path, &entry.mode, entry.id);
     let page: Page = (entries.into_iter().map(entry).collect(), reply.next_page);
     if page.1.is_some() {
         gitlab.pages.put(route.to_owned(), page.0.iter().map(|entry| entry.path.len() + entry.blob_id.len()).sum(), page.clone());

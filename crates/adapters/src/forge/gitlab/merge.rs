@@ -172,6 +172,7 @@ mod tests {
             pipeline_note: None,
             mergeability: Mergeability::Waiting,
             approvals: None,
+            is_reviewed: false,
             merge_commit_sha: None,
             squash_commit_sha: None,
             merge_error: None,

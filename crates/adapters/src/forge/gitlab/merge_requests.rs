@@ -10,7 +10,9 @@ use super::reply::Reply;
 use super::repository::Repository;
 use super::route::with_query;
 use super::wire::{MergeRequest, User};
-use crate::forge::{ForgeError, ForgeResult, MergeRequestPlan, MergeRequestRef, MrFacts, MrState, OpenMergeRequest, PipelineState};
+use crate::forge::{
+    ForgeError, ForgeResult, MergeRequestPlan, MergeRequestRef, Mergeability, MrFacts, MrState, OpenMergeRequest, PipelineState,
+};
 
 /// Pages of 100 open merge requests that are read, at most.
 const MOST_PAGES: usize = 50;
@@ -92,6 +94,9 @@ impl Repository<'_> {
         }
         if facts.state == MrState::Opened && facts.mergeability.lacks_approval() {
             facts.approvals = self.approvals(facts.iid).await?;
+        }
+        if facts.state == MrState::Opened && facts.mergeability == Mergeability::NeedsRebase {
+            facts.is_reviewed = self.approvals(facts.iid).await?.is_some_and(|found| found.given > 0 || !found.missing.is_empty());
         }
         if facts.state == MrState::Opened && facts.pipeline == PipelineState::Skipped && self.skipped_counts().await? {
             facts.pipeline = PipelineState::Passed;

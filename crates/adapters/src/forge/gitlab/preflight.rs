@@ -89,7 +89,7 @@ fn slow_merges(settings: &Settings) -> Option<String> {
     let method = settings.merge_method.as_deref().filter(|method| ["ff", "rebase_merge"].contains(method))?;
     Some(format!(
         "The project's merge method is {method}, with which GitLab cannot merge a batch after another change has reached the target \
-         branch. The requests then wait for another round. Set the method to \"Merge commit\", or let only Muster merge into the branch."
+         branch. Muster then has the batch rebased, which costs another pipeline. Set the method to \"Merge commit\", or let only Muster merge into the branch."
     ))
 }
 

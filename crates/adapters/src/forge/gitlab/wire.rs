@@ -64,6 +64,13 @@ pub(super) struct Pipeline {
 }
 
 impl Pipeline {
+    /// A pipeline for a merged result or a train runs on a commit of its own.
+    fn may_be_of(&self, head_sha: Option<&str>) -> bool {
+        let is_of_merge =
+            self.reference.as_deref().is_some_and(|name| name.starts_with("refs/merge-requests/") && !name.ends_with("/head"));
+        is_of_merge || self.sha.as_deref().zip(head_sha).is_none_or(|(tested, head)| tested == head)
+    }
+
     /// It ran for a merge train, together with the merge requests before it on the train.
     fn is_of_train(&self) -> bool {
         self.reference.as_deref().is_some_and(|reference| reference.starts_with("refs/merge-requests/") && reference.ends_with("/train"))
@@ -133,15 +140,18 @@ impl MergeRequest {
         }
     }
 
+    /// After a push, GitLab shows the pipeline of the old head until there is a new one.
     pub fn pipeline(&self) -> PipelineState {
-        self.head_pipeline.as_ref().map_or(PipelineState::Absent, |pipeline| match pipeline.status.as_str() {
-            "success" => PipelineState::Passed,
-            "failed" if pipeline.is_of_train() => PipelineState::FailedOnTrain,
-            "failed" => PipelineState::Failed,
-            "canceled" => PipelineState::Canceled,
-            "skipped" => PipelineState::Skipped,
-            "manual" => PipelineState::Manual,
-            _ => PipelineState::Underway,
+        self.head_pipeline.as_ref().filter(|pipeline| pipeline.may_be_of(self.head_sha())).map_or(PipelineState::Absent, |pipeline| {
+            match pipeline.status.as_str() {
+                "success" => PipelineState::Passed,
+                "failed" if pipeline.is_of_train() => PipelineState::FailedOnTrain,
+                "failed" => PipelineState::Failed,
+                "canceled" => PipelineState::Canceled,
+                "skipped" => PipelineState::Skipped,
+                "manual" => PipelineState::Manual,
+                _ => PipelineState::Underway,
+            }
         })
     }
 
@@ -161,6 +171,7 @@ impl MergeRequest {
             closed_by: self.closed_by.map(|user| user.username),
             branch_deleted: false,
             approvals: None,
+            is_reviewed: false,
             pipeline_id: self.head_pipeline.as_ref().map(|pipeline| pipeline.id),
             pipeline_url: self.head_pipeline.and_then(|pipeline| pipeline.web_url),
             merge_commit_sha: filled(self.merge_commit_sha.as_deref()).map(str::to_owned),

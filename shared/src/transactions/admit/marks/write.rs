@@ -50,9 +50,7 @@ impl Marks {
         let mut writes = insert(INSERT_NEXT_MARKS, sorted.iter().map(|mark| row(mark)));
         writes.extend(expect_last(&sorted));
 
-        let returning = stored.iter().filter(|old| self.returning.contains(&old.operation_id));
-        let kept = |old: &Mark| json!({ "id": old.operation_id, "path": old.path, "terms": json!(old.terms).to_string() });
-        writes.extend(by_key(KEEP_REPLACED_MARKS, returning, kept));
+        writes.extend(keep_replaced(stored.iter().filter(|old| self.returning.contains(&old.operation_id))));
 
         // Only a mark with a position can stand for the deleted marks of requests.
         let is_followed = |old: &Mark| new.iter().any(|mark| mark.is_in_file_of(old) && (mark.status.is_some() || old.status.is_none()));
@@ -60,6 +58,11 @@ impl Marks {
         writes.extend(by_key(DELETE_OBSOLETE_MARKS, obsolete, |old| json!({ "id": old.operation_id, "path": old.path })));
         writes
     }
+}
+
+/// Notes that the values of these marks may return.
+pub(in crate::transactions::admit) fn keep_replaced<'m>(marks: impl Iterator<Item = &'m Mark>) -> Option<Statement> {
+    by_key(KEEP_REPLACED_MARKS, marks, |old| json!({ "id": old.operation_id, "path": old.path, "terms": json!(old.terms).to_string() }))
 }
 
 /// A write of these marks in the order of their keys, if there are any.

@@ -1,0 +1,140 @@
+//! Judges a head that Muster did not make by its content, and lets the forge bring an outdated branch up to date.
+
+use std::collections::BTreeMap;
+
+use shared::StoreError;
+use shared::decide::render::{Members, RenderedFile, render_with_places};
+use shared::decide::settlement::Head;
+use shared::paths::is_generated;
+use shared::read::batch::{self, Batch};
+use shared::request::blob_id;
+use shared::store::Store;
+use shared::transactions::accept_head::AcceptHead;
+use shared::transactions::note_progress::NoteProgress;
+
+use super::Step;
+use super::look::{Observed, report};
+use crate::contents::base;
+use crate::difference::{self, Differing};
+use crate::forge::{At, ForgeResult, Kind, MrFacts, PathQuery, Update};
+use crate::relay::{EffectError, Relay, project_of};
+
+/// Step of a batch whose merge the forge has refused, because its branch is not up to date.
+pub(crate) const OUTDATED: &str = "branch_outdated";
+/// Step of a batch while the forge updates its branch.
+const UPDATING: &str = "updating_branch";
+/// After this time in that step, the update has failed.
+const UPDATE_S: i64 = 120;
+/// Most files that a message names.
+const NAMED_MAX: usize = 10;
+
+pub(super) struct Compared {
+    pub head: Head,
+    /// The newest commit of the target branch that the head contains.
+    pub start_sha: Option<String>,
+    /// What is wrong with the head, for a person.
+    pub said: Option<String>,
+}
+
+/// The head must differ from the target branch by exactly the edits of the batch, made on the head's own base.
+pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Result<Compared, EffectError> {
+    let project = project_of(batch);
+    let Some(start_sha) = relay.forge.merge_base(&project, head_sha).await? else {
+        let said = format!("Muster cannot compare the head {head_sha}: it has too many commits, or no single base on the target branch");
+        return Ok(Compared { head: Head::OtherEdits, start_sha: None, said: Some(said) });
+    };
+    let (start, places) = (project.at(&*relay.forge, &start_sha), batch.layout.places());
+    let members = batch::contents(&relay.store, batch.id).await?;
+    let rendered = render_with_places(&places, &members, &base(start, &places, &members).await?, &[String::new()]);
+    let differing = difference::between(start, At { commit: head_sha, ..start }).await?;
+    let mut wrong: Vec<&str> = rendered.files.iter().filter(|file| !has_file(&differing, file)).map(|file| file.path.as_str()).collect();
+    let is_rendered = |path: &str| rendered.files.iter().any(|file| file.path == path);
+    let is_edited = |path: &str| is_rendered(path) || members.iter().any(|(_, change)| change.writes().paths().contains(&path));
+    wrong.extend(
+        differing
+            .keys()
+            .map(String::as_str)
+            .filter(|path| !is_rendered(path) && (is_edited(path) || !is_generated(path, &batch.generated_paths))),
+    );
+
+    let old_start = batch.start_sha.as_deref().unwrap_or(&start_sha);
+    let has_moved = old_start != start_sha;
+    // If the target branch has changed a file of the batch, a merge by Git can give another text than the edits.
+    let may_conflict = has_moved && wrong.iter().all(|path| is_edited(path));
+    let head = if wrong.is_empty() && rendered.expelled.is_empty() {
+        if has_moved && !keeps_order(relay, batch, &start_sha, &members).await? { Head::Outdated } else { Head::SameEdits }
+    } else if may_conflict && all_differ(At { commit: old_start, ..start }, start, &wrong).await? {
+        Head::Outdated
+    } else {
+        Head::OtherEdits
+    };
+    let said = (head == Head::OtherEdits).then(|| named(head_sha, &wrong));
+    Ok(Compared { head, start_sha: Some(start_sha), said })
+}
+
+fn has_file(differing: &BTreeMap<String, Differing>, file: &RenderedFile) -> bool {
+    let Some(Differing { before, after }) = differing.get(&file.path) else { return false };
+    match (&file.content, after) {
+        (None, None) => true,
+        (Some(content), Some(after)) => {
+            let is_executable = before.as_ref().is_some_and(|before| before.is_executable);
+            after.kind == Kind::File && after.blob_id == blob_id(content) && after.is_executable == is_executable
+        }
+        _ => false,
+    }
+}
+
+async fn all_differ(one: At<'_>, other: At<'_>, paths: &[&str]) -> ForgeResult<bool> {
+    if paths.is_empty() {
+        return Ok(true);
+    }
+    let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: (*path).to_owned(), hash: false }).collect();
+    let before = one.forge.existing_paths(one.project, one.commit, &queries).await?;
+    let after = other.forge.existing_paths(other.project, other.commit, &queries).await?;
+    Ok(paths.iter().all(|path| before.get(*path) != after.get(*path)))
+}
+
+/// Whether the rules of order let all members land as they are on the new base. So a hotfix in that base stays.
+async fn keeps_order(relay: &Relay, batch: &Batch, start_sha: &str, members: &Members) -> Result<bool, EffectError> {
+    let mut judged = members.clone();
+    let ordered = Box::pin(relay.check_order(batch, &project_of(batch), start_sha, &mut judged)).await?;
+    Ok(ordered.refused.is_empty() && judged == *members)
+}
+
+fn named(head_sha: &str, paths: &[&str]) -> String {
+    let more = if paths.len() > NAMED_MAX { format!(" and {} more", paths.len() - NAMED_MAX) } else { String::new() };
+    format!("the head {head_sha} has changes that Muster did not make in {}{more}", paths[..paths.len().min(NAMED_MAX)].join(", "))
+}
+
+pub(super) async fn accept(store: &Store, batch: &Batch, observed: &Observed, start_sha: Option<String>) -> Result<Step, StoreError> {
+    let head_sha = observed.facts.as_ref().and_then(|facts| facts.head_sha.clone());
+    let (Some(old_head_sha), Some(head_sha), Some(start_sha)) = (batch.head_sha.clone(), head_sha, start_sha) else {
+        return Ok(Step::Wait(None));
+    };
+    let _ = store.run(&AcceptHead { batch: batch.id, old_head_sha, head_sha, start_sha }).await?;
+    Ok(Step::Flipped(None))
+}
+
+/// Orders the update once, and then waits for the new head. If the forge cannot update the branch, the batch is made again.
+pub(super) async fn update(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Step, StoreError> {
+    let Some(MrFacts { iid, head_sha: Some(head_sha), .. }) = &observed.facts else { return Ok(Step::Wait(None)) };
+    let update = match batch.step.as_str() {
+        UPDATING if batch.step_age_s < UPDATE_S => return Ok(Step::Wait(Some(UPDATING))),
+        UPDATING => Ok(Update::Refused { reason: "there is no new head after two minutes".to_owned() }),
+        _ => relay.forge.update_branch(&project_of(batch), *iid, head_sha).await,
+    };
+    match update {
+        Ok(Update::Started) => {
+            let _ = relay.store.run(&NoteProgress { batch: batch.id, step: UPDATING }).await?;
+            relay.outbound.remind(batch.project_id, &batch.branch()).await;
+        }
+        Ok(Update::Refused { reason }) => {
+            relay.make_again(batch, "needs_rebase", &format!(", the update of the branch failed: {reason}")).await?
+        }
+        Err(error) => {
+            report(&error, batch);
+            return Ok(Step::Wait(None));
+        }
+    }
+    Ok(Step::Flipped(None))
+}
