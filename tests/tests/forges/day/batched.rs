@@ -17,13 +17,13 @@ use crate::large::peak_mb;
 use crate::serve::serve_with;
 use crate::site::{LIMIT, Site};
 
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+pub const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// Time for Muster to begin the calls that an admission causes.
-const REACTION: Duration = Duration::from_millis(50);
+pub const REACTION: Duration = Duration::from_millis(50);
 /// After a merge, Gitea checks the other open pull requests for conflicts. That is work, so the clock does not skip this time.
-const RECHECK_S: f64 = 3.0;
+pub const RECHECK_S: f64 = 3.0;
 /// The default period of rounds and sweeps.
-const SCHEDULE_S: &str = "60";
+pub const SCHEDULE_S: &str = "60";
 
 /// Returns Muster's run, and that of the ideal batcher with the forge's times from Muster's run.
 pub async fn run(gitea: &Gitea, load: &Load, way: Way) -> [Run; 2] {
@@ -115,12 +115,15 @@ async fn replay(site: &Site, meter: &Meter, url: &str, load: &Load) -> (Merges, 
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }
-    let lost = site.world.count("operation WHERE status NOT IN (3, 5) AND COALESCE(code, '') NOT IN ('superseded', 'outdated')").await;
-    (merges, refused + lost as usize)
+    (merges, refused + lost(site).await)
+}
+
+pub async fn lost(site: &Site) -> usize {
+    site.world.count("operation WHERE status NOT IN (3, 5) AND COALESCE(code, '') NOT IN ('superseded', 'outdated')").await as usize
 }
 
 /// Sends the changes of different files at the same time, and those of one file in their order. Returns the number of refusals.
-async fn send(client: &reqwest::Client, url: &str, changes: &[Change]) -> usize {
+pub async fn send(client: &reqwest::Client, url: &str, changes: &[Change]) -> usize {
     let mut by_file: BTreeMap<String, Vec<reqwest::RequestBuilder>> = BTreeMap::new();
     for change in changes {
         let body = json!({

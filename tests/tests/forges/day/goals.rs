@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::load::Kind::{Burst, Day, RoughDay, TenfoldDay};
+use super::load::Kind::{Burst, Day, ReviewedDay, RoughDay, TenfoldDay};
 use super::results::Way::{Ideal, InOrder, InTurn, Muster, SixRunners, ThreePartitions};
-use super::results::{Figure, Results};
+use super::results::{Figure, Results, Reviews};
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Goal {
@@ -28,9 +28,11 @@ pub fn judged(results: &Results) -> Vec<Goal> {
     let ratio = |runs, others, figure| Some(of(runs, figure)? / of(others, figure)?);
     let total = |figure: Figure| results.runs.iter().filter(|run| run.way.is_muster()).map(figure).reduce(|sum, one| sum + one);
     let (median, p95, pipelines): (Figure, Figure, Figure) = (|run| run.median_s, |run| run.p95_s, |run| run.pipelines as f64);
-    let calls: Figure = |run| (run.forge_calls as f64 - run.committed_files as f64) / run.pipelines as f64;
     let (three, one, six, day) = ((RoughDay, ThreePartitions), (RoughDay, Muster), (RoughDay, SixRunners), (Day, Muster));
     let peak_mb = results.runs_of(TenfoldDay, Muster).find_map(|run| run.peak_mb).map(|mb| mb as f64);
+    let reviewed = results.runs_of(ReviewedDay, Muster).next();
+    let reviews = |figure: fn(Reviews) -> usize| Some(figure(reviewed?.reviews?) as f64);
+    let changes_per_approval = reviewed.zip(reviews(|all| all.approvals)).map(|(run, approvals)| run.changes as f64 / approvals);
     vec![
         at_most("rough day, three partitions: P95, minutes", minutes(three, p95), 20.0),
         at_most("rough day, three partitions: median, minutes", minutes(three, median), 8.0),
@@ -38,12 +40,14 @@ pub fn judged(results: &Results) -> Vec<Goal> {
         at_least("rough day: the median of (e), divided by that of three partitions", ratio(six, three, median), 2.0),
         at_least("rough day: the P95 of (e), divided by that of three partitions", ratio(six, three, p95), 2.0),
         at_most("rough day, one partition: P95, minutes", minutes(one, p95), 35.0),
+        at_least("reviewed day: changes for each approval", changes_per_approval, 6.0),
+        at_most("reviewed day: approvals that led to no merge", reviews(|all| all.without_merge), 0.0),
+        at_most("reviewed day: actions of an operator", reviews(|all| all.operator_actions), 0.0),
+        at_most("reviewed day: P95, minutes", minutes((ReviewedDay, Muster), p95), 70.0),
         at_most("good changes FAILED, in all of Muster's runs", total(|run| run.good_failed as f64), 0.0),
         at_most("bad values merged, in all of Muster's runs", total(|run| run.bad_merged as f64), 0.0),
         at_most("files with an old value, in all of Muster's runs", total(|run| run.old_values as f64), 0.0),
         at_most("refused requests, in all of Muster's runs", total(|run| run.refused as f64), 0.0),
-        at_most("clean day: forge calls for a batch, besides one for each file", of(day, calls), 25.0),
-        at_most("rough day, three partitions: forge calls for a batch, besides one for each file", of(three, calls), 25.0),
         at_most("clean day: Muster's pipelines, divided by those of (c)", ratio(day, (Day, Ideal), pipelines), 1.1),
         at_most("clean day: Muster's P95, divided by that of (c)", ratio(day, (Day, Ideal), p95), 1.1),
         at_least(

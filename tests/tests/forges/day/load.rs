@@ -22,6 +22,7 @@ pub enum Kind {
     Burst,
     TenfoldDay,
     RoughDay,
+    ReviewedDay,
 }
 
 impl Kind {
@@ -31,6 +32,7 @@ impl Kind {
             Self::Burst => "The burst",
             Self::TenfoldDay => "Ten times the day",
             Self::RoughDay => "The rough day",
+            Self::ReviewedDay => "The reviewed day",
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `make bench-day`: a rough day of deploy jobs, a clean day and a burst, through Muster and through one pull request for each change.
+//! `make bench-day`: a rough day of deploy jobs, a reviewed day, a clean day and a burst, through Muster and through one pull request for each change.
 //!
 //! `page.rs` states the method and the options.
 
@@ -13,6 +13,7 @@ mod page;
 mod parts;
 mod plot;
 mod results;
+mod reviewed;
 mod single;
 
 use std::path::{Path, PathBuf};

@@ -7,6 +7,7 @@ use super::ci::{FLAKY_SHARE, NAMING_SHARE};
 use super::load::{BAD_PERCENT, COPIES_WITHIN_S, Kind};
 use super::parts::SEEDS;
 use super::results::{BUSY_PER_CORE, Figure, Results, Run, Way, time};
+use super::reviewed::{FIRST_PUSH_S, REVIEW_EVERY_S};
 
 /// Only a rough day has the last two.
 const COUNTS: [(&str, Figure); 4] = [
@@ -35,7 +36,7 @@ const LIMITS: &str = "\
 `make bench-day` measures all parts, which takes hours on two cores. It keeps each part in `.muster/day` until the end, and continues there after
 an interruption. `ARGS` can have:
 
-- names of parts, or their beginnings: `rough-three-1`, `rough-one`, `rough-pulls`, `rough-runners`, `clean-muster`, `clean`, `burst`, `tenfold`.
+- names of parts, or their beginnings: `rough-three-1`, `rough-one`, `rough-pulls`, `rough-runners`, `reviewed`, `clean-muster`, `clean`, `burst`, `tenfold`.
   It measures only these. Several such commands can run at once.
 - `--report`: writes this page and the plot. It takes the kept parts, and the other runs from `day.json`.
 - `--quick`: a trial with five changes, which writes only into `.muster`.
@@ -53,7 +54,7 @@ Gitea {}. A pipeline takes {}.
         results.gitea,
         time(results.pipeline_s),
     );
-    for load in [Kind::RoughDay, Kind::Day, Kind::Burst, Kind::TenfoldDay] {
+    for load in [Kind::RoughDay, Kind::ReviewedDay, Kind::Day, Kind::Burst, Kind::TenfoldDay] {
         if let Some(run) = results.runs.iter().find(|run| run.load == load) {
             let _ = writeln!(page, "\n## {}: {} changes of {} files\n\n{}", load.name(), run.changes, run.files, table(results, load));
             page.extend(results.comparisons(load).iter().map(|sentence| format!("{sentence}\n")));
@@ -105,6 +106,13 @@ fn notes(results: &Results, load: Kind) -> String {
                 SEEDS.len()
             );
         }
+    }
+    if let Some(reviews) = results.runs_of(load, Way::Muster).find_map(|run| run.reviews) {
+        let _ = writeln!(
+            text,
+            "The reviewer gave {} approvals. With one pull request for each change, each change needs one.",
+            reviews.approvals
+        );
     }
     if let Some(peak_mb) = results.runs_of(load, Way::Muster).find_map(|run| run.peak_mb).filter(|_| load == Kind::TenfoldDay) {
         let _ = writeln!(text, "`muster serve` used at most {peak_mb} MB of memory.");
@@ -162,6 +170,9 @@ times the day, nine more builds for the same file follow each change within {COP
 finds such a tag. In {naming:.0}% of these failures, the description of its status names the bad files. Other pipelines fail by chance, in {flaky:.0}% of the
 cases. A seed chooses the bad changes and the chances. In all other runs, every pipeline passes.
 
+**The reviewed day** has the same arrivals. The branch requires one approval, and merges only what is up to date. Every {review} a reviewer approves
+the open pull request. A person pushes another file to the branch each hour, first after {push}. The time for a review after a replacement also runs in skipped time.
+
 **Time.** Each run has its own repository and its own clock. The clock skips the time in which all programs only wait, for a pipeline or
 for the next change. All other time counts in full: every call of Gitea and of Muster, and every delay of Muster before and after a pipeline.
 The time to merge is that of the good changes. It ends when the target branch has the change's value, or a newer one. A file is left with an old
@@ -182,6 +193,8 @@ value if Git does not show its newest good tag at the end.
 {}
 ",
         machine(results),
+        review = time(REVIEW_EVERY_S),
+        push = time(FIRST_PUSH_S),
         naming = NAMING_SHARE * 100.0,
         flaky = FLAKY_SHARE * 100.0,
         forge_s = forge_s.map(|seconds| format!(": {seconds} s on the clean day")).unwrap_or_default(),

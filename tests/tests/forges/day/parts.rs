@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::load::{Kind, Load};
 use super::results::{Results, Run, Way};
-use super::{batched, single};
+use super::{batched, reviewed, single};
 
 pub const SEEDS: [u64; 3] = [1, 2, 3];
 const BURST: usize = 100;
@@ -25,6 +25,7 @@ pub fn all(is_quick: bool) -> Vec<Part> {
     let day = Load::day(if is_quick { QUICK_DAY } else { usize::MAX });
     let part = |name: String, load: &Load, way| Part { name, load: load.clone(), way };
     let mut parts = vec![part("tenfold".to_owned(), &day.tenfold(), Way::Muster)];
+    parts.push(part("reviewed".to_owned(), &Load { kind: Kind::ReviewedDay, ..day.clone() }, Way::Muster));
     for (way_name, way) in [("muster", Way::Muster), ("in-turn", Way::InTurn), ("parallel", Way::InParallel)] {
         parts.extend([("burst", &burst), ("clean", &day)].map(|(name, load)| part(format!("{name}-{way_name}"), load, way)));
     }
@@ -59,6 +60,7 @@ impl Part {
             Way::InTurn => vec![single::in_turn(gitea, &self.load).await],
             Way::InParallel => vec![single::in_parallel(gitea, &self.load).await],
             Way::InOrder | Way::SixRunners => vec![single::in_order(Some(gitea), &self.load, self.way).await],
+            Way::Muster if self.load.kind == Kind::ReviewedDay => vec![reviewed::run(gitea, &self.load).await],
             Way::Muster | Way::ThreePartitions | Way::Ideal => {
                 let [muster, ideal] = batched::run(gitea, &self.load, self.way).await;
                 if self.load.kind == Kind::RoughDay { vec![muster] } else { vec![muster, ideal] }

@@ -42,7 +42,7 @@ pub fn svg(results: &Results) -> String {
         let more = match load {
             Kind::RoughDay => format!(", {BAD_PERCENT}% of them bad; {:.0}% of the pipelines fail by chance", FLAKY_SHARE * 100.0),
             Kind::Burst => " at once".to_owned(),
-            Kind::Day | Kind::TenfoldDay => "; every pipeline passes".to_owned(),
+            Kind::Day | Kind::TenfoldDay | Kind::ReviewedDay => "; every pipeline passes".to_owned(),
         };
         top = panel(&mut panels, results, load, top, &format!("{}: {changes} image tags{more}", load.name()));
     }

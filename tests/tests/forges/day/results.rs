@@ -105,6 +105,17 @@ pub struct Run {
     /// Only for the ideal batcher: the forge's time for each batch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forge_s: Option<f64>,
+    /// Only for the reviewed day.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reviews: Option<Reviews>,
+}
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct Reviews {
+    pub approvals: usize,
+    /// Approvals of pull requests that did not merge.
+    pub without_merge: usize,
+    pub operator_actions: usize,
 }
 
 impl Run {
@@ -137,6 +148,7 @@ impl Run {
             machine_load: None,
             peak_mb: None,
             forge_s: None,
+            reviews: None,
         }
     }
 
