@@ -768,6 +768,7 @@ paths:
                   type: [array, "null"]
                   maxItems: 50
                   items: { type: string, minLength: 1, maxLength: 255 }
+                message_template: { type: [string, "null"], description: "For `set_partition`: the commit message. Null restores Muster's own." }
                 labels:
                   description: "For `set_partition`: the labels of each merge request. Null removes all."
                   type: [array, string, "null"]

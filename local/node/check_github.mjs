@@ -16,8 +16,8 @@ const published = (path) => readFileSync(join(folder, "node_modules/@octokit", p
 const SERVERS = ["api.github.com", "ghes-3.17"];
 /** Any route can give these errors, although the description lists them only for some. */
 const GENERAL_ERRORS = [301, 401, 403, 404, 500, 502];
-/** Muster does not read this answer, so the stand-in leaves out most of it. */
-const UNREAD = "pulls/get";
+/** Muster does not read these answers, so the stand-in leaves out most of them. */
+const UNREAD = ["pulls/get", "pulls/request-reviewers"];
 
 /** OpenAPI 3.0 as JSON Schema. An object may have only its described members, unless it is one part of an `allOf`. */
 function strict(schema, isPart = false) {
@@ -71,7 +71,7 @@ function restChecker(server) {
     if (!isEmpty || operation.requestBody?.required) found.push(...problems("the body", ofBody(operation.requestBody), body));
     const described = operation.responses[status];
     if (!described && !GENERAL_ERRORS.includes(status)) return [...found, `the status ${status} is not described`];
-    if (operation.operationId === UNREAD) return found;
+    if (UNREAD.includes(operation.operationId)) return found;
     return [...found, ...problems(`the answer ${status}`, ofBody(described) ?? (status >= 300 && status !== 302 ? generalError : undefined), answer)];
   };
 }

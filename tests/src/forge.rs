@@ -105,7 +105,13 @@ pub fn create(path: &str, content: &str) -> FileAction {
 }
 
 pub fn merge_request(plan: &CommitPlan, head: &str) -> MergeRequestPlan {
-    MergeRequestPlan { branch: plan.branch.clone(), head_sha: head.to_owned(), title: "Grant".into(), description: "One request.".into() }
+    MergeRequestPlan {
+        branch: plan.branch.clone(),
+        head_sha: head.to_owned(),
+        title: "Grant".into(),
+        description: "One request.".into(),
+        ..MergeRequestPlan::default()
+    }
 }
 
 impl TestForge {

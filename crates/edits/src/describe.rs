@@ -66,7 +66,7 @@ pub fn place(at: &[Step]) -> String {
 }
 
 /// A value, shortened. Text has no quotes unless it could be read as something else.
-pub(crate) fn value(value: &Value) -> String {
+pub fn value(value: &Value) -> String {
     let text = match value {
         number if written(number).is_some() => written(number).unwrap_or_default().to_owned(),
         Value::String(text) => word(text, &[',', '"', '{', '}', '[', ']']),

@@ -56,7 +56,7 @@ mod verify;
 mod yaml;
 
 pub use collide::collide;
-pub use describe::{describe, place};
+pub use describe::{describe, place, value as in_words};
 pub use edit::{Action, Edit, Order, Step};
 pub use expand::settings;
 pub use format::Format;

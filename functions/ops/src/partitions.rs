@@ -89,7 +89,7 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         entry_template: listing(fields, "entry_template", Listing::of_entry_template),
         places: listing(fields, "places", Listing::of_places),
         allowed_prefixes: fields.texts("allowed_prefixes"),
-        message_template: fields.text("message_template"),
+        message_template: message_template(fields),
         required_checks: required_checks(fields),
         labels: text_list(fields, "labels"),
         reviewers: text_list(fields, "reviewers"),
@@ -99,6 +99,14 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         project_id: None,
         closed: fields.flag("closed"),
     }
+}
+
+/// `null` restores Muster's own text, as an empty text does.
+fn message_template(fields: &mut Fields) -> Option<String> {
+    if fields.has("message_template") {
+        return fields.text("message_template");
+    }
+    fields.value_or_null("message_template").map(|_null| String::new())
 }
 
 /// `null` restores the default.

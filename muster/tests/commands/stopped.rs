@@ -77,3 +77,31 @@ async fn required_checks_are_set_shown_and_removed() {
         assert!(said.code == Some(0) && listed.trim_end().ends_with(shown), "{said:?}\n{listed}");
     }
 }
+
+#[tokio::test]
+async fn labels_reviewers_and_generated_paths_are_set_kept_and_removed() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    let set = async |words: &[&str]| server.run(&[&["partition", "set", "default", "-m", "the team"], words].concat()).await;
+    let lists = async || {
+        let listed: serde_json::Value = serde_json::from_str(&server.run(&["partition", "list", "--json"]).await.out).expect("JSON");
+        ["labels", "reviewers", "generated_paths"].map(|name| listed["partitions"][0][name].to_string()).join(" ")
+    };
+    assert_eq!(lists().await, "[] [] []");
+    for wrong in
+        [["--set", "labels=a,b"], ["--reviewer", "@ann"], ["--generated", ""], ["--generated", ".github/"], ["--generated", "access/"]]
+    {
+        assert_eq!(set(&wrong).await.code, Some(2), "{wrong:?}");
+    }
+    for (words, shown) in [
+        (&["--label", "a", "--label", "b", "--set", "reviewers=ann", "--generated", "out/"][..], r#"["a","b"] ["ann"] ["out/"]"#),
+        (&["--set", "max_requests=50"], r#"["a","b"] ["ann"] ["out/"]"#),
+        (&["--set", "labels=null", "--set", "reviewers=[]"], r#"[] [] ["out/"]"#),
+    ] {
+        let said = set(words).await;
+        assert_eq!((said.code, lists().await.as_str()), (Some(0), shown), "{said:?}");
+    }
+    let sibling = "partition set other -m test --project acme/access --branch main --allow apps/ --generated access/";
+    let refused = server.run(&sibling.split(' ').collect::<Vec<_>>()).await;
+    assert!(refused.code == Some(1) && refused.err.contains("can contain accesses of the other"), "{refused:?}");
+}

@@ -1,5 +1,10 @@
 //! Text for the commits and the merge request of a batch, from the partition's template.
 
+mod lines;
+
+pub use lines::wrapped;
+use lines::{LINE_MAX, count_trailers, width};
+
 /// Longest template, in characters.
 pub const TEMPLATE_MAX: usize = 1_024;
 /// Longest first line: GitLab's limit for the title of a merge request.
@@ -15,11 +20,46 @@ const PLACES: [&str; 5] = ["{approval_refs}", "{changes}", "{count}", "{partitio
 pub struct Values {
     /// As the requesters gave them.
     pub approval_refs: Vec<String>,
-    /// The changed values in one line, in which no forge reads a command.
-    pub changes: String,
+    /// The changed values in one line, in which no forge reads a command. The fullest form is first, and shorter ones follow.
+    pub changes: Vec<String>,
     pub count: usize,
     pub partition: String,
     pub batch_id: String,
+}
+
+/// A commit message in its parts.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Message {
+    first_line: String,
+    paragraphs: Vec<String>,
+    /// The trailers of the template. Git finds a trailer only in the last paragraph.
+    trailers: Vec<String>,
+}
+
+impl Message {
+    pub fn titled(first_line: String) -> Self {
+        Self { first_line, ..Self::default() }
+    }
+
+    /// The first line, as long as the title of a merge request may be.
+    pub fn title(&self) -> String {
+        self.first_line.chars().take(TITLE_MAX).collect()
+    }
+
+    /// Adds a paragraph before the trailers, unless it is empty.
+    pub fn add(&mut self, paragraph: &str) {
+        let paragraph = paragraph.trim_start_matches('\n').trim_end();
+        if !paragraph.is_empty() {
+            self.paragraphs.push(paragraph.to_owned());
+        }
+    }
+
+    /// The whole text, with this trailer as its last line.
+    pub fn ended_by(&self, trailer: &str) -> String {
+        let paragraphs: String = self.paragraphs.iter().map(|paragraph| format!("{paragraph}\n\n")).collect();
+        let trailers: String = self.trailers.iter().map(|line| format!("{line}\n")).collect();
+        format!("{}\n\n{paragraphs}{trailers}{trailer}", self.first_line)
+    }
 }
 
 /// All problems of a template, one sentence each.
@@ -47,8 +87,8 @@ pub fn problems(template: &str) -> Vec<String> {
     problems
 }
 
-/// The text with its placeholders replaced. Its first line is the title. The trailer is not part of it.
-pub fn message(template: &str, values: &Values) -> String {
+/// The template with its placeholders replaced. Lines with placeholders are kept within [`LINE_MAX`].
+pub fn message(template: &str, values: &Values) -> Message {
     let mut refs: Vec<String> = Vec::new();
     for given in &values.approval_refs {
         let plain = plain(given);
@@ -56,23 +96,51 @@ pub fn message(template: &str, values: &Values) -> String {
             refs.push(plain);
         }
     }
-    let more = refs.len().saturating_sub(NAMED_REFS);
-    refs.truncate(NAMED_REFS);
-    if more > 0 {
-        refs.push(format!("{more} more"));
+    let (all_refs, changes) = (named(&refs, NAMED_REFS), values.changes.first().map_or("", String::as_str));
+    let mut lines = template.trim_end().lines();
+    let first = lines.next().unwrap_or_default();
+    let (title, title_refs) =
+        short_title(first, values, &refs).unwrap_or_else(|| (filled(first, values, &all_refs, changes), all_refs.clone()));
+    let lines: Vec<&str> = lines.collect();
+    let (body, trailers) = lines.split_at(lines.len() - count_trailers(&lines));
+    let written = |line: &&str| if line.contains('{') { wrapped(&filled(line, values, &all_refs, changes)) } else { (*line).to_owned() };
+    let mut message = Message { trailers: trailers.iter().map(written).collect(), ..Message::titled(title) };
+    message.add(&body.iter().map(written).collect::<Vec<_>>().join("\n"));
+    if title_refs != all_refs && !lines.iter().any(|line| line.contains("{approval_refs}")) {
+        message.add(&wrapped(&format!("For {all_refs}")));
     }
+    message
+}
+
+/// The fullest title that `commitlint` accepts, and the approvals that it names. The changes become shorter first, because a project can
+/// require the key of a ticket. `None`: no title is short enough.
+fn short_title(line: &str, values: &Values, refs: &[String]) -> Option<(String, String)> {
+    for count in (1..=refs.len().clamp(1, NAMED_REFS)).rev() {
+        let refs = named(refs, count);
+        for changes in &values.changes {
+            let title = filled(line, values, &refs, changes);
+            let adds_full_stop = line.ends_with("{changes}") && changes.ends_with('.');
+            if width(&title) <= LINE_MAX && !adds_full_stop {
+                return Some((title, refs));
+            }
+        }
+    }
+    None
+}
+
+/// The first approvals, and the number of the others.
+fn named(refs: &[String], most: usize) -> String {
+    if refs.len() <= most { refs.join(", ") } else { format!("{}, {} more", refs[..most].join(", "), refs.len() - most) }
+}
+
+fn filled(line: &str, values: &Values, refs: &str, changes: &str) -> String {
     // Text from users is inserted last, so that it is never read as a placeholder.
-    let text = template
+    let line = line
         .replace("{count}", &values.count.to_string())
         .replace("{partition}", &values.partition)
         .replace("{batch_id}", &values.batch_id);
-    let end = if completes_a_command(values.changes.to_lowercase().trim_end_matches([':', '"'])) { "_" } else { "" };
-    text.replace("{approval_refs}", &refs.join(", ")).replace("{changes}", &format!("{}{end}", values.changes)).trim_end().to_owned()
-}
-
-/// The first line, as long as a title may be.
-pub fn title(message: &str) -> String {
-    message.lines().next().unwrap_or_default().chars().take(TITLE_MAX).collect()
+    let end = if completes_a_command(changes.to_lowercase().trim_end_matches([':', '"'])) { "_" } else { "" };
+    line.replace("{approval_refs}", refs).replace("{changes}", &format!("{changes}{end}")).trim_end().to_owned()
 }
 
 /// Text from a user without characters that GitLab interprets: it skips no pipeline, mentions no user, closes no issue and is no trailer.
@@ -97,69 +165,4 @@ fn completes_a_command(text: &str) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn values(refs: &[&str]) -> Values {
-        Values {
-            approval_refs: refs.iter().map(|text| (*text).to_owned()).collect(),
-            changes: "a.yaml: tag = {count} hotfix".into(),
-            count: 3,
-            partition: "default".into(),
-            batch_id: "7".into(),
-        }
-    }
-
-    #[test]
-    fn every_placeholder_of_a_template_is_filled() {
-        let template = "ACCESS-1 {count} for {partition}, batch {batch_id}\n\nApproved by {approval_refs}\n";
-        assert_eq!(problems(template), Vec::<String>::new());
-        let text = message(template, &values(&["CHG-1", "CHG-2", "CHG-1"]));
-        assert_eq!(text, "ACCESS-1 3 for default, batch 7\n\nApproved by CHG-1, CHG-2");
-        assert_eq!(title(&text), "ACCESS-1 3 for default, batch 7");
-    }
-
-    #[test]
-    fn special_characters_in_user_text_are_replaced() {
-        let text = message("X {approval_refs}", &values(&["[skip ci]", "closes #1", "@all", "a\nMuster-Batch: 00", "{count}"]));
-        assert_eq!(text, "X _skip_ci_, closes__1, _all, a_Muster-Batch__00, _count_");
-        assert_eq!(message("{approval_refs}: access", &values(&["WIP"])), "_WIP: access");
-    }
-
-    #[test]
-    fn user_text_completes_no_command_of_the_template() {
-        for (given, written) in
-            [("Fixes", "Fixes_"), ("CHG-1.close", "CHG-1.close_"), ("skip ci", "skip_ci_"), ("CI-skip", "CI-skip_"), ("FIX-1", "FIX-1")]
-        {
-            assert_eq!(message("[{approval_refs}] {approval_refs} #12", &values(&[given])), format!("[{written}] {written} #12"));
-        }
-    }
-
-    #[test]
-    fn a_changed_value_is_no_placeholder_and_completes_no_command() {
-        assert_eq!(message("{changes} #12", &values(&[])), "a.yaml: tag = {count} hotfix_ #12");
-    }
-
-    #[test]
-    fn a_long_list_of_approvals_is_shortened() {
-        let many: Vec<String> = (0..25).map(|number| format!("C-{number}")).collect();
-        let text = message("{approval_refs}", &Values { approval_refs: many, ..values(&[]) });
-        assert!(text.ends_with("C-19, 5 more"), "{text}");
-    }
-
-    #[test]
-    fn an_invalid_message_template_is_refused() {
-        for (template, word) in [
-            ("", "first line"),
-            ("\nbody", "first line"),
-            ("a\tb", "control character"),
-            ("{subject_id}", "brace"),
-            ("x [ci-skip]", "pipeline"),
-            ("x\n\nMuster-Batch: 1", "Muster-Batch"),
-        ] {
-            let found = problems(template);
-            assert!(found.len() == 1 && found[0].contains(word), "{template:?}: {found:?}");
-        }
-        assert_eq!(problems(&"x".repeat(TEMPLATE_MAX + 1)).len(), 1);
-    }
-}
+mod tests;

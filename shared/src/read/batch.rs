@@ -200,11 +200,6 @@ pub async fn active_batches(store: &Store) -> Result<Vec<BatchId>, StoreError> {
     store.rows(LIST_ACTIVE, ()).await
 }
 
-/// The approvals that the requesters of a batch named, in their order in the batch.
-pub async fn approval_refs(store: &Store, batch: BatchId) -> Result<Vec<String>, StoreError> {
-    Ok(super::requesters::requested(store, batch).await?.into_iter().filter_map(|one| one.approval_ref).collect())
-}
-
 /// The change of every member that was not expelled, in their order in the batch.
 ///
 /// # Errors

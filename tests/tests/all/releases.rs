@@ -96,7 +96,13 @@ async fn with_merge_request(journey: &Journey) -> BatchId {
     };
     let CommitAnswer::Committed { head_sha } = forge.ensure_commit(&project, &plan).await.expect("a commit") else { panic!("no commit") };
     let description = format!("Muster-Batch: {token}\n");
-    let request = MergeRequestPlan { branch, head_sha: head_sha.clone(), title: "Merge 2 access changes".into(), description };
+    let request = MergeRequestPlan {
+        branch,
+        head_sha: head_sha.clone(),
+        title: "Merge 2 access changes".into(),
+        description,
+        ..MergeRequestPlan::default()
+    };
     let opened = forge.ensure_merge_request(&project, &request).await.expect("a merge request");
     world.sql("UPDATE merge_batch SET mr_iid = mr_iid + 1000 ORDER BY id DESC", ()).await;
     world

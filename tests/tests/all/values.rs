@@ -10,6 +10,7 @@ mod parts;
 mod proposing;
 mod releasing;
 mod returning;
+mod texts;
 mod urgent;
 
 use muster_tests::*;

@@ -1,5 +1,6 @@
 //! What the pipeline needs of every forge. Each rule runs on the stand-ins for GitLab and GitHub, and on a real Gitea.
 
+mod conventions;
 mod gitea_only;
 mod jobs;
 mod queues;
@@ -10,6 +11,10 @@ use crate::handlers::Handlers;
 use adapters::forge::{
     ArmAnswer, CommitAnswer, Containment, Depth, EDITED_BYTES_MAX, FileAction, FileContent, ForgeError, ForgeKind, JobFailure, Kind,
     Mergeability, MrState, PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
+};
+use conventions::{
+    a_batch_gets_its_labels_and_reviewers_and_unknown_ones_stop_nothing, a_second_attempt_asks_the_reviewers_and_keeps_an_approval,
+    the_trailers_of_a_template_end_the_commit_and_the_merge,
 };
 use jobs::{
     a_cancelled_pipeline_is_no_failure, a_gate_is_judged_by_the_jobs_before_it,
@@ -51,6 +56,9 @@ on_every_forge! {
     a_repeated_commit_is_made_once_and_a_foreign_one_is_recognized,
     a_branch_begins_with_its_commit_and_only_at_its_start,
     a_branch_has_one_merge_request_in_any_state,
+    a_batch_gets_its_labels_and_reviewers_and_unknown_ones_stop_nothing,
+    a_second_attempt_asks_the_reviewers_and_keeps_an_approval,
+    the_trailers_of_a_template_end_the_commit_and_the_merge,
     the_facts_say_who_ended_a_merge_request,
     a_commit_merges_after_its_pipeline_has_passed_and_git_finds_it,
     a_failed_pipeline_merges_nothing_and_blames_the_content,

@@ -64,7 +64,7 @@ async fn the_description_lists_the_requests_and_shows_their_text_as_text() {
     let batch = site.opened().await;
     let pull_request = site.pull_request(&batch).await;
     let description = pull_request["body"].as_str().expect("a description");
-    let row = format!("| grant | `ann` | `db` | `reader` | 2099-01-31 12:00 | `{REQUESTER}` |  | `CHG-1` |");
+    let row = format!("| 1 | grant | `ann` | `db` | `reader` | 2099-01-31 12:00 | `{REQUESTER}` |  | `CHG-1` |  |");
     assert!(description.lines().any(|line| line == row), "{description}");
     let browser = reqwest::Client::builder().no_proxy().build().expect("a client");
     let page = browser.get(batch.mr_url.expect("a link")).send().await.expect("Gitea answers").text().await.expect("a page");

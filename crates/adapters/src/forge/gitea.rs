@@ -8,6 +8,7 @@ mod comments;
 mod commits;
 mod facts;
 mod history;
+mod labels_and_reviewers;
 mod merge;
 mod output;
 mod pack;

@@ -8,6 +8,7 @@ pub mod gitlab;
 mod http;
 mod kept;
 mod kind;
+mod optional;
 mod own_merge;
 mod remembered;
 pub mod webhook;

@@ -32,12 +32,16 @@ pub enum CommitAnswer {
     TargetMoved,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MergeRequestPlan {
     pub branch: String,
     pub head_sha: String,
     pub title: String,
     pub description: String,
+    /// A label or a reviewer that the forge does not accept is logged and left out. Empty lists cost no call.
+    pub labels: Vec<String>,
+    /// Accounts, or teams as `organization/team`.
+    pub reviewers: Vec<String>,
 }
 
 /// A merge request of our branch, in any state: an existing one is always adopted, and no second one is opened.

@@ -1,17 +1,15 @@
-//! The description of a merge request: who asked for what, who approved it, and which files change.
+//! The description of a merge request: who asked for what and why, who approved it, and which files change.
 //!
 //! Text from requesters stands only in code, where a forge shows no links, mentions or HTML, and runs no commands.
 
-use serde_json::Value;
+mod values;
+
 use shared::decide::message::ISSUE_VERBS;
-use shared::decide::render::Members;
-use shared::ids::{SubjectId, TargetKey};
-use shared::layout::Layout;
-use shared::layout::attributes::attributes;
+use shared::decide::render::{BaseFiles, Members};
 use shared::read::batch::Batch;
 use shared::read::requesters::Requested;
-use shared::request::{Change, Request};
 use shared::state::Action;
+use values::Values;
 
 use super::open::trailer;
 
@@ -20,23 +18,33 @@ const NAMED_MAX: usize = 100;
 /// Longest text in a cell of the table, in characters.
 const CELL_MAX: usize = 255;
 
-const HEADING: &str = "| Action | Subject | Target | Role | Ends (UTC) | Requested by | Approved by | Reference |\n|-|-|-|-|-|-|-|-|\n";
+const HEADING: &str = "| No. | Action | Subject | Target | Role or values | Ends (UTC) | Requested by | Approved by | Reference | Reason |\n\
+                       |-|-|-|-|-|-|-|-|-|-|\n";
 
-/// The text has less than `bytes_max` bytes, and always ends with the trailer.
-pub(super) fn description(batch: &Batch, requested: &[Requested], members: &Members, changes: &[String], bytes_max: usize) -> String {
-    let rows = requested.iter().map(|one| {
+/// The text has less than `bytes_max` bytes, and always ends with the trailer. `base` has the files at the start commit.
+pub(super) fn description(
+    batch: &Batch,
+    requested: &[Requested],
+    members: &Members,
+    base: &BaseFiles,
+    changes: &[String],
+    bytes_max: usize,
+) -> String {
+    let mut values = Values::new(&batch.layout, base);
+    let rows = requested.iter().zip(1..).map(|(one, number)| {
         let change = members.iter().find(|(operation, _)| *operation == one.operation_id);
-        row(one, change.and_then(|(_, change)| role(&batch.layout, one, change)).as_deref())
+        row(number, one, change.map(|(_, change)| values.cell(one, change)).unwrap_or_default())
     });
     let rows = listed(rows, requested.len(), bytes_max / 3 * 2, "requests");
     // No line can end the code block, because each line has a path, a colon and more text.
     let files = listed(changes.iter().take(NAMED_MAX).map(|line| inert(line)), changes.len(), bytes_max / 5, "files");
     // A column for the ids would make each row of the table several lines high.
-    let ids = requested.iter().take(NAMED_MAX).map(|one| format!("1. `{}`", one.operation_id));
-    let ids = listed(ids, requested.len(), bytes_max / 10, "requests");
+    let ids = requested.iter().take(NAMED_MAX).zip(1..).map(|(one, number)| format!("{number}. `muster withdraw {}`", one.operation_id));
+    let ids = listed(ids, requested.len(), bytes_max / 9, "requests");
     format!(
         "Opened by Muster for batch {} of partition `{}`. Merged when its pipeline passes.\n\n{HEADING}{rows}\n~~~text\n{files}~~~\n\n\
-         <details><summary>Request ids, in the same order</summary>\n\n{ids}\n</details>\n\n{}\n",
+         To take a request out, its requester or an operator runs `muster withdraw ID`. Muster then makes the batch again without it.\n\n\
+         <details><summary>The command for each row</summary>\n\n{ids}\n</details>\n\n{}\n",
         batch.id,
         batch.partition,
         trailer(batch.token)
@@ -56,7 +64,7 @@ pub(super) fn listed(lines: impl Iterator<Item = String>, total: usize, bytes_ma
     if left == 0 { text } else { format!("{text}\nand {left} more {what}\n") }
 }
 
-fn row(one: &Requested, role: Option<&str>) -> String {
+fn row(number: usize, one: &Requested, values: String) -> String {
     let action = match one.action {
         Action::Grant if one.changes => "change",
         Action::Grant => "grant",
@@ -64,14 +72,16 @@ fn row(one: &Requested, role: Option<&str>) -> String {
         Action::Change => "set",
     };
     let cells = [
+        number.to_string(),
         action.to_owned(),
         code(&one.subject_id),
         code(&one.target_key),
-        code(role.unwrap_or_default()),
+        values,
         one.ends_at.clone().unwrap_or_default(),
         code(one.requester()),
         approval(one),
         code(one.approval_ref.as_deref().unwrap_or_default()),
+        code(one.reason.as_deref().unwrap_or_default()),
     ];
     format!("| {} |", cells.join(" | "))
 }
@@ -84,17 +94,6 @@ fn approval(one: &Requested) -> String {
         Some(clearance) if clearance.approvers.is_empty() => format!("not needed by rule {}", code(&clearance.rule)),
         Some(clearance) => clearance.approvers.iter().map(|person| code(person)).collect::<Vec<_>>().join(", "),
     }
-}
-
-/// The role that a grant writes, by the partition's layout or by its own change.
-fn role(layout: &Layout, one: &Requested, change: &Change) -> Option<String> {
-    let grant = change.as_grant()?;
-    let request = Request::found(SubjectId::parse(one.subject_id.clone()).ok()?, TargetKey::parse(one.target_key.clone()).ok()?);
-    let of_own_change = || attributes(grant, &one.subject_id, &one.target_key)?.remove("role");
-    Some(match layout.attributes_of(grant, &request).remove("role").or_else(of_own_change)? {
-        Value::String(text) => text,
-        other => other.to_string(),
-    })
 }
 
 /// Code in a cell of a table. A backtick would end the code, and a bar would end the cell, so similar characters replace them.

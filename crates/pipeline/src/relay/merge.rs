@@ -37,7 +37,7 @@ impl Relay {
         // The project's rules also apply to merge commits.
         let requested = shared::read::requesters::requested(&self.store, batch.id).await?;
         let text = message::text(&self.store, &batch, &requested, format!("Merge the round of partition {}", batch.partition)).await?;
-        let message = format!("{text}\n\n{}", trailer(batch.token));
+        let message = text.ended_by(&trailer(batch.token));
         let known = seen.filter(|facts| facts.iid == iid && !self.forge.has_auto_merge());
         let answer = match known.map(|facts| facts.readiness(self.forge.words(), &batch.target_branch, head_sha)) {
             Some(ArmAnswer::Ready) => ArmAnswer::Ready,

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use shared::StoreError;
-use shared::decide::message::{Values, message};
+use shared::decide::message::{Message, Values, message, wrapped};
 use shared::decide::words::asked;
-use shared::read::batch::{self, Batch};
+use shared::read::batch::Batch;
 use shared::read::changes::changes;
 use shared::read::requesters::Requested;
 use shared::state::Action;
@@ -17,30 +17,42 @@ use super::description::{inert, listed};
 const SUMMARY_MAX: usize = 200;
 /// Most files that a title names.
 const SUMMARY_FILES_MAX: usize = 3;
-/// Most bytes of the lines with the changed values.
-const VALUES_BYTES_MAX: usize = 30_000;
+/// Most bytes of the lines with the changed values, and of those with the revokes.
+const LIST_BYTES_MAX: usize = 30_000;
+/// A run of this many hexadecimal digits is a commit's id or a digest.
+const HASH_DIGITS_MIN: usize = 32;
+const SHORT_HASH_DIGITS: usize = 12;
 
-/// The text without its trailer; its first line is the title. It lists the values that changes set, but no accesses. `usual` is the title
-/// if the partition has no template, and the values do not fit into a title.
-pub(super) async fn text(store: &Store, batch: &Batch, requested: &[Requested], usual: String) -> Result<String, StoreError> {
+/// The message lists the values that changes set, and the revokes: a revert of the commit would restore these accesses. `usual` is the
+/// title if the partition has no template, and the values do not fit into a title.
+pub(super) async fn text(store: &Store, batch: &Batch, requested: &[Requested], usual: String) -> Result<Message, StoreError> {
     let ids: Vec<_> = requested.iter().filter(|one| one.action == Action::Change).map(|one| &one.operation_id).collect();
     let lines = asked(changes(store, &ids).await?.iter().map(|(_, change)| change));
-    let summary = summary(&lines).filter(|_| ids.len() == requested.len());
-    let head = match &batch.message_template {
-        None => summary.unwrap_or(usual),
+    let named = if ids.len() == requested.len() { lines.as_slice() } else { &[] };
+    let mut text = match &batch.message_template {
+        None => Message::titled(summaries(named, "Change").into_iter().next().unwrap_or(usual)),
         Some(template) => {
-            let has_refs = template.contains("{approval_refs}");
-            let approval_refs = if has_refs { batch::approval_refs(store, batch.id).await? } else { Vec::new() };
-            let (changes, count) = (summary.unwrap_or_else(|| counted(requested)), requested.len());
-            message(
-                template,
-                &Values { approval_refs, changes, count, partition: batch.partition.to_string(), batch_id: batch.id.to_string() },
-            )
+            let verb = if template.starts_with("{changes}") { "Change" } else { "change" };
+            let values = Values {
+                approval_refs: requested.iter().filter_map(|one| one.approval_ref.clone()).collect(),
+                changes: [summaries(named, verb), short_summaries(named, verb), vec![counted(requested)]].concat(),
+                count: requested.len(),
+                partition: batch.partition.to_string(),
+                batch_id: batch.id.to_string(),
+            };
+            message(template, &values)
         }
     };
-    // With the dash, no line is a trailer, whatever the name of its file is.
-    let values = listed(lines.iter().map(|line| format!("- {}", inert(line))), lines.len(), VALUES_BYTES_MAX, "files");
-    Ok(format!("{head}\n\n{values}").trim_end().to_owned())
+    let revokes = requested.iter().filter(|one| one.action == Action::Revoke);
+    let revokes: Vec<String> = revokes.map(|one| format!("revoke of {} for {}", one.target_key, one.subject_id)).collect();
+    text.add(&list(&lines, "files"));
+    text.add(&list(&revokes, "revokes"));
+    Ok(text)
+}
+
+/// With the dash, no line is a trailer, whatever the name of its file is.
+fn list(lines: &[String], what: &str) -> String {
+    listed(lines.iter().map(|line| wrapped(&format!("- {}", inert(line)))), lines.len(), LIST_BYTES_MAX, what)
 }
 
 /// Such as `2 requests`.
@@ -48,13 +60,38 @@ pub(super) fn counted(requested: &[Requested]) -> String {
     format!("{} {}", requested.len(), if requested.len() == 1 { "request" } else { "requests" })
 }
 
-/// The changes of a few files, or one change of many files, if that is short enough for a title.
-fn summary(lines: &[String]) -> Option<String> {
-    let (_, first) = lines.first()?.split_once(": ")?;
+/// The changes of a few files, and one change of many files, as far as they are short enough for a title.
+fn summaries(lines: &[String], verb: &str) -> Vec<String> {
+    let Some((_, first)) = lines.first().and_then(|line| line.split_once(": ")) else { return Vec::new() };
     let is_same = lines.iter().all(|line| line.split_once(": ").is_some_and(|(_, change)| change == first));
     let each = (lines.len() <= SUMMARY_FILES_MAX).then(|| lines.join("; "));
     let together = (is_same && lines.len() > 1).then(|| format!("{} files: {first}", lines.len()));
-    [each, together].into_iter().flatten().map(|text| inert(&format!("Change {text}"))).find(|text| text.chars().count() <= SUMMARY_MAX)
+    let all = [each, together].into_iter().flatten().map(|text| inert(&format!("{verb} {text}")));
+    all.filter(|text| text.chars().count() <= SUMMARY_MAX).collect()
+}
+
+/// For a title with little room: the changes with shortened hashes, and then only the path of a single file.
+fn short_summaries(lines: &[String], verb: &str) -> Vec<String> {
+    let mut all = summaries(&lines.iter().map(|line| with_short_hashes(line)).collect::<Vec<_>>(), verb);
+    if let [line] = lines
+        && let Some((path, _)) = line.split_once(": ")
+    {
+        all.push(inert(&format!("{verb} {path}")));
+    }
+    all
+}
+
+fn with_short_hashes(line: &str) -> String {
+    let mut text = String::new();
+    for part in line.split_inclusive(|character: char| !character.is_ascii_hexdigit()) {
+        let digits = part.bytes().take_while(u8::is_ascii_hexdigit).count();
+        if digits < HASH_DIGITS_MIN {
+            text += part;
+        } else {
+            text += &format!("{}…{}", &part[..SHORT_HASH_DIGITS], &part[digits..]);
+        }
+    }
+    text
 }
 
 /// A line for each request. Requests with the same requester and approvers share a heading, which keeps the text of a large batch short.
@@ -63,7 +100,7 @@ pub(super) fn requests(requested: &[Requested]) -> String {
     for one in requested {
         *lines.entry(heading(one)).or_default() += &format!("Request {}\n", one.operation_id);
     }
-    lines.iter().map(|(heading, lines)| format!("{heading}:\n{lines}\n")).collect()
+    lines.iter().map(|(heading, lines)| format!("{}\n{lines}\n", wrapped(&format!("{heading}:")))).collect()
 }
 
 fn heading(one: &Requested) -> String {

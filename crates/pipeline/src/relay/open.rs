@@ -5,8 +5,8 @@
 
 use std::borrow::Cow;
 
-use shared::decide::message::title;
-use shared::decide::render::{Expelled, Members, Rendered, RenderedFile, render_with_places};
+use shared::decide::message::Message;
+use shared::decide::render::{BaseFiles, Expelled, Members, Rendered, RenderedFile, render_with_places};
 use shared::decide::words::words;
 use shared::ids::ClaimToken;
 use shared::read::batch::{self, Batch};
@@ -35,7 +35,7 @@ pub fn trailer(token: ClaimToken) -> String {
 
 /// Result of rendering.
 enum Start {
-    Rendered(String, Members, Rendered),
+    Rendered(String, Members, BaseFiles, Rendered),
     Preempted,
     /// No member was left, or the batch is gone.
     Ended,
@@ -47,8 +47,8 @@ impl Relay {
             return Ok(Performed::Done);
         }
         let project = project_of(&batch);
-        let (start_sha, members, rendered) = match self.rendered(&batch, &project).await? {
-            Start::Rendered(start_sha, members, rendered) => (start_sha, members, rendered),
+        let (start_sha, members, base, rendered) = match self.rendered(&batch, &project).await? {
+            Start::Rendered(start_sha, members, base, rendered) => (start_sha, members, base, rendered),
             Start::Ended => return Ok(Performed::Done),
             // The other runner may have died since, so this effect stays until a merge request is recorded.
             Start::Preempted => return Ok(Performed::Later { delay_s: None, why: "another process made its commit first".into() }),
@@ -68,7 +68,8 @@ impl Relay {
         let requested = requested(&self.store, batch.id).await?;
         let usual = format!("Muster: {} for {}", message::counted(&requested), batch.partition);
         let message = message::text(&self.store, &batch, &requested, usual).await?;
-        let plan = commit_plan(&batch, start_sha, &requested, rendered.files, &message);
+        let title = message.title();
+        let plan = commit_plan(&batch, start_sha, &requested, rendered.files, message);
         let head_sha = match self.forge.ensure_commit(&project, &plan).await? {
             CommitAnswer::Committed { head_sha } => head_sha,
             // The batch was unblocked. The settlement compares the head of its merge request.
@@ -94,8 +95,15 @@ impl Relay {
         if !batch::find(&self.store, batch.id).await?.is_some_and(|now| now.may_proceed()) {
             return Ok(Performed::Done);
         }
-        let description = description(&batch, &requested, &members, &changes, self.forge.features().description_bytes_max);
-        let request = MergeRequestPlan { branch: batch.branch(), head_sha: head_sha.clone(), title: title(&message), description };
+        let description = description(&batch, &requested, &members, &base, &changes, self.forge.features().description_bytes_max);
+        let request = MergeRequestPlan {
+            branch: batch.branch(),
+            head_sha: head_sha.clone(),
+            title,
+            description,
+            labels: batch.labels.clone(),
+            reviewers: batch.reviewers.clone(),
+        };
         let opened = self.forge.ensure_merge_request(&project, &request).await?;
         let record =
             RecordMergeRequest { batch: batch.id, iid: opened.iid, url: opened.url, head_sha, delivery: (delivery.key.clone(), token) };
@@ -173,7 +181,7 @@ impl Relay {
         };
         // The remaining members were rendered when the start was stored, so later changes of the prefixes do not matter.
         let rendered = render_with_places(&places, &members, &base, &[String::new()]);
-        Ok(Start::Rendered(start_sha, members, rendered))
+        Ok(Start::Rendered(start_sha, members, base, rendered))
     }
 }
 
@@ -187,9 +195,10 @@ fn report_expelled_revokes(members: &Members, expelled: &[Expelled]) {
     }
 }
 
-/// The commit's message consists of the text of the partition, the requests with their requesters and approvers, and the trailer.
-fn commit_plan(batch: &Batch, start_sha: String, requested: &[Requested], files: Vec<RenderedFile>, text: &str) -> CommitPlan {
-    let message = format!("{text}\n\n{}{}\n", message::requests(requested), trailer(batch.token));
+/// The commit's message consists of the text of the partition, the requests with their requesters and approvers, and the trailers.
+fn commit_plan(batch: &Batch, start_sha: String, requested: &[Requested], files: Vec<RenderedFile>, mut text: Message) -> CommitPlan {
+    text.add(&message::requests(requested));
+    let message = text.ended_by(&trailer(batch.token)) + "\n";
     let actions = files.into_iter().map(action).collect();
     CommitPlan { branch: batch.branch(), start_sha, message, token_hex: batch.token.hex(), actions }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use pipeline::forge::trailer::TRAILER;
 use pipeline::forge::{CommitAnswer, CommitPlan, FileAction, Forge, ForgeError, MrState, ProjectRef};
-use shared::decide::message::{Values, message};
+use shared::decide::message::{Message, Values, message};
 use shared::ids::ClaimToken;
 use shared::read::doctor::Check;
 use shared::read::partitions::Partition;
@@ -33,7 +33,7 @@ pub struct Trial<'t> {
     pub branch: String,
     /// An allowed folder, and the partition's message: the project's rules for both apply to the trial, too.
     pub folder: String,
-    pub text: String,
+    pub text: Message,
     /// A call to open a merge request was sent.
     pub has_proposed: bool,
     pub has_committed: bool,
@@ -51,7 +51,13 @@ impl<'t> Trial<'t> {
         let real = ProjectRef::of(settings);
         let allowed =
             settings.allowed_prefixes.iter().find(|prefix| prefix.ends_with('/') && !prefix.starts_with('!')).map_or("", String::as_str);
-        let values = Values { count: 1, partition: partition.key.to_string(), batch_id: "trial".to_owned(), ..Values::default() };
+        let values = Values {
+            approval_refs: Vec::new(),
+            changes: vec!["1 request".to_owned()],
+            count: 1,
+            partition: partition.key.to_string(),
+            batch_id: "trial".to_owned(),
+        };
         // If Muster merges by itself, the trial waits for no check.
         let required_checks = real.required_checks.clone().filter(|_| forge.has_auto_merge());
         Self {
@@ -107,7 +113,7 @@ impl<'t> Trial<'t> {
 
     pub fn plan(&self, branch: String, start_sha: String, actions: Vec<FileAction>) -> CommitPlan {
         let token_hex = ClaimToken::random().hex();
-        CommitPlan { branch, start_sha, message: format!("{}\n\n{TRAILER}: {token_hex}\n", self.text), token_hex, actions }
+        CommitPlan { branch, start_sha, message: self.text.ended_by(&format!("{TRAILER}: {token_hex}\n")), token_hex, actions }
     }
 
     pub async fn commit(&self, plan: &CommitPlan) -> Result<String, Stop> {

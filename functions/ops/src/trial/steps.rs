@@ -4,7 +4,6 @@ use pipeline::forge::{
     ArmAnswer, Carried, CommitPlan, Containment, Depth, FileAction, FileContent, ForgeError, MergeAnswer, MergeRequestPlan, MrFacts,
     MrState, PathQuery, ProjectRef,
 };
-use shared::decide::message::title;
 use shared::request::blob_id;
 
 use super::scratch::{Stop, Trial};
@@ -36,7 +35,13 @@ impl Trial<'_> {
         let plan = self.plan(self.branch.clone(), start_sha, actions);
         let head_sha = self.commit(&plan).await?;
         let description = "`muster doctor --trial` opened this between two scratch branches, and ends it within a minute.".to_owned();
-        let request = MergeRequestPlan { branch: plan.branch.clone(), head_sha, title: title(&self.text), description };
+        let request = MergeRequestPlan {
+            branch: plan.branch.clone(),
+            head_sha,
+            title: self.text.title(),
+            description,
+            ..MergeRequestPlan::default()
+        };
         self.has_proposed = true;
         loop {
             match self.forge.ensure_merge_request(&self.project, &request).await {

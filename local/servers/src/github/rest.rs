@@ -59,6 +59,10 @@ impl World {
             ("GET", ["issues", number, "comments"]) if index(number) < self.pulls.len() => self.list_comments(index(number) + 1),
             ("POST", ["issues", number, "comments"]) if index(number) < self.pulls.len() => self.add_comment(index(number) + 1, body),
             ("PATCH", ["issues", "comments", id]) if index(id) < self.comments.len() => self.change_comment(index(id), body),
+            ("POST", ["issues", number, "labels"]) if index(number) < self.pulls.len() => self.add_labels(index(number), body),
+            ("POST", ["pulls", number, "requested_reviewers"]) if index(number) < self.pulls.len() => {
+                self.request_reviewers(index(number), body)
+            }
             ("GET", ["actions", "jobs", job, "logs"]) if index(job) < self.checks.len() => (302, Value::Null),
             (method, ["actions", "runs", run, action]) if index(run) < self.checks.len() => self.run(index(run), method, action),
             _ => not_found(),

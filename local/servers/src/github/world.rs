@@ -15,6 +15,8 @@ pub const PROJECT_ID: u64 = 42;
 pub const TOKEN: &str = "personal-token";
 pub const APP_ID: u64 = 7;
 pub const PERSON: &str = "paula";
+/// The one team with access to the repository.
+pub(super) const TEAM: &str = "writers";
 pub const CHECK: &str = "test";
 pub(super) const BOT: &str = "muster";
 pub(super) const SOME_TIME: &str = "2027-01-31T09:00:00Z";
@@ -34,6 +36,9 @@ pub struct Pull {
     pub removal: Option<(&'static str, &'static str)>,
     /// The commit that the merge queue has tested.
     pub queue_commit: Option<String>,
+    pub labels: Vec<String>,
+    /// The accounts and teams that were asked for a review.
+    pub reviewers: Vec<String>,
     /// Such as `APPROVED`.
     pub reviews: Vec<&'static str>,
     /// A read over REST has started the check for conflicts.

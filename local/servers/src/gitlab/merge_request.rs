@@ -74,6 +74,11 @@ impl Person {
         Self { id, username: username.to_owned(), name: username.to_owned() }
     }
 
+    /// The members of the project, who can review.
+    pub fn members() -> impl Iterator<Item = Self> {
+        ["alice", "dave"].into_iter().map(Self::named)
+    }
+
     pub fn signature(&self) -> super::repo::Signature {
         super::repo::Signature { name: self.name.clone(), email: format!("{}@example.test", self.username) }
     }
@@ -95,6 +100,7 @@ pub(crate) struct MergeRequest {
     pub title: String,
     pub description: String,
     pub labels: Vec<String>,
+    pub reviewers: Vec<Person>,
     pub author: Person,
     pub source_branch: String,
     pub target_branch: String,

@@ -25,6 +25,7 @@ pub(crate) fn router(app: Arc<App>) -> Router {
     let api = Router::new()
         .route("/version", get(project::version))
         .route("/user", get(project::user))
+        .route("/users", get(project::users))
         .route("/personal_access_tokens/self", get(project::token))
         .nest("/projects/{id}", project_routes());
     Router::new()

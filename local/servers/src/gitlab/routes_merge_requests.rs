@@ -46,6 +46,7 @@ pub(crate) async fn create(call: Call) -> ApiResult {
         title: params.expect("title")?,
         description: params.text("description").unwrap_or_default(),
         labels: params.list("labels"),
+        reviewers: Person::members().filter(|who| params.list("reviewer_ids").contains(&who.id.to_string())).collect(),
         author: Person::bot(),
         source_branch: source,
         target_branch: target,
@@ -223,6 +224,6 @@ pub(crate) async fn approval_rules(call: Call) -> ApiResult {
 }
 
 fn approval_rule(app: &App, required: u32) -> Value {
-    let may: Vec<Value> = ["alice", "dave"].into_iter().map(|name| views::person(app, &Person::named(name))).collect();
+    let may: Vec<Value> = Person::members().map(|who| views::person(app, &who)).collect();
     json!({ "id": 1, "name": "Reviewers", "rule_type": "regular", "approvals_required": required, "eligible_approvers": may })
 }

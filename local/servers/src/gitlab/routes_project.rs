@@ -29,6 +29,13 @@ pub(crate) async fn user(call: Call) -> ApiResult {
     Ok(ok(view))
 }
 
+/// `GET /users?username=`
+pub(crate) async fn users(call: Call) -> ApiResult {
+    let name = call.params.filled("username");
+    let found = Person::members().filter(|who| name.as_ref().is_none_or(|name| name.eq_ignore_ascii_case(&who.username)));
+    Ok(ok(found.map(|who| views::person(&call.app, &who)).collect::<Value>()))
+}
+
 /// `GET /personal_access_tokens/self`
 pub(crate) async fn token(call: Call) -> ApiResult {
     let settings = call.app.world().knobs.project.clone();

@@ -115,7 +115,7 @@ fn identity(app: &App, found: &MergeRequest) -> Map<String, Value> {
         "author": person(app, &found.author),
         "assignees": [],
         "assignee": null,
-        "reviewers": [],
+        "reviewers": found.reviewers.iter().map(|who| person(app, who)).collect::<Vec<_>>(),
         "labels": found.labels,
         "draft": found.draft(),
         "work_in_progress": found.draft(),

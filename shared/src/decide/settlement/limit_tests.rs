@@ -14,7 +14,9 @@ fn results(batch: &BatchState, merge_request: &MergeRequestState, asked: Fetched
         Next::AskTargetPipeline => {
             [Target::Green, Target::Red, Target::Recovered].map(|answer| FetchedFacts { target: Some(answer), ..asked }).into()
         }
-        Next::AskHead => [Head::SameEdits, Head::Outdated, Head::OtherEdits].map(|answer| FetchedFacts { head: Some(answer), ..asked }).into(),
+        Next::AskHead => {
+            [Head::SameEdits, Head::Outdated, Head::OtherEdits].map(|answer| FetchedFacts { head: Some(answer), ..asked }).into()
+        }
         Next::AskConvictions => [0, 2].map(|answer| FetchedFacts { convicted_in_a_row: Some(answer), ..asked }).into(),
         next => return vec![(next, asked)],
     };

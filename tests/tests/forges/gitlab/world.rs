@@ -68,6 +68,7 @@ impl World {
             head_sha: head_sha.to_owned(),
             title: "Grant 1 access".to_owned(),
             description: "One request.".to_owned(),
+            ..MergeRequestPlan::default()
         }
     }
 

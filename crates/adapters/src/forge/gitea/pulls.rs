@@ -13,9 +13,9 @@ impl Repository<'_> {
     /// Gitea opens a second pull request for a branch if the first one has ended, or if two calls come at the same time. So this looks
     /// before and after the call, keeps the lowest number, and closes the others.
     pub async fn ensure_pull(&self, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
-        let pull = match self.pull_of(&plan.branch).await? {
-            Some(pull) => pull,
-            None => self.open(plan).await?,
+        let (pull, opened) = match self.pull_of(&plan.branch).await? {
+            Some(pull) => (pull, false),
+            None => (self.open(plan).await?, true),
         };
         let mut open = self.open_with_prefix(&plan.branch).await?;
         open.retain(|other| other.branch == plan.branch);
@@ -27,11 +27,16 @@ impl Repository<'_> {
         for other in open {
             self.close(other.iid).await?;
         }
+        let is_new = opened && kept.iid == pull.number;
+        let reviewers = if is_new { plan.reviewers.clone() } else { self.not_yet_asked(kept.iid, &plan.reviewers).await? };
+        self.ask_reviewers(kept.iid, &reviewers).await?;
         Ok(kept)
     }
 
     async fn open(&self, plan: &MergeRequestPlan) -> ForgeResult<Pull> {
-        let body = json!({ "head": plan.branch, "base": self.target_branch, "title": plan.title, "body": plan.description });
+        let labels = self.label_ids(&plan.labels).await?;
+        let body =
+            json!({ "head": plan.branch, "base": self.target_branch, "title": plan.title, "body": plan.description, "labels": labels });
         let reply = self.gitea.client.post("open the pull request", &self.route("pulls"), &body).await?;
         match reply.status {
             201 => reply.parse(),

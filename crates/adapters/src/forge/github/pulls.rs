@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::calls::{PAGES_MAX, Page, says, too_many_pages};
 use super::facts::Pull;
 use super::repository::Repository;
+use crate::forge::optional::{accepted, optional, review_request};
 use crate::forge::{ForgeError, ForgeResult, MergeRequestPlan, MergeRequestRef, MrState, OpenMergeRequest};
 
 const LIST: &str = "query Pulls($owner: String!, $name: String!, $states: [PullRequestState!], $head: String, $after: String) { \
@@ -34,8 +35,22 @@ impl From<Listed> for MergeRequestRef {
 }
 
 impl Repository<'_> {
-    /// GitHub refuses a second open pull request for a branch, but not one after the first has ended. So this looks first.
+    /// A new pull request takes no labels and reviewers. The calls that add them can be repeated.
     pub async fn ensure_pull(&self, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
+        let pull = self.find_or_open(plan).await?;
+        if !plan.labels.is_empty() {
+            let answer = self.post("add labels", &format!("issues/{}/labels", pull.iid), json!({ "labels": plan.labels })).await;
+            optional(&plan.labels.join(", "), answer.and_then(accepted))?;
+        }
+        for reviewer in &plan.reviewers {
+            let answer = self.post("ask for a review", &format!("pulls/{}/requested_reviewers", pull.iid), review_request(reviewer)).await;
+            optional(reviewer, answer.and_then(accepted))?;
+        }
+        Ok(pull)
+    }
+
+    /// GitHub refuses a second open pull request for a branch, but not one after the first has ended. So this looks first.
+    async fn find_or_open(&self, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
         if let Some(pull) = self.pull_of(&plan.branch).await? {
             return Ok(pull);
         }

@@ -10,6 +10,7 @@ use super::reply::Reply;
 use super::repository::Repository;
 use super::route::with_query;
 use super::wire::{MergeRequest, User};
+use crate::forge::optional::{accepted, leave_out, optional};
 use crate::forge::{
     ForgeError, ForgeResult, MergeRequestPlan, MergeRequestRef, Mergeability, MrFacts, MrState, OpenMergeRequest, PipelineState,
 };
@@ -24,7 +25,7 @@ impl Repository<'_> {
         if let Some(found) = self.merge_request_of(&plan.branch).await? {
             return Ok(reference(found));
         }
-        let body = json!({
+        let mut body = json!({
             "source_branch": plan.branch,
             "target_branch": self.project.target_branch,
             "title": plan.title,
@@ -32,6 +33,12 @@ impl Repository<'_> {
             "remove_source_branch": false,
             "squash": false,
         });
+        if !plan.labels.is_empty() {
+            body["labels"] = json!(plan.labels.join(","));
+        }
+        if !plan.reviewers.is_empty() {
+            body["reviewer_ids"] = json!(self.user_ids(&plan.reviewers).await?);
+        }
         let reply = self.post("open a merge request", "merge_requests", &body).await?;
         match reply.status {
             200..300 => reply.parse().map(reference),
@@ -41,6 +48,20 @@ impl Repository<'_> {
             409 => self.adopt_merge_request(plan, &reply).await,
             _ => Err(self.write_error(&reply, "merge requests")),
         }
+    }
+
+    /// GitLab takes reviewers only by their ids, and takes no groups.
+    async fn user_ids(&self, names: &[String]) -> ForgeResult<Vec<u64>> {
+        let mut ids = Vec::new();
+        for name in names {
+            let answer = self.gitlab.client.get("find a reviewer", &with_query("users", &[("username", name.as_str())])).await;
+            let Some(users) = optional(name, answer.and_then(accepted).and_then(|reply| reply.parse::<Vec<User>>()))? else { continue };
+            match users.first() {
+                Some(user) => ids.push(user.id),
+                None => leave_out(name, "GitLab has no user with this name"),
+            }
+        }
+        Ok(ids)
     }
 
     /// "Another open merge request already exists for this source branch: !7"
