@@ -50,6 +50,16 @@ pub(super) struct Job {
     /// Only the order of these numbers matters.
     pub started: i64,
     pub ended: i64,
+    pub run_state: RunState,
+}
+
+/// The result of a whole run. It can pass with a failed job, if that job has `continue-on-error`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum RunState {
+    Underway,
+    Passed,
+    /// It has not passed, or the forge does not say. Its jobs decide.
+    Other,
 }
 
 impl Check {
@@ -57,6 +67,10 @@ impl Check {
     /// ended before its start, because it may be a gate that only collects their results. The first bad result is the cause.
     fn judged_by_its_run(self, all: &[Self]) -> Self {
         let Some(job) = &self.job else { return self };
+        let is_skipped = self.state == CheckState::Skipped;
+        if is_skipped && job.run_state == RunState::Passed {
+            return self;
+        }
         let others = all.iter().filter_map(|other| Some((other, other.job.as_ref()?)));
         let causes = others.filter(|(other, its)| {
             let may_be_cause = match self.state {
@@ -67,10 +81,11 @@ impl Check {
             may_be_cause && its.workflow == job.workflow && other.name != self.name
         });
         let first = causes.min_by_key(|(other, its)| (other.state < CheckState::Canceled, its.ended, Reverse(other.state)));
-        match first {
-            Some((cause, _)) => Self { state: cause.state, cause: Some(cause.name.clone()), ..self },
-            None => self,
-        }
+        let Some((cause, _)) = first else { return self };
+        // Only the end of the run shows whether the cause was allowed to fail.
+        let is_undecided = is_skipped && cause.state >= CheckState::Canceled && job.run_state == RunState::Underway;
+        let state = if is_undecided { CheckState::Underway } else { cause.state };
+        Self { state, cause: Some(cause.name.clone()), ..self }
     }
 }
 

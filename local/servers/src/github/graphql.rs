@@ -48,16 +48,12 @@ impl World {
                 settings
             }
             "query Files" => json!({ "object": self.files(variables, text(&call.body["query"]).contains("{ text }"), errors).await? }),
-            "query Checks" => {
+            operation @ ("query Checks" | "query Output") => {
+                let view = if operation == "query Checks" { Self::check_view } else { Self::output_view };
                 let of_commit = self.checks.iter().enumerate().filter(|(_, check)| variables["commit"] == check.commit);
-                let nodes: Vec<Value> = of_commit.map(|(at, _)| self.check_view(at)).collect();
+                let nodes: Vec<Value> = of_commit.map(|(at, _)| view(self, at)).collect();
                 let rollup = (!nodes.is_empty()).then(|| json!({ "contexts": page(&nodes, &variables["after"]) }));
                 json!({ "object": { "statusCheckRollup": rollup } })
-            }
-            "query Output" => {
-                let of_commit = self.checks.iter().enumerate().filter(|(_, check)| variables["commit"] == check.commit);
-                let nodes: Vec<Value> = of_commit.map(|(at, _)| self.output_view(at)).collect();
-                json!({ "object": { "statusCheckRollup": { "contexts": { "nodes": nodes } } } })
             }
             "query Pulls" => {
                 let is_asked = |pull: &Pull| {
@@ -89,8 +85,24 @@ impl World {
         json!({
             "startedAt": started, "completedAt": ended,
             "__typename": "CheckRun", "databaseId": at + 1, "name": check.name, "status": status, "conclusion": check.result, "detailsUrl": self.url,
-            "checkSuite": { "workflowRun": { "databaseId": first + 1, "event": "pull_request", "workflow": { "id": "ci" } } },
+            "checkSuite": {
+                "conclusion": self.run_result(&check.commit),
+                "workflowRun": { "databaseId": first + 1, "event": "pull_request", "workflow": { "id": "ci" } },
+            },
         })
+    }
+
+    /// `None` while a job of the commit runs.
+    fn run_result(&self, commit: &str) -> Option<&'static str> {
+        let mut result = "SUCCESS";
+        for job in self.checks.iter().filter(|check| check.commit == commit && !check.is_status) {
+            match job.result? {
+                "SUCCESS" | "SKIPPED" | "NEUTRAL" => {}
+                "FAILURE" if job.may_fail => {}
+                bad => result = bad,
+            }
+        }
+        Some(result)
     }
 
     fn output_view(&self, at: usize) -> Value {

@@ -54,6 +54,8 @@ pub struct Check {
     pub result: Option<&'static str>,
     pub is_status: bool,
     pub has_steps: bool,
+    /// The job has `continue-on-error`, so its failure does not fail its run.
+    pub may_fail: bool,
     pub attempt: u64,
     pub log: String,
     /// Path and message of an annotation. A status has them as its description.
@@ -235,6 +237,7 @@ impl World {
                 result,
                 is_status: false,
                 has_steps: true,
+                may_fail: false,
                 attempt: 1,
                 log: String::new(),
                 message: None,

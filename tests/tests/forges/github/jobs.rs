@@ -1,6 +1,6 @@
 //! A required job, and the other jobs of its run.
 
-use adapters::forge::{JobFailure, PipelineState, Rerun, TargetHealth};
+use adapters::forge::{ArmAnswer, JobFailure, PipelineState, Rerun, TargetHealth};
 
 use super::as_user;
 
@@ -47,4 +47,36 @@ async fn a_skipped_job_makes_the_target_red_only_after_an_earlier_failure() {
         }
         assert_eq!(tested.forge.target_health(&tested.project, &head).await, Ok(expected), "{jobs:?}");
     }
+}
+
+#[tokio::test]
+async fn a_job_that_may_fail_does_not_fail_a_skipped_one() {
+    let tested = as_user().await;
+    let (head, proposal) = (tested.head().await, tested.propose(1).await);
+    for commit in [&head, &proposal.head] {
+        tested.github().await.report_job(commit, "nightly", Some("FAILURE")).may_fail = true;
+        tested.github().await.report(commit, Some("SKIPPED"));
+    }
+    assert_eq!(tested.forge.target_health(&tested.project, &head).await, Ok(TargetHealth::Green));
+    let state_with = async |result| {
+        tested.github().await.report_job(&proposal.head, "docs", result);
+        tested.facts_when(&proposal, "the facts", |_| true).await.pipeline
+    };
+    assert_eq!(state_with(None).await, PipelineState::Underway, "only the end of the run shows that the job may fail");
+    assert_eq!(state_with(Some("FAILURE")).await, PipelineState::Failed);
+    assert_eq!(state_with(Some("SUCCESS")).await, PipelineState::Passed);
+    assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Merged);
+}
+
+#[tokio::test]
+async fn the_log_of_a_job_on_a_later_page_is_read() {
+    let tested = as_user().await;
+    let proposal = tested.propose(1).await;
+    for name in ["linux", "macos", "windows"] {
+        tested.github().await.report_job(&proposal.head, name, Some("SUCCESS"));
+    }
+    tested.github().await.report(&proposal.head, Some("FAILURE")).log = "Error: no such image".to_owned();
+    let facts = tested.facts_when(&proposal, "the facts", |_| true).await;
+    let jobs = tested.forge.job_output(&tested.project, &facts).await.expect("an answer");
+    assert_eq!(jobs.iter().map(|job| job.log.trim()).collect::<Vec<_>>(), ["Error: no such image"]);
 }

@@ -4,7 +4,7 @@ use reqwest::Url;
 use serde::Deserialize;
 
 use super::repository::Repository;
-use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks, Job};
+use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks, Job, RunState};
 use crate::forge::{ForgeResult, JobFailure, TargetHealth};
 
 /// How Gitea Actions, Forgejo Actions and Woodpecker begin the description of a run that was cancelled or declined, in lower case.
@@ -46,7 +46,7 @@ impl Status {
             _ => CheckState::Underway,
         };
         let url = Url::parse(base).and_then(|base| base.join(&self.target_url)).ok().filter(|_| !self.target_url.is_empty());
-        let job = workflow_of(&self.context).map(|workflow| Job { workflow, started: self.id, ended: self.id });
+        let job = workflow_of(&self.context).map(|workflow| Job { workflow, started: self.id, ended: self.id, run_state: RunState::Other });
         Check {
             name: self.context,
             word: self.status,

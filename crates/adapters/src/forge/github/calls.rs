@@ -14,6 +14,8 @@ use crate::forge::http::client::too_large;
 use crate::forge::http::reply::{Reply, words};
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
+/// GitHub supports this version of its REST API until 10 March 2028.
+pub(super) const API_VERSION: &str = "2022-11-28";
 /// Most pages of one list.
 pub(super) const PAGES_MAX: usize = 200;
 /// GitHub can refuse a new token for five seconds, until all its servers know it.
@@ -170,7 +172,7 @@ impl GitHub {
         let mut headers = HeaderMap::new();
         headers.insert(AUTHORIZATION, token);
         headers.insert(ACCEPT, HeaderValue::from_static("application/vnd.github+json"));
-        headers.insert("x-github-api-version", HeaderValue::from_static("2022-11-28"));
+        headers.insert("x-github-api-version", HeaderValue::from_static(API_VERSION));
         self.client.exchange(order, headers, read).await
     }
 

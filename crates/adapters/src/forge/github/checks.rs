@@ -8,7 +8,7 @@ use time::format_description::well_known::Rfc3339;
 
 use super::calls::{PAGES_MAX, Page, too_many_pages};
 use super::repository::Repository;
-use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks, Job};
+use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks, Job, RunState};
 use crate::forge::{ForgeResult, TargetHealth};
 
 const CHECKS: &str = "query Checks($owner: String!, $name: String!, $commit: GitObjectID!, $after: String) { \
@@ -16,7 +16,7 @@ const CHECKS: &str = "query Checks($owner: String!, $name: String!, $commit: Git
     contexts(first: 100, after: $after) { pageInfo { hasNextPage endCursor } nodes { __typename \
     ... on StatusContext { context state targetUrl } \
     ... on CheckRun { databaseId name status conclusion detailsUrl startedAt completedAt \
-    checkSuite { workflowRun { databaseId event workflow { id } } } } \
+    checkSuite { conclusion workflowRun { databaseId event workflow { id } } } } \
     } } } } } } }";
 
 /// A check run or a status.
@@ -38,6 +38,11 @@ fn check_of(node: &Value) -> Check {
         workflow: json!([run["workflow"], run["event"]]).to_string(),
         started: time("startedAt").unwrap_or(i64::MIN),
         ended: time("completedAt").unwrap_or(i64::MAX),
+        run_state: match node["checkSuite"]["conclusion"].as_str() {
+            None => RunState::Underway,
+            Some("SUCCESS") => RunState::Passed,
+            Some(_) => RunState::Other,
+        },
     });
     let (name, url) = (first(&["context", "name"]).unwrap_or_default(), first(&["targetUrl", "detailsUrl"]));
     Check { name, word, state, url, description: String::new(), run: run["databaseId"].as_u64(), job, cause: None }
@@ -56,18 +61,22 @@ fn checks_of(mut nodes: Vec<Value>, names: &BTreeSet<String>) -> Checks {
 
 impl Repository<'_> {
     pub async fn checks(&self, commit: &str, names: &BTreeSet<String>) -> ForgeResult<Checks> {
-        const CALL: &str = "read the checks";
+        Ok(checks_of(self.contexts("read the checks", CHECKS, commit).await?, names))
+    }
+
+    /// The check runs and statuses of a commit, from all pages of this query.
+    pub async fn contexts(&self, call: &'static str, query: &str, commit: &str) -> ForgeResult<Vec<Value>> {
         let (mut nodes, mut after) = (Vec::new(), None::<String>);
         for _ in 0..PAGES_MAX {
-            let graph = self.query(CALL, CHECKS, json!({ "commit": commit, "after": after })).await?;
+            let graph = self.query(call, query, json!({ "commit": commit, "after": after })).await?;
             let page: Option<Page<Value>> = graph.take("/repository/object/statusCheckRollup/contexts")?;
             after = page.as_ref().and_then(Page::next);
             nodes.extend(page.into_iter().flat_map(|page| page.nodes));
             if after.is_none() {
-                return Ok(checks_of(nodes, names));
+                return Ok(nodes);
             }
         }
-        Err(too_many_pages(CALL))
+        Err(too_many_pages(call))
     }
 
     pub async fn target_health(&self, commit: &str) -> ForgeResult<TargetHealth> {

@@ -2,17 +2,18 @@
 //! never read.
 
 use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::calls::Page;
+use super::calls::API_VERSION;
 use super::repository::Repository;
 use crate::forge::http::client::logs::JOBS_MAX;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::{ForgeResult, JobOutput};
 
-const OUTPUT: &str = "query Output($owner: String!, $name: String!, $commit: GitObjectID!) { \
+const OUTPUT: &str = "query Output($owner: String!, $name: String!, $commit: GitObjectID!, $after: String) { \
     repository(owner: $owner, name: $name) { object(oid: $commit) { ... on Commit { statusCheckRollup { \
-    contexts(first: 100) { nodes { __typename ... on StatusContext { context description } \
+    contexts(first: 100, after: $after) { pageInfo { hasNextPage endCursor } nodes { __typename \
+    ... on StatusContext { context description } \
     ... on CheckRun { databaseId name conclusion title summary annotations(first: 30) { nodes { annotationLevel path message } } } \
     } } } } } } }";
 
@@ -29,8 +30,7 @@ fn messages(node: &Value) -> String {
 impl Repository<'_> {
     pub async fn job_output(&self, commit: &str) -> ForgeResult<Vec<JobOutput>> {
         let checks = self.checks(commit, &self.rules().await?.checks).await?;
-        let graph = self.query("read the output of the checks", OUTPUT, json!({ "commit": commit })).await?;
-        let nodes = graph.take::<Page<Value>>("/repository/object/statusCheckRollup/contexts")?.nodes;
+        let nodes = self.contexts("read the output of the checks", OUTPUT, commit).await?;
         let mut all = Vec::new();
         for check in checks.failed().take(JOBS_MAX) {
             let same = nodes
@@ -50,7 +50,7 @@ impl Repository<'_> {
     async fn log(&self, job: u64) -> ForgeResult<String> {
         let mut headers = HeaderMap::new();
         headers.insert(AUTHORIZATION, self.github.token(self.project).await?);
-        headers.insert("x-github-api-version", HeaderValue::from_static("2022-11-28"));
+        headers.insert("x-github-api-version", HeaderValue::from_static(API_VERSION));
         let path = format!("{}repos/{}/actions/jobs/{job}/logs", self.github.roots.rest, encoded_path(&self.settings.name_with_owner));
         Ok(self.github.client.log_at(&path, headers).await)
     }

@@ -20,10 +20,10 @@ impl Client {
         self.log_at(&format!("{}/{route}", self.api.root), self.signature.clone()).await
     }
 
-    /// Empty if the log cannot be read in a fifth of a call's time. The circuit does not count that, because Muster works without logs.
+    /// Empty if the log cannot be read in half of a call's time. The circuit does not count that, because Muster works without logs.
     pub async fn log_at(&self, path: &str, headers: HeaderMap) -> String {
         let late = |_| Err(ForgeError::Unreachable { detail: "the log is too long, or comes too slowly".into() });
-        tokio::time::timeout(self.call_timeout / 5, self.end_of(path, headers)).await.unwrap_or_else(late).unwrap_or_else(|error| {
+        tokio::time::timeout(self.call_timeout / 2, self.end_of(path, headers)).await.unwrap_or_else(late).unwrap_or_else(|error| {
             tracing::warn!(event = "job_output_unread", %error);
             String::new()
         })
