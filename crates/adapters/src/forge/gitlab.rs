@@ -16,6 +16,7 @@ mod hooks;
 mod jobs;
 mod merge;
 mod merge_requests;
+mod pipeline_risks;
 mod pipelines;
 mod preflight;
 mod push_rules;

@@ -90,7 +90,7 @@ pub struct Preflight {
     pub refusals: Vec<String>,
     /// Settings that hinder or endanger merging, in full sentences; empty if all is well.
     pub problems: Vec<String>,
-    /// Possible problems that Muster has no right to verify. They do not make `doctor` fail.
+    /// Risks, and possible problems that Muster cannot verify. They do not make `doctor` fail.
     pub warnings: Vec<String>,
     /// The forge merges only a branch that has the head of the target branch. `false` also if Muster may not read this setting.
     pub must_be_up_to_date: bool,

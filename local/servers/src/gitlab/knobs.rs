@@ -25,7 +25,7 @@ pub struct Knobs {
     pub train_drops: u32,
     /// Merge requests claim to have been opened this much earlier.
     pub opened_earlier_s: u64,
-    /// The project's path after it was moved. REST still finds it by number, GraphQL only by this path.
+    /// The project's path after it was moved. REST also finds it by its number and its old path, GraphQL only by this path.
     pub moved_to: Option<String>,
     /// Time for which a mergeability check stays at one step if no call reads it.
     pub check_step_ms: u64,

@@ -102,6 +102,7 @@ impl FromRequest<Arc<App>> for Call {
         if let Some((_, id)) = path.iter().find(|(key, _)| key == "id")
             && *id != app.project.id.to_string()
             && *id != app.project.path
+            && *id != app.path(&app.world())
         {
             return Err(ApiError::not_found("Project"));
         }

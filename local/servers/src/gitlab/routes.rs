@@ -43,6 +43,8 @@ fn project_routes() -> Router<Arc<App>> {
     Router::new()
         .route("/", get(project::project))
         .route("/hooks", get(project::hooks))
+        .route("/protected_branches", get(project::protected_branches))
+        .route("/ci/lint", get(project::lint))
         .route("/push_rule", get(project::push_rule))
         .route("/repository/branches/{branch}", get(repository::branch).delete(repository::delete_branch))
         .route("/repository/commits", get(commits::list).post(commits::create))

@@ -119,6 +119,20 @@ pub(crate) async fn push_rule(call: Call) -> ApiResult {
     Ok(ok(json!({ "reject_unsigned_commits": call.app.world().knobs.project.reject_unsigned_commits })))
 }
 
+/// `GET protected_branches`
+pub(crate) async fn protected_branches(call: Call) -> ApiResult {
+    let patterns = call.app.world().knobs.project.protected_branches.clone();
+    let names = [&call.app.project.target_branch].into_iter().chain(&patterns);
+    let all: Vec<Value> = names.zip(1..).map(|(name, id)| json!({ "id": id, "name": name, "allow_force_push": false })).collect();
+    Ok(super::paging::paged(&call, &all))
+}
+
+/// `GET ci/lint`
+pub(crate) async fn lint(call: Call) -> ApiResult {
+    let errors = call.app.world().knobs.project.ci_errors.clone();
+    Ok(ok(json!({ "valid": errors.is_empty(), "errors": errors, "warnings": [] })))
+}
+
 /// `GET hooks`
 pub(crate) async fn hooks(call: Call) -> ApiResult {
     let hooks: Vec<Value> = hook(&call).into_iter().collect();

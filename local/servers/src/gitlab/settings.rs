@@ -47,6 +47,10 @@ pub struct Settings {
     pub refused_branch: Option<String>,
     /// Every commit is refused with this text, as GitLab does for a full repository or an unverified committer.
     pub commit_refusal: Option<String>,
+    /// Patterns that are protected besides the target branch. They are only shown.
+    pub protected_branches: Vec<String>,
+    /// Errors of the CI configuration. Only its check shows them.
+    pub ci_errors: Vec<String>,
     /// Approvals that a merge request needs (GitLab Premium).
     pub approvals_required: u32,
     /// The project merges by a merge train (GitLab Premium).
@@ -75,6 +79,8 @@ impl Default for Settings {
             prohibited_path: None,
             reject_unsigned_commits: false,
             commit_refusal: None,
+            protected_branches: Vec::new(),
+            ci_errors: Vec::new(),
             approvals_required: 0,
             merge_trains: false,
             lfs_path: None,

@@ -165,3 +165,34 @@ async fn the_preflight_checks_the_read_calls_of_a_round() {
     let found = problems(&world).await;
     assert!(found.len() == 1 && found[0].contains("cannot read the files"), "{found:?}");
 }
+
+#[tokio::test]
+async fn a_project_with_sha_256_ids_is_refused() {
+    let world = World::new().await;
+    world.standin.inject(Fault::new("GET", "/projects/", FaultEffect::json(200, r#"{"id":7,"repository_object_format":"sha256"}"#)));
+    assert_eq!(refusals(&world).await, ["The project uses SHA-256 ids, and Muster needs SHA-1."]);
+}
+
+#[tokio::test]
+async fn a_protection_of_the_branches_of_batches_gets_a_warning() {
+    let world = World::new().await;
+    for (pattern, is_risk) in [("muster/*", true), ("muster/prod/*", true), ("*", true), ("release/*", false), ("*-stable", false)] {
+        world.standin.set_knobs(|knobs| knobs.project.protected_branches = vec![pattern.to_owned()]);
+        let found = world.gitlab.preflight(&world.project).await.unwrap();
+        let warns = found.warnings.concat().contains("gets the protected variables");
+        assert_eq!((warns, found.problems.len()), (is_risk, 0), "{pattern}: {found:?}");
+    }
+    world.standin.inject(Fault::new("GET", "/protected_branches", FaultEffect::json(403, r#"{"message":"403 Forbidden"}"#)));
+    assert_eq!(problems(&world).await, Vec::<String>::new());
+}
+
+#[tokio::test]
+async fn an_include_that_musters_user_cannot_read_gets_a_warning() {
+    let world = World::new().await;
+    let denied = "Project `acme/templates` not found or access denied!";
+    for (error, count) in [(denied, 1), ("Please provide content of .gitlab-ci.yml", 0)] {
+        world.standin.set_knobs(|knobs| knobs.project.ci_errors = vec![error.to_owned()]);
+        let warnings = world.gitlab.preflight(&world.project).await.unwrap().warnings;
+        assert!(warnings.len() == count && warnings.iter().all(|warning| warning.contains(denied)), "{warnings:?}");
+    }
+}

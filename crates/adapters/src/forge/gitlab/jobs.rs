@@ -155,7 +155,8 @@ impl Repository<'_> {
         })
     }
 
-    /// `kind` is `jobs` or `bridges`. Runs that a later run of the same job replaced are listed only with the filter `include_retried`.
+    /// `kind` is `jobs` or `bridges`. GitLab 19.2 deprecates `bridges` for `trigger_jobs`, which older versions lack.
+    /// Runs that a later run of the same job replaced are listed only with the filter `include_retried`.
     async fn jobs(&self, pipeline: u64, kind: &str, filters: &[(&str, &str)]) -> ForgeResult<Vec<Job>> {
         let query = [filters, &[("per_page", "100")]].concat();
         let reply = self.get("list jobs", &with_query(&format!("pipelines/{pipeline}/{kind}"), &query)).await?;

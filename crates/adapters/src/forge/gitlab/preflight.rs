@@ -40,8 +40,13 @@ impl Repository<'_> {
         problems.extend(self.approval_problems().await?);
         problems.extend(self.push_rule_problems().await?);
         problems.extend(self.hook_problems().await?);
+        let mut warnings = Vec::new();
+        if settings.has_pipelines() {
+            warnings.extend(self.protection_warning().await?);
+            warnings.extend(self.configuration_warning().await?);
+        }
         let must_be_up_to_date = slow_merges(&settings).is_some();
-        Ok(Preflight { project_id: settings.id, refusals, problems, warnings: Vec::new(), must_be_up_to_date })
+        Ok(Preflight { project_id: settings.id, refusals, problems, warnings, must_be_up_to_date })
     }
 
     /// Makes the reads of a round once: a token may see the project but not its files or pipelines.
@@ -76,6 +81,7 @@ fn hopeless_settings(settings: &Settings, project: &ProjectRef) -> Vec<String> {
         (settings.merge_requests_access_level.as_deref() == Some("disabled"), "Merge requests are disabled in the project; enable them"),
         (settings.only_allow_merge_if_pipeline_succeeds == Some(true) && !settings.has_pipelines(), no_pipelines),
         (!project.named_checks().is_empty(), named_checks),
+        (settings.repository_object_format.as_deref() == Some("sha256"), "The project uses SHA-256 ids, and Muster needs SHA-1"),
     ])
 }
 

@@ -13,6 +13,7 @@ use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 pub(super) struct Settings {
     pub id: u64,
     pub archived: Option<bool>,
+    pub repository_object_format: Option<String>,
     pub squash_option: Option<String>,
     pub merge_method: Option<String>,
     pub merge_trains_enabled: Option<bool>,
