@@ -4,6 +4,7 @@
 
 mod files;
 mod lines;
+mod secrets;
 
 use std::collections::BTreeSet;
 
@@ -11,6 +12,7 @@ use crate::answers::FailedJob;
 use crate::ids::OperationId;
 use files::{Files, Owners};
 use lines::{Tone, cleaned, is_end, shortened, tone, words};
+use secrets::without_secrets;
 
 /// A line that names a file is the heading of the next errors, until this many other lines have followed it.
 const HEADING_LINES: usize = 3;
@@ -58,8 +60,7 @@ pub fn findings(jobs: &[JobOutput], members: &[(OperationId, Vec<&str>)], lines_
     let of_job = |job: &JobOutput| errors(&files, &job.messages, true).into_iter().chain(errors(&files, &job.log, false)).collect();
     let found: Vec<Vec<Error>> = jobs.iter().map(of_job).collect();
     if members.len() == 1 {
-        let best = jobs.iter().zip(&found).min_by_key(|(_, errors)| errors.is_empty());
-        return Findings { named: Vec::new(), job: best.map(|(job, errors)| for_requester(job, errors, &files, lines_max)) };
+        return Findings { named: Vec::new(), job: for_requester(jobs, &found, &files, lines_max) };
     }
     let has_explicit = found.iter().flatten().any(|error| error.is_explicit);
     let named: Owners =
@@ -68,15 +69,46 @@ pub fn findings(jobs: &[JobOutput], members: &[(OperationId, Vec<&str>)], lines_
     Findings { named: named.into_iter().filter(|_| is_some).map(|at| members[at].0.clone()).collect(), job: None }
 }
 
-fn for_requester(job: &JobOutput, errors: &[Error], files: &Files<'_>, lines_max: usize) -> FailedJob {
-    let mut seen = BTreeSet::new();
-    let lines = errors.iter().map(|error| shortened(&files.without_others(&error.text))).filter(|line| seen.insert(line.clone()));
+/// The first errors about the request's files. If there are none, the last errors of a job: the request has failed alone, so it is
+/// their cause.
+fn for_requester(jobs: &[JobOutput], found: &[Vec<Error>], files: &Files<'_>, lines_max: usize) -> Option<FailedJob> {
+    let (job, lines) = match jobs.iter().zip(found).find(|(_, errors)| !errors.is_empty()) {
+        Some((job, errors)) => (job, shown(errors.iter().map(|error| &error.text), files, lines_max)),
+        None => {
+            let (job, errors) = jobs.iter().map(|job| (job, general_errors(files, job))).min_by_key(|(_, errors)| errors.is_empty())?;
+            (job, shown(errors.iter().rev(), files, lines_max).into_iter().rev().collect())
+        }
+    };
     let is_link = |url: &String| {
         url.len() <= URL_BYTES_MAX
             && url.bytes().all(|byte| byte.is_ascii_graphic())
             && (url.starts_with("https://") || url.starts_with("http://"))
+            && without_secrets(url) == *url
     };
-    FailedJob { name: shortened(&cleaned(&job.name)), url: job.url.clone().filter(is_link), lines: lines.take(lines_max).collect() }
+    Some(FailedJob { name: shortened(&without_secrets(&cleaned(&job.name))), url: job.url.clone().filter(is_link), lines })
+}
+
+/// The first different lines, as a requester may read them.
+fn shown<'l>(lines: impl Iterator<Item = &'l String>, files: &Files<'_>, lines_max: usize) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    let lines = lines.map(|line| shortened(&files.without_others(&without_secrets(line))));
+    lines.filter(|line| seen.insert(line.clone())).take(lines_max).collect()
+}
+
+/// The errors of the log, or else the messages. A line that begins with another file is about that file, and is left out.
+fn general_errors(files: &Files<'_>, job: &JobOutput) -> Vec<String> {
+    let may_show = |line: &str| !line.is_empty() && !line.starts_with(['$', '+']) && !is_end(line) && !files.begins_with_other(line);
+    let (mut found, mut is_script, mut follows_colon) = (Vec::new(), false, false);
+    for line in job.log.lines().map(cleaned).filter(|line| !line.is_empty()) {
+        // Actions prints the script and the variables of a step before it runs them.
+        is_script = line.starts_with("##[group]Run ") || (is_script && line != "##[endgroup]");
+        let is_detail = std::mem::take(&mut follows_colon);
+        if !is_script && may_show(&line) && (is_detail || tone(&line) == Some(Tone::Error) || line.contains("no such ")) {
+            follows_colon = line.ends_with(':');
+            found.push(line);
+        }
+    }
+    if found.is_empty() { job.messages.lines().map(cleaned).filter(|line| may_show(line)).collect() } else { found }
 }
 
 /// The errors about the members' files, in their order.

@@ -79,5 +79,16 @@ async fn a_log_that_misleads_convicts_nobody() {
         assert_eq!(run_batch(&journey).await, expected);
     }
     assert_eq!(journey.world.rows::<String>("SELECT subject_id FROM operation WHERE status <> 3", ()).await, ["mallory"]);
-    assert_eq!(journey.world.count("merge_batch WHERE failed_job LIKE '%ann%'").await, 0, "no line is about the file of mallory");
+    assert_eq!(journey.world.count("merge_batch WHERE failed_job LIKE '%ann%'").await, 0, "no line names the file of another request");
+}
+
+#[tokio::test]
+async fn the_requester_reads_an_error_that_names_no_file_but_not_its_password() {
+    let journey = with_log("Checking the roles\nError: https://deploy:hunter2@vault.example/v1 has no role for mallory\n").await;
+    let api = Api::of(&journey.world);
+    let bad = api.grant(ALICE, "mallory").await;
+    assert_eq!(run_batch(&journey).await, "mallory");
+    let failed = api.get(ALICE, &format!("/requests/{bad}")).await.body;
+    assert_eq!(failed["failed_job"]["lines"], json!(["Error: https://[secret]@vault.example/v1 has no role for mallory"]), "{failed}");
+    assert_eq!(journey.world.count("merge_batch WHERE failed_job LIKE '%hunter2%'").await, 0);
 }

@@ -87,7 +87,11 @@ impl<'p> Files<'p> {
 
     /// A name without a folder counts only at the start. Later in a line it can be a part of a member's chart.
     pub fn has_others(&self, line: &str) -> bool {
-        words(line).any(|word| self.is_other(word)) || words(line).next().is_some_and(|word| self.is_other_of_same_kind(word))
+        words(line).any(|word| self.is_other(word)) || self.begins_with_other(line)
+    }
+
+    pub fn begins_with_other(&self, line: &str) -> bool {
+        words(line).next().is_some_and(|word| self.is_other_of_same_kind(word))
     }
 
     /// The path of another file can contain the name of another person.

@@ -104,3 +104,45 @@ fn a_requester_reads_nothing_of_another_file_that_is_named_without_its_folder() 
     let log = "ann.json: error: same key as bob.json\neve.json: error: eve is too old";
     assert_eq!(shown(job(log), "access/ann.json", 10).lines, ["ann.json: error: same key as [another file]"]);
 }
+
+#[test]
+fn a_request_that_failed_alone_shows_the_last_errors_although_they_name_no_file() {
+    let path = "apps/shop/values.yaml";
+    let helm = "Error: execution error at (shop/templates/deployment.yaml:9:18): the tag latest is not allowed";
+    let schema = "Error: values don't meet the schema of:\nshop:\n- at '/tag': 'latest' does not match";
+    for (log, expected) in [
+        (format!("{helm}\n\nUse --debug to see more\n"), helm.replace("shop/templates/deployment.yaml", "[another file]")),
+        (format!("{schema}\nCleaning up\n"), schema.to_owned()),
+        ("Checking the images\nno such manifest: shop:v9\n".to_owned(), "no such manifest: shop:v9".to_owned()),
+        ("error: 1\nerror: 2\nerror: 3\napps/bank/values.yaml: error: 4\nerror: 5\n".to_owned(), "error: 2\nerror: 3\nerror: 5".to_owned()),
+        ("##[group]Run check\ncheck || echo failed\n##[endgroup]\nError: too old\n".to_owned(), "Error: too old".to_owned()),
+    ] {
+        for log in in_runners(&log, &[path]) {
+            assert_eq!(shown(job(&log), path, 3).lines.join("\n"), expected, "{log}");
+        }
+    }
+    assert_eq!(shown(JobOutput { messages: "The image is absent".into(), ..job("") }, path, 3).lines, ["The image is absent"]);
+}
+
+#[test]
+fn a_requester_reads_no_credential() {
+    let token = |start: &str| format!("{start}{}", "A1b2".repeat(6));
+    for (said, expected) in [
+        ("cannot reach https://deploy:hunter2@vault.example/v1", "cannot reach https://[secret]@vault.example/v1"),
+        ("mysql://root:hu/nt@er2@db:3306 and https://hunter2@git/a", "mysql://[secret]@db:3306 and https://[secret]@git/a"),
+        ("DB_PASSWORD=hunter2 login --api-key hunter2 ended", "DB_PASSWORD=[secret] login --api-key [secret] ended"),
+        (r#"sent {"clientSecret": "hunter 2", "user": "ci"}"#, r#"sent {"clientSecret": "[secret]", "user": "ci"}"#),
+        ("GET https://store/a?sv=1&sig=hunter2 gave 403", "GET https://store/a?sv=1&sig=[secret] gave 403"),
+        ("-H 'Authorization: Basic hunter2' or Bearer hunter2", "-H 'Authorization: [secret]' or Bearer [secret]"),
+        (format!("{} ({}) {}", token("ghp_"), token("glpat-"), token("eyJ")).as_str(), "[secret] ([secret]) [secret]"),
+        ("-----BEGIN RSA PRIVATE KEY----- hunter2", "-----BEGIN RSA PRIVATE KEY-----[secret]"),
+    ] {
+        for heading in ["Checking apps/shop.yaml", "Deploying"] {
+            assert_eq!(shown(job(&format!("{heading}\nError: {said}")), "apps/shop.yaml", 10).lines, [format!("Error: {expected}")]);
+        }
+    }
+    let harmless = "Error: oci://registry:5000/shop@sha256:12ab lacks the secret \"db\" of user:ann@example.com, é";
+    assert_eq!(shown(job(harmless), "apps/shop.yaml", 10).lines, [harmless]);
+    let linked = JobOutput { url: Some("https://ci.example/1?token=hunter2".into()), ..job("") };
+    assert_eq!(shown(linked, "apps/shop.yaml", 10).url, None);
+}
