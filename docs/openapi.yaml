@@ -761,6 +761,7 @@ paths:
                          unlock, bind, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
+                all: { type: [boolean, "null"], description: "For `pause`, in place of `partition`: all open partitions." }
                 required_checks:
                   description: >-
                     For `set_partition`: the checks that must pass besides those that the forge requires. An empty list allows a merge
@@ -1662,7 +1663,7 @@ components:
             name: { type: string }
             url: { $ref: "#/components/schemas/TextOrNull" }
             lines:
-              description: Its errors about the request's files, as plain text. At most `log_lines` of the partition.
+              description: Its errors about the request's files, or else its last errors, as plain text. At most `log_lines` of the partition.
               type: array
               items: { type: string }
         next:

@@ -886,6 +886,13 @@
   replacement: "false"
   killers: [ops::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
 
+- id: R-move-waits-for-batch
+  what: "only a renamed branch can be left during a batch"
+  file: shared/src/transactions/set_partition/mod.rs
+  text: "self.wish.renamed_from.as_ref() == Some(&now.target_branch)"
+  replacement: "true"
+  killers: [ops::partitions::the_target_branch_cannot_change_during_a_batch]
+
 - id: S-folder-earlier-merge
   what: "a merge before the batch began is not the cause"
   statement: batch.find_merge_of_sibling
@@ -3989,6 +3996,13 @@
   text: "other.state > CheckState::Skipped"
   replacement: "false"
   killers: [contract::github::a_skipped_job_passes_only_if_the_other_jobs_of_its_run_have_passed, github::jobs::a_skipped_job_does_not_pass_while_the_failed_one_runs_again]
+
+- id: R-skipped-in-passed-run
+  what: "a job that may fail does not fail a skipped job"
+  file: crates/adapters/src/forge/checks.rs
+  text: "job.run_state == RunState::Passed"
+  replacement: "false"
+  killers: [github::jobs::a_job_that_may_fail_does_not_fail_a_skipped_one]
 
 - id: R-target-later-failure
   what: "a job that fails after a required job was skipped does not make the target branch red"

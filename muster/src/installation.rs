@@ -11,6 +11,8 @@ use crate::remote::Remote;
 pub const CONFIGURATION: &str = "muster.toml";
 /// The address of the running server, and an operator's token for it. The server locks this file.
 const SERVER: &str = "server";
+/// The forge's number of the repository, which survives a rename.
+const PROJECT_ID: &str = "project-id";
 
 pub struct Installation {
     pub folder: PathBuf,
@@ -19,8 +21,35 @@ pub struct Installation {
 impl Installation {
     /// All checkouts of a repository share one folder. `None`: the user has no home.
     pub fn of(remote: &Remote) -> Option<Self> {
-        let name = format!("{}/{}", remote.site.split_once("://")?.1, remote.path).to_lowercase().replace('/', "+");
-        Some(Self { folder: home::data()?.join(name.replace(|one: char| !one.is_ascii_alphanumeric() && !"+-.".contains(one), "_")) })
+        let (data, name) = (home::data()?, folder_name(&remote.site, &remote.path));
+        // After a rename of the repository, a file with the new name contains the name of the folder.
+        let name = fs::read_to_string(data.join(&name)).unwrap_or(name);
+        Some(Self { folder: data.join(name.trim()) })
+    }
+
+    /// The complete installations for repositories on the host of this remote.
+    pub fn on_host_of(remote: &Remote) -> Vec<Self> {
+        let host = folder_name(&remote.site, "");
+        Self::all().filter(|one| one.name().starts_with(&host) && one.configuration().exists()).collect()
+    }
+
+    fn name(&self) -> String {
+        self.folder.file_name().unwrap_or_default().to_string_lossy().into_owned()
+    }
+
+    /// Lets [`Self::of`] find this installation for the remote, too. The folder stays, so its server and other checkouts go on.
+    pub fn add_name(&self, remote: &Remote) -> Result<()> {
+        let path = self.folder.with_file_name(folder_name(&remote.site, &remote.path));
+        fs::write(&path, self.name()).with_context(|| format!("cannot write {}", path.display()))
+    }
+
+    /// `None`: the last `muster setup` was that of an older release.
+    pub fn project_id(&self) -> Option<u64> {
+        fs::read_to_string(self.folder.join(PROJECT_ID)).ok()?.trim().parse().ok()
+    }
+
+    pub fn note_project_id(&self, id: &str) -> Result<()> {
+        home::write_private(&self.folder, PROJECT_ID, id).map(drop).with_context(|| format!("cannot write in {}", self.folder.display()))
     }
 
     /// The complete installation of the current checkout. Without any installation, Git does not run.
@@ -75,4 +104,10 @@ impl Installation {
             File::open(self.folder.join(SERVER)).ok().filter(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))?;
         std::io::read_to_string(file).ok()?.split_once(' ').map(|(url, token)| (url.to_owned(), token.to_owned()))
     }
+}
+
+fn folder_name(site: &str, path: &str) -> String {
+    let host = site.split_once("://").map_or(site, |(_, host)| host);
+    let name = format!("{host}/{path}").to_lowercase().replace('/', "+");
+    name.replace(|one: char| !one.is_ascii_alphanumeric() && !"+-.".contains(one), "_")
 }

@@ -21,9 +21,11 @@ mod looks;
 mod offboard;
 mod operations;
 mod partitions;
+mod pause;
 mod persons;
 mod plan;
 mod recover;
+mod renamed;
 mod reopen;
 mod retention;
 mod rules;
@@ -83,12 +85,12 @@ actions! { |relay, fields, stop_at|
     Reads "list_targets" => targets::list(relay, fields),
     Reads "list_rules" => rules::list(relay, fields),
     Reads "log" => log::list(relay, fields),
-    Writes "set_partition" => partitions::set(relay, fields),
+    Writes "set_partition" => partitions::set(relay, fields, stop_at),
     Writes "split_partition" => split::split(relay, fields),
     Writes "set_target" => targets::set(relay, fields, stop_at),
     Writes "set_rules" => rules::set(relay, fields, stop_at),
-    Writes "pause" => partitions::pause(relay, fields),
-    Writes "resume" => partitions::resume(relay, fields),
+    Writes "pause" => pause::pause(relay, fields),
+    Writes "resume" => pause::resume(relay, fields),
     Writes "abort" => batches::end(relay, fields, batches::ABORT, stop_at),
     Writes "requeue" => batches::end(relay, fields, batches::REQUEUE, stop_at),
     Writes "unblock" => batches::unblock(relay, fields, stop_at),

@@ -1,6 +1,6 @@
-//! Actions on partitions: create, change, pause, resume, list.
+//! Actions on partitions: create, change, list.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use pipeline::forge::{Forge, ForgeError, Preflight, ProjectRef};
 use pipeline::relay::Relay;
@@ -8,20 +8,17 @@ use serde_json::{Value, json};
 use shared::freeze::FreezeWish;
 use shared::ids::PartitionKey;
 use shared::layout::Listing;
-use shared::moment::Moment;
-use shared::read::partitions::{EXCEPT_REVOKES, partition, partitions};
+use shared::read::partitions::{Partition, partition, partitions};
 use shared::read::siblings;
 use shared::settings::limits::{Limits, LimitsWish};
 use shared::settings::{PartitionWish, Settings};
 use shared::transactions::command::CommandOutcome;
-use shared::transactions::pause::{Pause, Rounds};
 use shared::transactions::set_partition::{PartitionRefusal, SetPartition, moves};
 
 use crate::answer::{Answered, OpsAnswer};
-use crate::audit::rewritten;
 use crate::fields::Fields;
-use crate::rules;
 use crate::split::{DOES_NOT_PAY, NOT_TESTED_TOGETHER};
+use crate::{renamed, rules};
 
 /// Added to the answer for the partition `default`.
 const NEW_TARGETS: &str = "a grant for an unknown target creates the target in this partition, even if its name is a typing error; \
@@ -30,7 +27,7 @@ const NEW_TARGETS: &str = "a grant for an unknown target creates the target in t
 /// Time for all calls of one preflight together: a hanging forge must not use up the time of the order itself.
 const PREFLIGHT_LIMIT: Duration = Duration::from_secs(20);
 
-pub async fn set(relay: &Relay, mut fields: Fields) -> Answered {
+pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("set_partition");
     let key = fields.needed_id("partition", PartitionKey::parse);
     let mut wish = wish_from(&mut fields);
@@ -59,11 +56,30 @@ pub async fn set(relay: &Relay, mut fields: Fields) -> Answered {
     }
     let takes_new_targets = key == PartitionKey::default_partition() && !settings.closed;
     let settings = Settings { project_id: wish.project_id, ..settings };
-    let outcome = relay.store.run(&SetPartition { partition: key.clone(), wish, command }).await?;
-    if matches!(outcome, CommandOutcome::Done { .. }) && current.as_ref().is_some_and(|now| moves(&now.settings, &settings)) {
-        warnings.extend(rules::read_after_move(relay, &key).await?);
+    let sets_freeze = wish.freeze.windows.as_ref().is_some_and(|windows| !windows.is_empty());
+    let mut moved = Vec::new();
+    if let Some(now) = &current
+        && renamed::is_renamed(&*relay.forge, &now.settings, &settings).await
+    {
+        wish.renamed_from = Some(now.settings.target_branch.clone());
+        moved = renamed::move_others(relay, &key, &wish, &command).await?;
     }
-    let is_shared = siblings::keys(&relay.store, &key).await?.len() > 1;
+    let transaction = SetPartition { partition: key.clone(), wish, command };
+    let outcome = relay.store.run(&transaction).await?;
+    if matches!(outcome, CommandOutcome::Done { .. }) && current.as_ref().is_some_and(|now| moves(&now.settings, &settings)) {
+        let all = [&moved[..], std::slice::from_ref(&key)].concat();
+        for partition in &all {
+            warnings.extend(rules::read_after_move(relay, partition).await?);
+        }
+        if transaction.wish.renamed_from.is_some() {
+            renamed::unblock_refused(relay, &all, &transaction.command, stop_at).await?;
+        }
+    }
+    let others = siblings::others(&relay.store, &key).await?;
+    let is_shared = !others.is_empty();
+    if sets_freeze {
+        warnings.extend(not_frozen(&settings, &others));
+    }
     warnings.extend((is_shared && is_strict).then(|| DOES_NOT_PAY.to_owned()));
     let answer = OpsAnswer::from_outcome(outcome, |refusal| match refusal {
         PartitionRefusal::Invalid(problems) => OpsAnswer::malformed(problems),
@@ -71,8 +87,21 @@ pub async fn set(relay: &Relay, mut fields: Fields) -> Answered {
             OpsAnswer::refused(refusal, now)
         }
     });
-    let notes: Vec<&str> = takes_new_targets.then_some(NEW_TARGETS).into_iter().chain(is_shared.then_some(NOT_TESTED_TOGETHER)).collect();
+    let follows = moved.iter().map(|other| format!("the branch was renamed, so the partition {other} moves too"));
+    let usual = takes_new_targets.then_some(NEW_TARGETS).into_iter().chain(is_shared.then_some(NOT_TESTED_TOGETHER));
+    let notes: Vec<String> = follows.chain(usual.map(str::to_owned)).collect();
     Ok(answer.with("warnings", json!(warnings)).with("notes", json!(notes)))
+}
+
+/// Names the open partitions among `others` that lack a freeze window of these settings.
+fn not_frozen(settings: &Settings, others: &[Partition]) -> Option<String> {
+    let has_windows = |other: &Settings| {
+        let own = other.freeze.listed();
+        other.freeze.time_zone == settings.freeze.time_zone && settings.freeze.listed().iter().all(|window| own.contains(window))
+    };
+    let running = others.iter().filter(|one| !one.settings.closed && !has_windows(&one.settings));
+    let names = running.map(|one| one.key.as_str()).collect::<Vec<_>>().join(", ");
+    (!names.is_empty()).then(|| format!("this freeze does not stop the other partitions of the branch: {names}. Give each its own freeze"))
 }
 
 fn wish_from(fields: &mut Fields) -> PartitionWish {
@@ -97,6 +126,7 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         freeze: FreezeWish { windows: text_list(fields, "freeze_windows"), time_zone: fields.text("freeze_time_zone") },
         limits,
         project_id: None,
+        renamed_from: None,
         closed: fields.flag("closed"),
     }
 }
@@ -157,30 +187,6 @@ async fn preflight(forge: &dyn Forge, settings: &Settings) -> Result<Preflight, 
         Ok(Err(error)) => Err(Unchecked::NoAnswer(error.to_string())),
         Err(_) => Err(Unchecked::NoAnswer(format!("the forge did not answer within {} s", PREFLIGHT_LIMIT.as_secs()))),
     }
-}
-
-pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
-    let until = fields.parsed("until", |text| Moment::parse(text).map_err(|why| format!("until {why}")));
-    let except = fields.text("except");
-    if except.as_deref().is_some_and(|except| except != EXCEPT_REVOKES) {
-        fields.wrong(format!("except can only be {EXCEPT_REVOKES:?}"));
-    }
-    set_rounds(relay, fields, "pause", Rounds::Paused { until, spares_revokes: except.is_some() }).await
-}
-
-pub async fn resume(relay: &Relay, fields: Fields) -> Answered {
-    set_rounds(relay, fields, "resume", Rounds::Resumed).await
-}
-
-async fn set_rounds(relay: &Relay, mut fields: Fields, action: &'static str, rounds: Rounds) -> Answered {
-    let command = fields.command(action);
-    let key = fields.needed_id("partition", PartitionKey::parse);
-    let (command, partition) = fields.checked(command.zip(key))?;
-    // This comes first, so that an audit between the two steps does not pause the partition again.
-    let accepted = if rounds == Rounds::Resumed { rewritten::accept(relay, &command, &partition).await? } else { Vec::new() };
-    let outcome = relay.store.run(&Pause { partition, rounds, command }).await?;
-    let answer = OpsAnswer::from_outcome(outcome, |refusal| OpsAnswer::refused(refusal, Value::Null));
-    Ok(if accepted.is_empty() { answer } else { answer.with("accepted_batches", json!(accepted)) })
 }
 
 pub async fn list(relay: &Relay, fields: Fields) -> Answered {

@@ -22,7 +22,9 @@ pub async fn split(relay: &Relay, mut fields: Fields) -> Answered {
     let key = fields.needed_id("partition", PartitionKey::parse);
     let from = fields.id("from", PartitionKey::parse).unwrap_or_else(PartitionKey::default_partition);
     let typed = fields.texts("folders").unwrap_or_default();
-    let bare = |folder: &String| folder.trim().trim_start_matches("./").trim_end_matches('*').trim_matches('/').to_owned();
+    let bare = |folder: &String| {
+        folder.trim().trim_start_matches("./").trim_end_matches("/**").trim_end_matches("/*").trim_matches('/').to_owned()
+    };
     let queries: Vec<PathQuery> = typed.iter().map(|folder| PathQuery { path: bare(folder), hash: false }).collect();
     fields.all_wrong(queries.iter().filter_map(|query| check_path(&query.path).err()).map(|why| format!("folders: {why}")));
     fields.all_wrong(typed.is_empty().then(|| "folders is missing; name one, such as apps/production/".into()));
@@ -35,7 +37,11 @@ pub async fn split(relay: &Relay, mut fields: Fields) -> Answered {
     let (mut folders, mut warnings) = (Vec::new(), Vec::from_iter(is_strict.then(|| DOES_NOT_PAY.to_owned())));
     for PathQuery { path, .. } in &queries {
         let kind = found.get(path).map(|found| found.kind);
-        warnings.extend(kind.is_none().then(|| format!("{} has no folder {path} yet; check its spelling", project.target_branch)));
+        // A folder that exists can have such a name, for example `[id]`.
+        if kind.is_none() && path.contains(['*', '?', '[', '{']) {
+            return Err(Halt::refused(format!("{path:?} is a pattern, but a partition has only plain folders and files; name each one")));
+        }
+        warnings.extend(kind.is_none().then(|| format!("{} has no file in {path}/ yet; check its spelling", project.target_branch)));
         folders.push(if kind == Some(Kind::File) { path.clone() } else { format!("{path}/") });
     }
     let outcome = relay.store.run(&SplitPartition { partition: key, from, folders, command }).await?;

@@ -66,8 +66,11 @@ pub async fn why(client: &Client, why: Why, screen: &Screen) -> Done {
 
 pub async fn pause(client: &Client, pause: Pause, screen: &Screen) -> Done {
     let until = pause.until.as_deref().map(until).transpose().map_err(|why| Failure::new(Kind::Usage, format!("--until {why}")))?;
-    let members = [("partition", json!(pause.partition)), ("until", json!(until)), ("except", json!(pause.except))];
-    order(client, event("pause", &members), &pause.signed, screen).await
+    let which = if pause.all { ("all", json!(true)) } else { ("partition", json!(pause.partition)) };
+    let members = [which, ("until", json!(until)), ("except", json!(pause.except))];
+    let answer = client.order(with(event("pause", &members), &pause.signed)).await?;
+    screen.answer(&answer, |screen| report::pause(&answer, &pause, screen));
+    Ok(())
 }
 
 pub async fn resume(client: &Client, resume: Resume, screen: &Screen) -> Done {

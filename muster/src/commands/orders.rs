@@ -98,6 +98,9 @@ pub struct Pause {
     /// Name of the partition
     #[arg(default_value = "default")]
     pub partition: String,
+    /// Pause all partitions, of all repositories and branches
+    #[arg(long, conflicts_with = "partition")]
+    pub all: bool,
     #[command(flatten)]
     pub signed: Signed,
     /// End of the pause: 8h, 2027-01-31 or a time with its zone [default: `muster resume` ends it]
@@ -161,7 +164,7 @@ pub enum Partition {
     Split {
         /// Name of the new partition
         partition: String,
-        /// A folder or a file, such as apps/production/; repeat the option for several
+        /// A folder or a file, such as apps/production/, but no pattern; repeat the option for several
         #[arg(long = "folder", value_name = "PATH", required = true)]
         folders: Vec<String>,
         /// The partition that has the folders now

@@ -4,6 +4,7 @@ use serde_json::{Map, Value, json};
 use shared::answers::WhyAnswer;
 
 use super::look::{cells, given, lines, text};
+use super::orders::Pause;
 use super::paged::items;
 use crate::screen::Screen;
 
@@ -17,6 +18,30 @@ pub fn change(answer: &Value, screen: &Screen) {
     proposals(answer, screen);
     sentences("Warning", &answer["warnings"], screen);
     sentences("Note", &answer["notes"], screen);
+}
+
+/// Prints which partitions a pause stops, and which other partitions of the branch still run.
+pub fn pause(answer: &Value, order: &Pause, screen: &Screen) {
+    let names = |list: &[Value]| list.iter().map(|name| format!("`{}`", text(name))).collect::<Vec<_>>().join(", ");
+    let (paused, pause) = match items(&answer["paused"]) {
+        all @ [first, ..] => (names(all), &answer["after"][text(first)]),
+        [] => (names(&[json!(order.partition)]), &answer["after"]["paused"]),
+    };
+    let until = given(&pause["until"]).map(|until| format!(" until {until}")).unwrap_or_default();
+    let except = given(&pause["except"]).map(|except| format!(", except for {except}")).unwrap_or_default();
+    let result = match answer["outcome"].as_str() {
+        Some("already") if order.all => "All partitions are already paused.".to_owned(),
+        Some("already") => format!("{paused} is already paused{until}{except}."),
+        Some("dry_run") => format!("Nothing was changed. The command would pause {paused}{until}{except}."),
+        _ => format!("Paused {paused}{until}{except}."),
+    };
+    let others = match items(&answer["still_running"]) {
+        [] if order.all && answer["outcome"] == "done" => " No partition runs now; `muster resume NAME` continues one.".to_owned(),
+        [] => String::new(),
+        one @ [_] => format!(" {} still runs; `muster pause --all` stops all.", names(one)),
+        several => format!(" {} still run; `muster pause --all` stops all.", names(several)),
+    };
+    screen.say(&(result + &others));
 }
 
 /// Prints the lock-out and the ended proposals of an order, and the partitions whose rules still name a person.

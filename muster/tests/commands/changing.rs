@@ -75,7 +75,9 @@ async fn a_job_lands_in_the_new_partition_after_a_split() {
     let (journey, server) = serving(&[(SHOP, "tag: v1\n")]).await;
     let split = server.run(&["partition", "split", "production", "--folder", "apps/production", "--reason", "reviews"]).await;
     assert!(split.code == Some(0) && split.out.contains("!apps/production/") && split.out.contains("not tested together"), "{split:?}");
-    assert_eq!(server.run(&["pause", "--reason", "only the other folders wait"]).await.code, Some(0));
+    assert!(!split.out.contains("Warning"), "{split:?}");
+    let paused = server.run(&["pause", "--reason", "only the other folders wait"]).await;
+    assert_eq!(paused.out, "Paused `default`. `production` still runs; `muster pause --all` stops all.\n", "{paused:?}");
     let outside = tempfile::tempdir().expect("a folder");
     let set = run_in(outside.path(), &["--url", &server.url, "set", SHOP, "tag=v2", "--wait"]).await;
     assert_eq!((set.code, journey.file_on_main(SHOP).as_deref()), (Some(0), Some("tag: v2")), "{set:?}");
@@ -206,4 +208,21 @@ async fn submit_names_what_it_cannot_send() {
     assert_fails(&run_in(empty.path(), &["submit", "--dry-run"]).await, 2, "not in a Git checkout");
     git(empty.path(), &["init"]);
     assert_fails(&run_in(empty.path(), &["submit", "--dry-run"]).await, 2, "has no commit");
+}
+
+#[tokio::test]
+async fn a_split_refuses_a_pattern_and_warns_of_a_folder_without_files() {
+    let (journey, server) = serving(&[(SHOP, "tag: v1\n"), ("apps/[id]/page.yaml", "tag: v1\n")]).await;
+    let split = async |name: &str, folder: &str| server.run(&["partition", "split", name, "--folder", folder, "-m", "reviews"]).await;
+    for pattern in ["apps/*/prod/", "apps/prod*", "apps/{production,staging}/"] {
+        let refused = split("production", pattern).await;
+        assert!(refused.code == Some(1) && refused.err.contains("is a pattern"), "{refused:?}");
+    }
+    assert_eq!(journey.world.count("merge_partition").await, 1);
+    let mistyped = split("mistyped", "apps/prodution/").await;
+    assert!(mistyped.code == Some(0) && mistyped.out.contains("Warning: main has no file in apps/prodution/ yet"), "{mistyped:?}");
+    for (name, folder) in [("pages", "apps/[id]"), ("production", "apps/production/**")] {
+        let done = split(name, folder).await;
+        assert!(done.code == Some(0) && !done.out.contains("Warning"), "{done:?}");
+    }
 }

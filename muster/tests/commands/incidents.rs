@@ -99,3 +99,25 @@ async fn withdraw_takes_a_request_out_of_its_batch_or_says_that_it_has_merged() 
     until("the merge", async || shop.journey.file_on_main(SHOP).filter(|text| text.contains("v42"))).await;
     shop.expect(&format!("withdraw {merged}"), 1, "MERGED").await;
 }
+
+#[tokio::test]
+async fn a_pause_and_a_freeze_name_what_still_runs_and_one_command_stops_all() {
+    let shop = Shop::new(&[]).await;
+    for name in ["eu", "us"] {
+        let line = format!("partition set {name} --project acme/access --branch main --allow {name}/ -m own");
+        shop.expect(&line, 0, "done").await;
+    }
+    let freeze = |name: &str| format!("partition set {name} --freeze Sat-Sun --time-zone UTC -m weekend");
+    shop.expect(&freeze("default"), 0, "Warning: this freeze does not stop the other partitions of the branch: eu, us.").await;
+    shop.expect(&freeze("eu"), 0, "of the branch: us.").await;
+    assert!(!shop.expect(&freeze("us"), 0, "").await.out.contains("Warning"));
+
+    shop.expect("pause us -m audit", 0, "Paused `us`. `default`, `eu` still run; `muster pause --all` stops all.").await;
+    shop.expect("pause eu --all -m incident", 2, "--all").await;
+    shop.expect("pause --all --dry-run -m incident", 0, "The command would pause `default`, `eu`.").await;
+    shop.expect("pause --all --until 8h -m incident", 0, "Paused `default`, `eu` until ").await;
+    shop.expect("pause --all --until 1h -m incident", 0, "All partitions are already paused.").await;
+    let sql = "SELECT CONCAT_WS(' ', partition_key, pause_reason, pause_until IS NULL) FROM merge_partition ORDER BY partition_key";
+    assert_eq!(shop.journey.world.rows::<String>(sql, ()).await, ["default incident 0", "eu incident 0", "us audit 1"]);
+    assert_eq!(shop.journey.world.count("audit_record WHERE action = 'pause'").await, 3);
+}

@@ -107,3 +107,34 @@ async fn deploy_folders_are_proposed_and_a_later_run_keeps_the_settings() {
         assert_eq!(std::fs::read_to_string(&path).expect("the file"), edited);
     }
 }
+
+#[tokio::test]
+async fn a_renamed_repository_keeps_its_installation() {
+    let checkout = Checkout::with(&[("apps/shop/values.yaml", Some("image:\n  tag: v1\n"))]).await;
+    let forge = &checkout.journey.forge;
+    let name = async |project: &str| {
+        forge.set_knobs(|knobs| knobs.moved_to = Some(project.to_owned()));
+        checkout.git(&["remote", "set-url", "origin", &format!("{}/{project}.git", forge.url())]).await;
+    };
+    let says = async |token: &str, words: &[&str], said: &str| {
+        let done = checkout.setup(token, words).await;
+        assert!(done.out.contains(said), "{said}: {done:?}");
+        done.out
+    };
+    name("acme/access").await;
+    says(TOKEN, &["--yes"], "Muster is set up").await;
+    let number = checkout.configuration().with_file_name("project-id");
+
+    name("acme/deploy").await;
+    assert!(says("", &["--yes"], "The repository has a new name").await.contains("stays as it is"));
+    assert!(!says("", &[], "stays as it is").await.contains("new name"));
+    let entries = std::fs::read_dir(checkout.data().join("muster")).expect("a folder").flatten();
+    assert_eq!(entries.filter(|entry| entry.path().is_dir()).count(), 1);
+
+    name("acme/third").await;
+    std::fs::write(&number, "8").expect("the number of another repository");
+    let other = says(TOKEN, &[], "Partition default").await;
+    assert!(!other.contains("new name") && !other.contains("new installation"), "{other}");
+    std::fs::remove_file(&number).expect("the folder of an older release");
+    says(TOKEN, &[], "+acme+access is for the same repository, stop and rename it").await;
+}

@@ -7,6 +7,7 @@ use serde_json::json;
 use crate::decide::route::Sibling;
 use crate::error::StoreError;
 use crate::ids::{PartitionKey, TargetKey};
+use crate::read::partitions::{Partition, partitions};
 use crate::sql::sql;
 use crate::store::Store;
 
@@ -52,6 +53,14 @@ pub(crate) fn by_target(rows: Vec<TargetRow>) -> Result<BTreeMap<TargetKey, Vec<
 /// The partitions on the branch of this one, including itself.
 pub async fn keys(store: &Store, partition: &PartitionKey) -> Result<Vec<PartitionKey>, StoreError> {
     store.rows(READ_KEYS, (partition,)).await
+}
+
+/// The other partitions on the branch of this one, also the closed ones.
+pub async fn others(store: &Store, partition: &PartitionKey) -> Result<Vec<Partition>, StoreError> {
+    let keys = keys(store, partition).await?;
+    let mut all = partitions(store).await?;
+    all.retain(|one| one.key != *partition && keys.contains(&one.key));
+    Ok(all)
 }
 
 /// The partitions on the branch of this target.

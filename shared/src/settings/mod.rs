@@ -38,6 +38,8 @@ pub struct PartitionWish {
     pub limits: LimitsWish,
     /// The forge's id of the project, from preflight.
     pub project_id: Option<u64>,
+    /// The earlier name of `target_branch`, which the forge no longer has. A partition can leave that branch during a batch.
+    pub renamed_from: Option<String>,
     pub closed: Option<bool>,
 }
 

@@ -117,3 +117,17 @@ async fn why_names_a_required_check_with_a_typing_error() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn an_open_pull_request_merges_after_its_target_branch_was_renamed() {
+    let site = Site::new().await;
+    let request = site.grant("ann").await;
+    let batch = site.opened().await;
+    site.check().await;
+    site.call(User::Admin, "PATCH", &format!("/branches/{TARGET_BRANCH}"), json!({ "name": "trunk" })).await;
+    site.settle(&batch).await;
+    site.set_partition(json!({ "target_branch": "trunk" })).await;
+    site.end(&batch).await;
+    assert_eq!((site.status_of(&request).await, site.codes().await), ("MERGED", Vec::new()));
+    assert!(site.repository.file("trunk", "access/db/ann.json").await.expect("Git answers").is_some());
+}

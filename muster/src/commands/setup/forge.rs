@@ -25,8 +25,7 @@ pub struct Found {
 
 /// Options win over the stored settings, and those over the remote.
 pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Option<String>) -> Result<Found, Failure> {
-    let given = options.forge_url.as_deref().map(|url| url.trim_end_matches('/').to_owned());
-    let given = given.map(|url| if url.contains("://") { url } else { format!("https://{url}") }).or_else(|| stored("FORGE_URL"));
+    let given = given_url(options).or_else(|| stored("FORGE_URL"));
     // A token goes only to the address for which it was given.
     let is_same_forge = given == stored("FORGE_URL");
     let stored = |name: &str| stored(name).filter(|_| is_same_forge);
@@ -60,6 +59,11 @@ pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Op
     };
     let settings = [("FORGE", kind.key().to_owned()), ("FORGE_URL", url), ("FORGE_TOKEN", token)].into_iter();
     Ok(Found { client: client.map_err(wrong)?, project, settings: settings.chain(app_id.map(|id| ("FORGE_APP_ID", id))).collect() })
+}
+
+pub fn given_url(options: &Setup) -> Option<String> {
+    let url = options.forge_url.as_deref()?.trim_end_matches('/');
+    Some(if url.contains("://") { url.to_owned() } else { format!("https://{url}") })
 }
 
 impl Found {

@@ -2,6 +2,7 @@
 
 mod forge;
 mod partition;
+mod renamed;
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
@@ -9,10 +10,10 @@ use std::io::IsTerminal;
 use adapters::config::Secret;
 use adapters::forge::{ForgeKind, ProjectRef};
 use clap::{Args, Parser};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::ClientCommand;
-use super::look::text;
+use super::look::{given, text};
 use super::operate::event;
 use super::paged::items;
 use crate::client::credentials::Credentials;
@@ -64,11 +65,13 @@ fn wrong(why: impl std::fmt::Display) -> Failure {
 pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
     let remote = Remote::of_checkout().map_err(wrong)?;
     let installation = Installation::of(&remote).filter(|found| !found.folder.starts_with(&remote.root));
-    let installation = installation.ok_or_else(|| wrong("Muster needs a folder outside the checkout; set XDG_DATA_HOME to one"))?;
+    let mut installation = installation.ok_or_else(|| wrong("Muster needs a folder outside the checkout; set XDG_DATA_HOME to one"))?;
+    if !installation.configuration().exists() {
+        installation = renamed::find(options, &remote, screen).await?.unwrap_or(installation);
+    }
     let path = installation.configuration();
     let is_first = !path.exists();
-    let stored = if is_first { toml::Table::new() } else { input::settings(&path).map_err(wrong)? };
-    let stored = |name: &str| stored.get(&name.to_lowercase())?.as_str().map(str::to_owned);
+    let stored = settings_of(&installation)?;
     let forge = forge::find(options, &remote, &stored).await?;
     let mut changes = forge.settings.clone();
     changes.extend(options.database.clone().map(|url| ("DATABASE_URL", url)));
@@ -93,9 +96,8 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
             let step = Step::try_parse_from(words).map_err(wrong)?;
             Box::pin(super::call_with(client()?, &connection, step.command, screen)).await
         };
-        let listed = client()?.order(event("list_partitions", &[])).await?;
-        let known = items(&listed["partitions"]).iter().find(|one| one["partition"] == "default");
-        let has_accesses = if let Some(known) = known {
+        let known = default_partition(&client()?).await?;
+        let has_accesses = if let Some(known) = &known {
             screen.say("The partition default exists, and stays as it is. `muster partition set` changes it.");
             if !changes.is_empty() {
                 forge.preflight(&ProjectRef::new(text(&known["project"]), None, text(&known["target_branch"]))).await?;
@@ -114,6 +116,9 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
         // What `adopt` and `doctor` find decides the exit code, but does not stop the setup.
         let adopted = if has_accesses && (is_first || known.is_none()) { run(vec!["adopt".into(), REASON.into()]).await } else { Ok(()) };
         store(&installation, &changes)?;
+        if let Some(id) = default_partition(&client()?).await?.and_then(|partition| given(&partition["project_id"])) {
+            installation.note_project_id(&id).map_err(wrong)?;
+        }
         let examined = run(vec!["doctor".into()]).await;
         screen.say(NEXT);
         adopted.map_err(|failure| failure.then("Run `muster adopt` again while `muster serve` runs.")).and(examined)
@@ -122,6 +127,18 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
         Some((url, token)) => work(url, token).await,
         None => Installed::serve_for(&installation, changes.clone(), work).await.map_err(wrong)?,
     }
+}
+
+async fn default_partition(client: &Client) -> Result<Option<Value>, Failure> {
+    let listed = client.order(event("list_partitions", &[])).await?;
+    Ok(items(&listed["partitions"]).iter().find(|one| one["partition"] == "default").cloned())
+}
+
+/// The stored settings, by the names of their variables. A new installation has none.
+fn settings_of(installation: &Installation) -> Result<impl Fn(&str) -> Option<String> + use<>, Failure> {
+    let path = installation.configuration();
+    let stored = if path.exists() { input::settings(&path).map_err(wrong)? } else { toml::Table::new() };
+    Ok(move |name: &str| stored.get(&name.to_lowercase())?.as_str().map(str::to_owned))
 }
 
 /// Changes only these settings, so the user's other settings and comments stay.

@@ -46,6 +46,14 @@ pub struct Options {
     no_checks: bool,
 }
 
+impl Options {
+    pub fn project(&self, remote: &Remote, forge: &Found) -> Result<ProjectRef, Failure> {
+        let branch = self.branch.clone().or_else(|| remote.branch());
+        let branch = branch.ok_or_else(|| wrong("the checkout does not show the target branch; name it with --branch"))?;
+        Ok(ProjectRef::new(self.project.as_ref().unwrap_or(&forge.project), None, branch))
+    }
+}
+
 pub struct Plan {
     /// The command `partition set`.
     pub words: Vec<String>,
@@ -54,9 +62,7 @@ pub struct Plan {
 
 /// Checks the project on the forge, and prints the proposal. It changes nothing.
 pub async fn plan(options: &Options, remote: &Remote, forge: &Found, screen: &Screen) -> Result<Plan, Failure> {
-    let branch = options.branch.clone().or_else(|| remote.branch());
-    let branch = branch.ok_or_else(|| wrong("the checkout does not show the target branch; name it with --branch"))?;
-    let mut project = ProjectRef::new(options.project.as_ref().unwrap_or(&forge.project), None, branch);
+    let mut project = options.project(remote, forge)?;
     project.required_checks = (options.no_checks || !options.checks.is_empty()).then(|| options.checks.clone());
     let mut found = forge.preflight(&project).await?;
     let objections = |found: &Preflight| found.refusals.len() + found.problems.len();

@@ -47,7 +47,8 @@ pub enum PartitionRefusal {
     #[error("{0}")]
     Sibling(String),
     #[error(
-        "batch {batch} is active on the present branch, so project and target_branch cannot change; wait until it has ended, or requeue it"
+        "batch {batch} is active on the present branch, so project and target_branch cannot change; pause the partition, \
+         wait until the batch has ended or requeue it, repeat this order, and resume"
     )]
     BatchActive { batch: BatchId },
     /// Why the partition cannot be closed.
@@ -212,7 +213,9 @@ impl SetPartition {
             let why = "the partitions of the new branch have no rules, and this one has; turn their rules on first";
             return Ok(Some(PartitionRefusal::Sibling(why.into())));
         }
+        let is_renamed = self.wish.renamed_from.as_ref() == Some(&now.target_branch) && !is_another_project(now, settings);
         if moves(now, settings)
+            && !is_renamed
             && let Some((batch,)) = tx.first::<(u64,)>(READ_ACTIVE_BATCH, (&self.partition,)).await?
         {
             return Ok(Some(PartitionRefusal::BatchActive { batch: BatchId(batch) }));

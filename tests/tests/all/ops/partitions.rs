@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use adapters::forge::gitlab::{GitLab, GitLabOptions};
 use muster_tests::World;
-use muster_tests::journey::Journey;
+use muster_tests::journey::{Journey, stop_at};
 use muster_tests::proxy::Cut;
 use muster_tests::{claim, grant, principal, record_merge_request, succeed};
 use pipeline::relay::Relay;
+use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::settings::PartitionWish;
 use shared::transactions::claim::ClaimOutcome;
@@ -184,10 +185,30 @@ async fn the_target_branch_cannot_change_during_a_batch() {
     journey.forge.push_as("dave", "other", &[("access/x", Some("x"))], "a branch").await.expect("a push");
     let moved = json!({ "partition": "default", "target_branch": "other" });
     let batch = journey.world.claimed("token-1").await;
-    refused(&journey, "set_partition", moved.clone(), &format!("batch {batch} is active")).await;
+    let answer = refused(&journey, "set_partition", moved.clone(), &format!("batch {batch} is active")).await;
+    assert!(answer["reason"].to_string().contains("pause the partition"), "without a pause, the next batch takes the slot: {answer}");
     let _ = journey.world.run(&muster_tests::succeed(batch, "settler")).await;
     let done = order(&journey, "set_partition", moved).await;
     assert_eq!((&done["outcome"], &done["after"]["target_branch"]), (&json!("done"), &json!("other")), "{done}");
+}
+
+#[tokio::test]
+async fn one_order_follows_a_renamed_branch() {
+    let journey = Journey::with_world(World::with_waiting(1).await).await;
+    let apps = json!({ "partition": "apps", "project": "acme/access", "target_branch": "main", "allowed_prefixes": ["apps/"] });
+    assert_eq!(order(&journey, "set_partition", apps).await["outcome"], "done");
+    journey.forge.git(&["branch", "-m", "main", "trunk"]).expect("a new name");
+    let batch = journey.world.claimed("token-1").await;
+    let _ = journey.relay.drive_batch(batch, Duration::ZERO, stop_at()).await.expect("the database answers");
+    assert_eq!(journey.world.count("merge_batch WHERE code = 'forge_refused'").await, 1);
+
+    let done = rehearsed_then_done(&journey, "set_partition", json!({ "partition": "default", "target_branch": "trunk" })).await;
+    assert_eq!(done["notes"][0], "the branch was renamed, so the partition apps moves too", "{done}");
+    assert_eq!(journey.world.count("merge_partition WHERE target_branch = 'trunk'").await, 2);
+    journey.armed(batch).await;
+    journey.settle_until(batch, Progress::Succeeded).await;
+    assert_eq!(journey.forge.git(&["ls-tree", "-r", "trunk", "access/"]).expect("a tree").lines().count(), 1);
+    journey.world.assert_invariants().await;
 }
 
 #[tokio::test]

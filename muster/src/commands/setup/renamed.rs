@@ -1,0 +1,49 @@
+//! Finds the installation of a repository that was renamed after its setup.
+
+use super::{Setup, confirm, forge, settings_of, wrong};
+use crate::client::failure::Failure;
+use crate::installation::Installation;
+use crate::remote::Remote;
+use crate::screen::Screen;
+
+/// The installation on the same forge that has the number of this repository. It warns of each one that it cannot compare.
+pub async fn find(options: &Setup, remote: &Remote, screen: &Screen) -> Result<Option<Installation>, Failure> {
+    let mut unknown = Vec::new();
+    for installation in Installation::on_host_of(remote) {
+        match is_for(&installation, options, remote).await {
+            Some(true) => {
+                screen.say(&format!(
+                    "The repository has a new name. This checkout will use its installation, {}.",
+                    installation.folder.display()
+                ));
+                screen.say("`muster partition set --project` gives the new name to a partition.");
+                confirm(options)?;
+                installation.add_name(remote).map_err(wrong)?;
+                return Ok(Some(installation));
+            }
+            Some(false) => {}
+            None => unknown.push(installation.folder),
+        }
+    }
+    if let Some(own) = Installation::of(remote) {
+        for folder in unknown {
+            let (folder, own) = (folder.display(), own.folder.display());
+            screen.say(&format!(
+                "Warning: this makes a new installation. If {folder} is for the same repository, stop and rename it to {own}."
+            ));
+        }
+    }
+    Ok(None)
+}
+
+/// Asks the installation's own forge, with its token. `None`: its number is unknown, or the forge does not show the repository.
+async fn is_for(installation: &Installation, options: &Setup, remote: &Remote) -> Option<bool> {
+    let stored = settings_of(installation).ok()?;
+    if forge::given_url(options).is_some_and(|url| Some(url) != stored("FORGE_URL")) {
+        return Some(false);
+    }
+    let id = installation.project_id()?;
+    let forge = forge::find(options, remote, &stored).await.ok()?;
+    let project = options.partition.project(remote, &forge).ok()?;
+    Some(forge.preflight(&project).await.ok()?.project_id == id)
+}
