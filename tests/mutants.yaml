@@ -4109,6 +4109,49 @@
   replacement: "doubtful.len()"
   killers: [ops::adopting::accesses_that_no_try_can_store_are_reported_with_the_cause]
 
+- id: R-review-own-files
+  what: "a head must have the edits of the batch"
+  file: crates/pipeline/src/settlement/head.rs
+  text: "!has_file(&differing, file)"
+  replacement: "false"
+  killers: [contract::gitlab::a_bot_may_add_generated_paths_and_no_other_file]
+
+- id: R-review-other-files
+  what: "a head may change only generated paths besides the edits"
+  file: crates/pipeline/src/settlement/head.rs
+  text: "!is_generated(path, &batch.generated_paths)"
+  replacement: "false"
+  killers: [contract::gitlab::a_bot_may_add_generated_paths_and_no_other_file]
+
+- id: R-review-ci-files
+  what: "a file of the CI is never generated"
+  file: shared/src/paths.rs
+  text: "check_generated(path).is_ok()"
+  replacement: "true"
+  killers: [contract::gitlab::a_bot_may_add_generated_paths_and_no_other_file]
+
+- id: R-review-hotfix
+  what: "the rules of order are checked again on the new base"
+  file: crates/pipeline/src/settlement/head.rs
+  text: "!keeps_order(relay, batch, &start_sha, &members).await?"
+  replacement: "false"
+  killers: [contract::gitlab::a_hotfix_in_the_new_base_stays]
+
+- id: R-review-time
+  what: "a reviewer gets time before the next replacement"
+  file: crates/pipeline/src/settlement/newer_values.rs
+  text: "seconds < REVIEW_S"
+  replacement: "seconds < 0"
+  killers: [contract::gitlab::a_newer_value_replaces_an_older_one_before_the_review]
+
+- id: R-review-withdrawn
+  what: "a withdrawn member stops its batch"
+  file: crates/pipeline/src/relay/before_round.rs
+  within: "is_some_and(|active| active.has_withdrawn_member)"
+  text: "active.has_withdrawn_member"
+  replacement: "active.has_withdrawn_member && false"
+  killers: [contract::gitlab::a_withdrawn_request_leaves_the_merge_request_and_one_comment_says_so]
+
 - id: S-review-head-read
   what: "the batch has the head that was compared"
   statement: accept_head.replace_read_head
