@@ -98,6 +98,13 @@ impl Installation {
         file.with_context(|| format!("cannot write in {}", self.folder.display()))
     }
 
+    /// The port of the last server, if it is free. A command that waits through a restart then finds the new server.
+    pub fn last_port(&self) -> Option<u16> {
+        let text = fs::read_to_string(self.folder.join(SERVER)).ok()?;
+        let port = text.split_once(' ')?.0.rsplit_once(':')?.1.parse().ok()?;
+        std::net::TcpListener::bind(("127.0.0.1", port)).is_ok().then_some(port)
+    }
+
     /// Address and token of the running server. The port of a killed server may belong to another program, so its file does not count.
     pub fn running(&self) -> Option<(String, String)> {
         let file =

@@ -27,8 +27,8 @@ pub enum Credentials {
     /// The token that `muster login` has just received.
     Unstored(Secret),
     Session(SessionFile),
-    /// The token of a server of `muster setup`.
-    Local(Secret),
+    /// The token of a server of `muster setup`. Each start of the server makes a new one.
+    Local(Mutex<Secret>),
     GitHubJob(GitHubJob),
 }
 
@@ -42,25 +42,30 @@ impl Credentials {
             return Ok(Self::Printed(command.to_owned(), Mutex::new(Secret::new(printed(command).await?))));
         }
         let job = || GitHubJob::find(url).filter(|_| !by_aws).map_or(Self::None, Self::GitHubJob);
-        let local = || Installation::token_for(url).map_or_else(job, |token| Self::Local(Secret::new(token)));
+        let local = || Installation::token_for(url).map_or_else(job, |token| Self::Local(Mutex::new(Secret::new(token))));
         Ok(session.filter(SessionFile::exists).map_or_else(local, Self::Session))
     }
 
     pub async fn token(&self) -> Result<Option<Secret>, Failure> {
         Ok(Some(match self {
             Self::None => return Ok(None),
-            Self::Variable(token) | Self::Unstored(token) | Self::Local(token) => token.clone(),
-            Self::Printed(_, last) => last.lock().await.clone(),
+            Self::Variable(token) | Self::Unstored(token) => token.clone(),
+            Self::Printed(_, last) | Self::Local(last) => last.lock().await.clone(),
             Self::Session(file) => Secret::new(file.token().await?),
             Self::GitHubJob(job) => job.token().await?,
         }))
     }
 
-    /// Runs the `token_command` again after the server has refused its token. Returns whether there is such a command.
-    pub async fn renew(&self) -> Result<bool, Failure> {
-        let Self::Printed(command, last) = self else { return Ok(false) };
-        let mut last = last.lock().await;
-        *last = Secret::new(printed(command).await?);
+    /// Gets a new token after the server at `url` has refused the present one. Returns whether this source can do that.
+    pub async fn renew(&self, url: &str) -> Result<bool, Failure> {
+        match self {
+            Self::Printed(command, last) => *last.lock().await = Secret::new(printed(command).await?),
+            Self::Local(last) => {
+                let starting = || Failure::new(Kind::Unavailable, format!("the Muster at {url} has not finished its start"));
+                *last.lock().await = Secret::new(Installation::token_for(url).ok_or_else(starting)?);
+            }
+            _ => return Ok(false),
+        }
         Ok(true)
     }
 

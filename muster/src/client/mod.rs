@@ -8,6 +8,7 @@ pub mod provider;
 pub mod session;
 mod signature;
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use reqwest::header::{AUTHORIZATION, RETRY_AFTER};
@@ -35,6 +36,7 @@ pub const BATCH_PATH: &str = "/requests/batch";
 pub struct Client {
     http: reqwest::Client,
     profile: Profile,
+    has_answered: AtomicBool,
 }
 
 /// One call to the API.
@@ -72,7 +74,7 @@ impl Client {
     }
 
     fn of(profile: Profile) -> Result<Self, Failure> {
-        Ok(Self { http: http_client(&profile.url, Policy::default())?, profile })
+        Ok(Self { http: http_client(&profile.url, Policy::default())?, profile, has_answered: AtomicBool::new(false) })
     }
 
     #[must_use]
@@ -83,6 +85,11 @@ impl Client {
 
     pub fn profile(&self) -> &Profile {
         &self.profile
+    }
+
+    /// Whether a call of this command has succeeded.
+    pub fn has_answered(&self) -> bool {
+        self.has_answered.load(Ordering::Relaxed)
     }
 
     /// Sends the call. Repeats it after a lost answer or a status 429 or 502 to 504, if that does no harm.
@@ -97,7 +104,7 @@ impl Client {
                 Ok(answer) => return Ok(answer),
                 Err(tried) => tried,
             };
-            if failure.is_about_credentials() && !is_renewed && self.profile.credentials.renew().await? {
+            if failure.is_about_credentials() && !is_renewed && self.profile.credentials.renew(&self.profile.url).await? {
                 is_renewed = true;
                 continue;
             }
@@ -167,10 +174,14 @@ impl Client {
         let asked_to_wait = answer.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok()).map(Duration::from_secs);
         let text = answer.text().await.map_err(|why| (self.unreachable(&self.profile.url, &why), again))?;
         let Ok(body) = serde_json::from_str::<Value>(&text) else {
+            if matches!(status.as_u16(), 502..=504) {
+                return Err((Failure::new(Kind::Unavailable, format!("{url} answers {status}: a proxy cannot reach Muster")), again));
+            }
             let what = format!("{url} answers {status}, but not as a Muster server does: check the address");
             return Err((Failure::new(Kind::Usage, what), None));
         };
         if status.is_success() {
+            self.has_answered.store(true, Ordering::Relaxed);
             return Ok(body);
         }
         // After a 429 nothing was done. After the other statuses only a call that is safe to repeat is sent again.

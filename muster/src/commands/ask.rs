@@ -81,6 +81,9 @@ pub struct Sending {
     /// Wait until the request has ended, as `watch` does
     #[arg(long)]
     pub wait: bool,
+    /// Stop waiting after this time: 90s, 30m or 8h
+    #[arg(long, value_parser = duration, value_name = "DURATION", requires = "wait")]
+    timeout: Option<Duration>,
 }
 
 pub async fn grant(client: &Client, grant: Grant, screen: &Screen) -> Result<(), Failure> {
@@ -143,7 +146,7 @@ async fn ask(
     let notice = given(&admitted["notice"]).map(|notice| format!("\n{notice}"));
     let asked = format!("{action} {subject} {target}{}", [attributes, end, shortened, notice].into_iter().flatten().collect::<String>());
     asking.sending.show(&admitted, &asked, &meant, screen);
-    asking.sending.follow(client, &admitted, None, screen).await
+    asking.sending.follow(client, &admitted, screen).await
 }
 
 /// A line of warning, if the request has an earlier end than the access, and the caller may read the access.
@@ -205,11 +208,11 @@ impl Sending {
     }
 
     /// With `--wait`: watches the request or the proposal until it ends.
-    pub async fn follow(&self, client: &Client, admitted: &Value, timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {
+    pub async fn follow(&self, client: &Client, admitted: &Value, screen: &Screen) -> Result<(), Failure> {
         if !self.wait || has_ended_proposal(admitted) {
             return Ok(());
         }
-        watch::watch(client, &Watch::of(id_of(admitted), timeout), screen).await
+        watch::watch(client, &Watch::of(id_of(admitted), self.timeout), screen).await
     }
 }
 

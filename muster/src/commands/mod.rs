@@ -14,6 +14,7 @@ mod offboard;
 mod operate;
 mod options;
 mod orders;
+mod outage;
 mod paged;
 mod proposals;
 mod report;

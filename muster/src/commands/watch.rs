@@ -14,6 +14,7 @@ use shared::decide::waits::FORGE_AWAY;
 use tokio::time::{Instant, sleep};
 
 use super::look::{encoded, forge_words, given, merge_commit, pages, reason, text, time_left};
+use super::outage::read_again;
 use super::proposals::{self, Found};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
@@ -49,7 +50,7 @@ pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<()
     // Whether the value of a superseded request may return.
     let mut may_return = false;
     loop {
-        let mut request = match proposals::find(client, &id).await? {
+        let mut request = match read_again(client, &watch.operation_id, until, screen, || proposals::find(client, &id)).await? {
             Found::Request(request) => request,
             Found::Proposal(_) => {
                 id = proposals::request_id(&proposals::wait(client, &id, until, screen).await?)?;
@@ -114,7 +115,7 @@ pub async fn all(client: &Client, ids: &[String], timeout: Option<Duration>, scr
     let until = timeout.map(|limit| Instant::now() + limit);
     let (mut ended, mut shown, mut pause) = (Vec::new(), String::new(), LOOK_EVERY);
     while let Some(id) = ids.get(ended.len()) {
-        let request = client.call(Call::get(format!("/requests/{}", encoded(id)))).await?;
+        let request = read_again(client, id, until, screen, || client.call(Call::get(format!("/requests/{}", encoded(id))))).await?;
         if is_ended(&text(&request["status"])) {
             ended.push(request);
             continue;

@@ -8,6 +8,7 @@ use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
 use super::look::{encoded, given, text};
+use super::outage::read_again;
 use super::proposals;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
@@ -51,7 +52,7 @@ async fn withdraw_request(client: &Client, id: &str, timeout: Duration, screen: 
             return Err(Failure::new(Kind::TimeOver, message).with(request));
         }
         sleep(LOOK_EVERY).await;
-        request = client.call(Call::get(path.clone())).await?;
+        request = read_again(client, id, Some(until), screen, || client.call(Call::get(path.clone()))).await?;
     }
     if request["status"] == "MERGED" {
         let message = format!(

@@ -31,7 +31,6 @@ impl Installed {
         let (lock, token, mut database) = (installation.lock()?, new_secret(), None);
         let path = Some(installation.configuration()).filter(|path| path.exists());
         let mut sources = Sources::new(given, path.as_deref()).map_err(wrong)?.installed(Token::of(OPERATOR, &token, true));
-        sources.or("LISTEN", "127.0.0.1:0");
         if sources.get("DATABASE_URL").is_none() {
             keep_in(crate::home::cache()?);
             let prepare = async |url: &str| {
@@ -45,6 +44,7 @@ impl Installed {
             }
             sources.or("DATABASE_URL", &own.url);
         }
+        sources.or("LISTEN", &format!("127.0.0.1:{}", installation.last_port().unwrap_or(0)));
         Ok((Self { token, database, _lock: lock }, sources))
     }
 

@@ -26,6 +26,7 @@ mod metrics;
 mod page;
 mod proposing;
 mod releasing;
+mod restarts;
 mod rules_file;
 mod running;
 mod samples;

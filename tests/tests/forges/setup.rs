@@ -8,6 +8,7 @@ use std::time::Instant;
 use local::gitea::{Ci, Gitea, TARGET_BRANCH, User};
 use muster_tests::deadline::within;
 use tokio::io::{AsyncBufReadExt, BufReader};
+use tokio::net::TcpSocket;
 use tokio::process::{Child, Command};
 
 use crate::serve::muster;
@@ -134,14 +135,27 @@ async fn three_commands_merge_an_access_that_survives_a_kill() {
     let (before, again) = (state().await, machine.run(&setup).await);
     assert!(again.status.success() && state().await == before, "{again:?}");
 
+    assert!(machine.run("muster pause --reason restart").await.status.success());
+    let mut job = machine.command("muster grant bob@example.com shop --wait").stdout(Stdio::piped()).spawn().expect("muster starts");
+    let mut printed = BufReader::new(job.stdout.take().expect("a pipe")).lines();
+    within("the admission", printed.next_line()).await.expect("text").expect("the job runs");
     // Without its shells, MySQL lives on.
     kill(&database_of(&server).await.1).await;
     server.kill().await.expect("SIGKILL");
+    // This socket does not listen. It keeps other tests away from the port, unless one of them was faster.
+    let reserved = TcpSocket::new_v4().expect("a socket");
+    let address = url.trim_start_matches("http://").parse().expect("an address");
+    let is_reserved = reserved.set_reuseaddr(true).and_then(|()| reserved.bind(address)).is_ok();
     assert_eq!(machine.run("muster accesses").await.status.code(), Some(5));
     let killed = Instant::now();
-    let (server, _) = machine.serve(&serve).await;
+    let (server, new_url) = machine.serve(&serve).await;
     assert!(machine.has_both_accesses().await);
     let found = killed.elapsed();
+    assert!(machine.run("muster resume --reason restarted").await.status.success());
+    if is_reserved {
+        assert_eq!(new_url, url);
+        assert!(within("the job's end", job.wait()).await.expect("it is ours").success(), "the job takes the new token");
+    }
 
     kill(&[database_of(&server).await.0]).await;
     until("the accesses after the kill of MySQL", async || machine.has_both_accesses().await).await;

@@ -9,8 +9,6 @@ mod set;
 mod submit;
 mod working_tree;
 
-use std::time::Duration;
-
 use clap::Args;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
@@ -21,7 +19,6 @@ use super::look::text;
 use super::options;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Client, Connection};
-use crate::moment::duration;
 use crate::screen::{Screen, put};
 pub use get::{Get, get};
 pub use holds::{Release, holds, release};
@@ -55,9 +52,6 @@ struct Options {
     dry_run: bool,
     #[command(flatten)]
     sending: Sending,
-    /// Stop waiting after this time: 90s, 30m or 8h
-    #[arg(long, value_parser = duration, value_name = "DURATION", requires = "wait")]
-    timeout: Option<Duration>,
 }
 
 impl Options {
@@ -76,7 +70,7 @@ impl Options {
         let client = Client::connect(connection).await?;
         let admitted = self.post(&client, body, screen).await.map_err(|failure| self.explained(failure, body))?;
         self.sending.show(&admitted, asked, "", screen);
-        self.sending.follow(&client, &admitted, self.timeout, screen).await
+        self.sending.follow(&client, &admitted, screen).await
     }
 
     /// With `--wait`, a change is late only when the later change has landed. Until then it waits in the server, which keeps its age.

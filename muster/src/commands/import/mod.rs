@@ -9,15 +9,18 @@ mod sheet;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::Args;
 use serde_json::json;
+use tokio::time::Instant;
 
 use super::look::text;
 use super::{proposals, watch};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::input::{self, Text};
+use crate::moment::duration;
 use crate::screen::Screen;
 use headings::{Chosen, Column};
 use rows::{Action, Outcome, Row};
@@ -45,6 +48,9 @@ pub struct Import {
     /// Wait until the requests have ended, also those that need approval
     #[arg(long, conflicts_with = "dry_run")]
     wait: bool,
+    /// Stop waiting after this time: 90s, 30m or 8h
+    #[arg(long, value_parser = duration, value_name = "DURATION", requires = "wait")]
+    timeout: Option<Duration>,
 }
 
 pub async fn import(client: &Client, import: Import, screen: &Screen) -> Result<(), Failure> {
@@ -62,7 +68,7 @@ pub async fn import(client: &Client, import: Import, screen: &Screen) -> Result<
     }
     let mut done = if import.dry_run { rehearse::all(client, &mut rows, screen).await } else { send::all(client, &mut rows, screen).await };
     if import.wait && done.is_ok() {
-        done = wait(client, &mut rows, screen).await;
+        done = wait(client, &mut rows, import.timeout, screen).await;
     }
     let mut counts: BTreeMap<Outcome, usize> = BTreeMap::new();
     rows.iter().for_each(|row| *counts.entry(row.result).or_default() += 1);
@@ -96,16 +102,17 @@ fn notes(sheet: &Sheet, is_guessed: bool) -> Vec<String> {
     notes
 }
 
-async fn wait(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(), Failure> {
+async fn wait(client: &Client, rows: &mut [Row], timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {
+    let until = timeout.map(|limit| Instant::now() + limit);
     for row in rows.iter_mut().filter(|row| row.result == Outcome::Proposed) {
         let Some(id) = &row.proposal_id else { continue };
-        match proposals::request_id(&proposals::wait(client, id, None, screen).await?) {
+        match proposals::request_id(&proposals::wait(client, id, until, screen).await?) {
             Ok(request) => (row.result, row.operation_id, row.message) = (Outcome::Requested, Some(request), None),
             Err(failure) => row.ends(Outcome::Failed, failure.message()),
         }
     }
     let ids: Vec<String> = rows.iter().filter_map(|row| row.operation_id.clone()).collect();
-    let ended = watch::all(client, &ids, None, screen).await?;
+    let ended = watch::all(client, &ids, until.map(|until| until.saturating_duration_since(Instant::now())), screen).await?;
     for (row, request) in rows.iter_mut().filter(|row| row.operation_id.is_some()).zip(ended) {
         let why = super::look::reason(&request);
         if request["status"] == "MERGED" {

@@ -85,7 +85,7 @@ pub async fn instead_of_request(client: &Client, id: &str, failure: Failure) -> 
 pub async fn wait(client: &Client, id: &str, until: Option<Instant>, screen: &Screen) -> Result<Value, Failure> {
     let (mut shown, mut pause) = (String::new(), LOOK_EVERY);
     loop {
-        let proposal = client.call(Call::get(path(id))).await?;
+        let proposal = super::outage::read_again(client, id, until, screen, || client.call(Call::get(path(id)))).await?;
         if proposal["status"] != "OPEN" {
             return Ok(proposal);
         }

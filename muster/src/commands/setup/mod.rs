@@ -91,7 +91,7 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
     }
     let work = async |url: String, token: String| -> Result<(), Failure> {
         let connection = Connection { url: Some(url), profile: None };
-        let client = || Ok::<_, Failure>(Client::without_credentials(&connection)?.with(Credentials::Local(Secret::new(&token))));
+        let client = || Ok::<_, Failure>(Client::without_credentials(&connection)?.with(Credentials::Local(Secret::new(&token).into())));
         let run = async |words: Vec<String>| -> Result<(), Failure> {
             let step = Step::try_parse_from(words).map_err(wrong)?;
             Box::pin(super::call_with(client()?, &connection, step.command, screen)).await
