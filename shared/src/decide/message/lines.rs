@@ -26,7 +26,11 @@ pub fn wrapped(line: &str) -> String {
         }
         // The dash of a list does not stay alone.
         let space = rest[..end].rfind(' ').filter(|at| *at > 1);
-        let at = space.or(rest[..end].rfind('@').filter(|at| *at > 1)).unwrap_or(end);
+        let mut at = space.or(rest[..end].rfind('@').filter(|at| *at > 1).map(|at| at + 1)).unwrap_or(end);
+        // An `@` is no mention only while a letter or a digit stands before it.
+        if space.is_none() && rest[at..].starts_with('@') && rest[..at].ends_with(|before: char| before.is_ascii_alphanumeric()) {
+            at -= 1;
+        }
         text = text + &indent + rest[..at].trim_end() + if space.is_some() { "\n" } else { "\\\n" };
         rest = rest[at..].trim_start();
         // Release tools make a major version if a line begins with `BREAKING CHANGE`. An invisible word joiner prevents that.
@@ -61,12 +65,20 @@ mod tests {
         assert_eq!(wrapped("- a.yaml: tag = v2"), "- a.yaml: tag = v2");
         assert_eq!(
             wrapped(&format!("- a.yaml: image = {image}")),
-            format!("- a.yaml: image =\n  registry.example.com/platform/shop:v1\\\n  @{digest}")
+            format!("- a.yaml: image =\n  registry.example.com/platform/shop:v1@\\\n  {digest}")
         );
         for line in ["x".repeat(101), "😀".repeat(120), "ab ".repeat(90), format!("- {}", "@".repeat(300))] {
             let text = wrapped(&line);
             assert!(text.lines().all(|part| width(part) <= LINE_MAX), "{text}");
             assert_eq!(text.replace("\\\n  ", "").replace("\n  ", " "), line.trim_end());
+        }
+    }
+
+    #[test]
+    fn a_break_makes_no_mention() {
+        for length in 80..220 {
+            let text = wrapped(&format!("{}@octocat{}", "a".repeat(length), "z".repeat(30)));
+            assert!(!text.contains(" @"), "{text}");
         }
     }
 
