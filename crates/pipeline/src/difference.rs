@@ -8,7 +8,7 @@ use crate::forge::{At, Depth, FolderEntry, ForgeResult, Kind};
 const SUBFOLDERS_MAX: usize = 4;
 
 /// The entries of a path in two commits. `None`: there is nothing, or a folder.
-#[derive(Debug)]
+#[derive(Debug, PartialEq)]
 pub(crate) struct Differing {
     pub before: Option<FolderEntry>,
     pub after: Option<FolderEntry>,

@@ -75,10 +75,9 @@ pub(super) async fn newest_commits(git: &impl Git, start: &str) -> ForgeResult<V
 
 /// The only merge base of a head and the target branch: the commit of that branch which contains all others that the head contains.
 /// `rebases`: the forge drops the merges of the branch, and applies its other commits. Their sum may then differ from the head.
-pub(super) async fn merge_base(git: &impl Git, head: &str, rebases: bool) -> ForgeResult<Option<String>> {
+pub(super) async fn merge_base(git: &impl Git, head: &str, compared: &str, rebases: bool) -> ForgeResult<Option<String>> {
     let own = git.commits_beyond(None, head).await?;
-    let merges = own.iter().filter(|commit| commit.parents.len() > 1).count();
-    if rebases && merges > 0 && own.len() - merges > 1 {
+    if rebases && !rebase_gives_head(&own, compared) {
         return Ok(None);
     }
     if own.len() >= OWN_COMMITS_MAX || own.iter().any(|commit| commit.parents.is_empty()) {
@@ -92,6 +91,23 @@ pub(super) async fn merge_base(git: &impl Git, head: &str, rebases: bool) -> For
         }
     }
     Ok(None)
+}
+
+/// A merge can hide what an ordinary commit has changed. So a branch with a merge must continue the compared head, either only with
+/// merges or only with ordinary commits.
+fn rebase_gives_head(own: &[Commit], compared: &str) -> bool {
+    let is_merge = |commit: &Commit| commit.parents.len() > 1;
+    if !own.iter().any(is_merge) {
+        return true;
+    }
+    let mut new: Vec<&Commit> = own.iter().collect();
+    let mut earlier = vec![compared];
+    while let Some(id) = earlier.pop() {
+        if let Some(position) = new.iter().position(|commit| commit.id == id) {
+            earlier.extend(new.swap_remove(position).parents.iter().map(String::as_str));
+        }
+    }
+    new.len() < own.len() && (new.iter().all(|commit| is_merge(commit)) || !new.iter().any(|commit| is_merge(commit)))
 }
 
 /// A commit, as Gitea and GitHub list it. Gitea writes an empty list as null.
@@ -235,3 +251,6 @@ pub(super) fn object_id(kind: &str, content: &[u8]) -> String {
     hash.update(content);
     hex::encode(hash.finalize())
 }
+
+#[cfg(test)]
+mod tests;

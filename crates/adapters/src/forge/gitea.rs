@@ -178,9 +178,9 @@ impl Forge for Gitea {
         self.repository(project).await?.ensure_comment(iid, comment).await
     }
 
-    async fn merge_base(&self, project: &ProjectRef, head_sha: &str) -> ForgeResult<Option<String>> {
+    async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> ForgeResult<Option<String>> {
         let repository = self.repository(project).await?;
-        git::merge_base(&repository, head_sha, repository.settings.rebases()).await
+        git::merge_base(&repository, head_sha, compared_sha, repository.settings.rebases()).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment> {

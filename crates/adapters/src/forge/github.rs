@@ -179,9 +179,9 @@ impl Forge for GitHub {
         self.repository(project).await?.ensure_comment(iid, comment).await
     }
 
-    async fn merge_base(&self, project: &ProjectRef, head_sha: &str) -> ForgeResult<Option<String>> {
+    async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> ForgeResult<Option<String>> {
         let repository = self.repository(project).await?;
-        git::merge_base(&repository, head_sha, repository.rules().await?.methods.first() == Some(&"rebase")).await
+        git::merge_base(&repository, head_sha, compared_sha, repository.rules().await?.methods.first() == Some(&"rebase")).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment> {

@@ -175,8 +175,8 @@ impl Forge for GitLab {
         self.repository(project).ensure_comment(iid, comment).await
     }
 
-    async fn merge_base(&self, project: &ProjectRef, head_sha: &str) -> Result<Option<String>, ForgeError> {
-        git::merge_base(&self.repository(project), head_sha, false).await
+    async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> Result<Option<String>, ForgeError> {
+        git::merge_base(&self.repository(project), head_sha, compared_sha, false).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Result<Containment, ForgeError> {

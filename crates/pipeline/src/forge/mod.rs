@@ -194,8 +194,9 @@ pub trait Forge: Send + Sync {
     /// Writes the comment, or replaces the text of the one with the same mark.
     async fn ensure_comment(&self, project: &ProjectRef, iid: u64, comment: &Comment) -> ForgeResult<()>;
 
-    /// The commit from which a merge of `head_sha` takes its changes. `None`: the head has no single such commit, or too many own commits.
-    async fn merge_base(&self, project: &ProjectRef, head_sha: &str) -> ForgeResult<Option<String>>;
+    /// The commit from which a merge of `head_sha` takes its changes. `None`: the head has no single such commit, or too many own commits,
+    /// or the merge could land other content than the head has. `compared_sha` is an earlier head that Muster has made or accepted.
+    async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> ForgeResult<Option<String>>;
 
     /// Asks Git, not the merge request, whether the batch's work is reachable from the target branch.
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment>;

@@ -78,7 +78,7 @@ pass_on! {
     observe(project: &ProjectRef, branch: &str, iid: Option<u64>) -> Option<MrFacts>;
     update_branch(project: &ProjectRef, iid: u64, head_sha: &str) -> Update;
     ensure_comment(project: &ProjectRef, iid: u64, comment: &Comment) -> ();
-    merge_base(project: &ProjectRef, head_sha: &str) -> Option<String>;
+    merge_base(project: &ProjectRef, head_sha: &str, compared_sha: &str) -> Option<String>;
     target_contains(project: &ProjectRef, carried: &Carried) -> Containment;
     commits_since(project: &ProjectRef, start: &str) -> Vec<Commit>;
     is_on_target(project: &ProjectRef, commit: &str) -> bool;

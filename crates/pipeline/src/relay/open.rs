@@ -79,6 +79,10 @@ impl Relay {
             }
             CommitAnswer::Foreign { head_sha } => {
                 let message = format!("the branch {} exists, but its head is not Muster's commit: {head_sha}", plan.branch);
+                // A bot can push before an interrupted attempt has stored the merge request.
+                if !batch.generated_paths.is_empty() {
+                    return self.give_up_commit(&batch, "conflict", message).await;
+                }
                 return self.block_foreign_head(&batch, &head_sha, &message).await;
             }
             CommitAnswer::TooSlow => return self.make_smaller(&batch, members.len(), plan.actions.len(), delivery).await,

@@ -39,15 +39,20 @@ pub(super) struct Compared {
 /// The head must differ from the target branch by exactly the edits of the batch, made on the head's own base.
 pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Result<Compared, EffectError> {
     let project = project_of(batch);
-    let Some(start_sha) = relay.forge.merge_base(&project, head_sha).await? else {
-        let said = format!("Muster cannot compare the head {head_sha}: it has too many commits, or no single base on the target branch");
-        return Ok(Compared { head: Head::OtherEdits, start_sha: None, said: Some(said) });
+    let compared_sha = batch.head_sha.as_deref().unwrap_or_default();
+    // Muster's own updates can lead here. A new batch has none of these commits.
+    let Some(start_sha) = relay.forge.merge_base(&project, head_sha, compared_sha).await? else {
+        let said = format!("Muster cannot compare the head {head_sha}: it has too many commits or merges, or no single base");
+        return Ok(Compared { head: Head::Outdated, start_sha: None, said: Some(said) });
     };
     let (start, places) = (project.at(&*relay.forge, &start_sha), batch.layout.places());
     let members = batch::contents(&relay.store, batch.id).await?;
     let rendered = render_with_places(&places, &members, &base(start, &places, &members).await?, &[String::new()]);
     let differing = difference::between(start, At { commit: head_sha, ..start }).await?;
     let mut wrong: Vec<&str> = rendered.files.iter().filter(|file| !has_file(&differing, file)).map(|file| file.path.as_str()).collect();
+    let old_start = batch.start_sha.as_deref().unwrap_or(&start_sha);
+    let kept = kept_pointers(At { commit: old_start, ..start }, At { commit: compared_sha, ..start }, &differing, &wrong).await?;
+    wrong.retain(|path| !kept.contains(path));
     let is_rendered = |path: &str| rendered.files.iter().any(|file| file.path == path);
     let is_edited = |path: &str| is_rendered(path) || members.iter().any(|(_, change)| change.writes().paths().contains(&path));
     wrong.extend(
@@ -57,7 +62,6 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
             .filter(|path| !is_rendered(path) && (is_edited(path) || !is_generated(path, &batch.generated_paths))),
     );
 
-    let old_start = batch.start_sha.as_deref().unwrap_or(&start_sha);
     let has_moved = old_start != start_sha;
     // If the target branch has changed a file of the batch, a merge by Git can give another text than the edits.
     let may_conflict = has_moved && wrong.iter().all(|path| is_edited(path));
@@ -82,6 +86,20 @@ fn has_file(differing: &BTreeMap<String, Differing>, file: &RenderedFile) -> boo
         }
         _ => false,
     }
+}
+
+/// Git LFS stores a pointer in place of the rendered text. These paths have the same blobs before and after as in the compared head.
+async fn kept_pointers<'p>(
+    old_start: At<'_>,
+    compared: At<'_>,
+    differing: &BTreeMap<String, Differing>,
+    paths: &[&'p str],
+) -> ForgeResult<Vec<&'p str>> {
+    if paths.is_empty() {
+        return Ok(Vec::new());
+    }
+    let earlier = difference::between(old_start, compared).await?;
+    Ok(paths.iter().copied().filter(|path| differing.get(*path).is_some_and(|now| earlier.get(*path) == Some(now))).collect())
 }
 
 async fn all_differ(one: At<'_>, other: At<'_>, paths: &[&str]) -> ForgeResult<bool> {

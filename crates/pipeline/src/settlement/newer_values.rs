@@ -23,7 +23,8 @@ pub(crate) async fn are_due(store: &Store, batch: &Batch) -> Result<bool, StoreE
     Ok(situation.paused.is_none() && situation.frozen.is_none())
 }
 
-/// Closes the replaced members of a batch that has just failed. If this is lost, they go into the next batch, which gives way again.
+/// Closes the replaced members of a batch that has just failed. If this is lost, they go into the next batch. The newer values
+/// then land after them, or replace them after [`REVIEW_S`].
 pub(super) async fn replace(store: &Store, batch: &Batch) -> Result<(), StoreError> {
     let members = batch::kept_contents(store, batch.id).await?;
     let operations = members.into_iter().map(|(operation, _)| operation).collect();
