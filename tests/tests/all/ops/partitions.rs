@@ -199,6 +199,7 @@ async fn one_order_follows_a_renamed_branch() {
     assert_eq!(order(&journey, "set_partition", apps).await["outcome"], "done");
     journey.forge.git(&["branch", "-m", "main", "trunk"]).expect("a new name");
     let batch = journey.world.claimed("token-1").await;
+    journey.world.sql("UPDATE outbox SET attempts = 100", ()).await;
     let _ = journey.relay.drive_batch(batch, Duration::ZERO, stop_at()).await.expect("the database answers");
     assert_eq!(journey.world.count("merge_batch WHERE code = 'forge_refused'").await, 1);
 
