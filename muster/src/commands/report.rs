@@ -36,12 +36,13 @@ pub fn pause(answer: &Value, order: &Pause, screen: &Screen) {
         _ => format!("Paused {paused}{until}{except}."),
     };
     let others = match items(&answer["still_running"]) {
-        [] if order.all && answer["outcome"] == "done" => " No partition runs now; `muster resume NAME` continues one.".to_owned(),
+        [] if order.all && answer["outcome"] == "done" => " `muster resume NAME` continues one partition.".to_owned(),
         [] => String::new(),
         one @ [_] => format!(" {} still runs; `muster pause --all` stops all.", names(one)),
         several => format!(" {} still run; `muster pause --all` stops all.", names(several)),
     };
     screen.say(&(result + &others));
+    screen.progress("A batch that has begun can still merge. `muster status` shows it, and `muster requeue BATCH` stops it.");
 }
 
 /// Prints the lock-out and the ended proposals of an order, and the partitions whose rules still name a person.

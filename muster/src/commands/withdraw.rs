@@ -43,7 +43,7 @@ pub async fn withdraw(client: &Client, withdraw: &Withdraw, screen: &Screen) -> 
 async fn withdraw_request(client: &Client, id: &str, timeout: Duration, screen: &Screen) -> Result<(), Failure> {
     let (path, until) = (format!("/requests/{}", encoded(id)), Instant::now() + timeout);
     let mut request = delete(client, path.clone()).await?;
-    if request["status"] == "IN_BATCH" {
+    if request["status"] == "IN_BATCH" && !is_blocked(client, &request).await {
         screen.progress(&format!("Request {id} is in batch {}. Muster makes that batch again without it.", text(&request["batch_id"])));
     }
     while request["status"] == "IN_BATCH" && !is_blocked(client, &request).await {
