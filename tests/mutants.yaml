@@ -4123,6 +4123,13 @@
   replacement: "false"
   killers: [contract::gitlab::a_bot_may_add_generated_paths_and_no_other_file]
 
+- id: R-review-held-files
+  what: "a held file is never generated"
+  file: crates/pipeline/src/settlement/head.rs
+  text: "held.iter().any(|one| one == path)"
+  replacement: "false"
+  killers: [contract::reviewers::a_bot_cannot_change_a_held_file]
+
 - id: R-review-ci-files
   what: "a file of the CI is never generated"
   file: shared/src/paths.rs

@@ -7,6 +7,7 @@ use shared::decide::render::{Members, RenderedFile, render_with_places};
 use shared::decide::settlement::Head;
 use shared::paths::is_generated;
 use shared::read::batch::{self, Batch};
+use shared::read::{marks, siblings};
 use shared::request::blob_id;
 use shared::store::Store;
 use shared::transactions::accept_head::AcceptHead;
@@ -55,11 +56,13 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
     wrong.retain(|path| !kept.contains(path));
     let is_rendered = |path: &str| rendered.files.iter().any(|file| file.path == path);
     let is_edited = |path: &str| is_rendered(path) || members.iter().any(|(_, change)| change.writes().paths().contains(&path));
+    let held = held_files(&relay.store, batch).await?;
+    let is_protected = |path: &str| is_edited(path) || held.iter().any(|one| one == path);
     wrong.extend(
         differing
             .keys()
             .map(String::as_str)
-            .filter(|path| !is_rendered(path) && (is_edited(path) || !is_generated(path, &batch.generated_paths))),
+            .filter(|path| !is_rendered(path) && (is_protected(path) || !is_generated(path, &batch.generated_paths))),
     );
 
     let has_moved = old_start != start_sha;
@@ -74,6 +77,13 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
     };
     let said = (head == Head::OtherEdits).then(|| named(head_sha, &wrong));
     Ok(Compared { head, start_sha: Some(start_sha), said })
+}
+
+/// The files of the branch that have a hold. A bot must not change them, also if they are below a generated path.
+async fn held_files(store: &Store, batch: &Batch) -> Result<Vec<String>, StoreError> {
+    let partitions = siblings::keys(store, &batch.partition).await?;
+    let holds = marks::holds(store).await?.into_iter().filter(|hold| partitions.contains(&hold.partition_key));
+    Ok(holds.map(|hold| hold.path).collect())
 }
 
 fn has_file(differing: &BTreeMap<String, Differing>, file: &RenderedFile) -> bool {

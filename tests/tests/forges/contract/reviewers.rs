@@ -206,3 +206,21 @@ async fn a_file_of_git_lfs_is_no_foreign_change() {
     team.land(&updated).await;
     assert!(team.file(SHOP).await.starts_with("version https://git-lfs"));
 }
+
+#[tokio::test]
+async fn a_bot_cannot_change_a_held_file() {
+    let team = Team::new(ForgeKind::GitLab).await;
+    team.muster.set_partition(json!({ "allowed_prefixes": ["access/", "apps/"], "generated_paths": ["apps/"] })).await;
+    let edits = json!([{ "path": "apps/web.yaml", "at": ["tag"], "set": "v0" }]);
+    team.tested.push("main", &[("apps/web.yaml", Some("tag: v1\n"))]).await;
+    let hold = json!({ "subject_id": "web", "target_key": "default", "action": "change", "change": { "edits": edits }, "hold": true });
+    team.muster.world.admitted(muster_tests::request(&hold)).await;
+    let held = team.opened_after(None).await;
+    team.land(&held).await;
+
+    team.deploy("shop", "v2").await;
+    let batch = team.opened_after(Some(&held)).await;
+    team.push_to(&batch, &[("apps/web.yaml", Some("tag: v99\n"))]).await;
+    let decided = team.batch_when("a decision", |now| now.head_sha != batch.head_sha || !now.may_proceed()).await;
+    assert!(decided.status == BatchStatus::Blocked && decided.message.is_some_and(|message| message.contains("apps/web.yaml")));
+}
