@@ -58,10 +58,10 @@ impl Beside {
         self.session.query(sql).await.expect("read")
     }
 
-    /// The parts of the schema that matter to a version without the newest migration.
+    /// The parts of the schema that matter to a version without the newest migration. MariaDB shows a missing default as the text NULL.
     async fn parts(&mut self) -> BTreeSet<Part> {
         const PARTS: &str = "
-            SELECT 'column', CONCAT(table_name), CONCAT(column_name), CONCAT_WS(' ', column_type, collation_name, column_default, extra, generation_expression),
+            SELECT 'column', CONCAT(table_name), CONCAT(column_name), CONCAT_WS(' ', column_type, collation_name, NULLIF(column_default, 'NULL'), extra, generation_expression),
                    IF(is_nullable = 'NO' AND column_default IS NULL AND extra NOT LIKE '%auto_increment%' AND extra NOT LIKE '%GENERATED%', 1, 0)
             FROM information_schema.columns WHERE table_schema = ?
             UNION ALL
