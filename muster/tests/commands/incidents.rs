@@ -88,6 +88,7 @@ async fn a_late_job_waits_for_the_newer_one_and_lands_if_that_fails() {
 #[tokio::test]
 async fn withdraw_takes_a_request_out_of_its_batch_or_says_that_it_has_merged() {
     let shop = Shop::new(&[]).await;
+    shop.journey.forge.set_pipeline(PipelinePlan::Hang);
     let armed = async || shop.journey.forge.merge_requests().into_iter().find(|one| one.auto_merge);
     let unwanted = shop.admitted("set FILE tag=v41").await;
     until("a merge request", armed).await;
