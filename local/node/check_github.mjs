@@ -17,7 +17,7 @@ const SERVERS = ["api.github.com", "ghes-3.17"];
 /** Any route can give these errors, although the description lists them only for some. */
 const GENERAL_ERRORS = [301, 401, 403, 404, 500, 502];
 /** Muster does not read these answers, so the stand-in leaves out most of them. */
-const UNREAD = ["pulls/get", "pulls/request-reviewers"];
+const UNREAD = ["pulls/get", "pulls/request-reviewers", "issues/add-labels"];
 
 /** OpenAPI 3.0 as JSON Schema. An object may have only its described members, unless it is one part of an `allOf`. */
 function strict(schema, isPart = false) {

@@ -21,8 +21,7 @@ impl World {
     /// GitHub creates a label that the repository does not have.
     pub(super) fn add_labels(&mut self, at: usize, body: &Value) -> StatusAndBody {
         add(&mut self.pulls[at].labels, names(&body["labels"]));
-        let view = |(id, name): (usize, &String)| json!({ "id": id + 1, "node_id": "label", "url": self.url, "name": name, "description": null, "color": "ededed", "default": false });
-        (200, self.pulls[at].labels.iter().enumerate().map(view).collect())
+        (200, self.pulls[at].labels.iter().map(|name| json!({ "name": name })).collect())
     }
 
     /// One name without access refuses the whole call.
