@@ -99,7 +99,7 @@ pub enum Ruling {
 }
 
 /// The only function that knows the rules of order.
-pub const fn judge(facts: Facts) -> Ruling {
+pub fn judge(facts: Facts) -> Ruling {
     use Kind::{Change, Hold, Proposal};
     use Order::{AfterLanding, Earlier, Later, SameJob};
     use Stage::{Ended, Failed, InBatch, Landed, Proposed, Replaced, Waiting};
