@@ -196,15 +196,15 @@ pub async fn a_newer_value_replaces_an_older_one_before_the_review(kind: ForgeKi
 #[tokio::test]
 async fn a_file_of_git_lfs_is_no_foreign_change() {
     let team = Team::new(ForgeKind::GitLab).await;
-    team.tested.gitlab().set_knobs(|knobs| knobs.project.lfs_path = Some(SHOP.to_owned()));
-    team.deploy("shop", "v2").await;
+    team.tested.gitlab().set_knobs(|knobs| knobs.project.lfs_path = Some("access/db/".to_owned()));
+    team.muster.grant("ann").await;
     let batch = team.opened_after(None).await;
     team.tested.push("main", &[("later.txt", Some("x"))]).await;
     team.update_by_hand(&batch).await;
     let updated = team.batch_when("a decision", |now| now.head_sha != batch.head_sha || !now.may_proceed()).await;
     assert_eq!((updated.id, updated.status), (batch.id, BatchStatus::Running));
     team.land(&updated).await;
-    assert!(team.file(SHOP).await.starts_with("version https://git-lfs"));
+    assert!(team.file("access/db/ann.json").await.starts_with("version https://git-lfs"));
 }
 
 #[tokio::test]
