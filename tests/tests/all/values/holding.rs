@@ -64,14 +64,19 @@ async fn a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job() {
         let world = World::new().await.with_target("production", "default", None).await;
         let pause = Pause::new("admit", At::Named("admit.insert_next_marks"));
         let store = world.store_probed(pause.clone());
-        let racing = tokio::spawn(async move { store.run(&admit(job(1, &[("tag", "v1")]))).await });
+        // With its own subject, only the marks can refuse it.
+        let late = Request { subject: subject("racing"), ..job(1, &[("tag", "v1")]) };
+        let racing = tokio::spawn(async move { store.run(&admit(late)).await });
         pause.reached().await;
         let mut first = world.admitted(if holds { hold(&[("tag", "v0")]) } else { job(2, &[("tag", "v2")]) }).await;
-        // These delete the mark at the position that the racing job takes.
         for number in 0..more {
             merged(&world).await;
             first = world.admitted(job(3 + number, &[("tag", "v3")])).await;
             merged(&world).await;
+        }
+        if more > 0 {
+            // A later admission can delete the mark at the position that the racing job takes.
+            world.sql("DELETE FROM place_mark ORDER BY position LIMIT 1", ()).await;
         }
         pause.release();
         let outcome = racing.await.expect("no panic").expect("an outcome");

@@ -210,6 +210,9 @@ async fn a_batch_with_a_held_place_is_not_armed() {
     journey.forge.set_pipeline(PipelinePlan::Hang);
     let batch = journey.claimed().await;
     journey.armed(batch).await;
+    // In a pause the hold does not ask for the slot, so only its place stops the batch.
+    let pause = muster_tests::journey::order("pause", json!({ "partition": "default" }));
+    assert_eq!(ops::handle(&journey.relay, pause, stop_at()).await.expect("ops answers")["outcome"], "done");
     journey.world.admitted(hold(&[("tag", "v39")])).await;
     journey.world.sql("UPDATE outbox SET delivered_at = NULL WHERE kind = 'arm_merge'", ()).await;
     journey.relay.drive_batch(batch, std::time::Duration::ZERO, stop_at()).await.expect("the database answers");
