@@ -399,6 +399,11 @@
       by: [admit, note_head]
       tests: ["values::incidents::a_job_that_runs_again_does_not_replace_a_fix_by_a_person", "values::proposing::an_approved_change_is_as_old_as_its_proposal", "values::holding::a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job"]
       mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round]
+    - says: "A restore undoes no batch silently."
+      how: "each token ends with bytes of its installation; a round reads the commits since the checked head, and pauses for an unknown token"
+      by: [note_checked_head, pause]
+      tests: ["restores::no_older_build_lands_after_a_restore_until_an_operator_resumes", "restores::two_installations_share_a_branch_without_an_alarm"]
+      mutants: [R-restore-round, R-restore-own-tokens, S-restore-read-head]
     - says: "The newest good value lands."
       how: "a guarded UPDATE links a replaced request to the one request that sends its value again"
       by: [admit, send_again]

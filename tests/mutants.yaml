@@ -4200,3 +4200,24 @@
   text: "replaced.contains(&change[0].operation_id)"
   replacement: "!replaced.is_empty()"
   killers: [values::returning::a_value_that_is_replaced_while_a_round_is_prepared_can_still_return]
+
+- id: S-restore-read-head
+  what: "a slow check does not replace a later checked head"
+  statement: note_checked_head.replace_read_head
+  text: "checked_head <=> ?"
+  replacement: "(checked_head <=> ? OR TRUE)"
+  killers: [restores::a_slow_check_does_not_replace_a_later_checked_head]
+
+- id: R-restore-round
+  what: "a round makes no commit after lost batches"
+  file: crates/pipeline/src/relay/open.rs
+  text: "Box::pin(lost_batches::check(self, &batch.partition, project, &head)).await?"
+  replacement: "false"
+  killers: [restores::no_older_build_lands_after_a_restore_until_an_operator_resumes]
+
+- id: R-restore-own-tokens
+  what: "the batches of another installation are not lost"
+  file: crates/pipeline/src/lost_batches.rs
+  text: "suffix.ends(*token)"
+  replacement: "suffix.ends(*token) || true"
+  killers: [restores::two_installations_share_a_branch_without_an_alarm]

@@ -56,6 +56,14 @@ fn is_control_file(name: &str) -> bool {
     CONTROL_FILES.iter().any(|known| name == *known || (known.ends_with('.') && name.starts_with(known)))
 }
 
+/// Whether a CI reads this file, by its name.
+pub fn is_ci_file(path: &str) -> bool {
+    let path = path.to_ascii_lowercase();
+    let is_of_ci = |name: &str| is_control_file(name) && ![crate::rules::FILE, "codeowners", ".forgejo"].contains(&name);
+    let of_forges = [".gitlab-ci.", ".github/workflows/", ".gitea/workflows/", ".forgejo/workflows/"];
+    path.split('/').any(is_of_ci) || of_forges.iter().any(|start| path.starts_with(start))
+}
+
 /// Checks that no part of a path is too long for file systems. Only files that are written need this check.
 pub fn check_names(path: &str) -> Result<(), String> {
     match path.split('/').find(|part| part.len() > NAME_BYTES_MAX) {

@@ -9,6 +9,7 @@ mod difference;
 pub mod forge;
 mod history;
 pub mod known_targets;
+pub mod lost_batches;
 pub mod outbound;
 pub mod proposals;
 pub mod relay;

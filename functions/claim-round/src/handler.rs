@@ -13,8 +13,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
-use shared::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
+use shared::ids::{BatchId, OperationId, PartitionKey, Principal};
 use shared::read::freeze::prospect;
+use shared::read::installation::token_suffix;
 use shared::read::waiting::{Prospect, open_partitions};
 use shared::read::{batch, turns};
 use shared::state::Trigger;
@@ -264,7 +265,7 @@ async fn claim(relay: &Relay, partition: &PartitionKey, order: &Order) -> Result
     let caller = order.manual.requested_by.clone().map_or_else(|| Principal::parse(order.trigger.name()), Ok);
     let transaction = Claim {
         partition: partition.clone(),
-        token: ClaimToken::random(),
+        token: token_suffix(&relay.store).await?.new_token(),
         max_requests: order.manual.max_requests,
         trigger: order.trigger,
         requested_by: caller?,

@@ -47,6 +47,9 @@ pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
         fields.wrong("newest and after cannot be used together; give one of them");
     }
     let command = fields.checked(command)?;
+    if !command.dry_run {
+        pipeline::lost_batches::check_all(&relay.until(forge_until(stop_at))).await;
+    }
     let store = &relay.store;
     let window = if newest { Window::newest(store, ROWS).await? } else { Window::after(store, cursor.as_ref(), ROWS).await? };
     let next = if newest { None } else { window.next()?.map(|cursor| cursor.to_string()) };

@@ -75,6 +75,10 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
             renamed::unblock_refused(relay, &all, &transaction.command, stop_at).await?;
         }
     }
+    // A backup from before the first round also needs the head from which a later check begins.
+    if matches!(outcome, CommandOutcome::Done { .. }) && current.is_none() && settings.project_id.is_some() {
+        pipeline::lost_batches::check_now(&relay.until(stop_at), &key).await;
+    }
     let others = siblings::others(&relay.store, &key).await?;
     let is_shared = !others.is_empty();
     if sets_freeze {

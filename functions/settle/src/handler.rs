@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use adapters::forge::webhook::PUSH;
-use aws_lambda_events::sqs::{SqsBatchResponse, SqsEvent, SqsMessage};
+use aws_lambda_events::sqs::{SqsBatchResponse, SqsEvent};
 use pipeline::outbound::REMINDER;
 use pipeline::relay::Relay;
 use pipeline::settlement::{PATIENCE, Progress, settle};
@@ -21,6 +21,7 @@ use shared::BoxFuture;
 use shared::StoreError;
 use shared::ids::{BRANCH_ROOT, BatchId, ClaimToken, parse_branch};
 use shared::read::batch;
+use shared::read::installation::token_suffix;
 
 /// The message of `webhook`. Unknown members are ignored, so that a later version may add some.
 #[derive(Debug, Deserialize)]
@@ -65,42 +66,59 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
         // Without an SQS event there is no record to report.
         let event: SqsEvent =
             serde_json::from_value(event).map_err(|why| format!("the event is not an SQS event ({why}); nothing was settled"))?;
-        let relay = &relay.until(stop_at);
-        Ok(relay.under_one_circuit(Box::pin(settle_all(relay, &event, stop_at))).await)
+        let hints =
+            event.records.iter().map(|record| Hint { body: record.body.as_deref().unwrap_or_default(), id: record.message_id.as_deref() });
+        let are_done = settle_hints(relay, hints.collect(), stop_at).await;
+        let mut response = SqsBatchResponse::default();
+        for (record, _) in event.records.iter().zip(are_done).filter(|(_, is_done)| !is_done) {
+            match record.message_id.as_deref() {
+                Some(id) if !id.is_empty() => response.add_failure(id),
+                // An empty identifier in the response would make all records fail. So the record is left out, and the sweep settles its batch.
+                _ => tracing::error!(event = "alarm", alarm = "record_without_id"),
+            }
+        }
+        Ok(response)
     })
 }
 
-async fn settle_all(relay: &Relay, event: &SqsEvent, stop_at: Instant) -> SqsBatchResponse {
-    let mut wishes = Vec::with_capacity(event.records.len());
-    for record in &event.records {
-        let asked = asked(relay, record).await;
+/// A message of `webhook`, or a reminder.
+#[derive(Debug, Clone, Copy)]
+pub struct Hint<'h> {
+    pub body: &'h str,
+    /// Its id in a queue, for the log.
+    pub id: Option<&'h str>,
+}
+
+/// Settles the batches that the hints name. Returns for each hint whether it is done.
+pub fn settle_hints<'a>(relay: &'a Relay, hints: Vec<Hint<'a>>, stop_at: Instant) -> BoxFuture<'a, Vec<bool>> {
+    Box::pin(async move {
+        let relay = &relay.until(stop_at);
+        relay.under_one_circuit(Box::pin(settle_all(relay, hints, stop_at))).await
+    })
+}
+
+async fn settle_all(relay: &Relay, hints: Vec<Hint<'_>>, stop_at: Instant) -> Vec<bool> {
+    let mut wishes = Vec::with_capacity(hints.len());
+    for hint in hints {
+        let asked = asked(relay, hint).await;
         if let Err(error) = &asked {
-            tracing::warn!(event = "record_postponed", message_id = ?record.message_id, %error);
+            tracing::warn!(event = "record_postponed", message_id = ?hint.id, %error);
         }
-        wishes.push((record, asked.ok()));
+        wishes.push(asked.ok());
     }
-    let batches: BTreeSet<BatchId> = wishes.iter().filter_map(|(_, asked)| asked.as_ref()?.batch()).collect();
+    let batches: BTreeSet<BatchId> = wishes.iter().filter_map(|asked| asked.as_ref()?.batch()).collect();
     // A project that does not answer does not delay the batches of other projects.
     let settled = side_by_side(batches.into_iter().collect(), stop_at, |batch, until| {
         async move { (batch, settle_one(&relay.within(until), batch, until).await) }.boxed()
     });
     let settled: BTreeMap<BatchId, bool> = settled.await.into_iter().collect();
-    let mut response = SqsBatchResponse::default();
-    for (record, asked) in wishes {
-        let done = asked.is_some_and(|asked| asked != Asked::Again && asked.batch().is_none_or(|batch| settled.get(&batch) == Some(&true)));
-        match record.message_id.as_deref() {
-            Some(id) if !done && !id.is_empty() => response.add_failure(id),
-            // An empty identifier in the response would make all records fail. So the record is left out, and the sweep settles its batch.
-            _ if !done => tracing::error!(event = "alarm", alarm = "record_without_id"),
-            _ => {}
-        }
-    }
     if !settled.is_empty()
         && let Err(error) = relay.publish_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await
     {
         tracing::warn!(event = "relay_unavailable", %error);
     }
-    response
+    let is_done = |asked: Asked| asked != Asked::Again && asked.batch().is_none_or(|batch| settled.get(&batch) == Some(&true));
+    wishes.into_iter().map(|asked| asked.is_some_and(is_done)).collect()
 }
 
 async fn settle_one(relay: &Relay, batch: BatchId, stop_at: Instant) -> bool {
@@ -123,15 +141,15 @@ async fn is_active(relay: &Relay, batch: BatchId) -> Result<bool, StoreError> {
     Ok(batch::find(&relay.store, batch).await?.is_some_and(|batch| batch.status.is_active()))
 }
 
-async fn asked(relay: &Relay, record: &SqsMessage) -> Result<Asked, StoreError> {
-    let event = match serde_json::from_str::<StatusEvent>(record.body.as_deref().unwrap_or_default()) {
+async fn asked(relay: &Relay, hint: Hint<'_>) -> Result<Asked, StoreError> {
+    let event = match serde_json::from_str::<StatusEvent>(hint.body) {
         Ok(event) if event.v == 1 => event,
         Ok(event) => {
-            tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = ?record.message_id, version = event.v);
+            tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = ?hint.id, version = event.v);
             return Ok(Asked::Nothing);
         }
         Err(why) => {
-            tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = ?record.message_id, %why);
+            tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = ?hint.id, %why);
             return Ok(Asked::Nothing);
         }
     };
@@ -153,6 +171,8 @@ async fn asked(relay: &Relay, record: &SqsMessage) -> Result<Asked, StoreError> 
             // A batch that has ended needs no reminder.
             Some((batch, _)) if event.kind.as_deref() == Some(REMINDER) && !is_active(relay, batch).await? => Asked::Nothing,
             Some((batch, _)) => Asked::Batch(batch),
+            // It belongs to another installation.
+            None if !token_suffix(&relay.store).await?.ends(token) => Asked::Nothing,
             None => {
                 // The batch was lost in a failover, or the message is forged. In both cases there is no batch to settle.
                 tracing::error!(event = "alarm", alarm = "unknown_token", branch, project_id = event.project_id, mr_iid = event.mr_iid);

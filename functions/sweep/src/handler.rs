@@ -18,7 +18,8 @@ use serde::Serialize;
 use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
-use shared::read::batch::active_batches;
+use shared::ids::BatchId;
+use shared::read::batch::{self, active_batches};
 use shared::state::Trigger;
 use shared::transactions::purge::Purge;
 
@@ -31,6 +32,8 @@ const CLOSED: f64 = 0.9;
 const PURGED: f64 = 0.95;
 /// Clean-up transactions in one sweep; the next sweep continues.
 const PURGES_MAX: u32 = 20;
+/// Most pipelines end within this time. A batch that has not moved for longer usually waits for people.
+const YOUNG_STEP_S: i64 = 180;
 
 /// Results of one sweep, by pass.
 #[derive(Debug, Default, Serialize)]
@@ -62,12 +65,25 @@ pub struct Batches {
     pub unreachable: u32,
 }
 
-/// Runs every pass once. A pass that fails is reported and does not stop the others.
+/// How much a sweep asks the forge. A server that sweeps often spares the forge between two full sweeps.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Extent {
+    Full,
+    /// It looks only at batches whose step is young, and searches no orphans.
+    Light,
+}
+
+/// Runs a full sweep.
 pub fn handle(relay: &Relay, _event: Value, stop_at: Instant) -> BoxFuture<'_, Result<SweepReport, lambda_runtime::Error>> {
+    Box::pin(async move { Ok(run(relay, Extent::Full, stop_at).await) })
+}
+
+/// Runs every pass once. A pass that fails is reported and does not stop the others.
+pub fn run(relay: &Relay, extent: Extent, stop_at: Instant) -> BoxFuture<'_, SweepReport> {
     Box::pin(async move {
         let relay = &relay.until(stop_at);
         let mut report = SweepReport::default();
-        if let Err(error) = relay.under_one_circuit(Box::pin(passes(relay, &mut report, stop_at))).await {
+        if let Err(error) = relay.under_one_circuit(Box::pin(passes(relay, extent, &mut report, stop_at))).await {
             report.problems.push(error.to_string());
         }
         // This also runs if the time is over, because operators then need to know what is late.
@@ -78,14 +94,14 @@ pub fn handle(relay: &Relay, _event: Value, stop_at: Instant) -> BoxFuture<'_, R
         report.cut_short = Instant::now() >= stop_at;
         let summary = serde_json::to_string(&report).unwrap_or_default();
         tracing::info!(event = "sweep", report = summary);
-        Ok(report)
+        report
     })
 }
 
 /// Ends early only if the database is unavailable, because no other pass can work without it.
 ///
 /// The most urgent pass comes first, and events come last. Each pass has its part of the time, so that the next one can always run.
-async fn passes(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<(), StoreError> {
+async fn passes(relay: &Relay, extent: Extent, report: &mut SweepReport, stop_at: Instant) -> Result<(), StoreError> {
     let begun = Instant::now();
     let until = |part: f64| begun + stop_at.saturating_duration_since(begun).mul_f64(part);
     // Expired accesses come first, so their revokes do not wait for the forge.
@@ -99,15 +115,17 @@ async fn passes(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Re
     report.retried_grants = noted(retried, report)?;
     let changed = rules::refresh_rules(relay, report, until(RULES_READ)).await;
     report.changed_rules = noted(changed, report)?;
-    settle_active(relay, report, until(SETTLED)).await?;
+    settle_active(relay, extent, report, until(SETTLED)).await?;
     report.effects.add(relay.drive_all(until(PERFORMED)).await?);
     report.ended_proposals = rules::end_proposals(relay, report, until(CLOSED)).await?;
     let announced = expiry::announce_ends(relay, until(CLOSED)).await;
     report.announced_ends = noted(announced, report)?;
     let closed = expiry::close_withdrawn_failures(relay, report, until(CLOSED)).await;
     report.closed_requests = noted(closed, report)?;
-    let withdrawn = orphans::withdraw_orphans(relay, report, until(CLOSED)).await;
-    report.orphans_withdrawn = noted(withdrawn, report)?;
+    if extent == Extent::Full {
+        let withdrawn = orphans::withdraw_orphans(relay, report, until(CLOSED)).await;
+        report.orphans_withdrawn = noted(withdrawn, report)?;
+    }
     if relay.budget_forbids(Trigger::FollowUp).await?.is_none() && Instant::now() < until(CLOSED) {
         noted(pipeline::known_targets::refresh(&relay.within(until(CLOSED))).await, report)?;
     }
@@ -124,9 +142,12 @@ async fn passes(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Re
 
 /// Settles the active batches, side by side. A batch fails because of a passed limit only if it has not ended. The sweep does not wait for
 /// a batch that cannot be settled yet, because other passes follow.
-async fn settle_active(relay: &Relay, report: &mut SweepReport, until: Instant) -> Result<(), StoreError> {
-    // Begins at a random batch, so that the first ones do not use up the time of the others in each sweep.
+async fn settle_active(relay: &Relay, extent: Extent, report: &mut SweepReport, until: Instant) -> Result<(), StoreError> {
     let mut batches = active_batches(&relay.store).await?;
+    if extent == Extent::Light {
+        batches = young(relay, batches).await?;
+    }
+    // Begins at a random batch, so that the first ones do not use up the time of the others in each sweep.
     let begin = rand::random_range(0..batches.len().max(1));
     batches.rotate_left(begin);
     let looks = side_by_side(batches, until, |batch, share| {
@@ -158,6 +179,20 @@ async fn settle_active(relay: &Relay, report: &mut SweepReport, until: Instant) 
             .push("the time limit passed before all active batches were checked; the next sweep begins with other batches".into());
     }
     Ok(())
+}
+
+/// The batches whose step has begun lately; none while little is left of the forge's hourly rate limit.
+async fn young(relay: &Relay, batches: Vec<BatchId>) -> Result<Vec<BatchId>, StoreError> {
+    let mut young = Vec::new();
+    if relay.budget_forbids(Trigger::FollowUp).await?.is_some() {
+        return Ok(young);
+    }
+    for id in batches {
+        if batch::find(&relay.store, id).await?.is_some_and(|batch| batch.step_age_s < YOUNG_STEP_S) {
+            young.push(id);
+        }
+    }
+    Ok(young)
 }
 
 /// Reports a row that contradicts itself or stays locked, so that the other rows and passes continue. An unavailable

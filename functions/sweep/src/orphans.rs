@@ -9,6 +9,7 @@ use pipeline::relay::Relay;
 use pipeline::side_by_side::{FutureExt, side_by_side};
 use shared::StoreError;
 use shared::ids::{PartitionKey, branch_prefix, parse_branch};
+use shared::read::installation::token_suffix;
 use shared::read::{batch, waiting};
 
 use super::SweepReport;
@@ -49,10 +50,14 @@ async fn withdraw_orphans_of(relay: &Relay, partition: &PartitionKey) -> Result<
         }
     };
     for merge_request in open {
-        let batch = match parse_branch(&merge_request.branch) {
-            Some((_, token)) => batch::find_by_token(&relay.store, token).await?,
-            None => None,
-        };
+        let mut batch = None;
+        if let Some((_, token)) = parse_branch(&merge_request.branch) {
+            batch = batch::find_by_token(&relay.store, token).await?;
+            // It belongs to another installation.
+            if batch.is_none() && !token_suffix(&relay.store).await?.ends(token) {
+                continue;
+            }
+        }
         let owner = match batch {
             Some(batch) => batch::find(&relay.store, batch).await?,
             None => None,

@@ -18,6 +18,7 @@ pub mod forge;
 pub mod freeze;
 pub mod history;
 pub mod hot_rows;
+pub mod installation;
 pub mod landed;
 pub mod marks;
 pub mod obsolete_proposals;

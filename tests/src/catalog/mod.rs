@@ -111,6 +111,7 @@ macro_rules! commands {
             BeginMerge: "note_merge_attempt",
             MergeRefused: "note_merge_attempt",
             NoteHead: "note_head",
+            NoteCheckedHead: "note_checked_head",
             ReleaseHold: "release_hold",
             NoteForge: "note_forge",
             Pause: "pause",

@@ -23,6 +23,7 @@ use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseTo
 use shared::transactions::fail_as_ordered::FailAsOrdered;
 use shared::transactions::forget::rows::{ForgetRows, Place};
 use shared::transactions::forget::{EndForgetting, Forget};
+use shared::transactions::note_checked_head::NoteCheckedHead;
 use shared::transactions::note_forge::{ForgeCondition, NoteForge};
 use shared::transactions::note_head::NoteHead;
 use shared::transactions::note_merge_attempt::{Attempt, NoteMergeAttempt};
@@ -143,6 +144,9 @@ impl Command {
             Self::BeginMerge => spawned(store, NoteMergeAttempt { batch, token: LeaseToken(token(&own).0), attempt: Attempt::Begins }),
             Self::MergeRefused => spawned(store, NoteMergeAttempt { batch, token: cast.lease(), attempt: Attempt::Refused }),
             Self::NoteHead => spawned(store, NoteHead { operations: [cast.waiting.clone()].into(), head_sha: "d".repeat(40) }),
+            Self::NoteCheckedHead => {
+                spawned(store, NoteCheckedHead { partition: partition_key("default"), read_head: None, head_sha: "d".repeat(40) })
+            }
             Self::ReleaseHold => spawned(store, ReleaseHold { operation: cast.waiting.clone(), actor: principal(OPERATOR), reason: None }),
             Self::NoteForge => {
                 let detail = Some("asked to wait".to_owned());

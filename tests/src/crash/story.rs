@@ -259,8 +259,8 @@ pub async fn step(journey: &Journey) {
 
 /// Opens a merge request from a branch with Muster's prefix that belongs to no batch.
 async fn leave_an_orphan(journey: &Journey) {
-    let branch = format!("muster/default/{}", "ab".repeat(16));
-    journey.forge.push_as("muster-bot", &branch, &[("access/old", Some("x"))], "left over").await.expect("a push");
+    let branch = "muster/default/left-over";
+    journey.forge.push_as("muster-bot", branch, &[("access/old", Some("x"))], "left over").await.expect("a push");
     let url = format!("{}/api/v4/projects/7/merge_requests", journey.forge.url());
     let body = json!({ "source_branch": branch, "target_branch": "main", "title": "left over" });
     let client = reqwest::Client::builder().tls_certs_only([]).build().expect("a client for plain HTTP");

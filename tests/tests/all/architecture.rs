@@ -17,7 +17,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 29] = [
+const STATELESS: [&str; 30] = [
     "accept_head",
     "announce_ends",
     "begin_fail",
@@ -27,6 +27,7 @@ const STATELESS: [&str; 29] = [
     "forget",
     "forget_rows",
     "lease_deliveries",
+    "note_checked_head",
     "note_forge",
     "note_head",
     "note_merge_attempt",

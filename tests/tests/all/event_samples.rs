@@ -59,6 +59,6 @@ async fn an_invalid_message_does_not_affect_the_others() {
     .await;
     assert_eq!(journey.settle(batch).await, Progress::Ended);
     let answer = settle::handle(&journey.relay, sample("sqs-mr-status.json"), stop_at()).await.expect("an SQS event is answered");
-    assert_eq!(answer.batch_item_failures.len(), 0, "a token that no batch has is acknowledged, and alarmed");
+    assert_eq!(answer.batch_item_failures.len(), 0, "a token that no batch has is acknowledged");
     journey.world.assert_invariants().await;
 }

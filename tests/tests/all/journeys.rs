@@ -237,7 +237,8 @@ async fn a_request_lands_without_webhooks() {
 #[tokio::test]
 async fn the_sweep_closes_a_merge_request_without_a_batch() {
     let journey = Journey::new().await;
-    let branch = format!("muster/default/{}", "ab".repeat(16));
+    let suffix = shared::read::installation::token_suffix(&journey.relay.store).await.expect("the database answers");
+    let branch = format!("muster/default/{}", suffix.new_token().hex());
     journey.forge.push_as("muster-bot", &branch, &[("access/old", Some("x"))], "left over").await.expect("a push");
     let client = reqwest::Client::new();
     let url = format!("{}/api/v4/projects/7/merge_requests", journey.forge.url());

@@ -73,6 +73,7 @@ mod record;
 mod red_target;
 mod relay_reads;
 mod releases;
+mod restores;
 mod revokes;
 mod rewrites;
 mod rounds;

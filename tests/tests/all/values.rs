@@ -3,7 +3,7 @@
 mod admitting;
 mod histories;
 mod holding;
-mod incidents;
+pub mod incidents;
 mod landing;
 mod order;
 mod parts;
@@ -20,10 +20,10 @@ use shared::state::FailCause;
 use shared::transactions::claim::{Claim, ClaimOutcome};
 use shared::transactions::recover::{Recover, RecoverTo};
 
-const SHOP: &str = "access/apps/shop.yaml";
+pub const SHOP: &str = "access/apps/shop.yaml";
 
 /// What `muster set --sequence` sends for the file of the shop.
-fn job(number: u64, values: &[(&str, &str)]) -> Request {
+pub fn job(number: u64, values: &[(&str, &str)]) -> Request {
     let keys: Vec<&str> = values.iter().map(|(key, _)| *key).collect();
     let order = OrderOptions { sequence_of_place: true, ..OrderOptions::default() };
     Request { subject: subject(&format!("shop:{}", keys.join(","))), sequence: Some(number), order, ..set("shop", values) }

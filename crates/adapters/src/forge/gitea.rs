@@ -32,9 +32,9 @@ use super::http::client::Client;
 use super::kept::Kept;
 use super::remembered::Remembered;
 use super::{
-    ArmAnswer, BadForgeOptions, Carried, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
-    FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan,
-    MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
+    ArmAnswer, BadForgeOptions, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features,
+    FileContent, FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer,
+    MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
 };
 
 const API: Api = Api {
@@ -225,6 +225,10 @@ impl Forge for Gitea {
     async fn preflight(&self, project: &ProjectRef) -> ForgeResult<Preflight> {
         self.repositories.forget();
         self.repository(project).await?.preflight().await
+    }
+
+    async fn ci_signs(&self, project: &ProjectRef) -> ForgeResult<CiSigns> {
+        self.repository(project).await?.ci_signs().await
     }
 
     /// Gitea's tokens do not expire.

@@ -31,9 +31,10 @@ use super::http::Api;
 use super::http::client::Client;
 use super::remembered::Remembered;
 use super::{
-    ArmAnswer, BadForgeOptions, Carried, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
-    FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan,
-    MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
+    ArmAnswer, BadForgeOptions, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features,
+    FileContent, FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer,
+    MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight, ProjectRef, Rerun, TargetHealth,
+    TokenTerm, Update,
 };
 use async_trait::async_trait;
 use sign_in::{App, SignIn};
@@ -232,6 +233,10 @@ impl Forge for GitHub {
         // A token keeps the permissions that the App had when it was made.
         self.forget_token(project).await;
         self.repository(project).await?.preflight().await
+    }
+
+    async fn ci_signs(&self, project: &ProjectRef) -> ForgeResult<CiSigns> {
+        self.repository(project).await?.ci_signs().await
     }
 
     async fn token_term(&self) -> ForgeResult<TokenTerm> {

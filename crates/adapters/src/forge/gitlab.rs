@@ -40,8 +40,8 @@ use super::git::{self, Git};
 use super::http::{Api, client, reply};
 use super::kept::Kept;
 use super::{
-    ArmAnswer, Carried, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry, Forge,
-    ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
+    ArmAnswer, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
+    Forge, ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
     OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
@@ -217,6 +217,10 @@ impl Forge for GitLab {
 
     async fn preflight(&self, project: &ProjectRef) -> Result<Preflight, ForgeError> {
         self.repository(project).preflight().await
+    }
+
+    async fn ci_signs(&self, project: &ProjectRef) -> Result<CiSigns, ForgeError> {
+        self.repository(project).ci_signs().await
     }
 
     async fn token_term(&self) -> Result<TokenTerm, ForgeError> {

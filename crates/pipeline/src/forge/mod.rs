@@ -96,6 +96,15 @@ pub struct Preflight {
     pub must_be_up_to_date: bool,
 }
 
+/// What the forge knows of a project's CI. A CI need not have a file in the repository.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CiSigns {
+    /// The head of the target branch or a recent merge request has a pipeline or a status.
+    pub has_run: bool,
+    /// The file with which pipelines begin, if the project's settings name one.
+    pub configuration: Option<String>,
+}
+
 /// Expiry of our token.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TokenTerm {
@@ -227,6 +236,9 @@ pub trait Forge: Send + Sync {
 
     /// Reads the project's settings and our own rights.
     async fn preflight(&self, project: &ProjectRef) -> ForgeResult<Preflight>;
+
+    /// Looks for a CI; a few calls.
+    async fn ci_signs(&self, project: &ProjectRef) -> ForgeResult<CiSigns>;
 
     /// Expiry of our token; one call.
     async fn token_term(&self) -> ForgeResult<TokenTerm>;

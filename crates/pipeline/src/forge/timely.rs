@@ -89,5 +89,6 @@ pass_on! {
     open_with_prefix(project: &ProjectRef, prefix: &str) -> Vec<OpenMergeRequest>;
     delete_branch(project: &ProjectRef, branch: &str) -> ();
     preflight(project: &ProjectRef) -> Preflight;
+    ci_signs(project: &ProjectRef) -> CiSigns;
     token_term() -> TokenTerm;
 }

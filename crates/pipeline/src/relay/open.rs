@@ -24,6 +24,7 @@ use super::{EffectError, Effected, Performed, Relay, begin_fail, message, projec
 use crate::contents::{base, first_rendering};
 use crate::forge::trailer::TRAILER;
 use crate::forge::{CommitAnswer, CommitPlan, FileAction, MergeRequestPlan, ProjectRef};
+use crate::lost_batches::{self, LOST_BATCHES};
 
 /// A commit of at most this many files is rarely slow because of its size, so it is tried a second time.
 const SMALL_COMMIT_FILES: usize = 50;
@@ -37,7 +38,7 @@ pub fn trailer(token: ClaimToken) -> String {
 enum Start {
     Rendered(String, Members, BaseFiles, Rendered),
     Preempted,
-    /// No member was left, or the batch is gone.
+    /// No member was left, or the batch fails or is gone.
     Ended,
 }
 
@@ -143,6 +144,10 @@ impl Relay {
             Some(start_sha) => (start_sha.clone(), base(project.at(&*self.forge, start_sha), &places, &members).await?),
             None => {
                 let head = self.forge.target_head(project).await?;
+                if Box::pin(lost_batches::check(self, &batch.partition, project, &head)).await? {
+                    self.give_up_commit(batch, LOST_BATCHES, format!("{LOST_BATCHES}: `muster doctor` lists them")).await?;
+                    return Ok(Start::Ended);
+                }
                 let Ordered { mut refused, adjusted, skipping } = Box::pin(self.check_order(batch, project, &head, &mut members)).await?;
                 let mut left = Cow::Borrowed(&members);
                 if !refused.is_empty() {

@@ -62,6 +62,10 @@ impl World {
                 let nodes: Vec<Value> = (0..self.pulls.len()).filter(|at| is_asked(&self.pulls[*at])).map(|at| self.listed(at)).collect();
                 json!({ "pullRequests": page(&nodes, &variables["after"]) })
             }
+            "query RecentHeads" => {
+                let nodes: Vec<Value> = self.pulls.iter().rev().take(5).map(|pull| json!({ "headRefOid": pull.head })).collect();
+                json!({ "pullRequests": { "nodes": nodes } })
+            }
             "query Pull" => match index(&variables["number"].to_string()) {
                 at if at < self.pulls.len() => json!({ "pullRequest": self.pull_view(at).await? }),
                 _ => {

@@ -98,6 +98,7 @@ pub(super) async fn answer(State(world): State<Arc<Mutex<World>>>, request: Requ
     headers.insert("x-ratelimit-reset", (OffsetDateTime::now_utc().unix_timestamp() + 1_800).into());
     headers.insert("x-ratelimit-resource", HeaderValue::from_static(if call.is_graphql() { "graphql" } else { "core" }));
     if call.token == TOKEN {
+        headers.insert("x-oauth-scopes", HeaderValue::from_static(world.scopes));
         headers.insert("github-authentication-token-expiration", HeaderValue::from_static("2099-01-31 09:00:00 UTC"));
     }
     response

@@ -109,6 +109,8 @@ pub struct World {
     /// The valid tokens of the App's installation.
     pub tokens: Vec<String>,
     pub token_lasts_s: i64,
+    /// The scopes of [`TOKEN`].
+    pub scopes: &'static str,
     /// What is left of 5,000 calls.
     pub calls_left: u32,
     pub refusals: Vec<Refusal>,
@@ -135,11 +137,12 @@ impl World {
             app_key: Vec::new(),
             name: PROJECT,
             settings: json!({
-                "isArchived": false, "viewerPermission": "WRITE", "mergeCommitAllowed": true, "squashMergeAllowed": true,
+                "isArchived": false, "isPrivate": true, "viewerPermission": "WRITE", "mergeCommitAllowed": true, "squashMergeAllowed": true,
                 "rebaseMergeAllowed": false, "deleteBranchOnMerge": false, "ref": { "refUpdateRule": null },
             }),
             rules: vec![("main", json!({ "type": "required_status_checks", "parameters": checks, "ruleset_id": 1 }))],
             protected_checks: Vec::new(),
+            scopes: "read:org, repo",
             protection_is_strict: Some(false),
             protection_has_queue: false,
             is_on_free_plan: false,

@@ -109,3 +109,21 @@ async fn a_protection_that_muster_may_not_read_is_a_warning_of_doctor_and_no_fai
     assert!(of_forge.iter().all(|check| check["ok"] == true), "{answer}");
     assert!(of_forge.iter().any(|check| check.to_string().contains("Administration: read")), "{answer}");
 }
+
+#[tokio::test]
+async fn a_token_that_cannot_do_the_work_is_refused() {
+    let mut tested = as_user().await;
+    let refusals = async |tested: &TestForge| tested.forge.preflight(&tested.project).await.expect("an answer").refusals.concat();
+    tested.github().await.scopes = "public_repo, repo:status";
+    assert!(refusals(&tested).await.contains("lacks the scope `repo`"));
+    tested.github().await.settings["isPrivate"] = json!(false);
+    assert_eq!(refusals(&tested).await, "");
+
+    let fine_grained = "github_pat_11AAAA";
+    tested.github().await.tokens.push(fine_grained.to_owned());
+    let options = muster_tests::forge::options(tested.forge.place().trim_end_matches('/'), fine_grained);
+    tested.forge = adapters::forge::ForgeKind::GitHub.client(options).expect("a client");
+    assert_eq!(refusals(&tested).await, "");
+    tested.github().await.settings["isPrivate"] = json!(true);
+    assert!(refusals(&tested).await.contains("A fine-grained token cannot read the checks"));
+}

@@ -4,11 +4,11 @@ use serde_json::{Value, json};
 
 use super::merge::NO_MERGE_STYLE;
 use super::repository::Repository;
-use super::wire::{Branch, FAST_FORWARD_ONLY};
+use super::wire::{Branch, FAST_FORWARD_ONLY, Pull};
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
 use crate::forge::own_merge::{CHECKS_SETTING, found};
-use crate::forge::{ForgeError, ForgeResult, Preflight};
+use crate::forge::{CiSigns, ForgeError, ForgeResult, Preflight};
 
 impl Repository<'_> {
     pub async fn preflight(&self) -> ForgeResult<Preflight> {
@@ -71,6 +71,17 @@ impl Repository<'_> {
             warnings: found(warnings),
             must_be_up_to_date,
         })
+    }
+
+    pub async fn ci_signs(&self) -> ForgeResult<CiSigns> {
+        let recent: Option<Vec<Pull>> = self.find("list pull requests", "pulls?state=all&limit=5&page=1").await?;
+        let heads = recent.into_iter().flatten().map(|pull| pull.head.sha);
+        for commit in [self.target().await?.commit.id].into_iter().chain(heads) {
+            if !self.checks(&commit, &[]).await?.optional.is_empty() {
+                return Ok(CiSigns { has_run: true, configuration: None });
+            }
+        }
+        Ok(CiSigns::default())
     }
 
     /// Null if there is none. Only an administrator can read it.

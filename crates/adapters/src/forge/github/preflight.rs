@@ -1,6 +1,8 @@
 //! Checks the settings and rules of a repository, and Muster's rights there. It needs no right of an administrator.
 
-use serde_json::Value;
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
 use shared::ids::BRANCH_ROOT;
 
 use super::merge::NO_MERGE_METHOD;
@@ -8,7 +10,7 @@ use super::repository::Repository;
 use super::rules::{Rule, Rules};
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::own_merge::{CHECKS_SETTING, found};
-use crate::forge::{ForgeError, ForgeResult, Preflight};
+use crate::forge::{CiSigns, ForgeError, ForgeResult, Preflight};
 
 /// The App's permissions: GitHub's key, the name in the App's settings, and the level.
 const PERMISSIONS: [(&str, &str, &str); 5] = [
@@ -32,6 +34,8 @@ const PATTERNS: [&str; 8] = [
 /// Rules whose results are no required checks.
 const UNREAD_RESULTS: [&str; 2] = ["workflows", "code_scanning"];
 const EXPIRES_SOON_DAYS: i64 = 30;
+const RECENT_HEADS: &str = "query RecentHeads($owner: String!, $name: String!) { \
+    repository(owner: $owner, name: $name) { pullRequests(last: 5) { nodes { headRefOid } } } }";
 
 impl Repository<'_> {
     pub async fn preflight(&self) -> ForgeResult<Preflight> {
@@ -152,10 +156,40 @@ impl Repository<'_> {
         Ok(Preflight { project_id: settings.database_id, refusals, problems, warnings, must_be_up_to_date: is_strict == Some(true) })
     }
 
+    pub async fn ci_signs(&self) -> ForgeResult<CiSigns> {
+        let recent: Vec<Value> = self.query("list pull requests", RECENT_HEADS, json!({})).await?.take("/repository/pullRequests/nodes")?;
+        let heads = recent.iter().filter_map(|pull| pull["headRefOid"].as_str()).map(str::to_owned);
+        for commit in [self.target_head().await?].into_iter().chain(heads) {
+            let has_run = match self.checks(&commit, &BTreeSet::new()).await {
+                // GitHub refuses each check run by itself, so there is one.
+                Err(ForgeError::Unauthorized { .. }) => true,
+                checks => !checks?.optional.is_empty(),
+            };
+            if has_run {
+                return Ok(CiSigns { has_run, configuration: None });
+            }
+        }
+        Ok(CiSigns::default())
+    }
+
     async fn lacking_rights(&self) -> ForgeResult<Vec<String>> {
         let Some(given) = self.github.permissions(self.project).await? else {
             let may_write = matches!(self.settings.viewer_permission.as_deref(), None | Some("WRITE" | "MAINTAIN" | "ADMIN"));
-            return Ok(found([(!may_write, "Muster's user may not write to the repository; give it write access".to_owned())]));
+            // That is the right of the user. The token can have less.
+            let scopes = self.github.scopes().await?;
+            let is_enough = |scope: &String| scope == "repo" || (scope == "public_repo" && !self.settings.is_private);
+            let needs_checks = self.settings.is_private && !self.project.has_no_checks();
+            return Ok(found([
+                (!may_write, "Muster's user may not write to the repository; give it write access"),
+                (
+                    scopes.is_some_and(|scopes| !scopes.iter().any(is_enough)),
+                    "Muster's token lacks the scope `repo`; make a token that has it",
+                ),
+                (
+                    needs_checks && self.github.has_fine_grained_token(),
+                    "A fine-grained token cannot read the checks of a private repository; use an App, or a classic token with the scope `repo`",
+                ),
+            ]));
         };
         Ok(found(PERMISSIONS.map(|(key, name, level)| {
             let has = given.get(key).is_some_and(|given| given == level || given == "write");

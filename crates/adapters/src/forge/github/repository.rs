@@ -18,7 +18,7 @@ use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 /// GraphQL also finds a repository by an earlier name.
 const SETTINGS: &str = "query Settings($owner: String!, $name: String!, $ref: String!, $branch: String!) { \
     repository(owner: $owner, name: $name) { mergeQueue(branch: $branch) { id } \
-    id databaseId nameWithOwner isArchived viewerPermission mergeCommitAllowed squashMergeAllowed rebaseMergeAllowed deleteBranchOnMerge \
+    id databaseId nameWithOwner isArchived isPrivate viewerPermission mergeCommitAllowed squashMergeAllowed rebaseMergeAllowed deleteBranchOnMerge \
     ref(qualifiedName: $ref) { refUpdateRule { requiredApprovingReviewCount requiresLinearHistory requiresSignatures \
     requiresCodeOwnerReviews viewerCanPush } } } }";
 
@@ -29,6 +29,7 @@ pub(super) struct Settings {
     pub database_id: u64,
     pub name_with_owner: String,
     pub is_archived: bool,
+    pub is_private: bool,
     /// `None` for an App.
     pub viewer_permission: Option<String>,
     pub merge_commit_allowed: bool,

@@ -157,6 +157,22 @@ impl GitHub {
         self.send(&order, jwt, |received| self.reply(call, false, received)).await?.ok_or_else(|| too_large(call))
     }
 
+    pub(super) fn has_fine_grained_token(&self) -> bool {
+        matches!(&self.sign_in, SignIn::Personal(header) if header.as_bytes().starts_with(b"Bearer github_pat_"))
+    }
+
+    /// The scopes of a classic token. `None`: it is another kind, for which GitHub sends no such header.
+    pub(super) async fn scopes(&self) -> ForgeResult<Option<Vec<String>>> {
+        let SignIn::Personal(token) = &self.sign_in else { return Ok(None) };
+        let order = self.order("read our token", Method::GET, "rate_limit", None);
+        let read = |received: Received| {
+            let header = received.headers.get("x-oauth-scopes").and_then(|value| value.to_str().ok());
+            let scopes = header.map(|list| list.split(',').map(|scope| scope.trim().to_owned()).collect());
+            self.reply(order.call, false, received).map(|_| scopes)
+        };
+        Ok(self.send(&order, token.clone(), read).await?.flatten())
+    }
+
     /// An App's key does not expire. A header gives the end of a personal token, and this route costs nothing of the rate limit.
     pub(super) async fn term(&self) -> ForgeResult<TokenTerm> {
         let SignIn::Personal(token) = &self.sign_in else { return Ok(TokenTerm::default()) };

@@ -5,10 +5,10 @@ use serde::Deserialize;
 use super::client::Client;
 use super::repository::{Repository, Settings, if_readable};
 use super::token;
-use super::wire::Branch;
+use super::wire::{Branch, Pipeline};
 use crate::forge::git::Git;
 use crate::forge::own_merge::found;
-use crate::forge::{ForgeResult, PathQuery, Preflight, ProjectRef};
+use crate::forge::{CiSigns, ForgeResult, PathQuery, Preflight, ProjectRef};
 
 /// GitLab's number of the role that may push to unprotected branches and open merge requests.
 const DEVELOPER: u64 = 30;
@@ -47,6 +47,15 @@ impl Repository<'_> {
         }
         let must_be_up_to_date = slow_merges(&settings).is_some();
         Ok(Preflight { project_id: settings.id, refusals, problems, warnings, must_be_up_to_date })
+    }
+
+    pub async fn ci_signs(&self) -> ForgeResult<CiSigns> {
+        let settings = self.settings().await?;
+        if !settings.has_pipelines() {
+            return Ok(CiSigns::default());
+        }
+        let newest: Vec<Pipeline> = self.required(&self.get("list pipelines", "pipelines?per_page=1").await?, "pipelines")?;
+        Ok(CiSigns { has_run: !newest.is_empty(), configuration: settings.ci_config_path.filter(|path| !path.is_empty()) })
     }
 
     /// Makes the reads of a round once: a token may see the project but not its files or pipelines.

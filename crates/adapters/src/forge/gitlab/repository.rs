@@ -20,6 +20,7 @@ pub(super) struct Settings {
     pub only_allow_merge_if_pipeline_succeeds: Option<bool>,
     pub allow_merge_on_skipped_pipeline: Option<bool>,
     pub merge_requests_access_level: Option<String>,
+    pub ci_config_path: Option<String>,
     builds_access_level: Option<String>,
     permissions: Option<Permissions>,
 }

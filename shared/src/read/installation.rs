@@ -1,0 +1,53 @@
+//! What tells the batches of this database from those of another installation, and how far a target branch was checked for lost ones.
+
+use sha2::{Digest, Sha256};
+
+use crate::error::StoreError;
+use crate::ids::{ClaimToken, PartitionKey};
+use crate::sql::sql;
+use crate::store::Store;
+
+const SUFFIX_BYTES: usize = 4;
+
+/// The last bytes of each token of an installation. They come from the time of its first partition, so each copy of the database has them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TokenSuffix([u8; SUFFIX_BYTES]);
+
+impl TokenSuffix {
+    pub fn new_token(self) -> ClaimToken {
+        let mut token = ClaimToken::random();
+        let start = token.0.len() - SUFFIX_BYTES;
+        token.0[start..].copy_from_slice(&self.0);
+        token
+    }
+
+    pub fn ends(self, token: ClaimToken) -> bool {
+        token.0.ends_with(&self.0)
+    }
+}
+
+/// No partition is ever deleted.
+const READ_FIRST_TIME: &str = "/* installation.read_first_time */ SELECT CAST(MIN(created_at) AS CHAR) FROM merge_partition";
+
+const READ_CHECKED_HEAD: &str = "/* installation.read_checked_head */ SELECT checked_head FROM merge_partition WHERE partition_key = ?";
+
+const READ_LAST_MERGE: &str = sql!(
+    "/* installation.read_last_merge */ SELECT merge_sha FROM merge_batch \
+    WHERE partition_key = ? AND status = {BatchStatus::Succeeded} AND merge_sha IS NOT NULL ORDER BY id DESC LIMIT 1"
+);
+
+pub async fn token_suffix(store: &Store) -> Result<TokenSuffix, StoreError> {
+    let first: Option<(Option<String>,)> = store.first(READ_FIRST_TIME, ()).await?;
+    let hash = Sha256::digest(first.and_then(|(time,)| time).unwrap_or_default());
+    Ok(TokenSuffix([hash[0], hash[1], hash[2], hash[3]]))
+}
+
+/// `None`: the branch was never checked.
+pub async fn checked_head(store: &Store, partition: &PartitionKey) -> Result<Option<String>, StoreError> {
+    Ok(store.first::<(Option<String>,)>(READ_CHECKED_HEAD, (partition,)).await?.and_then(|(head,)| head))
+}
+
+/// The commit of the partition's last merge.
+pub async fn last_merge(store: &Store, partition: &PartitionKey) -> Result<Option<String>, StoreError> {
+    store.first(READ_LAST_MERGE, (partition,)).await
+}

@@ -1,0 +1,121 @@
+//! Muster runs on an old copy of its database, or beside another installation.
+
+use muster_tests::journey::Journey;
+use muster_tests::*;
+use pipeline::relay::Relay;
+use serde_json::{Value, json};
+use shared::read::installation::checked_head;
+use shared::transactions::note_checked_head::NoteCheckedHead;
+
+use crate::places::{end_of, file, finish, order, push};
+use crate::values::incidents::{shop, text};
+use crate::values::{SHOP, job};
+
+/// Another database with the same rows.
+async fn backup(world: &World) -> World {
+    let (copy, source) = (World::empty().await, world.scalar::<String>("SELECT DATABASE()", ()).await);
+    let listed = "SELECT table_name, column_name FROM information_schema.columns \
+        WHERE table_schema = DATABASE() AND COALESCE(generation_expression, '') = '' AND table_name <> 'refinery_schema_history'";
+    let mut tables = std::collections::BTreeMap::<String, Vec<String>>::new();
+    for (table, column) in world.rows::<(String, String)>(listed, ()).await {
+        tables.entry(table).or_default().push(format!("`{column}`"));
+    }
+    for (table, columns) in tables {
+        let columns = columns.join(", ");
+        copy.sql(&format!("REPLACE INTO `{table}` ({columns}) SELECT {columns} FROM `{source}`.`{table}`"), ()).await;
+    }
+    copy
+}
+
+/// The same repository with another database. Returns the former database too, so that no other test takes it.
+fn with_database(journey: Journey, world: World) -> (Journey, World) {
+    let relay = Relay { store: world.store(), ..journey.relay.clone() };
+    (Journey { world, relay, forge: journey.forge, published: journey.published }, journey.world)
+}
+
+async fn deploy(journey: &Journey, number: u64) {
+    let operation = journey.world.admitted(job(number, &[("tag", &format!("v{number}"))])).await;
+    finish(journey).await;
+    assert_eq!(end_of(journey, &operation).await, "MERGED");
+}
+
+async fn lost(journey: &Journey) -> Vec<String> {
+    let answer = order(journey, "doctor", json!({})).await;
+    let checks = answer["doctor"]["checks"].as_array().expect("checks").iter().filter(|check| check["name"] == "restore.default");
+    checks.map(|check| check["problem"].as_str().expect("a text").to_owned()).collect()
+}
+
+async fn pauses(journey: &Journey) -> u64 {
+    journey.world.count("audit_record WHERE action = 'pause'").await
+}
+
+/// The copy knows build 41. It has lost build 60 and a grant.
+async fn restored(is_of_last_release: bool) -> Journey {
+    let journey = shop().await;
+    deploy(&journey, 41).await;
+    let copy = backup(&journey.world).await;
+    if is_of_last_release {
+        copy.sql("UPDATE merge_partition SET checked_head = NULL", ()).await;
+    }
+    deploy(&journey, 60).await;
+    push(&journey, &[("notes.txt", "by hand")]).await;
+    journey.world.admitted(grant("zed", "wiki")).await;
+    finish(&journey).await;
+    with_database(journey, copy).0
+}
+
+#[tokio::test]
+async fn no_older_build_lands_after_a_restore_until_an_operator_resumes() {
+    let journey = restored(false).await;
+    let older = journey.world.admitted(job(50, &[("tag", "v50")])).await;
+    let batch = journey.round().await["batch_id"].clone();
+    journey.sweep().await;
+    assert_eq!((journey.status_of(&older).await.as_str(), file(&journey, SHOP)), ("WAITING", text("v60", "one")), "{batch}");
+    let round = journey.round().await;
+    assert!(round["outcome"] == "paused" && round["reason"].as_str().is_some_and(|reason| reason.contains("`muster doctor`")), "{round}");
+    let listed = lost(&journey).await;
+    assert!(listed.len() == 2 && listed[0].contains("v60") && listed[1].contains("Requested by"), "{listed:?}");
+    order(&journey, "audit", json!({})).await;
+    assert_eq!((pauses(&journey).await, lost(&journey).await.len()), (1, 2), "an audit neither pauses again nor accepts");
+
+    order(&journey, "resume", json!({ "partition": "default" })).await;
+    deploy(&journey, 61).await;
+    assert_eq!((pauses(&journey).await, lost(&journey).await), (1, Vec::new()));
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn the_audit_finds_lost_batches_without_a_request_also_in_a_copy_of_the_last_release() {
+    let journey = restored(true).await;
+    order(&journey, "audit", json!({ "dry_run": true })).await;
+    assert_eq!(pauses(&journey).await, 0);
+    order(&journey, "audit", json!({})).await;
+    assert_eq!((pauses(&journey).await, lost(&journey).await.len()), (1, 2));
+}
+
+#[tokio::test]
+async fn two_installations_share_a_branch_without_an_alarm() {
+    let first = shop().await;
+    deploy(&first, 41).await;
+    first.world.admitted(grant("ann", "db")).await;
+    first.forge.set_pipeline(local::gitlab::PipelinePlan::pass(std::time::Duration::from_secs(3_600)));
+    first.claimed().await;
+    first.forge.set_pipeline(local::gitlab::PipelinePlan::pass(std::time::Duration::from_millis(50)));
+
+    let (second, first_world) = with_database(first, World::new().await);
+    deploy(&second, 42).await;
+    assert_eq!(second.sweep().await["orphans_withdrawn"], Value::from(0), "the other installation's merge request stays open");
+    assert_eq!((pauses(&second).await, lost(&second).await), (0, Vec::new()));
+    let (first, _) = with_database(second, first_world);
+    order(&first, "audit", json!({})).await;
+    assert_eq!((pauses(&first).await, lost(&first).await), (0, Vec::new()));
+}
+
+#[tokio::test]
+async fn a_slow_check_does_not_replace_a_later_checked_head() {
+    let (world, partition) = (World::new().await, partition_key("default"));
+    for head in ["b", "a"] {
+        world.run(&NoteCheckedHead { partition: partition.clone(), read_head: None, head_sha: head.repeat(40) }).await;
+    }
+    assert_eq!(checked_head(&world.store(), &partition).await.expect("the database answers"), Some("b".repeat(40)));
+}
