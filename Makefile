@@ -1,4 +1,4 @@
-# All targets need a Rust toolchain, Python 3 and, for MySQL, a `mysqld` on PATH, Debian's apt or conda.
+# All targets need a Rust toolchain, Python 3 and, for MySQL, an installed `mysqld`, apt or conda.
 # Targets with Gitea need a `gitea` on PATH or conda. micromamba and mamba count as conda.
 # Downloads stay in .muster of this checkout.
 
@@ -9,7 +9,7 @@ export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak histories plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github
+.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak histories plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-fresh-system
 .DEFAULT_GOAL := help
 
 help: ## List the targets
@@ -162,9 +162,10 @@ bench-admission: bench-landing ## Measure grants of a popular target: in groups,
 	@cargo build --quiet --profile bench-run --package muster-bench
 	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin admission -- --landing .muster/landing.json $(ARGS)
 
-bench-landing: ## Measure the time from a POST to MERGED in an idle partition, with and without webhooks; two minutes
+bench-landing: ## Measure the time from a POST to MERGED in an idle partition, with and without webhooks, and beside a direct merge on Gitea; two minutes
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=landing::seconds_from_post_to_merged)'
+	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture landing::seconds_of_a_set_without_ci_and_webhook
 
 bench-kernel: ## Compare admissions and claims with the least work of the database; writes docs/benchmarks/kernel.md
 	@cargo build --quiet --profile bench-run --package muster-bench
@@ -259,8 +260,18 @@ test-sign-in: ## Install Muster as the guide says, with Gitea as sign-in and for
 	@cargo build --quiet --workspace --bin muster --bin local
 	@env -u DATABASE_URL -u TEST_GITEA $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- .muster/venv/bin/python local/python/sign_in_test.py
 
+# It needs `act`, `gitlab-ci-local`, `rsync` and `wget` on PATH.
+test-jobs: ## Run action.yml and templates/set.yml against Muster and a real Gitea; two minutes
+	@cargo build --quiet --bin muster
+	@$(MUSTER) with-gitea -- python3 local/python/jobs_test.py "$${CARGO_TARGET_DIR:-target}/debug/muster"
+
+# It needs root and `debootstrap`.
+test-fresh-system: ## Start the demo in a new minimal Debian, as a user who is not root; some minutes
+	@cargo build --quiet --bin muster
+	@python3 local/python/fresh_system_test.py "$${CARGO_TARGET_DIR:-target}/debug/muster"
+
 # This is an optimized build: it takes half an hour on two cores.
-package: ## Pack the binary, its manual and completions, template.yaml and the functions' zips into target/package
+package: ## Pack a static binary, its manual and completions, template.yaml and the functions' zips into target/package
 	@$(MUSTER) tools lambda
 	@python3 local/python/package.py
 

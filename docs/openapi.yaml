@@ -842,6 +842,29 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/Health" }
+  /download/{name}:
+    get:
+      operationId: getProgram
+      summary: The program of `muster serve`, or its checksum
+      security: []
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: "`muster-SYSTEM-MACHINE` with the words of `uname -s` and `uname -m`, or that name with `.sha256`."
+          schema: { type: string, examples: [muster-linux-x86_64.sha256] }
+      responses:
+        "200":
+          description: The program, or one line for `sha256sum --check`.
+          content:
+            application/octet-stream: {}
+            text/plain:
+              schema: { type: string }
+        "404":
+          description: The server runs on another system.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/Problem" }
   /metrics:
     get:
       operationId: getMetrics
@@ -1170,7 +1193,10 @@ components:
     Health:
       type: object
       required: [healthy]
-      properties: { healthy: { type: boolean } }
+      properties:
+        healthy: { type: boolean }
+        version: { type: string }
+        commit: { type: [string, "null"], description: "The commit of the build, if it is known." }
     RelationshipId:
       description: >-
         Name of a person or target, as your directory contains it: 1 to 128 printable characters. Muster removes spaces around it

@@ -2,11 +2,11 @@
 
 usage: package.py
 
-target/package/muster-VERSION-ARCHITECTURE.tar.gz contains the binary, its manual and completions. For AWS it contains template.yaml and
-a zip for each function: `sam deploy` and `aws cloudformation package` need no build.
+target/package/muster-VERSION-ARCHITECTURE.tar.gz contains the static binary, its manual and completions. For AWS it contains
+template.yaml and a zip for each function: `sam deploy` and `aws cloudformation package` need no build. SHA256SUMS lies beside it.
 """
 
-import json
+import hashlib
 import os
 import pathlib
 import platform
@@ -16,6 +16,8 @@ import subprocess
 import sys
 import tarfile
 import zipfile
+
+import static_binary
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
 BUILT = CHECKOUT / ".aws-sam/build"
@@ -34,8 +36,8 @@ def main(arguments: list[str]) -> int:
         sys.exit(__doc__)
     architecture = "arm64" if platform.machine() in ("arm64", "aarch64") else "x86_64"
     subprocess.run([sys.executable, CHECKOUT / "local/python/check_template.py", "build"], cwd=CHECKOUT, check=True)
-    program = release_binary()
-    version = subprocess.run([program, "--version"], stdout=subprocess.PIPE, text=True, check=True).stdout.split()[-1]
+    program = static_binary.checked_binary()
+    version = subprocess.run([program, "--version"], stdout=subprocess.PIPE, text=True, check=True).stdout.split()[1]
     name = f"muster-{version}-{architecture}"
     folder = CHECKOUT / "target/package" / name
     shutil.rmtree(folder, ignore_errors=True)
@@ -52,15 +54,10 @@ def main(arguments: list[str]) -> int:
     archive = folder.parent / f"{name}.tar.gz"
     with tarfile.open(archive, "w:gz") as packed:
         packed.add(folder, name)
+    sums = [f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.relative_to(folder.parent)}\n" for path in (archive, folder / "bin/muster")]
+    (folder.parent / "SHA256SUMS").write_text("".join(sums))
     print(f"{archive.relative_to(CHECKOUT)}: {archive.stat().st_size / 1e6:.1f} MB")
     return 0
-
-
-def release_binary() -> pathlib.Path:
-    command = ["cargo", "build", "--release", "--workspace", "--bin", "muster", "--message-format", "json-render-diagnostics"]
-    done = subprocess.run(command, cwd=CHECKOUT, stdout=subprocess.PIPE, text=True, check=True)
-    made = [message for message in map(json.loads, done.stdout.splitlines()) if message.get("executable")]
-    return pathlib.Path(next(message["executable"] for message in made if message["target"]["name"] == "muster"))
 
 
 def pack_functions(folder: pathlib.Path, architecture: str) -> None:

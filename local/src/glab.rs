@@ -2,19 +2,12 @@
 
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 
-use crate::mysql::debian::{Source, unpack};
-use crate::{environment, places};
+use crate::apt::{self, Source, Suite};
+use crate::environment;
 
-const GLAB: Source = Source {
-    name: "glab",
-    folder: "glab",
-    suite: "sid",
-    wanted: &["glab"],
-    megabytes: 12,
-    otherwise: "Install glab so that it is on PATH.",
-};
+const GLAB: Source = Source { name: "glab", folder: "glab", suite: Suite::Debian("sid"), wanted: &["glab"] };
 
 /// The machine's own `glab`, or the one in `.muster/glab`, which the first call fetches from Debian. It needs only libc.
 ///
@@ -24,11 +17,5 @@ pub fn program() -> Result<PathBuf> {
     if let Some(found) = environment::program("glab") {
         return Ok(found);
     }
-    let root = places::muster()?.join(GLAB.folder);
-    let program = root.join("usr/bin/glab");
-    let _setup = places::lock_setup()?;
-    if !program.exists() {
-        unpack(&GLAB, &root)?;
-    }
-    Ok(program)
+    Ok(apt::fetch(&GLAB).context("install glab so that it is on PATH")?.join("usr/bin/glab"))
 }

@@ -12,4 +12,4 @@ pub mod stack;
 pub mod tools;
 
 pub use migrations;
-pub use servers::{environment, gitea, github, gitlab, mysql, places};
+pub use servers::{apt, environment, gitea, github, gitlab, mysql, places};

@@ -21,10 +21,15 @@ pub struct Installation {
 impl Installation {
     /// All checkouts of a repository share one folder. `None`: the user has no home.
     pub fn of(remote: &Remote) -> Option<Self> {
-        let (data, name) = (home::data()?, folder_name(&remote.site, &remote.path));
-        // After a rename of the repository, a file with the new name contains the name of the folder.
-        let name = fs::read_to_string(data.join(&name)).unwrap_or(name);
-        Some(Self { folder: data.join(name.trim()) })
+        let data = home::data()?;
+        let named = |site: &str| {
+            let name = folder_name(site, &remote.path);
+            // After a rename of the repository, a file with the new name contains the name of the folder.
+            Self { folder: data.join(fs::read_to_string(data.join(&name)).unwrap_or(name).trim()) }
+        };
+        // An older release named the folder after the alias.
+        let of_alias = remote.alias_site.as_deref().map(named).filter(|found| found.configuration().exists());
+        Some(of_alias.unwrap_or_else(|| named(&remote.site)))
     }
 
     /// The complete installations for repositories on the host of this remote.
@@ -76,6 +81,17 @@ impl Installation {
 
     pub fn configuration(&self) -> PathBuf {
         self.folder.join(CONFIGURATION)
+    }
+
+    /// Copies the settings into a folder, and lets only the user enter it.
+    pub fn copy_settings(&self, to: &Path) -> std::io::Result<()> {
+        home::lock_file(to, "lock")?;
+        for name in [CONFIGURATION, PROJECT_ID, ".gitignore"] {
+            if self.folder.join(name).exists() {
+                home::write_private(to, name, &String::from_utf8_lossy(&fs::read(self.folder.join(name))?))?;
+            }
+        }
+        Ok(())
     }
 
     /// Creates the folder, and reserves it until the returned file is closed.

@@ -42,6 +42,7 @@ pub async fn run(words: Vec<OsString>) -> ExitCode {
     let done = match cli.command {
         Command::Serve(options) => return exit_code(serve::run(options).await),
         Command::Migrate(options) => return exit_code(commands::migrate(options, &screen).await),
+        Command::Backup(options) => return exit_code(commands::backup(&options, &screen).await.map(|()| ExitCode::SUCCESS)),
         Command::Token(options) => return exit_code(commands::token(&options, &screen)),
         Command::Completions { shell } => return exit_code(commands::completions(shell)),
         Command::Man { folder } => return exit_code(commands::manual(&folder)),

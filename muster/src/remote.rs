@@ -1,7 +1,8 @@
 //! The Git remote of the current checkout. No committed file can change it.
 
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use reqwest::Url;
 
@@ -11,6 +12,9 @@ pub struct Remote {
     name: String,
     /// Scheme, host and port of the forge's web pages. For SSH it is a guess.
     pub site: String,
+    /// For SSH: the site by the host's name in the remote, if the configuration of SSH makes another host of it.
+    pub alias_site: Option<String>,
+    pub is_ssh: bool,
     /// Without `.git`, and without slashes around it.
     pub path: String,
 }
@@ -25,9 +29,16 @@ impl Remote {
         let names = git(root, &["remote"])?;
         let name = names.lines().find(|name| *name == "origin").or_else(|| names.lines().next());
         let name = name.ok_or("this checkout has no remote; add your forge with `git remote add origin URL`")?;
-        let (site, path) = parts(&git(root, &["remote", "get-url", "--", name])?)
+        let address = git(root, &["remote", "get-url", "--", name])?;
+        let (typed_site, path) = parts(&address)
             .ok_or_else(|| format!("the remote {name} is not a project on a forge; correct it with `git remote set-url {name} URL`"))?;
-        Ok(Self { root: root.to_owned(), name: name.to_owned(), site, path })
+        let is_ssh = !address.starts_with("http://") && !address.starts_with("https://");
+        let resolved = url_of(&address).filter(|url| url.scheme().contains("ssh")).and_then(|url| site_behind(url.host_str()?));
+        let (site, alias_site) = match resolved {
+            Some(site) if site != typed_site => (site, Some(typed_site)),
+            _ => (typed_site, None),
+        };
+        Ok(Self { root: root.to_owned(), name: name.to_owned(), site, alias_site, is_ssh, path })
     }
 
     /// The remote's default branch, else its `main` or `master`, else the current branch.
@@ -47,16 +58,32 @@ pub fn git(root: &Path, words: &[&str]) -> Result<String, String> {
     if done.status.success() { Ok(text(&done.stdout)) } else { Err(format!("Git failed: {}", text(&done.stderr))) }
 }
 
+/// The site of the host to which SSH connects for this name. An IP address names no site, because it has no certificate.
+fn site_behind(host: &str) -> Option<String> {
+    let shown = Command::new("ssh").args(["-G", "--", host]).stdin(Stdio::null()).stderr(Stdio::null()).output().ok()?;
+    let shown = String::from_utf8_lossy(&shown.stdout).into_owned();
+    let real = shown.lines().find_map(|line| line.strip_prefix("hostname "))?.trim();
+    real.parse::<IpAddr>().is_err().then(|| site_of_ssh_host(real))
+}
+
+fn site_of_ssh_host(host: &str) -> String {
+    match host.to_lowercase().as_str() {
+        "ssh.github.com" => "https://github.com".to_owned(),
+        "altssh.gitlab.com" => "https://gitlab.com".to_owned(),
+        host => format!("https://{host}"),
+    }
+}
+
+fn url_of(address: &str) -> Option<Url> {
+    let short = address.split_once(':').filter(|(host, path)| !host.contains('/') && !path.starts_with("//"));
+    Url::parse(&short.map_or_else(|| address.to_owned(), |(host, path)| format!("ssh://{host}/{path}"))).ok()
+}
+
 /// Site and path of an address, without its user and password.
 fn parts(address: &str) -> Option<(String, String)> {
-    let short = address.split_once(':').filter(|(host, path)| !host.contains('/') && !path.starts_with("//"));
-    let url = Url::parse(&short.map_or_else(|| address.to_owned(), |(host, path)| format!("ssh://{host}/{path}"))).ok()?;
-    let site = match (url.scheme(), url.host_str()?.to_lowercase().as_str()) {
-        ("http" | "https", _) => url.origin().ascii_serialization(),
-        (_, "ssh.github.com") => "https://github.com".to_owned(),
-        (_, "altssh.gitlab.com") => "https://gitlab.com".to_owned(),
-        (_, host) => format!("https://{host}"),
-    };
+    let url = url_of(address)?;
+    let host = url.host_str()?;
+    let site = if matches!(url.scheme(), "http" | "https") { url.origin().ascii_serialization() } else { site_of_ssh_host(host) };
     let path = url.path().trim_matches('/').trim_end_matches(".git");
     path.contains('/').then(|| (site, path.to_owned()))
 }

@@ -2,13 +2,11 @@
 //!
 //! `muster` contains this crate only with its feature `demo`. Errors are `anyhow`, because a person reads them on the terminal.
 
-mod conda;
-pub mod environment;
 pub mod gitea;
 pub mod github;
 pub mod gitlab;
 pub mod mysql;
-pub mod places;
 pub mod sample;
 pub mod samples;
-pub mod supervised;
+
+pub use own_mysql::{apt, environment, places, supervised};

@@ -1,10 +1,6 @@
 //! A MySQL or MariaDB server for this process: fetched if the machine has none, started empty, and ended with the process.
 
 mod cluster;
-mod datadir;
-pub mod debian;
-mod kept;
-mod program;
 mod replicated;
 mod router;
 
@@ -14,25 +10,21 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Opts, OptsBuilder};
+use own_mysql::program::Program;
+use own_mysql::sources::Sources;
+use own_mysql::{DATABASE, PID_FILE, START_LIMIT, conda, datadir};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::places::{RunFolder, free_port};
 use crate::supervised::{LOG, Supervised};
-use program::Program;
 
 pub use cluster::Cluster;
-pub use kept::Kept;
-pub use program::Brand;
+pub use own_mysql::program::Brand;
 pub use replicated::{Replicated, start_replicated};
 
-/// Time limit from the start to the first answer. A loaded machine with a cold disk needs much of it.
-const START_LIMIT: Duration = Duration::from_secs(60);
+const OLDEST: conda::Package = conda::Package { name: "MySQL 8.0.19", spec: "mysql-server=8.0.19", program: "mysqld" };
 /// Another program may take the port between our choice and the server's bind.
 const PORT_TRIES: usize = 3;
-/// The database that [`Server::url`] names.
-const DATABASE: &str = "muster";
-/// In the folder of a server.
-const PID_FILE: &str = "pid";
 
 /// A running server. It ends when this is dropped or its process dies, even by `kill -9`.
 #[derive(Debug)]
@@ -61,7 +53,7 @@ impl Server {
 /// # Errors
 /// If no server can be found or fetched, or if it does not start: the message ends with its log.
 pub async fn start(brand: Brand) -> Result<Server> {
-    start_with(&find(brand).await?, &FOR_TESTS).await
+    Ok(start_any(brand, &FOR_TESTS).await?.1)
 }
 
 /// As [`start`], with the oldest MySQL that Muster supports.
@@ -69,8 +61,19 @@ pub async fn start(brand: Brand) -> Result<Server> {
 /// # Errors
 /// As [`start`].
 pub async fn start_oldest() -> Result<Server> {
-    let program = tokio::task::spawn_blocking(program::fetch_oldest).await.context("fetching a server was interrupted")??;
-    start_with(&program, &FOR_TESTS).await
+    start_with(&oldest().await?, &FOR_TESTS).await
+}
+
+/// The program of [`start_oldest`]. The first call fetches it.
+///
+/// # Errors
+/// If it cannot be fetched.
+pub async fn oldest() -> Result<Program> {
+    let fetched = tokio::task::spawn_blocking(|| conda::install(&OLDEST)).await.context("fetching a server was interrupted")?;
+    Program::installed(
+        Brand::MySql,
+        fetched.context("start a MySQL 8.0.19 yourself, and run `make test` with its address in DATABASE_URL")?,
+    )
 }
 
 /// As [`start`], but each commit is on the disk before its answer.
@@ -80,11 +83,26 @@ pub async fn start_oldest() -> Result<Server> {
 pub async fn start_durable(brand: Brand) -> Result<Server> {
     // If an option is repeated, the server uses its last value.
     let options = [&FOR_TESTS[..], &["--innodb-flush-log-at-trx-commit=1"]].concat();
-    start_with(&find(brand).await?, &options).await
+    Ok(start_any(brand, &options).await?.1)
 }
 
+/// Starts a server from the first source that can.
+async fn start_any(brand: Brand, options: &[&str]) -> Result<(Program, Server)> {
+    let mut sources = Sources::of(brand);
+    loop {
+        let program = sources.next_program().await?;
+        match start_with(&program, options).await {
+            Ok(server) => return Ok((program, server)),
+            Err(why) => sources.failed(&program, &why),
+        }
+    }
+}
+
+/// The first program that can start a server, for a caller that starts several.
 async fn find(brand: Brand) -> Result<Program> {
-    tokio::task::spawn_blocking(move || program::find_or_fetch(brand)).await.context("looking for a server was interrupted")?
+    let (program, server) = start_any(brand, &FOR_TESTS).await?;
+    server.stop().await?;
+    Ok(program)
 }
 
 async fn start_with(program: &Program, options: &[&str]) -> Result<Server> {

@@ -2,6 +2,7 @@
 
 mod accesses;
 mod ask;
+mod backup;
 mod branch;
 mod change;
 mod forget;
@@ -40,6 +41,7 @@ use crate::page::PageOptions;
 use crate::screen::{Screen, put};
 use crate::serve::{ServeOptions, wrong};
 pub use accesses::access_table;
+pub use backup::backup;
 pub use change::{get, set, submit};
 pub use init::init;
 pub use login::{login, logout};
@@ -61,7 +63,7 @@ Exit codes:
 
 /// Request accesses and changes, operate Muster, and run its server
 #[derive(Debug, Parser)]
-#[command(name = "muster", version, after_help = EXIT_CODES, max_term_width = 100)]
+#[command(name = "muster", version = env!("BUILT_VERSION"), after_help = EXIT_CODES, max_term_width = 100)]
 pub struct Cli {
     #[command(flatten)]
     pub connection: Connection,
@@ -80,6 +82,8 @@ pub enum Command {
     Serve(ServeOptions),
     /// Find the accesses in a checkout of your repository, and propose places and first rules
     Init(init::Init),
+    /// Copy the data and the settings of `muster setup`, also while the server runs
+    Backup(backup::Backup),
     /// Update a database to the schema of this version
     Migrate(MigrateOptions),
     /// Make an API token, and its entry for the configuration of `muster serve`
@@ -214,10 +218,7 @@ pub struct MigrateOptions {
 
 /// Runs a command that calls Muster.
 pub async fn call(connection: &Connection, command: ClientCommand, screen: &Screen) -> Result<(), Failure> {
-    call_with(Client::connect(connection).await?, connection, command, screen).await
-}
-
-async fn call_with(client: Client, connection: &Connection, command: ClientCommand, screen: &Screen) -> Result<(), Failure> {
+    let client = Client::connect(connection).await?;
     match command {
         ClientCommand::Grant(grant) => ask::grant(&client, grant, screen).await,
         ClientCommand::Revoke(revoke) => ask::revoke(&client, revoke, screen).await,

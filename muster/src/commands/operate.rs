@@ -213,7 +213,7 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
 }
 
 /// Reads a list of places, which may stand below the key `places`.
-fn places(path: &Path) -> Result<Value, Failure> {
+pub(super) fn places(path: &Path) -> Result<Vec<Value>, Failure> {
     let wrong = |why: String| Failure::new(Kind::Usage, format!("--places {}: {why}", path.display()));
     let text = input::unicode(path).map_err(wrong)?;
     let file = edits::settings(&text, edits::Format::Yaml).map_err(|why| wrong(format!("this is neither YAML nor JSON: {why}")))?;
@@ -221,7 +221,7 @@ fn places(path: &Path) -> Result<Value, Failure> {
     if items(list).is_empty() {
         return Err(wrong("the file has no list of places; `muster init` writes one, and --set places=null removes all".to_owned()));
     }
-    Ok(list.clone())
+    Ok(items(list).to_vec())
 }
 
 pub async fn target(client: &Client, target: Target, screen: &Screen) -> Done {

@@ -9,19 +9,25 @@ use std::time::{Duration, Instant};
 use adapters::config::Provider;
 use adapters::queue::{Queue, Received};
 use adapters::telemetry;
+use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use pipeline::rounds::follow_up_event;
 use serde_json::{Value, json};
 use shared::ids::PartitionKey;
+use shared::store::Store;
+use sweep::Extent;
 use tokio::sync::mpsc::Receiver;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval_at, sleep, timeout};
 
+use super::forge_token::CurrentForge;
 use super::metrics::Metrics;
 
 /// Time in which one invocation begins new work, as in a function with a time-out of 60 s.
 pub const INVOCATION: Duration = Duration::from_secs(42);
+/// Between two full sweeps, a shorter period gives light ones.
+const FULL_SWEEP_EVERY: Duration = Duration::from_secs(60);
 const AUDIT_EVERY: Duration = Duration::from_secs(3600);
 /// Tries of one hint. After that, the next sweep finds the same by asking the forge.
 const HINT_TRIES: u32 = 3;
@@ -32,12 +38,21 @@ const QUEUE_AGAIN_WITHIN: Duration = Duration::from_secs(300);
 
 /// Everything that the background work needs.
 pub struct Background {
-    pub relay: Relay,
+    pub store: Store,
+    pub forge: CurrentForge,
+    pub outbound: Arc<dyn Outbound>,
     pub metrics: Metrics,
     /// `None`: people do not sign in.
     pub provider: Option<Provider>,
     /// Events go to a webhook or a queue.
     pub notifies: bool,
+}
+
+impl Background {
+    /// The relay for one piece of work.
+    pub fn relay(&self) -> Relay {
+        Relay { store: self.store.clone(), forge: self.forge.get(), outbound: Arc::clone(&self.outbound) }
+    }
 }
 
 /// Periods of the regular work.
@@ -59,38 +74,41 @@ pub fn start(
 ) -> Vec<tokio::task::JoinHandle<()>> {
     let scheduled = json!({ "source": "aws.scheduler", "detail-type": "Scheduled Event" });
     let audit = json!({ "action": "audit", "actor": "schedule", "reason": "the scheduled audit", "newest": true });
+    let sweeps_for_each_full = (FULL_SWEEP_EVERY.as_secs() / rhythm.sweep_every.as_secs().max(1)).max(1);
+    let extent = move |run: u64| if run.is_multiple_of(sweeps_for_each_full) { Extent::Full } else { Extent::Light };
+    // The server may start on a restored database.
+    let relay = background.relay();
+    tokio::spawn(async move { pipeline::lost_batches::check_all(&relay.until(Instant::now() + INVOCATION)).await });
     vec![
-        tokio::spawn(every(Arc::clone(background), rhythm.round_every, scheduled.clone(), stop.clone(), round)),
-        tokio::spawn(every(Arc::clone(background), rhythm.sweep_every, scheduled, stop.clone(), sweep)),
-        tokio::spawn(every(Arc::clone(background), AUDIT_EVERY, audit, stop.clone(), look)),
+        tokio::spawn(every(Arc::clone(background), rhythm.round_every, stop.clone(), move |all, _| round(all, scheduled.clone()))),
+        tokio::spawn(every(Arc::clone(background), rhythm.sweep_every, stop.clone(), move |all, run| sweep(all, extent(run)))),
+        tokio::spawn(every(Arc::clone(background), AUDIT_EVERY, stop.clone(), move |all, _| look(all, audit.clone()))),
         tokio::spawn(follow_up(Arc::clone(background), follow_ups, stop.clone())),
         tokio::spawn(settle(Arc::clone(background), hints, stop.clone())),
     ]
 }
 
 async fn round(background: Arc<Background>, event: Value) {
-    if let Err(error) = claim_round::handle(&background.relay, event, Instant::now() + INVOCATION).await {
+    if let Err(error) = claim_round::handle(&background.relay(), event, Instant::now() + INVOCATION).await {
         tracing::error!(event = "round_failed", %error);
     }
 }
 
-async fn sweep(background: Arc<Background>, event: Value) {
+async fn sweep(background: Arc<Background>, extent: Extent) {
     let begun = Instant::now();
-    if let Err(error) = ::sweep::handle(&background.relay, event, begun + INVOCATION).await {
-        tracing::error!(event = "sweep_failed", %error);
-    }
+    ::sweep::run(&background.relay(), extent, begun + INVOCATION).await;
     background.metrics.set_sweep_duration(begun.elapsed());
 }
 
 async fn look(background: Arc<Background>, event: Value) {
-    if let Err(error) = ops::handle(&background.relay, event, Instant::now() + INVOCATION).await {
+    if let Err(error) = ops::handle(&background.relay(), event, Instant::now() + INVOCATION).await {
         tracing::error!(event = "audit_failed", %error);
     }
 }
 
 /// Runs the work once in each period, and never twice at the same time. If a run takes longer than the period, the next one starts after
-/// another full period.
-async fn every<W>(background: Arc<Background>, period: Duration, event: Value, mut stop: Stop, work: impl Fn(Arc<Background>, Value) -> W)
+/// another full period. The work gets the number of its run.
+async fn every<W>(background: Arc<Background>, period: Duration, mut stop: Stop, work: impl Fn(Arc<Background>, u64) -> W)
 where
     W: Future<Output = ()> + Send + 'static,
 {
@@ -98,13 +116,13 @@ where
     let first = tokio::time::Instant::now() + period.mul_f64(rand::random::<f64>());
     let mut ticks = interval_at(first, period);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    loop {
+    for run in 0.. {
         tokio::select! {
             _ = stop.wait_for(|ended| *ended) => return,
             _ = ticks.tick() => {}
         }
         // The work runs in a separate task, so that a panic ends this run but not the schedule.
-        if let Err(defect) = tokio::spawn(work(Arc::clone(&background), event.clone())).await {
+        if let Err(defect) = tokio::spawn(work(Arc::clone(&background), run)).await {
             tracing::error!(event = "alarm", alarm = "panicked", %defect);
         }
         telemetry::flush();
@@ -158,8 +176,13 @@ async fn settle(background: Arc<Background>, mut hints: Receiver<String>, mut st
 
 /// The token of the hint's batch. A batch's branch ends with it.
 fn batch_of(hint: &str) -> Option<String> {
-    let hint: Value = serde_json::from_str(hint).ok()?;
-    Some(hint["token"].as_str().or(hint["source_branch"].as_str())?.rsplit('/').next()?.to_owned())
+    #[derive(serde::Deserialize)]
+    struct Names {
+        token: Option<String>,
+        source_branch: Option<String>,
+    }
+    let names: Names = serde_json::from_str(hint).ok()?;
+    Some(names.token.or(names.source_branch)?.rsplit('/').next()?.to_owned())
 }
 
 async fn settle_these(background: Arc<Background>, mut bodies: Vec<String>) {
@@ -176,18 +199,8 @@ async fn settle_these(background: Arc<Background>, mut bodies: Vec<String>) {
 
 /// Settles the batches of these hints, and returns for each hint whether that was done.
 async fn settled(background: &Background, bodies: &[String]) -> Vec<bool> {
-    let records = bodies.iter().enumerate().map(|(at, body)| json!({ "messageId": at.to_string(), "body": body }));
-    let event = json!({ "Records": records.collect::<Vec<_>>() });
-    match ::settle::handle(&background.relay, event, Instant::now() + INVOCATION).await {
-        Ok(answer) => {
-            let failed: Vec<&str> = answer.batch_item_failures.iter().map(|one| one.item_identifier.as_str()).collect();
-            (0..bodies.len()).map(|at| !failed.contains(&at.to_string().as_str())).collect()
-        }
-        Err(error) => {
-            tracing::error!(event = "settlement_failed", %error);
-            vec![false; bodies.len()]
-        }
-    }
+    let hints = bodies.iter().map(|body| ::settle::Hint { body, id: None }).collect();
+    ::settle::settle_hints(&background.relay(), hints, Instant::now() + INVOCATION).await
 }
 
 /// Settles the batches of hints that webhooks of any server have sent to the queue `mr-status`. A hint that was not

@@ -118,7 +118,7 @@ impl Demo {
             "path_template": "access/{target_key}/{subject_id}.json",
             "allowed_prefixes": ["access/"],
         });
-        let answer = ops::handle(&server.background.relay, partition, Instant::now() + super::background::INVOCATION).await;
+        let answer = ops::handle(&server.background.relay(), partition, Instant::now() + super::background::INVOCATION).await;
         let answer = answer.map_err(|error| anyhow::anyhow!("cannot create the demo's partition: {error}"))?;
         ensure!(answer["outcome"] == "done" || answer["outcome"] == "already", "the demo's partition was refused: {answer}");
         Ok(())

@@ -6,7 +6,7 @@ use adapters::problem::{PROBLEM_JSON, Problem, ProblemType};
 use admit::AdmitState;
 use axum::Router;
 use axum::body::{Body, to_bytes};
-use axum::extract::{Request, State};
+use axum::extract::{Path, Request, State};
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, HeaderValue, Response, StatusCode};
 use axum::middleware::map_response_with_state;
@@ -17,6 +17,7 @@ use shared::request::{BATCH_BYTES_MAX, BODY_BYTES_MAX};
 use webhook::WebhookState;
 
 use super::background::Background;
+use super::download::OwnProgram;
 use super::sign_in::{LOCAL_CALLER, SignIn, named};
 use super::{operate, pages};
 
@@ -32,6 +33,7 @@ pub struct Handlers {
     pub webhook: WebhookState,
     pub sign_in: SignIn,
     pub background: Arc<Background>,
+    pub program: OwnProgram,
 }
 
 type HttpAnswer = Response<Body>;
@@ -59,6 +61,7 @@ fn router(handlers: Arc<Handlers>) -> Router {
         .route("/sign-in", get(to_admit))
         .route("/openapi.json", get(pages::openapi))
         .route("/problems/{name}", get(pages::problem))
+        .route("/download/{name}", get(download))
         .route("/webhooks/gitlab", any(deliver))
         .route("/webhooks/gitea", any(deliver))
         .route("/webhooks/github", any(deliver))
@@ -94,6 +97,11 @@ async fn page(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
     from_lambda(admit::page::with_persons(handlers.admit.sign_in.as_ref(), true, handlers.sign_in.persons()))
 }
 
+/// The program contains no data, so it needs no sign-in.
+async fn download(State(handlers): State<Arc<Handlers>>, Path(name): Path<String>) -> Answered {
+    Ok(handlers.program.answer(&name).await?)
+}
+
 async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> Answered {
     let request = as_lambda(request).await?;
     Ok(carried_through(async move { webhook::handle(&handlers.webhook, request).await }).await)
@@ -115,8 +123,9 @@ async fn health(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
         question.extensions_mut().insert(Arc::new(caller));
     }
     let status = carried_through(async move { admit::handle(&handlers.admit, question).await }).await.status();
-    let healthy = status.is_success();
-    json(status, "application/json", format!(r#"{{"healthy":{healthy}}}"#))
+    let commit = Some(env!("BUILT_COMMIT")).filter(|commit| !commit.is_empty());
+    let health = serde_json::json!({ "healthy": status.is_success(), "version": env!("CARGO_PKG_VERSION"), "commit": commit });
+    json(status, "application/json", health.to_string())
 }
 
 /// For Prometheus. It also answers during an outage of the database.

@@ -4,15 +4,19 @@ use std::collections::BTreeMap;
 use std::fs::File;
 
 use anyhow::Result;
-#[cfg(all(feature = "demo", unix))]
-use servers::{mysql::Kept, places::keep_in};
+#[cfg(unix)]
+pub(super) use own_mysql::kept::Upgrade;
+#[cfg(unix)]
+use own_mysql::{kept::Kept, places::keep_in};
 
 use super::metrics::Metrics;
 use super::settings::Sources;
 use super::sign_in::tokens::{Token, new_secret};
 use super::{Server, schema, wrong};
 use crate::installation::Installation;
-#[cfg(not(all(feature = "demo", unix)))]
+#[cfg(not(unix))]
+pub(super) use no_database::Upgrade;
+#[cfg(not(unix))]
 use no_database::{Kept, keep_in};
 
 /// The caller's name of the user who has run `muster setup`.
@@ -27,7 +31,11 @@ pub struct Installed {
 
 impl Installed {
     /// Reserves the folder. If no setting names a database, starts the MySQL of the folder.
-    pub(super) async fn open(installation: &Installation, given: BTreeMap<&'static str, String>) -> Result<(Self, Sources)> {
+    pub(super) async fn open(
+        installation: &Installation,
+        given: BTreeMap<&'static str, String>,
+        upgrade: Upgrade,
+    ) -> Result<(Self, Sources)> {
         let (lock, token, mut database) = (installation.lock()?, new_secret(), None);
         let path = Some(installation.configuration()).filter(|path| path.exists());
         let mut sources = Sources::new(given, path.as_deref()).map_err(wrong)?.installed(Token::of(OPERATOR, &token, true));
@@ -38,7 +46,7 @@ impl Installed {
                 migrations::set_fence(url, &[], migrations::Fence::On).await?;
                 anyhow::Ok(())
             };
-            let own = database.insert(Kept::start(&installation.folder, prepare).await?);
+            let own = database.insert(Kept::start(&installation.folder, upgrade, prepare).await?);
             if !migrations::missing(&own.url, &[]).await?.is_empty() {
                 migrations::apply(&own.url).await?;
             }
@@ -56,7 +64,7 @@ impl Installed {
     ) -> Result<T> {
         let may_migrate = given.contains_key("DATABASE_URL");
         given.insert("LISTEN", "127.0.0.1:0".to_owned());
-        let (installed, sources) = Self::open(installation, given).await?;
+        let (installed, sources) = Self::open(installation, given, Upgrade::NotAsked).await?;
         let mut settings = sources.settings().map_err(wrong)?;
         // A user with only the rights of a server cannot even repeat a migration.
         settings.migrate = may_migrate && schema(&settings).await.is_err();
@@ -82,20 +90,25 @@ impl Installed {
     }
 }
 
-#[cfg(not(all(feature = "demo", unix)))]
+#[cfg(not(unix))]
 mod no_database {
     use anyhow::{Result, anyhow};
 
-    const MISSING: &str = "this build of muster cannot start MySQL; give the address of a database with --database";
+    const MISSING: &str = "muster cannot start MySQL on this system; give the address of a database with --database";
 
     pub struct Kept {
         pub url: String,
     }
 
+    pub enum Upgrade {
+        NotAsked,
+        Asked,
+    }
+
     pub fn keep_in(_: std::path::PathBuf) {}
 
     impl Kept {
-        pub async fn start(_: &std::path::Path, _: impl AsyncFnOnce(&str) -> Result<()>) -> Result<Self> {
+        pub async fn start(_: &std::path::Path, _: Upgrade, _: impl AsyncFnOnce(&str) -> Result<()>) -> Result<Self> {
             Err(crate::serve::wrong(MISSING))
         }
 

@@ -3,6 +3,8 @@
 mod background;
 #[cfg_attr(not(all(feature = "demo", unix)), path = "no_demo.rs")]
 mod demo;
+mod download;
+mod forge_token;
 pub mod http;
 mod installed;
 pub(crate) mod metrics;
@@ -26,7 +28,6 @@ use adapters::rounds::Rounds;
 use admit::AdmitState;
 use anyhow::{Context, Result, bail};
 use notify::Notifier;
-use pipeline::relay::Relay;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use webhook::WebhookState;
@@ -37,8 +38,11 @@ use crate::interrupt::Interrupts;
 use crate::logs;
 use crate::screen::tell;
 use background::{Background, Rhythm};
+use download::OwnProgram;
+use forge_token::CurrentForge;
 use http::Handlers;
 pub(crate) use installed::Installed;
+use installed::Upgrade;
 use outbound::Within;
 use settings::{Settings, Sources};
 use sign_in::SignIn;
@@ -80,6 +84,9 @@ pub struct ServeOptions {
     /// First update the database to the schema of this version
     #[arg(long)]
     migrate: bool,
+    /// Let a later series of MySQL upgrade the data of `muster setup`; Muster first makes a copy
+    #[arg(long, conflicts_with = "demo")]
+    upgrade_mysql: bool,
 }
 
 pub(crate) fn forge_kind(text: &str) -> Result<ForgeKind, &'static str> {
@@ -134,10 +141,11 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
     // The token that `muster setup` has stored must not go to another forge.
     let names_forge = given.contains_key("FORGE_URL") || given.contains_key("GITLAB_URL");
     let installation = if options.demo || names_forge { None } else { find() };
+    let upgrade = if options.upgrade_mysql { Upgrade::Asked } else { Upgrade::NotAsked };
     let (mut installed, sources) = match (&demo, &installation) {
         (Some(demo), _) => (None, Sources::only(demo.settings(given))),
         (None, Some(installation)) => tokio::select! {
-            opened = Installed::open(installation, given) => opened.map(|(installed, sources)| (Some(installed), sources))?,
+            opened = Installed::open(installation, given, upgrade) => opened.map(|(installed, sources)| (Some(installed), sources))?,
             code = interrupts.next() => return Ok(ExitCode::from(code)),
         },
         (None, None) => (None, Sources::new(given, options.config.as_deref()).map_err(wrong)?),
@@ -198,14 +206,21 @@ impl Server {
         let admit = AdmitState::starting(Some(rounds), settings.admit).context("the database cannot be used")?;
         let provider = settings.issuer.map(|issuer| Provider::new(&issuer.url, &settings.runner, admit.operators.as_ref()));
         let warnings = if let Some(provider) = &provider { sign_in::warnings(&admit.store, provider).await } else { Vec::new() };
-        let forge = adapters::runner::forge(&settings.runner).map_err(anyhow::Error::msg)?;
+        let forge = CurrentForge::new(settings.runner.clone(), settings.file).map_err(anyhow::Error::msg)?;
         let queue = settings.events_queue.then(|| adapters::runner::cloud(&settings.runner));
         let notifier = settings.notify.map(Notifier::new).transpose().map_err(anyhow::Error::msg)?;
         let notifies = queue.is_some() || notifier.is_some();
-        let outbound = Within { queue, notifier, queued: Mutex::default(), rounds: follow_up, hints: hint.clone() };
-        let relay = Relay { store: admit.store.clone(), forge, outbound: Arc::new(outbound) };
+        let outbound = Within {
+            queue,
+            notifier,
+            queued: Mutex::default(),
+            rounds: follow_up,
+            hints: hint.clone(),
+            takes_webhooks: settings.takes_webhooks,
+        };
         metrics.set_takes_webhooks(settings.takes_webhooks);
-        let background = Arc::new(Background { relay, metrics, provider, notifies });
+        let background =
+            Arc::new(Background { store: admit.store.clone(), forge, outbound: Arc::new(outbound), metrics, provider, notifies });
         let read = settings.hints_queue.as_ref().map(Queue::connect);
         let hints_queue = settings.hints_queue.map_or_else(|| Queue::within(hint), Queue::connect);
         let webhook = WebhookState { queue: hints_queue, ..WebhookState::new(settings.webhook).map_err(anyhow::Error::msg)? };
@@ -214,7 +229,7 @@ impl Server {
         let rhythm = Rhythm { round_every: settings.round_every, sweep_every: settings.sweep_every };
         let mut tasks = background::start(&background, &rhythm, hints, follow_ups, &stopped);
         tasks.extend(read.map(|queue| tokio::spawn(background::read(Arc::clone(&background), queue, stopped.clone()))));
-        let handlers = Arc::new(Handlers { admit, webhook, sign_in, background: Arc::clone(&background) });
+        let handlers = Arc::new(Handlers { admit, webhook, sign_in, background: Arc::clone(&background), program: OwnProgram::open() });
         let mut stopped = stopped;
         tasks.push(tokio::spawn(http::serve(listener, handlers, async move {
             let _ = stopped.wait_for(|ended| *ended).await;
@@ -232,8 +247,8 @@ impl Server {
             text += &format!("\n  Warning: {warning}");
         }
         if !self.takes_webhooks {
-            let forge = self.background.relay.forge.words().name;
-            text += &format!("\n  WEBHOOK_TOKEN is not set: Muster accepts no webhooks, and each sweep asks {forge} about the batches.");
+            let forge = self.background.forge.get().words().name;
+            text += &format!("\n  WEBHOOK_TOKEN is not set: Muster accepts no webhooks, and asks {forge} about the batches.");
         }
         text
     }

@@ -26,12 +26,12 @@ const RETRY_S: u32 = 5;
 pub async fn order(background: &Background, caller: &Identity, warnings: &[String], body: &[u8]) -> Result<Value, Problem> {
     let mut parsed = serde_json::from_slice::<Map<String, Value>>(body).ok();
     let is_allowed = match parsed.as_mut().filter(|event| !caller.is_operator && event.get("action") == Some(&json!("log"))) {
-        Some(event) => limit_to_reader(&background.relay.store, caller, event).await.map_err(|error| unavailable(error.into()))?,
+        Some(event) => limit_to_reader(&background.store, caller, event).await.map_err(|error| unavailable(error.into()))?,
         None => caller.is_operator,
     };
     if !is_allowed {
         if let Some(event) = parsed.filter(|event| event.get("action") == Some(&json!("get"))) {
-            return checked(ops::get_for(&background.relay, caller, event).await.map_err(|error| unavailable(error.into()))?);
+            return checked(ops::get_for(&background.relay(), caller, event).await.map_err(|error| unavailable(error.into()))?);
         }
         let refusal = NOT_AN_OPERATOR.because(format!(
             "nothing was done, because {} is not an operator; ask an operator, or let the settings OPERATOR_CLAIM and OPERATOR_VALUE match your token",
@@ -59,7 +59,7 @@ pub async fn order(background: &Background, caller: &Identity, warnings: &[Strin
     if let Some(provider) = &background.provider {
         ops::note_sign_in(&mut event, provider);
     }
-    checked(ops::handle(&background.relay, event, Instant::now() + INVOCATION).await.map_err(unavailable)?)
+    checked(ops::handle(&background.relay(), event, Instant::now() + INVOCATION).await.map_err(unavailable)?)
 }
 
 fn checked(answer: Value) -> Result<Value, Problem> {
@@ -81,7 +81,7 @@ async fn limit_to_reader(store: &Store, caller: &Identity, event: &mut Map<Strin
 async fn round(background: &Background, caller: &Identity, mut event: Map<String, Value>) -> Result<Value, Problem> {
     let name = Principal::parse(caller.name()).unwrap_or_else(|_| caller.principal.clone());
     event.insert("requested_by".to_owned(), json!(name));
-    let answer = claim_round::handle(&background.relay, Value::Object(event), Instant::now() + INVOCATION).await.map_err(unavailable)?;
+    let answer = claim_round::handle(&background.relay(), Value::Object(event), Instant::now() + INVOCATION).await.map_err(unavailable)?;
     if !answer.problems.is_empty() {
         return Err(invalid(answer.problems));
     }

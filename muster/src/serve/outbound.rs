@@ -14,6 +14,8 @@ use tokio::time::{Instant, sleep_until};
 
 /// Time for all messages to people in one pass of the relay, which is shorter than its lease. The next pass sends the rest.
 const NOTICES_LIMIT: Duration = Duration::from_secs(15);
+/// Without webhooks, only a look shows that a batch without a pipeline has merged, or that a short pipeline has ended.
+const EARLY_LOOKS_AFTER_MS: [u64; 6] = [400, 900, 1_500, 2_500, 4_000, 6_500];
 /// Most ids of events in memory.
 const KEPT_MAX: usize = 10_000;
 
@@ -29,6 +31,7 @@ pub struct Within {
     pub rounds: Sender<PartitionKey>,
     /// Channel of the task that reads hints.
     pub hints: Sender<String>,
+    pub takes_webhooks: bool,
 }
 
 #[async_trait]
@@ -53,10 +56,12 @@ impl Outbound for Within {
 
     async fn remind(&self, project_id: Option<u64>, branch: &str) {
         let (hints, hint) = (self.hints.clone(), reminder(project_id, branch));
+        let early: &[u64] = if self.takes_webhooks { &[] } else { &EARLY_LOOKS_AFTER_MS };
+        let later = LOOKS_AFTER_S.map(|seconds| Duration::from_secs(seconds.into()));
         tokio::spawn(async move {
             let opened = Instant::now();
-            for seconds in LOOKS_AFTER_S {
-                sleep_until(opened + Duration::from_secs(seconds.into())).await;
+            for after in early.iter().copied().map(Duration::from_millis).chain(later) {
+                sleep_until(opened + after).await;
                 if hints.try_send(hint.clone()).is_err() {
                     return; // The sweep checks the batch each minute.
                 }

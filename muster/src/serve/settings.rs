@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use adapters::config::{AdmitConfig, ConfigError, NotifyConfig, RunnerConfig, WebhookConfig};
@@ -43,6 +43,8 @@ pub struct Settings {
     pub migrate: bool,
     /// Receiver of messages to people; `None`: no messages.
     pub notify: Option<NotifyConfig>,
+    /// The file of the settings.
+    pub file: Option<PathBuf>,
 }
 
 /// The issuer of callers' tokens.
@@ -143,6 +145,13 @@ impl Sources {
         let notify = NotifyConfig::from(&lookup);
         let notify = if self.get("NOTIFY_URL").is_some() { noted(notify, &mut problems) } else { None };
         self.unread(&mut problems);
+        if self.path.is_empty() && self.get("DATABASE_URL").is_none() && self.get("FORGE_URL").or(self.get("GITLAB_URL")).is_none() {
+            bail!(
+                "Muster is not set up here. Run `muster setup` in a checkout of your repository, or try `muster serve --demo --samples`.\n\
+                 Without them, `muster serve` needs these settings:\n  - {}",
+                problems.join("\n  - ")
+            );
+        }
         let (Some(admit), Some(runner), Some(webhook), true) = (admit, runner, webhook, problems.is_empty()) else {
             let setup = if self.path.is_empty() { "\nIn a checkout of your repository, `muster setup` writes the settings." } else { "" };
             bail!("`muster serve` cannot start with these settings:\n  - {}{setup}", problems.join("\n  - "));
@@ -164,6 +173,7 @@ impl Sources {
             sweep_every,
             migrate,
             notify,
+            file: (!self.path.is_empty()).then(|| self.path.into()),
         })
     }
 
@@ -239,6 +249,6 @@ fn noted<T>(read: Result<T, ConfigError>, problems: &mut Vec<String>) -> Option<
     }
 }
 
-fn text_of(value: &toml::Value) -> String {
+pub(super) fn text_of(value: &toml::Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }

@@ -3,7 +3,7 @@
 use crate::running::{muster, run};
 
 /// Commands that call no server.
-const LOCAL: [&str; 10] = ["logout", "setup", "serve", "init", "rules check", "migrate", "token", "completions", "man", "page"];
+const LOCAL: [&str; 11] = ["logout", "setup", "backup", "serve", "init", "rules check", "migrate", "token", "completions", "man", "page"];
 /// Operators' commands that need no reason.
 const WITHOUT_REASON: [&str; 10] =
     ["rules show", "round", "plan", "why", "drift", "doctor", "audit", "log", "partition list", "target list"];

@@ -7,9 +7,9 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use adapters::telemetry::METRICS;
+use local::apt::{self, Source, Suite};
 use local::gitlab::PipelinePlan;
-use local::mysql::debian::{self, Source};
-use local::places::{self, checkout};
+use local::places::checkout;
 use muster::serve::sign_in::tokens::Token;
 use muster_tests::deadline::until;
 use muster_tests::journey::Journey;
@@ -32,21 +32,10 @@ const ONLY_ON_AWS: [&str; 8] = [
     "mr-status-dead-letters",
 ];
 /// conda-forge's Prometheus has no promtool.
-const PROMETHEUS: Source = Source {
-    name: "promtool",
-    folder: "prometheus",
-    suite: "bookworm",
-    wanted: &["prometheus"],
-    megabytes: 35,
-    otherwise: "Install Prometheus so that `promtool` is on PATH.",
-};
+const PROMETHEUS: Source = Source { name: "promtool", folder: "prometheus", suite: Suite::Debian("bookworm"), wanted: &["prometheus"] };
 
 fn fetched_promtool() -> PathBuf {
-    let root = places::muster().expect("the folder of downloads").join(PROMETHEUS.folder);
-    if !root.exists() {
-        debian::unpack(&PROMETHEUS, &root).expect("promtool");
-    }
-    root.join("usr/bin/promtool")
+    apt::fetch(&PROMETHEUS).expect("promtool on PATH, or from Debian").join("usr/bin/promtool")
 }
 
 async fn call(server: &Server, method: Method, path: &str, token: &str) -> (u16, String) {

@@ -89,7 +89,12 @@ async fn deploy_folders_are_proposed_and_a_later_run_keeps_the_settings() {
     checkout.git(&["checkout", "--detach"]).await;
     // `doctor` reports that the database of the tests is not durable, so the exit code is 1.
     let done = checkout.setup(TOKEN, &["--yes", "--forge-url", &url]).await;
-    for said in ["main of acme/access WITHOUT A CHECK", "may change: apps/\n", "ok\tforge.default", "Muster is set up"] {
+    for said in [
+        "main of acme/access WITHOUT A CHECK",
+        "may change: apps/\n",
+        "muster set apps/shop/values.yaml image.tag=NEW_VALUE --wait",
+        "Muster is set up",
+    ] {
         assert!(done.out.contains(said), "{said}: {done:?}");
     }
     assert_eq!(world.count(r#"merge_partition WHERE JSON_LENGTH(allowed_prefixes) = 1 AND allowed_prefixes LIKE '%"apps/"%'"#).await, 1);
@@ -133,8 +138,88 @@ async fn a_renamed_repository_keeps_its_installation() {
 
     name("acme/third").await;
     std::fs::write(&number, "8").expect("the number of another repository");
-    let other = says(TOKEN, &[], "Partition default").await;
+    let other = says(TOKEN, &[], "Plan\n").await;
     assert!(!other.contains("new name") && !other.contains("new installation"), "{other}");
     std::fs::remove_file(&number).expect("the folder of an older release");
     says(TOKEN, &[], "+acme+access is for the same repository, stop and rename it").await;
+}
+
+#[tokio::test]
+async fn no_folder_of_the_ci_is_proposed() {
+    let job = Some("test:\n  image: alpine\n  script: [make]\n");
+    let rollout = Some("apiVersion: argoproj.io/v1alpha1\nimage: shop\nsteps: [pause]\n");
+    let checkout = Checkout::with(&[
+        (".gitlab-ci.yml", Some("include:\n  - local: /shared/*.yml\ntest:\n  script: helm lint apps/shop.yaml\n")),
+        ("shared/variables.yml", Some("variables:\n  VERSION: 3\n")),
+        ("ci/jobs.yml", job),
+        ("ci/versions.yml", Some("version: 3\n")),
+        ("atlantis.yaml", Some("version: 3\n")),
+        ("apps/shop.yaml", rollout),
+        ("apps/checks/job.yml", job),
+    ])
+    .await;
+    checkout.git(&["remote", "set-url", "origin", &format!("{}/acme/access.git", checkout.journey.forge.url())]).await;
+    let given = checkout.setup(TOKEN, &["--allow", "ci/"]).await;
+    assert!(given.out.contains("can change files of the CI") && given.out.contains("--allow '!ci/jobs.yml'"), "{given:?}");
+    let done = checkout.setup(TOKEN, &["--yes"]).await;
+    assert!(done.out.contains("may change: apps/, except apps/checks/\n") && done.out.contains("Muster is set up"), "{done:?}");
+    assert_eq!(checkout.journey.world.count("merge_partition WHERE allowed_prefixes LIKE '%!apps/checks/%'").await, 1);
+}
+
+#[tokio::test]
+async fn the_checks_stay_on_if_a_file_or_the_forge_shows_a_ci() {
+    let checkout = Checkout::with(&[("apps/shop.yaml", Some("tag: v1\n"))]).await;
+    let github = local::github::StandIn::start().await.expect("the stand-in starts");
+    github.world().await.rules.clear();
+    checkout.git(&["remote", "set-url", "origin", &format!("{}/{}.git", github.url(), local::github::PROJECT)]).await;
+    let is_without_checks = async || {
+        let done = checkout.setup(local::github::TOKEN, &[]).await;
+        assert_ne!(done.out.contains("WITHOUT A CHECK"), done.err.contains("requires no status check"), "{done:?}");
+        done.out.contains("WITHOUT A CHECK")
+    };
+    assert!(is_without_checks().await);
+    std::fs::write(checkout.root().join("azure-pipelines.yml"), "trigger: [main]\n").expect("a file");
+    checkout.git(&["add", "."]).await;
+    assert!(!is_without_checks().await);
+    checkout.git(&["reset", "--hard"]).await;
+    let mut world = github.world().await;
+    let head = world.git(&["rev-parse", "main"]).await.expect("Git runs");
+    world.report_job(head.trim(), "buildkite", Some("SUCCESS"));
+    drop(world);
+    assert!(!is_without_checks().await);
+}
+
+#[tokio::test]
+async fn an_alias_of_ssh_is_resolved_and_an_unknown_host_gets_no_token() {
+    let checkout = Checkout::with(&[("apps/shop.yaml", Some("tag: v1\n"))]).await;
+    // SSH reads its configuration from the account's home, so a script stands for it.
+    let script = r#"printf '#!/bin/sh\necho hostname real.localhost\n' >"$1/ssh" && chmod +x "$1/ssh""#;
+    let mut shell = Command::new("sh");
+    shell.args(["-c", script, "sh"]).arg(checkout.temporary.path());
+    assert_eq!(run(shell).await.code, Some(0));
+    checkout.git(&["remote", "set-url", "origin", "git@alias.localhost:acme/access.git"]).await;
+    // Each call goes to this proxy of the test, which refuses it.
+    let proxy = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let mut command = muster(&["setup", "--yes", "--forge", "github"]);
+    command.env("HTTPS_PROXY", format!("http://{}", proxy.local_addr().expect("an address")));
+    tokio::spawn(async move { while proxy.accept().await.is_ok() {} });
+    let path = format!("{}:{}", checkout.temporary.path().display(), local::environment::variable("PATH").unwrap_or_default());
+    command.current_dir(checkout.root()).env("XDG_DATA_HOME", checkout.data()).env("FORGE_TOKEN", TOKEN).env("PATH", path);
+    let done = run(command).await;
+    assert!(done.code == Some(2) && done.err.contains("no forge was recognized at https://real.localhost"), "{done:?}");
+}
+
+#[tokio::test]
+async fn a_plain_token_replaces_the_key_of_an_app() {
+    let checkout = Checkout::with(&[("apps/shop.yaml", Some("tag: v1\n"))]).await;
+    let github = local::github::StandIn::start().await.expect("the stand-in starts");
+    checkout.git(&["remote", "set-url", "origin", &format!("{}/{}.git", github.url(), local::github::PROJECT)]).await;
+    let mut command = muster(&["setup", "--yes", "--database", checkout.journey.world.url()]);
+    let key = github.world().await.new_app_key().expect("a key");
+    command.current_dir(checkout.root()).env("XDG_DATA_HOME", checkout.data()).env("FORGE_TOKEN", key);
+    command.env("FORGE_APP_ID", local::github::APP_ID.to_string());
+    assert!(run(command).await.out.contains("Muster is set up"));
+    let done = checkout.setup(local::github::TOKEN, &["--yes"]).await;
+    let settings = std::fs::read_to_string(checkout.configuration()).expect("the settings");
+    assert!(done.code == Some(0) && !settings.contains("forge_app_id") && settings.contains(local::github::TOKEN), "{done:?}");
 }

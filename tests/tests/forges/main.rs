@@ -13,6 +13,7 @@ mod handlers;
 mod held_push;
 mod journeys;
 mod killed;
+mod landing;
 mod large;
 mod local_server;
 mod outages;

@@ -4,22 +4,18 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use own_mysql::conda;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::home::{Folder, Home};
 use super::{Gitea, User, users};
+use crate::environment;
 use crate::places::free_port;
 use crate::supervised::{LOG, Supervised};
-use crate::{conda, environment};
 
-const PACKAGE: conda::Package = conda::Package {
-    name: "Gitea",
-    spec: "gitea=1.25",
-    program: "gitea",
-    otherwise: "Install Gitea so that `gitea` is on PATH, for example with `brew install gitea` or `pixi global install gitea`.",
-};
+const PACKAGE: conda::Package = conda::Package { name: "Gitea", spec: "gitea=1.25", program: "gitea" };
 /// Time limit from the start to the first answer, on a loaded machine.
 const START_LIMIT: Duration = Duration::from_secs(120);
 /// A program that took the port may never answer.
@@ -118,7 +114,8 @@ impl Server {
 
 fn find_or_fetch() -> Result<PathBuf> {
     ensure!(environment::program("git").is_some(), "Gitea needs `git` on PATH: install it, for example with `apt-get install git`");
-    environment::program(PACKAGE.program).map_or_else(|| conda::install(&PACKAGE), Ok)
+    let found = environment::program(PACKAGE.program).map_or_else(|| conda::install(&PACKAGE), Ok);
+    found.context("install Gitea so that `gitea` is on PATH, for example with `brew install gitea` or `pixi global install gitea`")
 }
 
 /// Starts the process, and waits for its first answer. `None` if another program has the port.

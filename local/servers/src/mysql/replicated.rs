@@ -7,8 +7,7 @@ use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Opts};
 use tokio::time::{Instant, sleep};
 
-use super::program::Program;
-use super::{Brand, Server, find, start_with};
+use super::{Brand, Program, Server, find, start_with};
 
 /// Options of both servers. A commit is on the disk before its answer, and there are connections for more than a thousand clients.
 const DURABLE: [&str; 12] = [

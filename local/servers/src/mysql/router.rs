@@ -8,18 +8,13 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::json;
 use tokio::time::{Duration, Instant, sleep};
 
-use super::{DATABASE, START_LIMIT, answers, debian};
-use crate::places::{self, RunFolder, free_port};
+use super::{DATABASE, START_LIMIT, answers};
+use crate::apt::{self, Suite};
+use crate::places::{RunFolder, free_port};
 use crate::supervised::Supervised;
 
-const SOURCE: debian::Source = debian::Source {
-    name: "MySQL Router",
-    folder: "mysql-router",
-    suite: "sid",
-    wanted: &["mysql-router", "libc6"],
-    megabytes: 30,
-    otherwise: "Run this command on Debian, for example in a container.",
-};
+const SOURCE: apt::Source =
+    apt::Source { name: "MySQL Router", folder: "mysql-router", suite: Suite::Debian("sid"), wanted: &["mysql-router", "libc6"] };
 /// Name and password of the database user that cluster.sql creates.
 const USER: &str = "router";
 
@@ -34,9 +29,7 @@ pub struct Router {
 impl Router {
     /// Starts a router for the group whose servers listen on these ports.
     pub async fn start(group: &str, ports: &[u16]) -> Result<Self> {
-        let root = places::muster()?.join(SOURCE.folder);
-        let into = root.clone();
-        tokio::task::spawn_blocking(move || fetch(&into)).await.context("fetching MySQL Router was interrupted")??;
+        let root = tokio::task::spawn_blocking(|| apt::fetch(&SOURCE)).await.context("fetching MySQL Router was interrupted")??;
         let (folder, port) = (RunFolder::create("router")?, free_port().await?);
         let here = folder.path();
         let servers: Vec<String> = ports.iter().map(|port| format!("mysql://127.0.0.1:{port}")).collect();
@@ -63,15 +56,10 @@ impl Router {
     }
 }
 
-fn fetch(root: &Path) -> Result<()> {
-    let _setup = places::lock_setup()?;
-    if root.exists() { Ok(()) } else { debian::unpack(&SOURCE, root) }
-}
-
 /// The program has its own C library, so it is started through its own loader.
 fn program(root: &Path, name: &str) -> Result<Command> {
-    let libraries = debian::libraries(root).into_iter().chain([root.join("usr/lib/mysql-router")]);
-    let mut command = Command::new(debian::loader(root)?);
+    let libraries = apt::libraries(root).into_iter().chain([root.join("usr/lib/mysql-router")]);
+    let mut command = Command::new(apt::loader(root)?);
     command.arg("--library-path").arg(std::env::join_paths(libraries)?).arg(root.join("usr/bin").join(name));
     Ok(command)
 }

@@ -5,9 +5,9 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use adapters::forge::github::GitHub;
-use adapters::forge::{Forge, ForgeError, ForgeKind, ForgeOptions, Preflight, ProjectRef};
+use adapters::forge::{CiSigns, Forge, ForgeError, ForgeKind, ForgeOptions, Preflight, ProjectRef};
 use reqwest::redirect::Policy;
-use serde_json::Value;
+use serde::Deserialize;
 
 use super::{Setup, answer, wrong};
 use crate::client::failure::{Failure, Kind};
@@ -19,6 +19,7 @@ use crate::typed::trimmed;
 pub struct Found {
     client: Arc<dyn Forge>,
     pub project: String,
+    url: String,
     /// By the names of their variables.
     pub settings: BTreeMap<&'static str, String>,
 }
@@ -31,24 +32,33 @@ pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Op
     let stored = |name: &str| stored(name).filter(|_| is_same_forge);
     // The forge can lie below a path. The last two names always belong to the project.
     let names: Vec<&str> = remote.path.split('/').collect();
-    let below = (0..names.len() - 1).map(|count| [&[remote.site.as_str()], &names[..count]].concat().join("/"));
-    let addresses: Vec<String> = given.map_or_else(|| below.collect(), |url| vec![url]);
-    let (kind, url) = match (options.forge.or_else(|| ForgeKind::parse(&stored("FORGE")?)), addresses.as_slice()) {
-        (Some(kind), [url]) => (kind, url.clone()),
-        (Some(kind), _) => (kind, recognize(&addresses).await.map_or_else(|_| remote.site.clone(), |(_, url)| url)),
-        (None, _) => recognize(&addresses).await.map_err(|why| {
-            wrong(format!(
-                "no forge was recognized at {} ({why}); give its address with --forge-url, and its kind with --forge",
-                addresses[0]
-            ))
-        })?,
+    let below = |site: &String| Vec::from_iter((0..names.len() - 1).map(|count| [&[site.as_str()], &names[..count]].concat().join("/")));
+    let kind = options.forge.or_else(|| ForgeKind::parse(&stored("FORGE")?));
+    let (kind, url) = match (kind, given) {
+        (Some(kind), Some(url)) => (kind, url),
+        (kind, given) => {
+            let addresses =
+                given.map_or_else(|| [&remote.site].into_iter().chain(&remote.alias_site).flat_map(below).collect(), |url| vec![url]);
+            match (recognize(&addresses).await, kind) {
+                (Ok((found, url)), kind) => (kind.unwrap_or(found), url),
+                // The site of an SSH remote is only a guess, so it gets no token unless it answers like a forge.
+                (Err(_), Some(kind)) if !remote.is_ssh => (kind, remote.site.clone()),
+                (Err(why), _) => {
+                    let advice = "give its address with --forge-url, and its kind with --forge";
+                    return Err(wrong(format!("no forge was recognized at {} ({why}); {advice}", addresses[0])));
+                }
+            }
+        }
     };
     let root = url.splitn(4, '/').nth(3).unwrap_or_default();
     let project = remote.path.strip_prefix(&format!("{root}/")).filter(|rest| rest.contains('/')).unwrap_or(&remote.path).to_owned();
 
     let token = variable("FORGE_TOKEN").or_else(|| stored("FORGE_TOKEN")).or_else(|| ask_for_token(kind, &url));
-    let token = trimmed(&token.ok_or_else(|| wrong(format!("set FORGE_TOKEN to a token of {url} with {}", scopes(kind))))?).to_owned();
-    let app_id = variable("FORGE_APP_ID").or_else(|| stored("FORGE_APP_ID")).filter(|_| kind == ForgeKind::GitHub);
+    let token = token.ok_or_else(|| wrong(format!("set FORGE_TOKEN to a token of {url}: {}", token_kind(kind))))?;
+    let token = trimmed(&token).to_owned();
+    // A plain token can replace the key of an App.
+    let stored_app_id = if token.contains("PRIVATE KEY") { stored("FORGE_APP_ID") } else { None };
+    let app_id = if kind == ForgeKind::GitHub { variable("FORGE_APP_ID").or(stored_app_id) } else { None };
     // The key of a GitHub App has spaces.
     if app_id.is_none() && token.contains(char::is_whitespace) {
         return Err(wrong("the token contains a space or a line break; copy it again"));
@@ -57,8 +67,8 @@ pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Op
         Some(id) => GitHub::of_app(id, ForgeOptions::new(&url, &token)).map(|app| Arc::new(app) as Arc<dyn Forge>),
         None => kind.client(ForgeOptions::new(&url, &token)),
     };
-    let settings = [("FORGE", kind.key().to_owned()), ("FORGE_URL", url), ("FORGE_TOKEN", token)].into_iter();
-    Ok(Found { client: client.map_err(wrong)?, project, settings: settings.chain(app_id.map(|id| ("FORGE_APP_ID", id))).collect() })
+    let settings = [("FORGE", kind.key().to_owned()), ("FORGE_URL", url.clone()), ("FORGE_TOKEN", token)].into_iter();
+    Ok(Found { client: client.map_err(wrong)?, project, url, settings: settings.chain(app_id.map(|id| ("FORGE_APP_ID", id))).collect() })
 }
 
 pub fn given_url(options: &Setup) -> Option<String> {
@@ -68,52 +78,80 @@ pub fn given_url(options: &Setup) -> Option<String> {
 
 impl Found {
     pub async fn preflight(&self, project: &ProjectRef) -> Result<Preflight, Failure> {
-        let url = &self.settings["FORGE_URL"];
-        self.client.preflight(project).await.map_err(|error| match error {
+        self.client.preflight(project).await.map_err(|error| self.failure(error))
+    }
+
+    pub async fn ci_signs(&self, project: &ProjectRef) -> Result<CiSigns, Failure> {
+        self.client.ci_signs(project).await.map_err(|error| self.failure(error))
+    }
+
+    fn failure(&self, error: ForgeError) -> Failure {
+        let url = &self.url;
+        match error {
             ForgeError::Unreachable { detail } => Failure::new(Kind::Unavailable, format!("{url} does not answer ({detail})")),
             ForgeError::NotFound { what } => wrong(format!("{url} does not know {what}; check the token, --project and --branch")),
             ForgeError::Unauthorized { .. } => wrong(error).then("To replace a stored token, set FORGE_TOKEN."),
             other => wrong(other),
-        })
+        }
     }
 }
 
-/// Asks without a token, because the address is not yet known to be a forge. Each forge has its own words for a stranger.
+/// What a forge says to a stranger. Each has its own members.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Greeting {
+    version: Option<String>,
+    message: String,
+    installed_version: Option<String>,
+    documentation_url: Option<String>,
+}
+
+/// Asks without a token, because the address is not yet known to be a forge. The error is that of the first address.
 async fn recognize(addresses: &[String]) -> Result<(ForgeKind, String), String> {
+    let mut first_error = None;
     for url in addresses {
-        if url == "https://github.com" || url.ends_with(".ghe.com") {
-            return Ok((ForgeKind::GitHub, url.clone()));
+        match kind_at(url).await {
+            Ok(kind) => return Ok((kind, url.clone())),
+            Err(why) => first_error = first_error.or(Some(why)),
         }
-        let http = http_client(url, Policy::none()).map_err(|failure| failure.message().to_owned())?;
-        for (kind, route, refusal) in [
-            (ForgeKind::GitLab, "api/v4/version", "401 Unauthorized"),
-            (ForgeKind::Gitea, "api/v1/version", "Only signed in user"),
-            (ForgeKind::GitHub, "api/v3/meta", "Must authenticate"),
-        ] {
-            let reply = http.get(format!("{url}/{route}")).header("user-agent", "muster").send().await.map_err(|why| cause(&why))?;
-            let body: Value = reply.json().await.unwrap_or_default();
-            if body["installed_version"].is_string() || body["documentation_url"].is_string() {
-                return Ok((ForgeKind::GitHub, url.clone()));
-            } else if body["version"].is_string() || body["message"].as_str().is_some_and(|message| message.starts_with(refusal)) {
-                return Ok((kind, url.clone()));
-            }
+    }
+    Err(first_error.unwrap_or_default())
+}
+
+async fn kind_at(url: &str) -> Result<ForgeKind, String> {
+    if url == "https://github.com" || url.ends_with(".ghe.com") {
+        return Ok(ForgeKind::GitHub);
+    }
+    let http = http_client(url, Policy::none()).map_err(|failure| failure.message().to_owned())?;
+    for (kind, route, refusal) in [
+        (ForgeKind::GitLab, "api/v4/version", "401 Unauthorized"),
+        (ForgeKind::Gitea, "api/v1/version", "Only signed in user"),
+        (ForgeKind::GitHub, "api/v3/meta", "Must authenticate"),
+    ] {
+        let reply = http.get(format!("{url}/{route}")).header("user-agent", "muster").send().await.map_err(|why| cause(&why))?;
+        let greeting: Greeting = reply.json().await.unwrap_or_default();
+        if greeting.installed_version.is_some() || greeting.documentation_url.is_some() {
+            return Ok(ForgeKind::GitHub);
+        }
+        if greeting.version.is_some() || greeting.message.starts_with(refusal) {
+            return Ok(kind);
         }
     }
     Err("it answers like neither GitLab, Gitea nor GitHub".to_owned())
 }
 
-fn scopes(kind: ForgeKind) -> &'static str {
+fn token_kind(kind: ForgeKind) -> &'static str {
     match kind {
-        ForgeKind::GitLab => "the scope api",
-        ForgeKind::Gitea => "the scopes write:repository and write:issue",
-        ForgeKind::GitHub => "the scope repo",
+        ForgeKind::GitLab => "one with the scope api",
+        ForgeKind::Gitea => "one with the scopes write:repository and write:issue",
+        ForgeKind::GitHub => "a classic one with the scope repo",
     }
 }
 
 fn ask_for_token(kind: ForgeKind, url: &str) -> Option<String> {
     let echo = |setting| Command::new("stty").arg(setting).stderr(Stdio::null()).status();
     let _ = echo("-echo");
-    let token = answer(&format!("Muster needs its own user on {url}, and a token with {}.\nToken: ", scopes(kind)));
+    let token = answer(&format!("Muster needs its own user on {url}, and a token: {}.\nToken: ", token_kind(kind)));
     let _ = echo("echo");
     token.inspect(|_| eprintln!())
 }

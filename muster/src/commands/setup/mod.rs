@@ -1,5 +1,7 @@
-//! `muster setup`: prepares Muster for the repository of a checkout, through the commands `partition set`, `adopt` and `doctor`.
+//! `muster setup`: prepares Muster for the repository of a checkout. It makes the first partition, records the accesses, and checks all.
 
+mod calls;
+mod folders;
 mod forge;
 mod partition;
 mod renamed;
@@ -9,13 +11,9 @@ use std::io::IsTerminal;
 
 use adapters::config::Secret;
 use adapters::forge::{ForgeKind, ProjectRef};
-use clap::{Args, Parser};
-use serde_json::{Value, json};
+use clap::Args;
+use serde_json::json;
 
-use super::ClientCommand;
-use super::look::{given, text};
-use super::operate::event;
-use super::paged::items;
 use crate::client::credentials::Credentials;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Client, Connection};
@@ -24,12 +22,14 @@ use crate::remote::Remote;
 use crate::screen::Screen;
 use crate::serve::{Installed, forge_kind};
 use crate::{home, input, typed};
+use partition::{Layout, Plan};
 
-const REASON: &str = "--reason=muster setup";
-const NEW_FILE: &str =
-    "# Settings of `muster serve`. Without a webhook, it asks the forge at each sweep.\nsweep_every_s = 10\nround_every_s = 10\n";
-const NEXT: &str = "\nMuster is set up. Start it with `muster serve`, and use `muster grant` or `muster set` in another terminal.
-Next steps for a team: sign-in for other people, rules for approvals, and a webhook. See docs/guides/INSTALL.md#next-steps.";
+const NEW_FILE: &str = "# Settings of `muster serve`. Without a webhook, it asks the forge at each sweep.\nsweep_every_s = 10\n";
+/// A running server takes new values of these settings from the file.
+const OF_TOKEN: [&str; 2] = ["FORGE_TOKEN", "FORGE_APP_ID"];
+
+/// Settings by the names of their variables. An empty value removes one.
+type Changes = BTreeMap<&'static str, String>;
 
 #[derive(Debug, Args)]
 #[command(after_help = "The command asks for a token of your forge, unless FORGE_TOKEN is set.")]
@@ -50,13 +50,6 @@ pub struct Setup {
     partition: partition::Options,
 }
 
-#[derive(Parser)]
-#[command(no_binary_name = true)]
-struct Step {
-    #[command(subcommand)]
-    command: ClientCommand,
-}
-
 fn wrong(why: impl std::fmt::Display) -> Failure {
     Failure::new(Kind::Usage, format!("{why:#}"))
 }
@@ -75,63 +68,99 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
     let forge = forge::find(options, &remote, &stored).await?;
     let mut changes = forge.settings.clone();
     changes.extend(options.database.clone().map(|url| ("DATABASE_URL", url)));
-    changes.retain(|name, value| stored(name).as_ref() != Some(&*value));
+    changes.entry("FORGE_APP_ID").or_default();
+    changes.retain(|name, value| stored(name).unwrap_or_default() != *value);
 
-    let planned = if is_first { Some(partition::plan(&options.partition, &remote, &forge, screen).await?) } else { None };
+    let plan = if is_first { Some(partition::plan(&options.partition, &remote, &forge, screen).await?) } else { None };
+    // The partition of a given database may serve a team already. In the own MySQL, it is left from an interrupted run.
+    let replaces_partition = options.database.is_none() || options.partition.are_given();
+    if is_first && !replaces_partition {
+        screen.say("If the database has a partition default already, it stays as it is, and this plan is not applied.");
+    }
     if !changes.is_empty() {
         screen.say(&format!("Settings for {}", path.display()));
         for (name, value) in &changes {
-            let value = if matches!(*name, "FORGE_TOKEN" | "DATABASE_URL") { "(hidden)" } else { value };
-            screen.say(&format!("  {} = {value}", name.to_lowercase()));
+            let shown = if matches!(*name, "FORGE_TOKEN" | "DATABASE_URL") { "(hidden)" } else { value };
+            screen.say(&format!("  {} = {}", name.to_lowercase(), if value.is_empty() { "(removed)" } else { shown }));
         }
         if is_first && options.database.is_none() {
             screen.say("Muster keeps its own MySQL beside that file. If this machine has none, Muster downloads it.");
         }
         confirm(options)?;
     }
+    let is_only_token = changes.keys().all(|name| OF_TOKEN.contains(name));
     let work = async |url: String, token: String| -> Result<(), Failure> {
         let connection = Connection { url: Some(url), profile: None };
-        let client = || Ok::<_, Failure>(Client::without_credentials(&connection)?.with(Credentials::Local(Secret::new(&token).into())));
-        let run = async |words: Vec<String>| -> Result<(), Failure> {
-            let step = Step::try_parse_from(words).map_err(wrong)?;
-            Box::pin(super::call_with(client()?, &connection, step.command, screen)).await
-        };
-        let known = default_partition(&client()?).await?;
-        let has_accesses = if let Some(known) = &known {
-            screen.say("The partition default exists, and stays as it is. `muster partition set` changes it.");
-            if !changes.is_empty() {
-                forge.preflight(&ProjectRef::new(text(&known["project"]), None, text(&known["target_branch"]))).await?;
+        let client = Client::without_credentials(&connection)?.with(Credentials::Local(Secret::new(&token).into()));
+        let plan = match (calls::default_partition(&client).await?, plan) {
+            (None, Some(plan)) => Some(plan),
+            (None, None) => {
+                let plan = partition::plan(&options.partition, &remote, &forge, screen).await?;
+                confirm(options)?;
+                Some(plan)
             }
-            ["places", "entry_template", "path_template"].iter().any(|name| !known[name].is_null())
-        } else {
-            let plan = match planned {
-                Some(plan) => plan,
-                None => {
-                    partition::plan(&options.partition, &remote, &forge, screen).await.and_then(|plan| confirm(options).map(|()| plan))?
+            (Some(_), Some(plan)) if replaces_partition => Some(plan),
+            (Some(known), _) => {
+                screen.say("The partition default exists, and stays as it is. `muster partition set` changes it.");
+                if !changes.is_empty() {
+                    let project =
+                        ProjectRef { required_checks: known.required_checks, ..ProjectRef::new(known.project, None, known.target_branch) };
+                    partition::refuse_if_hopeless(&project, &forge.preflight(&project).await?)?;
                 }
-            };
-            run(plan.words).await?;
-            plan.has_accesses
+                None
+            }
         };
         // What `adopt` and `doctor` find decides the exit code, but does not stop the setup.
-        let adopted = if has_accesses && (is_first || known.is_none()) { run(vec!["adopt".into(), REASON.into()]).await } else { Ok(()) };
+        let mut adopted = Ok(());
+        if let Some(plan) = &plan {
+            calls::apply(&client, plan).await?;
+            if !matches!(plan.layout, Layout::None) {
+                adopted = calls::adopt(&client, screen).await;
+            }
+        }
         store(&installation, &changes)?;
-        if let Some(id) = default_partition(&client()?).await?.and_then(|partition| given(&partition["project_id"])) {
+        if let Some(id) = calls::default_partition(&client).await?.and_then(|partition| partition.project_id) {
             installation.note_project_id(&id).map_err(wrong)?;
         }
-        let examined = run(vec!["doctor".into()]).await;
-        screen.say(NEXT);
+        // `doctor` would still report the calls that the old token has failed.
+        if plan.is_none() && !changes.is_empty() && is_only_token {
+            screen.say("The new token works, and is stored. A running server uses it at once, and goes on with the waiting requests.");
+            return Ok(());
+        }
+        let examined = calls::examine(&client, screen).await;
+        screen.say(&next_steps(plan.as_ref(), calls::first_target(&client).await?));
         adopted.map_err(|failure| failure.then("Run `muster adopt` again while `muster serve` runs.")).and(examined)
     };
-    match installation.running().filter(|_| changes.is_empty()) {
-        Some((url, token)) => work(url, token).await,
-        None => Installed::serve_for(&installation, changes.clone(), work).await.map_err(wrong)?,
+    match installation.running() {
+        Some((url, token)) if is_only_token => work(url, token).await,
+        _ => Installed::serve_for(&installation, changes.clone(), work).await.map_err(wrong)?,
     }
 }
 
-async fn default_partition(client: &Client) -> Result<Option<Value>, Failure> {
-    let listed = client.order(event("list_partitions", &[])).await?;
-    Ok(items(&listed["partitions"]).iter().find(|one| one["partition"] == "default").cloned())
+/// Three commands with the names of this repository.
+fn next_steps(plan: Option<&Plan>, target: Option<String>) -> String {
+    let mut commands = Vec::new();
+    if let Some((file, key)) = plan.and_then(|plan| plan.example.as_ref()) {
+        commands.push(format!("muster set {} {key}=NEW_VALUE --wait", quoted(file)));
+    }
+    let takes_new_targets = plan.is_some_and(|plan| matches!(plan.layout, Layout::FileForEach(_)));
+    if let Some(target) = target.or_else(|| takes_new_targets.then(|| "TARGET".to_owned())) {
+        commands.push(format!("muster grant PERSON {} --wait", quoted(&target)));
+    }
+    if commands.len() < 2 {
+        commands.push("muster status".to_owned());
+    }
+    format!(
+        "\nMuster is set up. Start it, and send a request from another terminal:\n  muster serve\n  {}\n\
+         For a team, add sign-in, rules and a webhook: docs/guides/INSTALL.md#next-steps",
+        commands.join("\n  ")
+    )
+}
+
+/// A word as a shell needs it.
+fn quoted(word: &str) -> String {
+    let is_plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "/._-@".contains(c));
+    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
 
 /// The stored settings, by the names of their variables. A new installation has none.
@@ -142,13 +171,16 @@ fn settings_of(installation: &Installation) -> Result<impl Fn(&str) -> Option<St
 }
 
 /// Changes only these settings, so the user's other settings and comments stay.
-fn store(installation: &Installation, changes: &BTreeMap<&'static str, String>) -> Result<(), Failure> {
+fn store(installation: &Installation, changes: &Changes) -> Result<(), Failure> {
     if changes.is_empty() {
         return Ok(());
     }
     let path = installation.configuration();
     let before = if path.exists() { input::unicode(&path).map_err(wrong)? } else { NEW_FILE.to_owned() };
-    let edits = changes.iter().map(|(name, value)| serde_json::from_value(json!({ "at": [name.to_lowercase()], "set": value })));
+    let edits = changes.iter().map(|(name, value)| {
+        let at = [name.to_lowercase()];
+        serde_json::from_value(if value.is_empty() { json!({ "at": at, "unset": true }) } else { json!({ "at": at, "set": value }) })
+    });
     let applied = edits::apply(CONFIGURATION, Some(&before), &[edits.collect::<Result<Vec<edits::Edit>, _>>().map_err(wrong)?]);
     applied.outcomes.into_iter().try_for_each(|outcome| outcome.map(drop)).map_err(wrong)?;
     let written = home::write_private(&installation.folder, CONFIGURATION, &applied.text.unwrap_or(before));

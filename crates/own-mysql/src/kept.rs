@@ -1,5 +1,8 @@
 //! A MySQL whose data stay in a folder. It has no TCP port, so only users who can enter that folder reach it.
 
+pub mod backup;
+mod upgrade;
+
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -8,15 +11,17 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, OptsBuilder};
-use reqwest::Url;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use rustix::process::{FlockType, Signal, fcntl_getlk, kill_process};
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::program::{Brand, Program};
-use super::{DATABASE, PID_FILE, START_LIMIT, datadir, find};
 use crate::places::RunFolder;
+use crate::program::{Brand, Program};
+use crate::sources::Sources;
 use crate::supervised::Supervised;
+use crate::{DATABASE, PID_FILE, START_LIMIT, datadir};
+pub use upgrade::Upgrade;
 
 const DATA: &str = "mysql";
 const SOCKET: &str = "mysql.sock";
@@ -30,15 +35,16 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 const OPTIONS: [&str; 5] =
     ["--skip-networking", "--mysqlx=OFF", "--skip-log-bin", "--performance-schema=OFF", "--innodb-file-per-table=OFF"];
 
+type Running = (Supervised, RunFolder);
+
 /// A running server. It ends when this is dropped or its process dies.
 #[derive(Debug)]
 pub struct Kept {
     /// The address stays the same when the server starts again.
     pub url: String,
-    program: Program,
     folder: PathBuf,
     socket: PathBuf,
-    running: (Supervised, RunFolder),
+    running: Running,
     _link: Option<TempDir>,
 }
 
@@ -48,22 +54,18 @@ impl Kept {
     ///
     /// # Errors
     /// If no server can be found or fetched, if it does not start, or if `prepare` fails.
-    pub async fn start(folder: &Path, prepare: impl AsyncFnOnce(&str) -> Result<()>) -> Result<Self> {
-        let program = find(Brand::MySql).await?;
-        let (data, unfinished) = (folder.join(DATA), folder.join(UNFINISHED));
-        let is_new = unfinished.exists() || !data.try_exists()?;
-        if is_new {
-            File::create(&unfinished).with_context(|| format!("cannot write in {}", folder.display()))?;
-            stop_earlier(&data).await?;
-            if data.exists() {
-                fs::remove_dir_all(&data).with_context(|| format!("cannot remove the unfinished {}", data.display()))?;
-            }
-            datadir::fill(&program, &data)?;
-        }
+    pub async fn start(folder: &Path, upgrade: Upgrade, prepare: impl AsyncFnOnce(&str) -> Result<()>) -> Result<Self> {
+        let unfinished = folder.join(UNFINISHED);
+        let is_new = unfinished.exists() || !folder.join(DATA).try_exists()?;
         let (socket, link) = short_socket(folder)?;
-        let running = launch(&program, folder, &socket).await?;
-        let url = Url::parse_with_params(&format!("mysql://root@localhost/{DATABASE}"), [("socket", socket.to_string_lossy())])?.into();
-        let kept = Self { url, program, folder: folder.to_owned(), socket, running, _link: link };
+        let running = if is_new {
+            File::create(&unfinished).with_context(|| format!("cannot write in {}", folder.display()))?;
+            launch_new(folder, &socket).await?
+        } else {
+            launch_again(folder, &socket, upgrade).await?
+        };
+        let url = format!("mysql://root@localhost/{DATABASE}?socket={}", utf8_percent_encode(&socket.to_string_lossy(), NON_ALPHANUMERIC));
+        let kept = Self { url, folder: folder.to_owned(), socket, running, _link: link };
         if is_new {
             let mut connection = connect(&kept.socket).await?;
             connection.query_drop(format!("CREATE DATABASE {DATABASE} CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")).await?;
@@ -82,7 +84,8 @@ impl Kept {
             sleep(LOOK_EVERY * 5).await;
             if let Ok(Some(status)) = self.running.0.exited() {
                 tracing::warn!(event = "database_restarted", %status, "MySQL has ended, and Muster starts it again");
-                match launch(&self.program, &self.folder, &self.socket).await {
+                // An update of a package may have replaced the program.
+                match launch_again(&self.folder, &self.socket, Upgrade::NotAsked).await {
                     Ok(running) => self.running = running,
                     Err(error) => return error,
                 }
@@ -95,6 +98,45 @@ impl Kept {
     pub async fn stop(self) -> Result<()> {
         self.running.0.stop().await
     }
+}
+
+/// Starts a server on new data, from the first source that can.
+async fn launch_new(folder: &Path, socket: &Path) -> Result<Running> {
+    let data = folder.join(DATA);
+    let mut sources = Sources::of(Brand::MySql);
+    loop {
+        let program = sources.next_program().await?;
+        stop_earlier(&data).await?;
+        if data.exists() {
+            fs::remove_dir_all(&data).with_context(|| format!("cannot remove the unfinished {}", data.display()))?;
+        }
+        let launched = match datadir::fill(&program, &data).and_then(|()| upgrade::record(&data, &program)) {
+            Ok(()) => launch(&program, folder, socket).await,
+            Err(why) => Err(why),
+        };
+        match launched {
+            Ok(running) => return Ok(running),
+            Err(why) => sources.failed(&program, &why),
+        }
+    }
+}
+
+/// Starts a server on existing data. A later version gets them only after a copy was made.
+async fn launch_again(folder: &Path, socket: &Path, upgrade: Upgrade) -> Result<Running> {
+    let data = folder.join(DATA);
+    let (program, version) = upgrade::choose(&data, upgrade).await?;
+    stop_earlier(&data).await?;
+    if program.version == version {
+        upgrade::record(&data, &program)?;
+        return launch(&program, folder, socket).await;
+    }
+    let copy = upgrade::keep_copy(&data, version)?;
+    // The record changes first. So a second try after a failure does not replace the copy by data that are half upgraded.
+    upgrade::record(&data, &program)?;
+    eprintln!("MySQL: upgrading the data from {version} to {}. A copy from before is in {}", program.version, copy.display());
+    launch(&program, folder, socket).await.with_context(|| {
+        format!("MySQL {} did not take the data. To go back, replace {} by {}", program.version, data.display(), copy.display())
+    })
 }
 
 /// The socket is always in the folder. If its path is too long, it is reached through a link in a temporary folder.
@@ -111,7 +153,7 @@ fn short_socket(folder: &Path) -> Result<(PathBuf, Option<TempDir>)> {
     Ok((link.join(SOCKET), Some(temporary)))
 }
 
-async fn launch(program: &Program, folder: &Path, socket: &Path) -> Result<(Supervised, RunFolder)> {
+async fn launch(program: &Program, folder: &Path, socket: &Path) -> Result<Running> {
     let data = folder.join(DATA);
     stop_earlier(&data).await?;
     // A killed server leaves this file. It names a process id, which another program may have now.

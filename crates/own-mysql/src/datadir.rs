@@ -6,8 +6,8 @@ use std::process::Output;
 
 use anyhow::{Context, Result, bail};
 
-use super::program::{Brand, Program};
 use crate::places;
+use crate::program::{Brand, Program};
 
 /// The server runs without name resolution, so a client from 127.0.0.1 is not `root@localhost`.
 const ROOT_BY_ADDRESS: &str = "\
@@ -91,6 +91,21 @@ fn initialise_mariadb(program: &Program, datadir: &Path) -> Result<Output> {
     // If it remains, it does no harm: the next initialisation writes it again.
     let _ = fs::remove_file(&first_statements);
     Ok(output)
+}
+
+/// Copies a folder, and returns when the copy is on the disk.
+pub(crate) fn copy_durably(from: &Path, to: &Path) -> std::io::Result<()> {
+    copy(from, to)?;
+    sync(to)
+}
+
+fn sync(path: &Path) -> std::io::Result<()> {
+    if path.is_dir() {
+        for entry in fs::read_dir(path)? {
+            sync(&entry?.path())?;
+        }
+    }
+    File::open(path)?.sync_all()
 }
 
 fn copy(from: &Path, to: &Path) -> std::io::Result<()> {

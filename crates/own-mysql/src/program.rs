@@ -1,4 +1,4 @@
-//! Chooses the server program: the machine's MySQL, or one that is fetched into `.muster`.
+//! A server program, its version, and the command that starts it.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -6,19 +6,10 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail};
 
-use super::debian;
-use crate::{conda, environment, places};
+use crate::{apt, environment};
 
 /// The oldest MySQL that conda-forge offers, and so the oldest that is tested.
 const OLDEST: Version = Version(8, 0, 19);
-const OLDEST_FROM_CONDA: conda::Package = conda::Package {
-    name: "MySQL 8.0.19",
-    spec: "mysql-server=8.0.19",
-    program: "mysqld",
-    otherwise: "Start such a server yourself, and run `make test` with its address in DATABASE_URL.",
-};
-const FROM_CONDA: conda::Package =
-    conda::Package { name: "MySQL", spec: "mysql-server=9", program: "mysqld", otherwise: debian::MYSQL.otherwise };
 
 /// Two servers with one protocol and almost the same SQL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,23 +18,35 @@ pub enum Brand {
     MariaDb,
 }
 
-impl Brand {
-    fn source(self) -> &'static debian::Source {
-        match self {
-            Self::MySql => &debian::MYSQL,
-            Self::MariaDb => &debian::MARIADB,
-        }
-    }
-}
-
 impl fmt::Display for Brand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.source().name)
+        f.write_str(match self {
+            Self::MySql => "MySQL",
+            Self::MariaDb => "MariaDB",
+        })
     }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Version(u32, u32, u32);
+
+impl Version {
+    /// Reads the start of a text such as `9.7.4-2`.
+    pub fn parse(text: &str) -> Option<Self> {
+        let number = text.trim_start().split(|c: char| !c.is_ascii_digit() && c != '.').next()?;
+        let mut parts = number.split('.').map(|part| part.parse().ok());
+        Some(Self(parts.next()??, parts.next()??, parts.next()??))
+    }
+
+    /// 90704 is 9.7.4.
+    pub fn from_number(number: u32) -> Self {
+        Self(number / 10_000, number / 100 % 100, number % 100)
+    }
+
+    pub fn series(self) -> (u32, u32) {
+        (self.0, self.1)
+    }
+}
 
 impl fmt::Display for Version {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -67,6 +70,23 @@ enum Run {
 }
 
 impl Program {
+    /// # Errors
+    /// If the program does not run, is of another brand, or is too old.
+    pub fn installed(brand: Brand, path: PathBuf) -> Result<Self> {
+        Self::ask(brand, Run::Installed(path))
+    }
+
+    pub(crate) fn unpacked(brand: Brand, root: &Path) -> Result<Self> {
+        Self::ask(brand, Run::Unpacked { root: root.to_owned(), loader: apt::loader(root)? })
+    }
+
+    pub(crate) fn installed_path(&self) -> Option<&Path> {
+        match &self.run {
+            Run::Installed(path) => Some(path),
+            Run::Unpacked { .. } => None,
+        }
+    }
+
     /// The command that starts the server on `datadir`, with the options that every start needs.
     pub fn command(&self, datadir: &Path) -> Command {
         let mut command = self.run.bare();
@@ -119,7 +139,7 @@ impl Run {
         match self {
             Self::Installed(path) => Command::new(path),
             Self::Unpacked { root, loader } => {
-                let libraries: Vec<String> = debian::libraries(root).iter().map(|folder| folder.display().to_string()).collect();
+                let libraries: Vec<String> = apt::libraries(root).iter().map(|folder| folder.display().to_string()).collect();
                 let mut command = Command::new(loader);
                 command.arg("--library-path").arg(libraries.join(":")).arg(root.join("usr/sbin/mysqld"));
                 command
@@ -137,54 +157,17 @@ impl fmt::Display for Run {
     }
 }
 
-/// The machine's own MySQL if it is new enough, else Debian's, else conda-forge's. Debian comes first, because the reviewed plans of
-/// the tests come from its version. MariaDB is always Debian's, because tests need exactly one version of it.
-pub fn find_or_fetch(brand: Brand) -> Result<Program> {
-    if brand == Brand::MySql {
-        for path in installed() {
-            if let Ok(program) = Program::ask(brand, Run::Installed(path)) {
-                return Ok(program);
-            }
-        }
+impl fmt::Display for Program {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.run.fmt(f)
     }
-    let _setup = places::lock_setup()?;
-    let source = brand.source();
-    let root = places::muster()?.join(source.folder);
-    if !root.exists() {
-        if brand == Brand::MySql && !debian::can_fetch(source) {
-            return Program::ask(brand, Run::Installed(conda::install(&FROM_CONDA)?));
-        }
-        debian::unpack(source, &root)?;
-    }
-    let loader = debian::loader(&root)?;
-    Program::ask(brand, Run::Unpacked { root: root.clone(), loader })
-        .with_context(|| format!("the {brand} in {} does not run: remove that folder to fetch it again", root.display()))
-}
-
-pub fn fetch_oldest() -> Result<Program> {
-    Program::ask(Brand::MySql, Run::Installed(conda::install(&OLDEST_FROM_CONDA)?))
-}
-
-/// Every `mysqld` on PATH, and in the folders where packages put it outside an ordinary user's PATH.
-fn installed() -> Vec<PathBuf> {
-    let path = environment::variable("PATH").unwrap_or_default();
-    std::env::split_paths(&path)
-        .chain(["/usr/sbin", "/usr/local/sbin", "/usr/local/mysql/bin"].map(PathBuf::from))
-        .map(|folder| folder.join("mysqld"))
-        .filter(|candidate| candidate.is_file())
-        .collect()
 }
 
 /// MariaDB also calls itself `mysqld`. `None` for anything else.
 fn version(text: &str) -> Option<(Brand, Version)> {
     let brand = if text.contains("MariaDB") { Brand::MariaDb } else { Brand::MySql };
     let (_, rest) = text.split_once("Ver ")?;
-    let number = rest.trim_start().split(|c: char| !c.is_ascii_digit() && c != '.').next()?;
-    let mut parts = number.split('.').map(str::parse);
-    match (parts.next()?, parts.next()?, parts.next()?) {
-        (Ok(major), Ok(minor), Ok(patch)) => Some((brand, Version(major, minor, patch))),
-        _ => None,
-    }
+    Some((brand, Version::parse(rest)?))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The only code of this crate and of `local` that reads the environment.
+//! The only code of this crate, of `servers` and of `local` that reads the environment.
 
 use std::path::PathBuf;
 

@@ -1,0 +1,108 @@
+//! Proposes the folders that requests may change. A request that could change a file of the CI could replace its own checks.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use serde_json::Value;
+use shared::paths::{check_prefix, contains, is_ci_file};
+
+use crate::input;
+use crate::remote::git;
+
+/// Keys that deploy jobs set, and the files that can have them.
+const DEPLOY_KEYS: &str = r#"(image|images|tag|version|revision|replicas|digest)"? *[:=]"#;
+const DEPLOY_FILES: &str =
+    "*.yaml *.yml *.json *.toml *.tf *.tfvars *.env :!.* :!muster-* :!*package*.json :!*Cargo.toml :!*pyproject.toml";
+const YAML_FILES: &str = "*.yaml *.yml";
+/// Keys of a job, and of a file that includes others.
+const JOB_KEYS: &str = r"^[ -]*(script|before_script|steps):|^(include|stages):";
+/// A manifest of Kubernetes can have `steps` or a `script`, and is no job.
+const MANIFEST_KEY: &str = "^apiVersion:";
+
+pub struct Checkout<'c> {
+    root: &'c Path,
+    /// The files that a CI reads, by their names or their content.
+    pub ci_files: BTreeSet<String>,
+}
+
+impl<'c> Checkout<'c> {
+    /// `configured` is the file that the forge names as the start of its pipelines.
+    pub fn read(root: &'c Path, configured: Option<&str>) -> Self {
+        let all = tracked(root, &["ls-files", "-z"], ".");
+        let manifests = tracked(root, &["grep", "-zIlE", MANIFEST_KEY], YAML_FILES);
+        let mut ci_files = tracked(root, &["grep", "-zIlE", JOB_KEYS], YAML_FILES);
+        ci_files.retain(|path| !manifests.contains(path));
+        let is_of_atlantis = |path: &str| path.starts_with("atlantis.");
+        ci_files.extend(all.iter().filter(|path| is_ci_file(path) || is_of_atlantis(path) || Some(path.as_str()) == configured).cloned());
+        let mut unread: Vec<String> = ci_files.iter().cloned().collect();
+        while let Some(path) = unread.pop() {
+            for pattern in included_by(&input::unicode(&root.join(path)).unwrap_or_default()) {
+                let named = all.iter().filter(|path| is_named_by(&pattern, path));
+                unread.extend(named.filter(|path| ci_files.insert((*path).clone())).cloned());
+            }
+        }
+        Self { root, ci_files }
+    }
+
+    /// The files with a deploy key, except those in a folder of the CI.
+    pub fn deploy_files(&self) -> BTreeSet<String> {
+        let of_ci: BTreeSet<&str> = self.ci_files.iter().map(|path| folder_of(path)).collect();
+        let mut paths = tracked(self.root, &["grep", "-zIliE", DEPLOY_KEYS], DEPLOY_FILES);
+        paths.retain(|path| check_prefix(path).is_ok() && !of_ci.iter().any(|folder| contains(folder, path)));
+        paths
+    }
+
+    /// The prefixes, such as `!apps/ci/`, that take the files of the CI out of these. Muster refuses some files anyway, by their names.
+    pub fn exclusions(&self, allowed: &BTreeSet<String>) -> BTreeSet<String> {
+        let prefixes: Vec<String> = allowed.iter().cloned().collect();
+        let open = self.ci_files.iter().filter(|path| check_prefix(path).is_ok() && shared::paths::is_allowed(path, &prefixes));
+        let is_needed = |folder: &str| allowed.iter().any(|prefix| contains(folder, prefix));
+        open.map(|path| format!("!{}", if is_needed(folder_of(path)) { path } else { folder_of(path) })).collect()
+    }
+
+    /// A file and the key of an image in it, for an example.
+    pub fn example(&self, files: &BTreeSet<String>) -> Option<(String, String)> {
+        files.iter().find_map(|path| {
+            let document = edits::settings(&input::unicode(&self.root.join(path)).ok()?, edits::Format::Yaml).ok()?;
+            Some((path.clone(), key_of_image(&document)?))
+        })
+    }
+}
+
+fn key_of_image(value: &Value) -> Option<String> {
+    let is_plain = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == '-');
+    value.as_object()?.iter().filter(|(key, _)| is_plain(key)).find_map(|(key, inner)| {
+        if inner.is_string() && ["tag", "image", "version"].contains(&key.as_str()) {
+            return Some(key.clone());
+        }
+        Some(format!("{key}.{}", key_of_image(inner)?))
+    })
+}
+
+/// The folder of a file. A file at the root stands for itself.
+fn folder_of(path: &str) -> &str {
+    path.rfind('/').map_or(path, |slash| &path[..=slash])
+}
+
+/// The YAML files that the key `include` names. It reads lines, because the files of GitLab have tags that are no plain YAML.
+fn included_by(text: &str) -> Vec<String> {
+    let mut lines = text.lines().skip_while(|line| !line.starts_with("include:"));
+    let first = lines.next();
+    let block = first.into_iter().chain(lines.take_while(|line| line.is_empty() || line.starts_with([' ', '-', '#'])));
+    let words = block.flat_map(|line| line.split([' ', '"', '\'', ',', '[', ']', '{', '}']));
+    words.filter(|word| word.ends_with(".yml") || word.ends_with(".yaml")).map(|word| word.trim_start_matches('/').to_owned()).collect()
+}
+
+/// A pattern counts from its start to its first `*`, and from its last `*` to its end.
+fn is_named_by(pattern: &str, path: &str) -> bool {
+    match (pattern.split_once('*'), pattern.rsplit_once('*')) {
+        (Some((start, _)), Some((_, end))) => path.starts_with(start) && path.ends_with(end),
+        _ => path == pattern,
+    }
+}
+
+/// The paths that a Git command lists for these patterns. `git grep` fails if it finds nothing.
+fn tracked(root: &Path, command: &[&str], patterns: &str) -> BTreeSet<String> {
+    let words: Vec<&str> = command.iter().copied().chain(["--"]).chain(patterns.split(' ')).collect();
+    git(root, &words).unwrap_or_default().split_terminator('\0').map(str::to_owned).collect()
+}
