@@ -761,7 +761,7 @@ paths:
                          unlock, bind, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
-                all: { type: [boolean, "null"], description: "For `pause`, in place of `partition`: all open partitions." }
+                all: { type: [boolean, "null"], description: "For `pause` and `resume`, in place of `partition`: all open partitions." }
                 required_checks:
                   description: >-
                     For `set_partition`: the checks that must pass besides those that the forge requires. An empty list allows a merge

@@ -3,6 +3,8 @@
 //! The command also calls older and newer servers. So a member that a release lacks has a default, unknown members are ignored, and
 //! states and codes are texts. Times are RFC 3339, in UTC.
 
+pub mod ops;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

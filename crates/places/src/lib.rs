@@ -6,6 +6,7 @@
 //!
 //! The functions are pure: they use no files, no network and no clock. Names of persons and targets are compared by [`edits::folded`].
 
+mod demands;
 mod form;
 mod grant;
 mod guard;
@@ -26,6 +27,7 @@ mod write;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use demands::Demands;
 use place::{Place, Purpose, Shape};
 
 /// One person and one target.

@@ -9,10 +9,12 @@ use std::time::{Duration, Instant};
 use pipeline::relay::Relay;
 use pipeline::settlement::{Progress, settle};
 use pipeline::side_by_side::{FutureExt, side_by_side};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
+use shared::answers::ops::orders::Round as Manual;
+use shared::answers::ops::rounds::{MergeRequest, Round};
 use shared::ids::{BatchId, OperationId, PartitionKey, Principal};
 use shared::read::freeze::prospect;
 use shared::read::installation::token_suffix;
@@ -30,17 +32,6 @@ const ARMING_PATIENCE: Duration = Duration::from_secs(10);
 /// Most time for a backlog of events; the next round or sweep continues.
 const EVENTS_LIMIT: Duration = Duration::from_secs(10);
 
-/// Payload of a manual round. `{}` and null mean every partition.
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Manual {
-    partition: Option<PartitionKey>,
-    max_requests: Option<u32>,
-    requested_by: Option<Principal>,
-    #[serde(default)]
-    dry_run: bool,
-}
-
 #[derive(Debug, Serialize, PartialEq)]
 pub struct RoundsReport {
     pub rounds: Vec<Round>,
@@ -49,34 +40,8 @@ pub struct RoundsReport {
     pub problems: Vec<String>,
 }
 
-#[derive(Debug, Serialize, PartialEq)]
-pub struct Round {
-    pub partition: PartitionKey,
-    pub outcome: &'static str,
-    /// The claimed batch, or the one that holds the slot.
-    pub batch_id: Option<BatchId>,
-    pub members: Vec<OperationId>,
-    pub merge_request: Option<MergeRequest>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub reason: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub error: Option<String>,
-}
-
-#[derive(Debug, Serialize, PartialEq)]
-pub struct MergeRequest {
-    pub iid: String,
-    pub url: String,
-}
-
-impl Round {
-    fn new(partition: &PartitionKey, outcome: &'static str) -> Self {
-        Self { partition: partition.clone(), outcome, batch_id: None, members: Vec::new(), merge_request: None, reason: None, error: None }
-    }
-
-    fn unavailable(partition: &PartitionKey, error: &StoreError) -> Self {
-        Self { error: Some(error.to_string()), ..Self::new(partition, "unavailable") }
-    }
+fn unavailable(partition: &PartitionKey, error: &StoreError) -> Round {
+    Round { error: Some(error.to_string()), ..Round::new(partition, "unavailable") }
 }
 
 struct Order {
@@ -122,7 +87,7 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
         None => match open_partitions(&relay.store).await {
             Ok(partitions) => partitions,
             Err(error) => {
-                return RoundsReport { rounds: vec![Round::unavailable(&PartitionKey::default_partition(), &error)], problems: Vec::new() };
+                return RoundsReport { rounds: vec![unavailable(&PartitionKey::default_partition(), &error)], problems: Vec::new() };
             }
         },
     };
@@ -135,7 +100,7 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
                 prepare(&relay.within(until), &partition, until).await;
             }
             let round = run(&relay.within(until), &partition, order, until).await;
-            let round = round.unwrap_or_else(|error| Round::unavailable(&partition, &error));
+            let round = round.unwrap_or_else(|error| unavailable(&partition, &error));
             tell(&round);
             // The round has noted the head for its own members. This is for changes whose own invocation was lost.
             if !order.manual.dry_run {
@@ -169,7 +134,7 @@ async fn prepare(relay: &Relay, partition: &PartitionKey, stop_at: Instant) -> b
 }
 
 fn tell(round: &Round) {
-    tracing::info!(event = "round", partition = %round.partition, outcome = round.outcome, batch = ?round.batch_id, members = round.members.len());
+    tracing::info!(event = "round", partition = %round.partition, outcome = round.outcome.as_str(), batch = ?round.batch_id, members = round.members.len());
     // From here on the logs follow the request by its batch.
     for operation in round.members.iter().filter(|_| round.outcome == "claimed") {
         tracing::info!(event = "member", %operation, batch = round.batch_id.map(tracing::field::display));

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use pipeline::relay::{Relay, signature};
 use pipeline::settlement::{Held, held_now, look};
 use shared::StoreError;
+use shared::answers::ops::batches::BatchState;
 use shared::decide::settlement::OnTarget;
 use shared::read::batch;
 use shared::transactions::succeed::{Missing, Succeed};
@@ -26,9 +27,9 @@ pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Answered
         return Ok(OpsAnswer::refused(unknown_batch(batch), state));
     };
     if !stored.status.is_active() {
-        let is_accepted = state["code"] == ACCEPTED;
+        let is_accepted = BatchState::of(&state).code.as_deref() == Some(ACCEPTED);
         let reason = format!(
-            "batch {batch} is {}, but accept needs an active batch; to continue a FAILED request, use recover",
+            "batch {batch} is {}, but accept needs an active batch; to continue a FAILED request, use `muster recover`",
             stored.status.name()
         );
         return Ok(if is_accepted { OpsAnswer::already(state) } else { OpsAnswer::refused(reason, state) });

@@ -7,6 +7,7 @@ use std::time::Instant;
 use pipeline::relay::{EffectError, Relay};
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::answers::ops::branch::{AccessName, AdoptState, Adopted};
 use shared::ids::TargetKey;
 use shared::read::{spellings, targets};
 use shared::transactions::command::{Change, Command, CommandOutcome, Concerns};
@@ -28,7 +29,7 @@ struct Done {
     targets: usize,
     vanished: usize,
     /// The first accesses to adopt.
-    shown: Vec<Value>,
+    shown: Vec<AccessName>,
     unreadable: Shown,
 }
 
@@ -50,10 +51,10 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     let result = adopting.await;
     reader.check(result)?;
     let Done { adoption, targets, vanished, shown, unreadable } = done;
-    let change = Change { before: Value::Null, after: json!({ "adopted": adoption.adopted }) };
+    let change = Change { before: Value::Null, after: json!(AdoptState { adopted: Some(adoption.adopted), accesses: None }) };
     let is_dry_run = command.dry_run;
     let outcome = if shown.is_empty() && adoption.adopted + targets + vanished == 0 {
-        CommandOutcome::Already { state: json!({ "accesses": adoption.held }) }
+        CommandOutcome::Already { state: json!(AdoptState { adopted: None, accesses: Some(adoption.held) }) }
     } else if is_dry_run {
         CommandOutcome::WouldDo { change }
     } else {
@@ -62,16 +63,17 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     };
     let mut refused = Shown::default();
     refused.extend(adoption.refused.into_values());
-    let answer = OpsAnswer::of_record(outcome)
-        .with("held", json!(adoption.held))
-        .with("targets", json!(targets))
-        .with("vanished", json!(vanished))
-        .with("left", json!(adoption.left + files_left))
-        .with("refused", refused.sentences())
-        .with("unreadable", unreadable.sentences())
-        .with("unmatched", json!(reader.unmatched()))
-        .with("next", branch::next(reader.cursor()));
-    Ok(if is_dry_run { answer.with("accesses", shown.into()) } else { answer })
+    Ok(OpsAnswer::of_record(outcome).and(&Adopted {
+        held: adoption.held,
+        targets,
+        vanished,
+        left: adoption.left + files_left,
+        refused: refused.sentences(),
+        unreadable: unreadable.sentences(),
+        unmatched: reader.unmatched(),
+        next: branch::next(reader.cursor()),
+        accesses: is_dry_run.then_some(shown),
+    }))
 }
 
 /// Records the missing accesses and the empty targets of a part whose new accesses are stored.
@@ -100,7 +102,7 @@ async fn finish_part(
         done.targets += usize::from(create_target(relay, scope, target, command).await?);
     }
     let found = branch.without_access().take(SHOWN_MAX - done.shown.len());
-    done.shown.extend(found.map(|((subject, target), _)| json!({ "subject_id": subject, "target_key": target })));
+    done.shown.extend(found.map(|((subject, target), _)| AccessName::new(subject, target)));
     done.adoption.adopted += if command.dry_run { branch.without_access().count() } else { 0 };
     done.unreadable.extend(&branch.found.unreadable);
     Ok(())

@@ -71,7 +71,7 @@ impl Adoption {
                 } else {
                     "the target branch changes faster than it can be read; pause the partition until this is done"
                 };
-                let why = format!("{} accesses were not stored, so order it again: {cause}", std::mem::take(&mut self.left));
+                let why = format!("{} accesses were not stored, so run the command again: {cause}", std::mem::take(&mut self.left));
                 self.refused.insert(format!("{:?}", branch.found.last), why);
             }
             if self.left == 0 {

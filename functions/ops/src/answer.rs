@@ -2,8 +2,10 @@
 
 use std::convert::Infallible;
 
+use serde::Serialize;
 use serde_json::{Map, Value, json};
 use shared::StoreError;
+use shared::answers::ops::{Changed, NoMore, Outcome, Refusal};
 use shared::transactions::command::{Change, CommandOutcome};
 
 /// The answer to one event, without the name of its action.
@@ -43,25 +45,28 @@ impl Halt {
 const TRY_AGAIN: &str = "the state changed during each attempt; nothing was written; check the state and try again";
 
 impl OpsAnswer {
-    fn of(outcome: &str, change: Change, audit_id: Option<String>) -> Self {
-        let answer = Self(Map::new()).with("outcome", outcome.into()).with("audit_id", json!(audit_id));
-        answer.with("before", change.before).with("after", change.after)
+    fn of(outcome: Outcome, change: Change, audit_id: Option<String>) -> Self {
+        Self::done(&Changed { outcome, audit_id, before: Some(change.before), after: Some(change.after), more: NoMore {} })
     }
 
     /// The state is already as ordered.
     pub fn already(state: Value) -> Self {
-        Self::of("already", Change { before: state.clone(), after: state }, None)
+        Self::of(Outcome::Already, Change { before: state.clone(), after: state }, None)
     }
 
     /// Nothing was written. `reason` says what prevents the order and what to do.
     pub fn refused(reason: impl std::fmt::Display, state: Value) -> Self {
-        Self::of("refused", Change { before: state.clone(), after: state }, None).with("reason", reason.to_string().into())
+        Self::of_refusal(&Refusal { reason: reason.to_string(), ..Refusal::default() }, state)
+    }
+
+    pub fn of_refusal(refusal: &Refusal, state: Value) -> Self {
+        Self::of(Outcome::Refused, Change { before: state.clone(), after: state }, None).and(refusal)
     }
 
     /// The event was not understood. `problems` lists all mistakes in it.
     pub fn malformed(problems: Vec<String>) -> Self {
         let reason = format!("the event was not carried out; correct these problems: {}", problems.join("; "));
-        Self::refused(reason, Value::Null).with("problems", json!(problems))
+        Self::of_refusal(&Refusal { reason, problems: Some(problems), ..Refusal::default() }, Value::Null)
     }
 
     /// The answer of an action that only reads.
@@ -70,15 +75,15 @@ impl OpsAnswer {
     }
 
     /// As [`Self::read`], with the members of a type of `shared::answers`.
-    pub fn done(found: &impl serde::Serialize) -> Self {
-        Self(serde_json::from_value(json!(found)).unwrap_or_default()).with("outcome", "done".into())
+    pub fn done(found: &impl Serialize) -> Self {
+        Self(Map::new()).with("outcome", json!(Outcome::Done)).and(found)
     }
 
     /// The outcome of a command; `explain` makes the answer to a refusal.
     pub fn from_outcome<R>(outcome: CommandOutcome<R>, explain: impl FnOnce(R) -> Self) -> Self {
         match outcome {
-            CommandOutcome::Done { change, audit_id } => Self::of("done", change, Some(audit_id)),
-            CommandOutcome::WouldDo { change } => Self::of("dry_run", change, None),
+            CommandOutcome::Done { change, audit_id } => Self::of(Outcome::Done, change, Some(audit_id)),
+            CommandOutcome::WouldDo { change } => Self::of(Outcome::DryRun, change, None),
             CommandOutcome::Already { state } => Self::already(state),
             CommandOutcome::Refused(refusal) => explain(refusal),
             CommandOutcome::Preempted => Self::refused(TRY_AGAIN, Value::Null),
@@ -88,6 +93,14 @@ impl OpsAnswer {
     /// The outcome of a command that cannot be refused.
     pub fn of_record(outcome: CommandOutcome<Infallible>) -> Self {
         Self::from_outcome(outcome, |never| match never {})
+    }
+
+    /// Adds the members of a type of `shared::answers`.
+    pub fn and(mut self, more: &impl Serialize) -> Self {
+        if let Value::Object(members) = json!(more) {
+            self.0.extend(members);
+        }
+        self
     }
 
     pub fn with(mut self, name: &str, value: Value) -> Self {
@@ -128,7 +141,7 @@ impl Shown {
         }
     }
 
-    pub fn sentences(self) -> Value {
+    pub fn sentences(self) -> Vec<String> {
         self.sentences.into_iter().chain((self.more > 0).then(|| format!("and {} more", self.more))).collect()
     }
 }

@@ -12,6 +12,8 @@ use std::time::{Duration, Instant};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::answers::ops::checks::{AuditReport, AuditedForge, Breach};
+use shared::answers::ops::texts;
 use shared::audit::{Cursor, INVARIANTS, ROWS, Window};
 use shared::forge_words::ForgeWords;
 use shared::ids::PartitionKey;
@@ -33,6 +35,8 @@ const LOOK_LIMIT: Duration = Duration::from_secs(25);
 const FORGE_LIMIT: Duration = Duration::from_secs(12);
 /// Ids that are read and returned for each invariant.
 const IDS_MAX: usize = 100;
+/// The beginning of the reason of each pause that an audit orders.
+pub(crate) const PAUSE_REASON: &str = "the audit found broken";
 
 /// Ids of breaches by the position of their invariant; invariants of the forge come after those of the database.
 type Breaches = BTreeMap<usize, BTreeSet<String>>;
@@ -58,13 +62,18 @@ pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     let asked = forge::look(relay, &scope, forge_until(stop_at)).await?;
     first.extend(of_forge(&asked));
     let accesses = accesses::look(relay, &command, stop_at).await?;
-    let reported = |answer, breaches: &Breaches, passing: &[&str]| {
-        let answer = with_breaches(answer, breaches, passing, relay.forge.words()).with("forge", shown(&asked)).with("next", json!(next));
-        answer.with("accesses", accesses.clone())
+    let report = |breaches: &Breaches, passing: &[&str], paused| AuditReport {
+        checked: INVARIANTS.len() + forge::HALF.len(),
+        breaches: shown(breaches, relay.forge.words()),
+        seen_once: texts(passing),
+        paused,
+        forge: AuditedForge { batches: asked.batches, unasked: asked.unasked.clone(), next_before_batch: asked.before },
+        accesses: accesses.clone(),
+        next: next.clone(),
     };
     if first.is_empty() {
         tracing::info!(event = "audited", broken = 0);
-        return Ok(reported(OpsAnswer::read("breaches", json!([])), &Breaches::new(), &[]));
+        return Ok(OpsAnswer::done(&report(&Breaches::new(), &[], None)));
     }
     tokio::time::sleep(SECOND_LOOK_AFTER).await;
     let mut second = look(store, &window).await?;
@@ -74,7 +83,7 @@ pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     tracing::info!(event = "audited", broken = confirmed.len());
     let passing = first.keys().filter(|at| !confirmed.contains_key(at)).map(|at| invariant(*at).0).collect::<Vec<_>>();
     if confirmed.is_empty() {
-        return Ok(reported(OpsAnswer::read("breaches", json!([])), &confirmed, &passing));
+        return Ok(OpsAnswer::done(&report(&confirmed, &passing, None)));
     }
     for (at, ids) in &confirmed {
         // The caller gets the ids. The log does not, because some of them contain names of people.
@@ -86,11 +95,11 @@ pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     let (stopped, is_new) = stop_rounds(store, &confirmed, &command).await?;
     let after = json!({ "broken": names(&confirmed), "paused": stopped });
     if !is_new {
-        return Ok(reported(OpsAnswer::already(after), &confirmed, &passing).with("paused", json!(stopped)));
+        return Ok(OpsAnswer::already(after).and(&report(&confirmed, &passing, Some(texts(stopped)))));
     }
     let change = Change { before: Value::Null, after };
     let outcome = store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?;
-    Ok(reported(OpsAnswer::of_record(outcome), &confirmed, &passing).with("paused", json!(stopped)))
+    Ok(OpsAnswer::of_record(outcome).and(&report(&confirmed, &passing, Some(texts(stopped)))))
 }
 
 async fn look(store: &Store, window: &Window) -> Result<Breaches, StoreError> {
@@ -114,10 +123,6 @@ fn invariant(at: usize) -> (&'static str, &'static str) {
     INVARIANTS.get(at).map_or_else(|| forge::HALF[at - INVARIANTS.len()], |one| (one.id, one.sentence))
 }
 
-fn shown(seen: &forge::Seen) -> Value {
-    json!({ "batches": seen.batches, "unasked": seen.unasked, "next_before_batch": seen.before })
-}
-
 fn seen_twice(first: &Breaches, second: &Breaches) -> Breaches {
     let both = |(at, ids): (&usize, &BTreeSet<String>)| {
         let again: BTreeSet<String> = ids.intersection(second.get(at)?).cloned().collect();
@@ -134,7 +139,7 @@ fn names(breaches: &Breaches) -> Vec<&'static str> {
 /// partitions, and whether any of them was not paused before.
 async fn stop_rounds(store: &Store, breaches: &Breaches, command: &Command) -> Result<(Vec<PartitionKey>, bool), StoreError> {
     let concerned = concerned(store, breaches).await?;
-    let reason: String = format!("the audit found broken: {}; for details run audit with newest and dry_run", names(breaches).join(", "));
+    let reason: String = format!("{PAUSE_REASON}: {}; `muster audit --newest --dry-run` shows the details", names(breaches).join(", "));
     let reason: String = reason.chars().take(REASON_MAX).collect();
     let (mut stopped, mut is_new) = (Vec::new(), false);
     for partition in partitions(store).await? {
@@ -169,17 +174,13 @@ async fn concerned(store: &Store, breaches: &Breaches) -> Result<Option<BTreeSet
     Ok(Some(all))
 }
 
-fn with_breaches(answer: OpsAnswer, breaches: &Breaches, passing: &[&str], words: ForgeWords) -> OpsAnswer {
-    let shown: Vec<Value> = breaches
-        .iter()
-        .map(|(at, ids)| {
-            let (id, sentence) = invariant(*at);
-            let sentence = sentence.replace(ForgeWords::GITLAB.merge_request, words.merge_request);
-            let shown: Vec<&String> = ids.iter().take(IDS_MAX).collect();
-            json!({ "invariant": id, "sentence": sentence, "ids": shown, "more": ids.len() > IDS_MAX })
-        })
-        .collect();
-    answer.with("breaches", shown.into()).with("checked", (INVARIANTS.len() + forge::HALF.len()).into()).with("seen_once", json!(passing))
+fn shown(breaches: &Breaches, words: ForgeWords) -> Vec<Breach> {
+    let breach = |(at, ids): (&usize, &BTreeSet<String>)| {
+        let (id, sentence) = invariant(*at);
+        let sentence = sentence.replace(ForgeWords::GITLAB.merge_request, words.merge_request);
+        Breach { invariant: id.to_owned(), sentence, ids: texts(ids.iter().take(IDS_MAX)), more: ids.len() > IDS_MAX }
+    };
+    breaches.iter().map(breach).collect()
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use std::time::Instant;
 use pipeline::relay::Relay;
 use pipeline::settlement::{PATIENCE, settle};
 use serde_json::{Value, json};
+use shared::answers::ops::batches::{BatchState, Settlement};
 use shared::decide::job_output::Findings;
 use shared::ids::BatchId;
 use shared::read::ops_show;
@@ -70,18 +71,21 @@ pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Ins
         Ok::<_, StoreError>((progress, snapshot(relay, batch).await?))
     };
     Ok(match finishing.await {
-        Ok((progress, after)) => answer.with("after", after).with("settlement", json!(progress)),
-        Err(error) => answer.with("settlement", unfinished(&error)),
+        Ok((progress, after)) => answer.with("after", after).and(&Settlement { settlement: json!(progress).as_str().map(str::to_owned) }),
+        Err(error) => answer.and(&unfinished(&error)),
     })
 }
 
-fn unfinished(error: &StoreError) -> Value {
-    json!(format!("the sweep finishes this, because it could not be finished now: {error}"))
+fn unfinished(error: &StoreError) -> Settlement {
+    Settlement { settlement: Some(format!("the sweep finishes this, because it could not be finished now: {error}")) }
 }
 
 pub async fn unblock(relay: &Relay, fields: Fields, stop_at: Instant) -> Answered {
     let (command, batch) = batch_command(fields, "unblock")?;
-    let is_running = |now: &Value| now["status"] == BatchStatus::Running.name() && now["fail_code"].is_null();
+    let is_running = |row: &Value| {
+        let now = BatchState::of(row);
+        now.status == BatchStatus::Running.name() && now.fail_code.is_none()
+    };
     let answer = run(relay, Unblock { batch }, batch, command, is_running).await?;
     Ok(drive(relay, batch, answer, stop_at).await)
 }
@@ -113,7 +117,7 @@ pub(crate) async fn drive(relay: &Relay, batch: BatchId, answer: OpsAnswer, stop
     if answer.is("done")
         && let Err(error) = relay.drive_batch(batch, PATIENCE, stop_at).await
     {
-        return answer.with("settlement", unfinished(&error));
+        return answer.and(&unfinished(&error));
     }
     answer
 }
@@ -125,25 +129,29 @@ pub(crate) async fn snapshot(relay: &Relay, batch: BatchId) -> Result<Value, Sto
 
 /// Whether the batch of this row fails with this code, or has ended with it.
 pub(crate) fn has_code(row: &Value, code: &str) -> bool {
-    row["fail_code"].as_str().or(row["code"].as_str()) == Some(code)
+    let now = BatchState::of(row);
+    now.fail_code.or(now.code).as_deref() == Some(code)
 }
 
 pub(crate) fn unknown_batch(batch: BatchId) -> String {
-    format!("there is no batch {batch}; status shows the active batches")
+    format!("there is no batch {batch}; `muster batches` lists the batches")
 }
 
 /// Why the batch of this row has refused an order.
 fn obstacle(batch: BatchId, row: &Value) -> String {
-    let status = row["status"].as_str().unwrap_or("gone");
-    match (row["fail_code"].as_str(), BatchStatus::from_name(status)) {
+    let now = BatchState::of(row);
+    let status = if now.status.is_empty() { "gone" } else { &now.status };
+    match (now.fail_code.as_deref(), BatchStatus::from_name(status)) {
         (Some(code), Some(BatchStatus::Running | BatchStatus::Blocked)) => {
             let why = shared::codes::sentence(Some(code)).map(|sentence| format!(": {sentence}")).unwrap_or_default();
             format!(
                 "batch {batch} is already failing (code {code}){why}; wait until the sweep has ended it. If forge and Git contradict \
-                 each other (see why), check the target branch, then abort or requeue the batch with \"{NOT_MERGED}\": true"
+                 each other (see `muster why {batch}`), check the target branch, then abort or requeue the batch with --confirm-not-merged"
             )
         }
-        (None, Some(BatchStatus::Running)) => format!("batch {batch} is RUNNING and not BLOCKED; to end it, use abort or requeue"),
-        _ => format!("batch {batch} is {status}, but this action needs an active batch; show prints the states of its requests"),
+        (None, Some(BatchStatus::Running)) => {
+            format!("batch {batch} is RUNNING and not BLOCKED; to end it, use `muster abort` or `muster requeue`")
+        }
+        _ => format!("batch {batch} is {status}, but this needs an active batch; `muster show {batch}` prints the states of its requests"),
     }
 }

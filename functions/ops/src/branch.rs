@@ -9,6 +9,7 @@ use pipeline::survey::{Found, Only, Part, Survey};
 use places::Places;
 use serde_json::Value;
 use shared::StoreError;
+use shared::answers::ops::Refusal;
 use shared::ids::{PartitionKey, SubjectId, TargetKey};
 use shared::read::accesses::{self, AccessState, AccessStates};
 use shared::read::partitions::{Partition, partition, unknown_partition};
@@ -95,7 +96,7 @@ impl Wanted {
             Self::Partition(key) => (key, None),
             Self::Target(key) => {
                 let unknown =
-                    format!("there is no target {key}; list_targets shows all targets; for a new target, give its partition instead");
+                    format!("there is no target {key}; `muster target list` shows all targets; for a new target, leave out --target");
                 let found =
                     target(&relay.store, &spellings::target(&relay.store, &key).await?).await?.ok_or_else(|| Halt::refused(unknown))?;
                 (found.partition, Some(found.key))
@@ -145,8 +146,8 @@ pub fn after<T: serde::de::DeserializeOwned + Default>(fields: &mut Fields) -> T
 }
 
 /// The value of `next`.
-pub fn next(cursor: Option<impl serde::Serialize>) -> Value {
-    cursor.and_then(|cursor| serde_json::to_string(&cursor).ok()).into()
+pub fn next(cursor: Option<impl serde::Serialize>) -> Option<String> {
+    serde_json::to_string(&cursor?).ok()
 }
 
 impl Reader<'_> {
@@ -184,8 +185,9 @@ impl Reader<'_> {
         match result {
             Err(EffectError::Store(error)) if !self.has_progressed || !error.is_fault() => Err(error.into()),
             Err(EffectError::Forge(error)) if !self.has_progressed => {
-                let refusal = OpsAnswer::refused(format!("the target branch could not be read: {error}"), Value::Null);
-                Err(Halt::Refused(refusal.with("is_transient", error.is_transient().into())))
+                let reason = format!("the target branch could not be read: {error}");
+                let refusal = Refusal { reason, is_transient: Some(error.is_transient()), ..Refusal::default() };
+                Err(Halt::Refused(OpsAnswer::of_refusal(&refusal, Value::Null)))
             }
             _ => Ok(()),
         }

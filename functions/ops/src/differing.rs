@@ -9,6 +9,7 @@ use pipeline::survey::Found;
 use places::Places;
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::answers::ops::branch::DifferingAccess;
 use shared::decide::landed::unheld_wishes;
 use shared::decide::render::{Listed, Members, render, texts_of};
 use shared::ids::{OperationId, TargetKey};
@@ -108,17 +109,18 @@ fn is_as_granted(access: &Access, branch: &Branch) -> bool {
     }
 }
 
-pub(crate) fn described(access: &Access, difference: &Difference) -> Value {
+pub(crate) fn described(access: &Access, difference: &Difference) -> DifferingAccess {
     let reason = match difference {
-        Difference::Gone => {
-            "its change is missing on the target branch; after adopt or an audit has recorded this, a new grant writes it again"
-        }
+        Difference::Gone => "its change is missing on the target branch",
         Difference::Changed { reason } => reason,
     };
-    json!({
-        "subject_id": access.subject, "target_key": access.target, "operation_id": access.granted_by,
-        "gone": matches!(difference, Difference::Gone), "reason": reason,
-    })
+    DifferingAccess {
+        subject_id: access.subject.to_string(),
+        target_key: access.target.to_string(),
+        operation_id: access.granted_by.to_string(),
+        gone: matches!(difference, Difference::Gone),
+        reason: reason.to_owned(),
+    }
 }
 
 /// Records that the branch does not have the access as it was granted, so that a new grant may write it again. There is one record for each

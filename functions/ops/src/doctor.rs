@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use pipeline::forge::{Forge, ProjectRef};
 use pipeline::relay::Relay;
-use serde_json::json;
+use shared::answers::ops::checks::{DoctorAnswer, Findings};
 use shared::read::doctor::{self, Check};
 use shared::read::partitions::{Partition, partitions};
 use shared::read::rules::rule_sets;
@@ -63,16 +63,9 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
             checks.extend(rules::open_groups(&relay.store, &groups).await?);
         }
     }
-    let wrong = checks.iter().filter(|check| check.is_wrong()).count();
     // Failed checks first, then those that could not be made, then warnings.
     checks.sort_by_key(|check| (!check.is_wrong(), check.ok, check.problem.is_none()));
-    let found = json!({
-        "healthy": wrong == 0,
-        "wrong": wrong,
-        "unseen": checks.iter().filter(|check| check.ok.is_none()).count(),
-        "checks": checks,
-    });
-    Ok(OpsAnswer::read("doctor", found))
+    Ok(OpsAnswer::done(&DoctorAnswer { doctor: Findings::of(checks) }))
 }
 
 /// A log may contain `problem`, but not `todo`. So the name is in `todo`.
@@ -84,8 +77,8 @@ fn forgetting(names: &[String]) -> Check {
     let more = if names.len() > shown { " and more" } else { "" };
     Check::unseen(
         "forget.ended",
-        "an action forget is running or was interrupted, and grants for its person get 503 until it ends",
-        format!("if it is not running, order forget again for {}{more}", names[..names.len().min(shown)].join(", ")),
+        "`muster forget` is running or was interrupted, and grants for its person get 503 until it ends",
+        format!("if it is not running, run `muster forget` again for {}{more}", names[..names.len().min(shown)].join(", ")),
     )
 }
 
@@ -101,7 +94,7 @@ fn unasked(partition: &Partition) -> Check {
     Check::unseen(
         format!("forge.{}", partition.key),
         "the time limit passed before the forge was asked",
-        "run doctor again when the forge answers faster",
+        "run `muster doctor` again when the forge answers faster",
     )
 }
 
@@ -110,12 +103,12 @@ async fn preflight(forge: &dyn Forge, partition: &Partition, is_strict: &mut boo
     let settings = &partition.settings;
     // The project is found by its path, so that a renamed or replaced project is noticed.
     let project = ProjectRef { id: None, ..ProjectRef::of(settings) };
-    let todo = "correct the setting on the forge, or correct the project and the branch with set_partition";
+    let todo = "correct the setting on the forge, or correct the project and the branch with `muster partition set`";
     match tokio::time::timeout(PREFLIGHT_LIMIT, forge.preflight(&project)).await {
         Err(_) => vec![Check::failed(
             name,
             format!("the forge did not answer within {} s", PREFLIGHT_LIMIT.as_secs()),
-            "run doctor again; if this happens again, check FORGE_URL",
+            "run `muster doctor` again; if this happens again, check FORGE_URL",
         )],
         Ok(Err(error)) => vec![Check::failed(name, error.to_string(), todo)],
         Ok(Ok(found)) => {

@@ -1,10 +1,11 @@
 //! drift: lists the differences between the accesses of a partition and its target branch. Changes nothing.
 
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use pipeline::relay::{EffectError, Relay};
-use serde_json::{Map, Value, json};
 use shared::StoreError;
+use shared::answers::ops::branch::{AccessName, Counted, DriftAnswer, DriftView};
 use shared::read::partitions::{Partition, partitions};
 
 use crate::answer::{Answered, OpsAnswer, Shown};
@@ -17,23 +18,16 @@ const SHOWN_MAX: usize = 500;
 /// Partitions that one audit checks.
 const PARTITIONS_MAX: usize = 3;
 
-/// Some accesses, and the number of all.
-#[derive(Debug, Default, serde::Serialize)]
-struct Counted {
-    count: usize,
-    accesses: Vec<Value>,
+fn add<Access>(counted: &mut Counted<Access>, access: Access) {
+    counted.count += 1;
+    if counted.count <= SHOWN_MAX {
+        counted.accesses.push(access);
+    }
 }
 
-impl Counted {
-    fn add(&mut self, access: Value) {
-        self.count += 1;
-        self.accesses.extend(Some(access).filter(|_| self.count <= SHOWN_MAX));
-    }
-
-    /// Adds the accesses on the branch for which the database has none.
-    fn add_unrecorded(&mut self, branch: &Branch) {
-        branch.without_access().for_each(|((subject, target), _)| self.add(json!({ "subject_id": subject, "target_key": target })));
-    }
+/// Adds the accesses on the branch for which the database has none.
+fn add_unrecorded(counted: &mut Counted<AccessName>, branch: &Branch) {
+    branch.without_access().for_each(|((subject, target), _)| add(counted, AccessName::new(subject, target)));
 }
 
 pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
@@ -46,8 +40,8 @@ pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
         while let Some(branch) = reader.read(relay).await? {
             let compared = differing::of_part(relay, &scope, &targets, &branch).await?;
             looked_at += compared.looked_at;
-            compared.differing.iter().for_each(|(access, difference)| differing.add(described(access, difference)));
-            without_access.add_unrecorded(&branch);
+            compared.differing.iter().for_each(|(access, difference)| add(&mut differing, described(access, difference)));
+            add_unrecorded(&mut without_access, &branch);
             unreadable.extend(&branch.found.unreadable);
             reader.pass(&branch);
         }
@@ -55,41 +49,45 @@ pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     };
     let result = reading.await;
     reader.check(result)?;
-    Ok(OpsAnswer::read(
-        "drift",
-        json!({
-            "partition": scope.partition.key, "target_key": scope.target,
-            "accesses": looked_at, "is_whole": reader.cursor().is_none(), "next": branch::next(reader.cursor()),
-            "differing": differing, "without_access": without_access, "unreadable": unreadable.sentences(), "unmatched": reader.unmatched(),
-        }),
-    ))
+    let drift = DriftView {
+        partition: scope.partition.key.to_string(),
+        target_key: scope.target.as_ref().map(ToString::to_string),
+        accesses: looked_at,
+        is_whole: reader.cursor().is_none(),
+        next: branch::next(reader.cursor()),
+        differing,
+        without_access,
+        unreadable: unreadable.sentences(),
+        unmatched: reader.unmatched(),
+    };
+    Ok(OpsAnswer::done(&DriftAnswer { drift }))
 }
 
 /// The accesses on the branch for which the database has none, by partition. Each hour other partitions are read. Also returns a sentence
 /// for each partition with a branch that could not be read whole.
-pub async fn of_some(relay: &Relay, hour: u64, until: Instant) -> Result<(Value, Vec<String>), StoreError> {
+pub async fn of_some(relay: &Relay, hour: u64, until: Instant) -> Result<(BTreeMap<String, Counted<AccessName>>, Vec<String>), StoreError> {
     let mut open: Vec<Partition> = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
     let first = hour * PARTITIONS_MAX as u64 % open.len().max(1) as u64;
     open.rotate_left(usize::try_from(first).unwrap_or_default());
-    let (mut found, mut unasked) = (Map::new(), Vec::new());
+    let (mut found, mut unasked) = (BTreeMap::new(), Vec::new());
     for scope in open.into_iter().take(PARTITIONS_MAX).map(Scope::of) {
         let (key, mut unrecorded) = (&scope.partition.key, Counted::default());
         match tokio::time::timeout_at(until.into(), read_unrecorded(relay, &scope, &mut unrecorded)).await {
             Ok(Err(EffectError::Store(error))) => return Err(error),
             Ok(read) => unasked.extend(read.err().map(|error| format!("the branch of {key}: {error}"))),
-            Err(_) => unasked.push(format!("the branch of {key}: the forge did not answer in time; drift reads all of it")),
+            Err(_) => unasked.push(format!("the branch of {key}: the forge did not answer in time; `muster drift` reads all of it")),
         }
         if unrecorded.count > 0 {
-            found.insert(key.to_string(), json!(unrecorded));
+            found.insert(key.to_string(), unrecorded);
         }
     }
-    Ok((found.into(), unasked))
+    Ok((found, unasked))
 }
 
-async fn read_unrecorded(relay: &Relay, scope: &Scope, found: &mut Counted) -> Result<(), EffectError> {
+async fn read_unrecorded(relay: &Relay, scope: &Scope, found: &mut Counted<AccessName>) -> Result<(), EffectError> {
     let mut reader = scope.reader(Cursor::default(), None);
     while let Some(branch) = reader.read(relay).await? {
-        found.add_unrecorded(&branch);
+        add_unrecorded(found, &branch);
         reader.pass(&branch);
     }
     Ok(())

@@ -5,8 +5,11 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use pipeline::relay::Relay;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::answers::ops::persons::{ForgottenRows, Pseudonym};
+use shared::answers::ops::texts;
 use shared::decide::forgotten::Forgotten;
 use shared::ids::{OperationId, Principal, SubjectId};
 use shared::store::Store;
@@ -32,9 +35,13 @@ struct Done {
 }
 
 impl Done {
-    fn tell(&self, answer: OpsAnswer) -> OpsAnswer {
-        let kept: Vec<&OperationId> = self.kept.iter().take(SHOWN_MAX).collect();
-        answer.with("rows", json!(self.rows)).with("kept", json!(kept)).with("next", json!(self.next.as_ref().map(ToString::to_string)))
+    fn shown(&self, named_in_rules: Vec<String>) -> ForgottenRows {
+        ForgottenRows {
+            rows: self.rows.iter().map(|(table, count)| ((*table).to_owned(), *count)).collect(),
+            kept: texts(self.kept.iter().take(SHOWN_MAX)),
+            next: self.next.as_ref().map(ToString::to_string),
+            named_in_rules,
+        }
     }
 }
 
@@ -57,7 +64,7 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
     let store = &relay.store;
     let (dry_run, goes_on) = (command.dry_run, place.is_some());
     let place = place.unwrap_or_default();
-    let (actor, named_in_rules) = (command.actor.clone(), json!(rules::naming(store, &subject).await?));
+    let (actor, named_in_rules) = (command.actor.clone(), texts(rules::naming(store, &subject).await?));
     let begin = Forget { subject: subject.clone(), goes_on, command };
     if !goes_on && !dry_run {
         let (person, is_known) = forgotten(store, &subject, &begin.pseudonym()).await?;
@@ -65,17 +72,19 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
             // No access had this name. It may still be the name of an operator or a requester, or a typing error.
             let found = walk(store, person, place.clone(), true, &actor, stop_at).await?;
             if found.next.is_none() && found.rows.is_empty() {
-                return Ok(found.tell(OpsAnswer::already(Value::Null)).with("named_in_rules", named_in_rules));
+                return Ok(OpsAnswer::already(Value::Null).and(&found.shown(named_in_rules)));
             }
         }
     }
     let outcome = if goes_on && dry_run {
-        CommandOutcome::WouldDo { change: Change { before: Value::Null, after: json!({ "pseudonym": begin.pseudonym() }) } }
+        CommandOutcome::WouldDo { change: Change { before: Value::Null, after: json!(Pseudonym { pseudonym: Some(begin.pseudonym()) }) } }
     } else {
         store.run(&begin).await.map_err(missing_right)?
     };
     let pseudonym = match &outcome {
-        CommandOutcome::Done { change, .. } | CommandOutcome::WouldDo { change } => change.after["pseudonym"].as_str().map(str::to_owned),
+        CommandOutcome::Done { change, .. } | CommandOutcome::WouldDo { change } => {
+            Pseudonym::deserialize(&change.after).unwrap_or_default().pseudonym
+        }
         _ => None,
     };
     let answer = OpsAnswer::from_outcome(outcome, |held| OpsAnswer::refused(held, Value::Null));
@@ -86,7 +95,7 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
         // The outcome does not matter: if another call was faster, the name is removed as well.
         let _ = store.run(&EndForgetting { subject, pseudonym }).await?;
     }
-    Ok(done.tell(answer).with("named_in_rules", named_in_rules))
+    Ok(answer.and(&done.shown(named_in_rules)))
 }
 
 /// Works on one part after another until all rows are done, or the time is over.

@@ -1,10 +1,11 @@
 //! log: lists audit records, newest first. Writes nothing.
 
 use pipeline::relay::Relay;
-use serde_json::json;
+use shared::answers::ops::log::LogPage;
 use shared::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use shared::moment::Moment;
 use shared::read::audit_log::{Cursor, Filter, PAGE_MAX, page};
+use shared::state::Action;
 
 use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
@@ -21,6 +22,9 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
         target: fields.id("target_key", TargetKey::parse),
         partitions: fields.texts("partitions"),
         action: parsed(&mut fields, "of_action", action),
+        asked: parsed(&mut fields, "of_request", |text| {
+            Action::from_name(text).ok_or_else(|| "it is not grant, revoke or change".to_owned())
+        }),
         partition: fields.id("partition", PartitionKey::parse),
         operation: fields.id("operation_id", OperationId::parse),
         batch: fields.batch(),
@@ -32,7 +36,7 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
     let limit = fields.limit(PAGE_MAX);
     fields.check()?;
     let found = page(&relay.store, &filter, after, limit).await?;
-    Ok(OpsAnswer::read("records", found.records.into()).with("next_after", json!(found.next.map(|next| next.to_string()))))
+    Ok(OpsAnswer::done(&LogPage { records: found.records, next_after: found.next.map(|next| next.to_string()) }))
 }
 
 fn parsed<T>(fields: &mut Fields, name: &str, parse: impl FnOnce(&str) -> Result<T, String>) -> Option<T> {

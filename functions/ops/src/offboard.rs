@@ -11,6 +11,8 @@ use pipeline::relay::{EffectError, Relay};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::answers::ops::persons::{Entry, Mention, OffboardState, Offboarded, Revoke};
+use shared::answers::ops::texts;
 use shared::ids::{OperationId, PartitionKey, RequestKey, SubjectId, TargetKey};
 use shared::read::accesses::{Unended, unended};
 use shared::read::obsolete_proposals::Obsolete;
@@ -40,9 +42,9 @@ struct Position {
 
 #[derive(Debug, Default)]
 struct Report {
-    requests: Vec<Value>,
-    entries: Vec<Value>,
-    mentions: Vec<Value>,
+    requests: Vec<Revoke>,
+    entries: Vec<Entry>,
+    mentions: Vec<Mention>,
     /// The mentions that may give an access.
     unexplained: Shown,
     unreadable: Shown,
@@ -83,25 +85,28 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         }
     }
     let Report { requests, entries, mentions, unexplained, unreadable, refused, transient, .. } = report;
-    let state = json!({ "subject_id": subject, "revokes": requests.len() });
-    let outcome = if requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() && lockout["is_new"] == false {
+    let state = json!(OffboardState { subject_id: subject.to_string(), revokes: requests.len() });
+    let outcome = if requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() && !lockout.is_new {
         CommandOutcome::Already { state }
     } else {
         let change = Change { before: Value::Null, after: state };
         relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?
     };
-    Ok(OpsAnswer::of_record(outcome)
-        .with("requests", requests.into())
-        .with("entries", entries.into())
-        .with("mentions", mentions.into())
-        .with("unexplained", unexplained.sentences())
-        .with("unreadable", unreadable.sentences())
-        .with("refused", refused.into())
-        .with("transient", transient.into())
-        .with("lockout", lockout)
-        .with("ended_proposals", json!(ended))
-        .with("named_in_rules", json!(rules::naming(&relay.store, &subject).await?))
-        .with("next", branch::next(next)))
+    let named_in_rules = texts(rules::naming(&relay.store, &subject).await?);
+    Ok(OpsAnswer::of_record(outcome).and(&Offboarded {
+        requests,
+        entries,
+        mentions,
+        unexplained: unexplained.sentences(),
+        unreadable: unreadable.sentences(),
+        refused,
+        transient,
+        lockout: Some(lockout),
+        ended_proposals: texts(ended),
+        named_in_rules,
+        next: branch::next(next),
+        ended: None,
+    }))
 }
 
 /// Finds and adopts the person's entries. Returns where to continue, if the time is over.
@@ -138,10 +143,9 @@ async fn read_branch(
     if command.dry_run {
         let recorded =
             unended(&relay.store, scope.subject.as_ref().ok_or_else(|| StoreError::corrupt("an offboarding without a person"))?).await?;
-        let listed =
-            report.entries.iter().filter(|entry| entry["partition"] == key.as_str()).filter_map(|entry| entry["target_key"].as_str());
+        let listed = report.entries.iter().filter(|entry| entry.partition == key.as_str()).map(|entry| entry.target_key.as_str());
         let unrecorded: BTreeSet<&str> = listed.filter(|target| recorded.iter().all(|access| access.target.as_str() != *target)).collect();
-        report.requests.extend(unrecorded.into_iter().map(|target| json!({ "target_key": target, "partition": key })));
+        report.requests.extend(unrecorded.into_iter().map(|target| listed_revoke(key, target, None)));
     }
     Ok(reader.cursor().cloned())
 }
@@ -154,10 +158,19 @@ impl Report {
 
     fn add(&mut self, key: &PartitionKey, branch: &Branch) {
         for ((_, target), found) in &branch.found.accesses {
-            self.entries.extend(found.paths().into_iter().map(|path| json!({ "partition": key, "target_key": target, "path": path })));
+            self.entries.extend(found.paths().into_iter().map(|path| Entry {
+                partition: key.to_string(),
+                target_key: target.to_string(),
+                path: path.to_string(),
+            }));
         }
         let mentions = branch.found.mentions.iter().take(MENTIONS_MAX.saturating_sub(self.mentions.len()));
-        self.mentions.extend(mentions.map(|one| json!({ "partition": key, "path": one.path, "line": one.line, "text": one.text })));
+        self.mentions.extend(mentions.map(|one| Mention {
+            partition: key.to_string(),
+            path: one.path.clone(),
+            line: one.line,
+            text: one.text.clone(),
+        }));
         let open = branch.found.mentions.iter().filter(|mention| mention.may_give_access);
         self.unexplained.extend(open.map(|mention| format!("partition {key}: {}:{}", mention.path, mention.line)));
         self.unreadable.extend(branch.found.unreadable.iter().map(|sentence| format!("partition {key}: {sentence}")));
@@ -179,7 +192,7 @@ async fn revoke_all(
             && matches!(access.status, OperationStatus::Waiting | OperationStatus::InBatch | OperationStatus::Failed)
     };
     let (revoked, others): (Vec<Unended>, Vec<Unended>) = accesses.into_iter().partition(has_revoke);
-    let shown = |access: &Unended, operation: &OperationId| json!({ "operation_id": operation, "target_key": access.target, "partition": partition });
+    let shown = |access: &Unended, operation: &OperationId| listed_revoke(partition, access.target.as_str(), Some(operation));
     let known = report.requests.len();
     for access in &revoked {
         if access.status == OperationStatus::Failed && !command.dry_run {
@@ -197,12 +210,12 @@ async fn revoke_all(
         report.requests.push(shown(access, &access.operation));
     }
     if command.dry_run {
-        report.requests.extend(others.iter().map(|access| json!({ "target_key": access.target, "partition": partition })));
+        report.requests.extend(others.iter().map(|access| listed_revoke(partition, access.target.as_str(), None)));
         return Ok(());
     }
     let members: Vec<Member> = others.iter().map(|access| revoke(access, command, false)).collect::<Result<_, _>>()?;
     for (access, answer) in others.iter().zip(admit_all(&relay.store, &members, Terms::STRICT_TARGETS).await) {
-        let is_listed = report.entries.iter().any(|entry| entry["target_key"] == access.target.as_str());
+        let is_listed = report.entries.iter().any(|entry| entry.target_key == access.target.as_str());
         let answer = match answer {
             // Muster cannot undo the grant, but the layout finds the entries.
             Ok(AdmitOutcome::PathRefused { .. }) if is_listed => {
@@ -214,10 +227,10 @@ async fn revoke_all(
             Ok(AdmitOutcome::Admitted(admission)) => report.requests.push(shown(access, &admission.operation)),
             Ok(AdmitOutcome::PathRefused { problems }) => report.refused.push(format!("{}: {}", access.target, problems.join("; "))),
             Ok(other) => {
-                let why = format!("{}: the revoke was not admitted ({}); order it again", access.target, other.name());
+                let why = format!("{}: the revoke was not admitted ({}); run `muster offboard` again", access.target, other.name());
                 report.refuse(why, matches!(other, AdmitOutcome::Preempted));
             }
-            Err(error) => report.refuse(format!("{}: {error}; order it again", access.target), error.is_fault()),
+            Err(error) => report.refuse(format!("{}: {error}; run `muster offboard` again", access.target), error.is_fault()),
         }
     }
     // If this call fails, the schedule starts the round.
@@ -227,6 +240,10 @@ async fn revoke_all(
         tracing::warn!(event = "round_not_started", %partition, error);
     }
     Ok(())
+}
+
+fn listed_revoke(partition: &PartitionKey, target: &str, operation: Option<&OperationId>) -> Revoke {
+    Revoke { operation_id: operation.map(OperationId::to_string), target_key: target.to_owned(), partition: partition.to_string() }
 }
 
 fn revoke(access: &Unended, command: &Command, by_places: bool) -> Result<Member, StoreError> {

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use pipeline::forge::{Forge, ForgeError, Preflight, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
+use shared::answers::ops::partitions::{Advice, PartitionList};
 use shared::freeze::FreezeWish;
 use shared::ids::PartitionKey;
 use shared::layout::Listing;
@@ -20,9 +21,9 @@ use crate::fields::Fields;
 use crate::split::{DOES_NOT_PAY, NOT_TESTED_TOGETHER};
 use crate::{renamed, rules};
 
-/// Added to the answer for the partition `default`.
+/// Added to the answer that creates the partition `default`.
 const NEW_TARGETS: &str = "a grant for an unknown target creates the target in this partition, even if its name is a typing error; \
-                           the setting StrictTargets=true (muster serve: STRICT_TARGETS=true) refuses such a grant";
+                           the setting STRICT_TARGETS=true refuses such a grant";
 
 /// Time for all calls of one preflight together: a hanging forge must not use up the time of the order itself.
 const PREFLIGHT_LIMIT: Duration = Duration::from_secs(20);
@@ -48,13 +49,13 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
             }
             Err(Unchecked::NoAnswer(why)) => warnings.push(format!(
                 "the project could not be checked: {why}. The partition is set up, but it is unknown whether {} can merge its \
-                 batches; run set_partition again later",
+                 batches; run `muster partition set {key}` again later",
                 relay.forge.words().name
             )),
             Err(Unchecked::Refused(reason)) => return Ok(OpsAnswer::refused(reason, now)),
         }
     }
-    let takes_new_targets = key == PartitionKey::default_partition() && !settings.closed;
+    let takes_new_targets = current.is_none() && key == PartitionKey::default_partition() && !settings.closed;
     let settings = Settings { project_id: wish.project_id, ..settings };
     let sets_freeze = wish.freeze.windows.as_ref().is_some_and(|windows| !windows.is_empty());
     let mut moved = Vec::new();
@@ -92,9 +93,9 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
         }
     });
     let follows = moved.iter().map(|other| format!("the branch was renamed, so the partition {other} moves too"));
-    let usual = takes_new_targets.then_some(NEW_TARGETS).into_iter().chain(is_shared.then_some(NOT_TESTED_TOGETHER));
+    let usual = takes_new_targets.then_some(NEW_TARGETS).into_iter().chain((is_shared && current.is_none()).then_some(NOT_TESTED_TOGETHER));
     let notes: Vec<String> = follows.chain(usual.map(str::to_owned)).collect();
-    Ok(answer.with("warnings", json!(warnings)).with("notes", json!(notes)))
+    Ok(answer.and(&Advice { warnings, notes }))
 }
 
 /// Names the open partitions among `others` that lack a freeze window of these settings.
@@ -195,6 +196,5 @@ async fn preflight(forge: &dyn Forge, settings: &Settings) -> Result<Preflight, 
 
 pub async fn list(relay: &Relay, fields: Fields) -> Answered {
     fields.check()?;
-    let found: Vec<Value> = partitions(&relay.store).await?.iter().map(|one| one.to_json()).collect();
-    Ok(OpsAnswer::read("partitions", found.into()))
+    Ok(OpsAnswer::done(&PartitionList { partitions: partitions(&relay.store).await?.iter().map(Partition::view).collect() }))
 }

@@ -1,8 +1,12 @@
 //! Actions that stop and continue rounds: pause, resume.
 
 use pipeline::relay::Relay;
-use serde_json::{Map, Value, json};
-use shared::ids::PartitionKey;
+use serde::Deserialize;
+use serde_json::Value;
+use shared::answers::ops::partitions::PartitionView;
+use shared::answers::ops::rounds::{PausedAll, Pauses, Resumed, ResumedAll, StillRunning};
+use shared::answers::ops::{Changed, NoMore, Outcome, texts};
+use shared::ids::{PartitionKey, Principal};
 use shared::moment::Moment;
 use shared::read::partitions::{EXCEPT_REVOKES, Partition, partitions};
 use shared::read::siblings;
@@ -10,7 +14,7 @@ use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::pause::{Pause, Rounds};
 
 use crate::answer::{Answered, OpsAnswer};
-use crate::audit::rewritten;
+use crate::audit::{PAUSE_REASON, rewritten};
 use crate::fields::Fields;
 
 pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
@@ -21,48 +25,65 @@ pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
         fields.wrong(format!("except can only be {EXCEPT_REVOKES:?}"));
     }
     let spares_revokes = except.is_some();
-    if fields.flag("all") == Some(true) {
-        if fields.text("partition").is_some() {
-            fields.wrong("give either partition or all");
-        }
-        return pause_all(relay, &fields.checked(command)?, until, spares_revokes).await;
+    if is_for_all(&mut fields) {
+        let is_needed = |partition: &Partition| !is_covered(partition, until, spares_revokes);
+        let (answer, paused) = set_all(relay, &fields.checked(command)?, Rounds::Paused { until, spares_revokes }, is_needed).await?;
+        return Ok(answer.and(&PausedAll { paused }));
     }
     let key = fields.needed_id("partition", PartitionKey::parse);
     let (command, key) = fields.checked(command.zip(key))?;
     let mut running = siblings::others(&relay.store, &key).await?;
     running.retain(|one| !one.settings.closed && !one.pause.as_ref().is_some_and(|pause| pause.holds));
     let answer = run(relay, Pause { partition: key, rounds: Rounds::Paused { until, spares_revokes }, command }).await?;
-    Ok(answer.with("still_running", running.iter().map(|one| json!(one.key)).collect()))
+    Ok(answer.and(&StillRunning { still_running: texts(running.iter().map(|one| &one.key)) }))
 }
 
-/// Each partition has its own transaction and audit record. If one fails, the same order pauses the rest.
-async fn pause_all(relay: &Relay, order: &Command, until: Option<Moment>, spares_revokes: bool) -> Answered {
-    let (mut before, mut after, mut paused) = (Map::new(), Map::new(), Vec::new());
+fn is_for_all(fields: &mut Fields) -> bool {
+    let is_for_all = fields.flag("all") == Some(true);
+    if is_for_all && fields.text("partition").is_some() {
+        fields.wrong("give either partition or all");
+    }
+    is_for_all
+}
+
+/// Pauses or resumes the open partitions that need it, and also returns their names.
+///
+/// Each partition has its own transaction and audit record. If one fails, the same order does the rest.
+async fn set_all(
+    relay: &Relay,
+    order: &Command,
+    rounds: Rounds,
+    is_needed: impl Fn(&Partition) -> bool,
+) -> Answered<(OpsAnswer, Vec<String>)> {
+    let pause_in = |state: Value| PartitionView::deserialize(state).unwrap_or_default().paused;
+    let (mut before, mut after, mut changed) = (Pauses::new(), Pauses::new(), Vec::new());
     for partition in partitions(&relay.store).await?.iter().filter(|one| !one.settings.closed) {
-        let was = partition.to_json()["paused"].take();
+        let was = partition.view().paused;
         let mut is = was.clone();
-        if !is_covered(partition, until, spares_revokes) {
-            let (rounds, command) = (Rounds::Paused { until, spares_revokes }, order.causing("pause", &order.reason));
+        if is_needed(partition) {
+            let command = order.causing(order.action, &order.reason);
             match relay.store.run(&Pause { partition: partition.key.clone(), rounds, command }).await? {
                 CommandOutcome::Done { change, .. } | CommandOutcome::WouldDo { change } => {
-                    is = change.after["paused"].clone();
-                    paused.push(partition.key.clone());
+                    is = pause_in(change.after);
+                    changed.push(partition.key.to_string());
                 }
-                CommandOutcome::Already { mut state } => is = state["paused"].take(),
+                CommandOutcome::Already { state } => is = pause_in(state),
                 outcome @ (CommandOutcome::Refused(_) | CommandOutcome::Preempted) => {
-                    let answer = OpsAnswer::from_outcome(outcome, |refusal| OpsAnswer::refused(refusal, Value::Null));
-                    return Ok(answer.with("paused", json!(paused)));
+                    return Ok((OpsAnswer::from_outcome(outcome, |refusal| OpsAnswer::refused(refusal, Value::Null)), changed));
                 }
             }
         }
         before.insert(partition.key.to_string(), was);
         after.insert(partition.key.to_string(), is);
     }
-    let answer = OpsAnswer::already(before.into()).with("paused", json!(paused));
-    if paused.is_empty() {
-        return Ok(answer);
-    }
-    Ok(answer.with("outcome", json!(if order.dry_run { "dry_run" } else { "done" })).with("after", after.into()))
+    let outcome = if changed.is_empty() {
+        Outcome::Already
+    } else if order.dry_run {
+        Outcome::DryRun
+    } else {
+        Outcome::Done
+    };
+    Ok((OpsAnswer::done(&Changed { outcome, audit_id: None, before: Some(before), after: Some(after), more: NoMore {} }), changed))
 }
 
 /// Whether the present pause stops at least as much, for at least as long. It then stays, because an audit may have ordered it.
@@ -78,12 +99,22 @@ fn is_covered(partition: &Partition, until: Option<Moment>, spares_revokes: bool
 
 pub async fn resume(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("resume");
+    if is_for_all(&mut fields) {
+        let (answer, resumed) = set_all(relay, &fields.checked(command)?, Rounds::Resumed, is_paused_by_operator).await?;
+        return Ok(answer.and(&ResumedAll { resumed }));
+    }
     let key = fields.needed_id("partition", PartitionKey::parse);
     let (command, partition) = fields.checked(command.zip(key))?;
     // This comes first, so that an audit between the two steps does not pause the partition again.
-    let accepted = rewritten::accept(relay, &command, &partition).await?;
+    let accepted_batches = rewritten::accept(relay, &command, &partition).await?;
     let answer = run(relay, Pause { partition, rounds: Rounds::Resumed, command }).await?;
-    Ok(if accepted.is_empty() { answer } else { answer.with("accepted_batches", json!(accepted)) })
+    Ok(answer.and(&Resumed { accepted_batches }))
+}
+
+/// A pause that a settlement or an audit has ordered reports a fault. It ends only by an order that names its partition.
+fn is_paused_by_operator(partition: &Partition) -> bool {
+    let Some(pause) = &partition.pause else { return false };
+    pause.holds && pause.by != Principal::muster().as_str() && !pause.reason.starts_with(PAUSE_REASON)
 }
 
 async fn run(relay: &Relay, transaction: Pause) -> Answered {

@@ -1,8 +1,9 @@
 //! Actions on who may call: the lock-out of `offboard`, `unlock` and `bind`.
 
 use pipeline::relay::Relay;
-use serde_json::{Value, json};
+use serde_json::Value;
 use shared::StoreError;
+use shared::answers::ops::persons::Lockout;
 use shared::ids::{Principal, SubjectId};
 use shared::read::standing::{Account, LOCKED_OUT, Standing, principal_of, standing};
 use shared::transactions::bind::Bind;
@@ -26,14 +27,14 @@ pub async fn refusal(relay: &Relay, action: &str, actor: Option<&Value>) -> Resu
 }
 
 /// The first step of `offboard`. Returns the member `lockout` of its answer, or its refusal.
-pub async fn lock_out(relay: &Relay, person: &SubjectId, order: &Command) -> Result<Result<Value, OpsAnswer>, StoreError> {
+pub async fn lock_out(relay: &Relay, person: &SubjectId, order: &Command) -> Result<Result<Lockout, OpsAnswer>, StoreError> {
     let command = order.causing("lock_out", &order.reason);
     let is_new = match relay.store.run(&SetLockout { person: person.clone(), is_locked: true, command }).await? {
         CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. } => true,
         CommandOutcome::Already { .. } => false,
         other => return Ok(Err(OpsAnswer::from_outcome(other, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))),
     };
-    Ok(Ok(json!({ "is_new": is_new, "sub": principal_of(&relay.store, person).await? })))
+    Ok(Ok(Lockout { is_new, sub: principal_of(&relay.store, person).await? }))
 }
 
 pub async fn unlock(relay: &Relay, mut fields: Fields) -> Answered {

@@ -6,11 +6,11 @@ use std::time::Duration;
 use pipeline::contents::first_rendering;
 use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::Relay;
-use serde_json::{Value, json};
+use shared::answers::ops::rounds::{PlanAnswer, PlanView, PlannedChanges, PlannedFiles, PlannedRejection, PlannedRequest};
 use shared::decide::claim_set::Candidate;
-use shared::decide::render::{Members, Rendered};
+use shared::decide::render::{Expelled, Members, Rendered};
 use shared::decide::words::{asked, words};
-use shared::ids::{OperationId, PartitionKey};
+use shared::ids::{BatchId, OperationId, PartitionKey};
 use shared::read::changes;
 use shared::read::partitions::unknown_partition;
 use shared::read::plan::{Plan, plan};
@@ -30,36 +30,37 @@ pub async fn show(relay: &Relay, mut fields: Fields) -> Answered {
     let members = changes::changes(&relay.store, &chosen).await?;
     let changes = match tokio::time::timeout(FORGE_LIMIT, changes(&*relay.forge, &plan, &members)).await {
         Ok(Ok(changes)) => changes,
-        Ok(Err(error)) => json!({ "unknown": error.to_string() }),
-        Err(_) => json!({ "unknown": format!("the forge did not answer within {} s; ask again", FORGE_LIMIT.as_secs()) }),
+        Ok(Err(error)) => Some(PlannedChanges::Unknown { unknown: error.to_string() }),
+        Err(_) => {
+            Some(PlannedChanges::Unknown { unknown: format!("the forge did not answer within {} s; ask again", FORGE_LIMIT.as_secs()) })
+        }
     };
-    Ok(OpsAnswer::read("plan", shown(&plan, &members, changes)))
+    Ok(OpsAnswer::done(&PlanAnswer { plan: shown(&plan, &members, changes) }))
 }
 
-fn shown(plan: &Plan, members: &Members, changes: Value) -> Value {
+fn shown(plan: &Plan, members: &Members, changes: Option<PlannedChanges>) -> PlanView {
     let changes_of: BTreeMap<&OperationId, &Change> = members.iter().map(|(operation, change)| (operation, change)).collect();
     let row = |one: &Candidate| {
         let change = changes_of.get(&one.operation);
-        json!({
-            "operation_id": one.operation,
-            "files": change.map(|change| change.writes().paths().len()),
-            "changes": asked(change.copied()),
-            "bytes": one.bytes,
-            "waited_s": one.waited_s,
-        })
+        PlannedRequest {
+            operation_id: one.operation.to_string(),
+            files: change.map(|change| change.writes().paths().len()),
+            changes: asked(change.copied()),
+            bytes: one.bytes,
+            waited_s: one.waited_s,
+        }
     };
-    let rows: Vec<Value> = plan.seen.chosen.members.iter().map(row).collect();
-    json!({
-        "partition": plan.partition.key,
-        "outcome": outcome(plan),
-        "frozen": plan.frozen,
-        "batch_id": plan.holder,
-        "suspect_of": plan.seen.chosen.suspect_of.map(|batch| batch.to_string()),
-        "waiting": plan.seen.candidates.len(),
-        "bytes": plan.seen.chosen.members.iter().map(|one| one.bytes).sum::<u64>(),
-        "members": rows,
-        "changes": changes,
-    })
+    PlanView {
+        partition: plan.partition.key.to_string(),
+        outcome: outcome(plan).to_owned(),
+        frozen: plan.frozen.clone(),
+        batch_id: plan.holder,
+        suspect_of: plan.seen.chosen.suspect_of.map(BatchId),
+        waiting: plan.seen.candidates.len(),
+        bytes: plan.seen.chosen.members.iter().map(|one| one.bytes).sum(),
+        members: plan.seen.chosen.members.iter().map(row).collect(),
+        changes,
+    }
 }
 
 /// The outcome that a scheduled round would return now.
@@ -80,31 +81,34 @@ fn outcome(plan: &Plan) -> &'static str {
 }
 
 /// Renders the members on the current target branch.
-async fn changes(forge: &dyn Forge, plan: &Plan, members: &Members) -> Result<Value, ForgeError> {
+async fn changes(forge: &dyn Forge, plan: &Plan, members: &Members) -> Result<Option<PlannedChanges>, ForgeError> {
     if members.is_empty() {
-        return Ok(Value::Null);
+        return Ok(None);
     }
     let settings = &plan.partition.settings;
     let project = ProjectRef::of(settings);
     let start_sha = forge.target_head(&project).await?;
     let (_, rendered) =
         first_rendering(project.at(forge, &start_sha), &settings.layout().places(), members, &settings.allowed_prefixes).await?;
-    Ok(summary(&start_sha, &rendered))
+    Ok(Some(PlannedChanges::Rendered(summary(start_sha, &rendered))))
 }
 
-fn summary(start_sha: &str, rendered: &Rendered) -> Value {
-    let paths = |wanted: fn(bool, bool) -> bool| -> Vec<&str> {
+fn summary(start_sha: String, rendered: &Rendered) -> PlannedFiles {
+    let paths = |wanted: fn(bool, bool) -> bool| -> Vec<String> {
         let those = rendered.files.iter().filter(|file| wanted(file.content.is_some(), file.exists));
-        those.map(|file| file.path.as_str()).collect()
+        those.map(|file| file.path.clone()).collect()
     };
-    let expelled: Vec<Value> =
-        rendered.expelled.iter().map(|one| json!({ "operation_id": one.operation, "code": one.code, "reason": one.reason })).collect();
-    json!({
-        "start_sha": start_sha,
-        "created": paths(|is_written, exists| is_written && !exists),
-        "updated": paths(|is_written, exists| is_written && exists),
-        "deleted": paths(|is_written, _| !is_written),
-        "words": words(&rendered.files),
-        "rejected": expelled,
-    })
+    let rejection = |one: &Expelled| PlannedRejection {
+        operation_id: one.operation.to_string(),
+        code: one.code.to_owned(),
+        reason: one.reason.clone(),
+    };
+    PlannedFiles {
+        start_sha,
+        created: paths(|is_written, exists| is_written && !exists),
+        updated: paths(|is_written, exists| is_written && exists),
+        deleted: paths(|is_written, _| !is_written),
+        words: words(&rendered.files),
+        rejected: rendered.expelled.iter().map(rejection).collect(),
+    }
 }

@@ -67,15 +67,15 @@ async fn verdict(
     Ok(match (found, wish) {
         (Ok(Containment::Yes { commit }), OperationStatus::Merged) => Ok(RecoverTo::Merged { commit }),
         (Ok(Containment::Yes { commit }), _) => {
-            Err(format!("request {operation} is on the target branch by commit {commit}, so it cannot be closed; recover it to merged"))
+            Err(format!("request {operation} is on the target branch by commit {commit}, so it cannot be closed; use --to merged"))
         }
         (Ok(Containment::No), OperationStatus::Merged) => Err(format!(
-            "no commit of request {operation} is on the target branch, so it cannot count as merged; recover it to waiting or to closed"
+            "no commit of request {operation} is on the target branch, so it cannot count as merged; use --to waiting or --to closed"
         )),
         (Ok(Containment::No), _) => Ok(RecoverTo::Closed),
         (Ok(Containment::OtherContent { commit, paths }), _) => Err(format!(
             "commit {commit} on the target branch belongs to the batch of request {operation}, but has different content of {}; correct \
-             these files by hand, then recover the request to waiting",
+             these files by hand, then use --to waiting",
             paths.join(", ")
         )),
         (Err(EffectError::Store(error)), _) => return Err(error),
@@ -127,24 +127,22 @@ fn explain(refusal: RecoverOutcome, operation: &OperationId, wish: OperationStat
         RecoverOutcome::NotFailed { status } if status == wish => return OpsAnswer::already(now),
         RecoverOutcome::Unknown => return OpsAnswer::refused(format!("there is no request {operation}"), Value::Null),
         RecoverOutcome::NotFailed { status } => {
-            format!("request {operation} is {status}; recover accepts FAILED requests, and REJECTED requests only to waiting")
+            format!("request {operation} is {status}; recover accepts FAILED requests, and REJECTED requests only with --to waiting")
         }
-        RecoverOutcome::WithdrawalWanted => format!(
-            "request {operation} was withdrawn by its requester, so it cannot wait again; the sweep closes it, or recover it to closed"
-        ),
+        RecoverOutcome::WithdrawalWanted => {
+            format!("request {operation} was withdrawn by its requester, so it cannot wait again; the sweep closes it, or use --to closed")
+        }
         RecoverOutcome::PartitionClosed { partition } => {
             format!(
-                "the partition {partition} is closed; open it with set_partition and \"closed\": false, or recover the request to closed"
+                "the partition {partition} is closed; open it with `muster partition set {partition} --closed false`, or use --to closed"
             )
         }
         RecoverOutcome::TooLate => format!("request {operation} has expired, or ended too long ago; send a new request"),
         RecoverOutcome::Outdated { by } => {
-            format!(
-                "the newer request {by} sets a place of request {operation}, and an older value must not replace it; send a new request"
-            )
+            format!("the newer request {by} sets a key of request {operation}, and an older value must not replace it; send a new request")
         }
         RecoverOutcome::RelationshipTaken => format!("another request has changed the access of request {operation} since it was rejected"),
-        RecoverOutcome::NoSeat => format!("the target of request {operation} is closed or has no free seat; set_target opens it"),
+        RecoverOutcome::NoSeat => format!("the target of request {operation} is closed or full; `muster target set` changes that"),
         RecoverOutcome::Preempted => format!("request {operation} changed during this action; nothing was written, try again"),
     };
     OpsAnswer::refused(reason, now)

@@ -1,7 +1,9 @@
 //! Brings back the requests of a batch that a person rejected by mistake: each waits again, under its own id.
 
 use pipeline::relay::Relay;
-use serde_json::{Value, json};
+use serde_json::json;
+use shared::answers::ops::Outcome;
+use shared::answers::ops::batches::{Reopened, ReopenedRequest, RequestState, WAITS_AGAIN};
 use shared::read::rejected::{self, Rejected};
 use shared::state::OperationStatus;
 use shared::transactions::command::{Change, Command, Concerns};
@@ -17,25 +19,29 @@ pub async fn reopen(relay: &Relay, mut fields: Fields) -> Answered {
     let (command, batch) = fields.checked(command.zip(batch))?;
     let rejected = rejected::of_batch(&relay.store, batch).await?;
     if rejected.is_empty() {
-        return Err(Halt::refused(format!("batch {batch} has no rejected request; for FAILED requests, use recover")));
+        return Err(Halt::refused(format!("batch {batch} has no rejected request; for FAILED requests, use `muster recover`")));
     }
-    let before: Value = rejected.iter().map(|one| json!({ "operation_id": one.operation, "status": one.status.name() })).collect();
+    let listed = |one: &Rejected| {
+        ReopenedRequest::Listed(RequestState { operation_id: one.operation.to_string(), status: one.status.name().to_owned() })
+    };
+    let before: Vec<ReopenedRequest> = rejected.iter().map(listed).collect();
     if command.dry_run {
-        return Ok(OpsAnswer::read("requests", before).with("outcome", "dry_run".into()));
+        return Ok(OpsAnswer::done(&Reopened { outcome: Outcome::DryRun, requests: before }));
     }
     let (mut after, mut brought_back) = (Vec::new(), 0);
     for one in &rejected {
         let (outcome, waits) = reopen_one(relay, one, &command).await;
         brought_back += u32::from(waits);
-        let now = (waits || one.status != OperationStatus::Rejected).then_some(&one.operation);
-        after.push(json!({ "rejected": one.operation, "operation_id": now, "outcome": outcome }));
+        let operation_id = (waits || one.status != OperationStatus::Rejected).then(|| one.operation.to_string());
+        after.push(ReopenedRequest::Tried { rejected: one.operation.to_string(), operation_id, outcome });
     }
-    let after = Value::from(after);
-    if brought_back > 0 {
-        let (concerns, change) = (Concerns { batch: Some(batch), ..Concerns::default() }, Change { before, after: after.clone() });
-        let _ = relay.store.run(&RecordCommand { command, concerns, change }).await?;
+    if brought_back == 0 {
+        return Ok(OpsAnswer::done(&Reopened { outcome: Outcome::Already, requests: after }));
     }
-    Ok(OpsAnswer::read("requests", after).with("outcome", if brought_back > 0 { "done" } else { "already" }.into()))
+    let concerns = Concerns { batch: Some(batch), ..Concerns::default() };
+    let change = Change { before: json!(before), after: json!(after) };
+    let _ = relay.store.run(&RecordCommand { command, concerns, change }).await?;
+    Ok(OpsAnswer::done(&Reopened { outcome: Outcome::Done, requests: after }))
 }
 
 /// The result for the request, and whether it waits because of this order.
@@ -46,13 +52,13 @@ async fn reopen_one(relay: &Relay, one: &Rejected, command: &Command) -> (String
     let transaction =
         Recover { operation: one.operation.clone(), version: one.version, to: RecoverTo::Waiting, actor: command.actor.clone() };
     let refused = match relay.store.run(&transaction).await {
-        Ok(RecoverOutcome::Recovered) => return ("waits again".to_owned(), true),
+        Ok(RecoverOutcome::Recovered) => return (WAITS_AGAIN.to_owned(), true),
         Ok(RecoverOutcome::WithdrawalWanted) => "its requester has withdrawn it",
         Ok(RecoverOutcome::PartitionClosed { .. }) => "its partition is closed",
         Ok(RecoverOutcome::TooLate) => "it has expired, or its content is not stored any more",
-        Ok(RecoverOutcome::Outdated { by }) => return (format!("refused: the newer request {by} sets one of its places"), false),
+        Ok(RecoverOutcome::Outdated { by }) => return (format!("refused: the newer request {by} sets one of its values"), false),
         Ok(RecoverOutcome::RelationshipTaken) => "another request has changed its access since",
-        Ok(RecoverOutcome::NoSeat) => "its target is closed or has no free seat",
+        Ok(RecoverOutcome::NoSeat) => "its target is closed or full",
         Ok(RecoverOutcome::Unknown | RecoverOutcome::NotFailed { .. } | RecoverOutcome::Preempted) => {
             "it changed during this action; try again"
         }

@@ -8,6 +8,8 @@ use pipeline::relay::Relay;
 use pipeline::rules_file::{self, Found, Refreshed};
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::answers::ops::rules::{RuleSetView, RuleSets, Switched};
+use shared::answers::ops::{Refusal, texts};
 use shared::decide::forgotten::Forgotten;
 use shared::ids::{PartitionKey, SubjectId};
 use shared::read::doctor::fence::{ADD_FENCE, is_fenced};
@@ -16,7 +18,7 @@ use shared::read::partitions::{Partition, partition, partitions, unknown_partiti
 use shared::read::rules::{RuleSet, rule_sets};
 use shared::read::rules_files::rules_files;
 use shared::read::siblings;
-use shared::rules::FILE;
+use shared::rules::{FILE, Reach, Rules, unmet};
 use shared::store::Store;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::store_rules::{NoteRules, ReadIsOld, Snapshot, StoreRules};
@@ -36,9 +38,10 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     let on = fields.flag("on");
     let ((command, key), on) = fields.checked(command.zip(key).zip(on))?;
     let mut outcome = CommandOutcome::Preempted;
+    let mut switched = Switched::default();
     for _ in 0..ATTEMPTS {
         if matches!(outcome, CommandOutcome::Preempted) {
-            outcome = attempt(relay, &key, on, &command).await?;
+            outcome = attempt(relay, &key, on, &command, &mut switched.warnings).await?;
         }
     }
     if on && !command.dry_run {
@@ -46,20 +49,27 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     }
     let is_off = !on && !command.dry_run && matches!(outcome, CommandOutcome::Done { .. } | CommandOutcome::Already { .. });
     let answer = OpsAnswer::from_outcome(outcome, |obstacles| {
-        OpsAnswer::refused(format!("the rules stay as they are: {}", obstacles.join("; ")), Value::Null).with("obstacles", json!(obstacles))
+        let reason = format!("the rules stay as they are: {}", obstacles.join("; "));
+        OpsAnswer::of_refusal(&Refusal { reason, obstacles: Some(obstacles), ..Refusal::default() }, Value::Null)
     });
     let keys = siblings::keys(&relay.store, &key).await?;
-    let names = keys.iter().map(PartitionKey::as_str).collect::<Vec<_>>().join(", ");
-    let answer =
-        if keys.len() > 1 { answer.with("notes", json!([format!("rules are on or off for the whole branch: {names}")])) } else { answer };
-    if !is_off {
-        return Ok(answer);
+    if keys.len() > 1 {
+        switched.notes.push(format!("rules are on or off for the whole branch: {}", texts(keys).join(", ")));
     }
-    Ok(answer.with("ended_proposals", json!(end_obsolete(&relay.store, Obsolete::RulesOff, &command.actor, stop_at).await?)))
+    if is_off {
+        switched.ended_proposals = Some(texts(end_obsolete(&relay.store, Obsolete::RulesOff, &command.actor, stop_at).await?));
+    }
+    Ok(answer.and(&switched))
 }
 
-/// A refusal lists all obstacles, one sentence each.
-async fn attempt(relay: &Relay, key: &PartitionKey, on: bool, command: &Command) -> Result<CommandOutcome<Vec<String>>, StoreError> {
+/// A refusal lists all obstacles, one sentence each. `warnings` gets the rules that no request can meet.
+async fn attempt(
+    relay: &Relay,
+    key: &PartitionKey,
+    on: bool,
+    command: &Command,
+    warnings: &mut Vec<String>,
+) -> Result<CommandOutcome<Vec<String>>, StoreError> {
     let store = &relay.store;
     let Some(partition) = partition(store, key).await? else { return Ok(CommandOutcome::Refused(vec![unknown_partition(key)])) };
     let read_version = rule_sets(store).await?.iter().find(|set| set.partition == *key).map(|set| set.version);
@@ -70,6 +80,9 @@ async fn attempt(relay: &Relay, key: &PartitionKey, on: bool, command: &Command)
         },
         false => None,
     };
+    if let Some(snapshot) = &snapshot {
+        *warnings = unmet_on_branch(store, key, &snapshot.rules).await?;
+    }
     let transaction =
         StoreRules { partition: key.clone(), partition_version: partition.version, read_version, snapshot, command: command.clone() };
     Ok(match store.run(&transaction).await? {
@@ -86,11 +99,22 @@ async fn attempt(relay: &Relay, key: &PartitionKey, on: bool, command: &Command)
     })
 }
 
+/// A sentence for each rule that no request can meet in the partitions of this one's branch.
+pub async fn unmet_on_branch(store: &Store, key: &PartitionKey, rules: &Rules) -> Result<Vec<String>, StoreError> {
+    let keys = siblings::keys(store, key).await?;
+    let mut branch = partitions(store).await?;
+    branch.retain(|one| keys.contains(&one.key) && !one.settings.closed);
+    Ok(unmet(rules, &branch.iter().map(|one| Reach::of(&one.settings)).collect::<Vec<_>>()))
+}
+
 /// The rules on the target branch, or all obstacles to turning them on.
 async fn usable_file(relay: &Relay, partition: &Partition) -> Result<Result<Snapshot, Vec<String>>, StoreError> {
     let settings = &partition.settings;
     if settings.closed {
-        return Ok(Err(vec![format!("the partition {} is closed; open it with set_partition first", partition.key)]));
+        return Ok(Err(vec![format!(
+            "the partition {0} is closed; open it with `muster partition set {0} --closed false`",
+            partition.key
+        )]));
     }
     let (keys, all) = (siblings::keys(&relay.store, &partition.key).await?, partitions(&relay.store).await?);
     let conflict = |one: &Partition| Some(format!("in the partition {}, {}", one.key, one.settings.layout().conflict_with_rules()?));
@@ -117,15 +141,20 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
         return Err(Halt::refused(unknown_partition(key)));
     }
     let sets = rule_sets(&relay.store).await?;
-    let found = sets.iter().filter(|set| key.as_ref().is_none_or(|key| set.partition == *key)).map(shown).collect();
-    Ok(OpsAnswer::read("rule_sets", found).with("fenced", is_fenced(&relay.store).await?.into()))
+    let rule_sets = sets.iter().filter(|set| key.as_ref().is_none_or(|key| set.partition == *key)).map(shown).collect();
+    Ok(OpsAnswer::done(&RuleSets { rule_sets, fenced: is_fenced(&relay.store).await? }))
 }
 
-fn shown(set: &RuleSet) -> Value {
-    json!({
-        "partition": set.partition, "commit_sha": set.commit_sha, "confirmed_at": set.confirmed_at, "stale": set.is_stale,
-        "problem": set.problem, "readers": set.rules.readers, "rules": set.rules.rules,
-    })
+fn shown(set: &RuleSet) -> RuleSetView {
+    RuleSetView {
+        partition: set.partition.to_string(),
+        commit_sha: set.commit_sha.clone(),
+        confirmed_at: set.confirmed_at.clone(),
+        stale: set.is_stale,
+        problem: set.problem.clone(),
+        readers: set.rules.readers.iter().map(|readers| json!(readers)).collect(),
+        rules: set.rules.rules.iter().map(|rule| json!(rule)).collect(),
+    }
 }
 
 /// Reads the rules of a partition that has just moved to another branch. Returns a warning if its grants stay stopped.

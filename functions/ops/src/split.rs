@@ -2,7 +2,8 @@
 
 use pipeline::forge::{Kind, PathQuery, ProjectRef};
 use pipeline::relay::Relay;
-use serde_json::{Value, json};
+use serde_json::Value;
+use shared::answers::ops::partitions::Advice;
 use shared::ids::PartitionKey;
 use shared::paths::check_path;
 use shared::read::partitions::{partition, unknown_partition};
@@ -46,5 +47,5 @@ pub async fn split(relay: &Relay, mut fields: Fields) -> Answered {
     }
     let outcome = relay.store.run(&SplitPartition { partition: key, from, folders, command }).await?;
     let answer = OpsAnswer::from_outcome(outcome, |why| OpsAnswer::refused(why, Value::Null));
-    Ok(answer.with("warnings", json!(warnings)).with("notes", json!([NOT_TESTED_TOGETHER])))
+    Ok(answer.and(&Advice { warnings, notes: vec![NOT_TESTED_TOGETHER.to_owned()] }))
 }

@@ -4,11 +4,13 @@ use std::time::Instant;
 
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
-use serde_json::{Value, json};
+use serde_json::json;
+use shared::answers::ops::partitions::{EndedProposals, TargetList};
+use shared::answers::ops::texts;
 use shared::ids::{PartitionKey, TargetKey};
 use shared::read::obsolete_proposals::Obsolete;
 use shared::read::spellings;
-use shared::read::targets::{PAGE_MAX, target, targets};
+use shared::read::targets::{PAGE_MAX, Target, target, targets};
 use shared::transactions::command::CommandOutcome;
 use shared::transactions::set_target::SetTarget;
 
@@ -39,7 +41,8 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     if closed != Some(true) || !answer.is("done") {
         return Ok(answer);
     }
-    Ok(answer.with("ended_proposals", json!(end_obsolete(&relay.store, Obsolete::TargetClosed, &actor, stop_at).await?)))
+    let ended = end_obsolete(&relay.store, Obsolete::TargetClosed, &actor, stop_at).await?;
+    Ok(answer.and(&EndedProposals { ended_proposals: texts(ended) }))
 }
 
 pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
@@ -48,7 +51,6 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
     let limit = fields.limit(PAGE_MAX);
     fields.check()?;
     let found = targets(&relay.store, partition.as_ref(), after.as_ref(), limit).await?;
-    let next = found.last().filter(|_| found.len() == limit as usize).map(|last| last.key.clone());
-    let shown: Vec<Value> = found.iter().map(|one| one.to_json()).collect();
-    Ok(OpsAnswer::read("targets", shown.into()).with("next_after", json!(next)))
+    let next_after = if found.len() == limit as usize { found.last().map(|last| last.key.to_string()) } else { None };
+    Ok(OpsAnswer::done(&TargetList { targets: found.iter().map(Target::view).collect(), next_after }))
 }

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
+use shared::answers::ops::checks::{Findings, TrialPart, TrialState};
 use shared::ids::{ClaimToken, PartitionKey};
 use shared::read::partitions::partition;
 use shared::transactions::command::{Change, CommandOutcome, Concerns};
@@ -42,10 +43,16 @@ pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     let (command, key) = fields.checked(command.zip(key))?;
     let found = partition(&relay.store, &key)
         .await?
-        .ok_or_else(|| Halt::refused(format!("there is no partition {key}; create it with set_partition")))?;
-    let mut after = json!({ "project": found.settings.project, "branches": format!("{SCRATCH_ROOT}*"), "part": part });
+        .ok_or_else(|| Halt::refused(format!("there is no partition {key}; create it with `muster partition set`")))?;
+    let mut after = TrialState {
+        project: found.settings.project.clone(),
+        branches: format!("{SCRATCH_ROOT}*"),
+        part: part.clone(),
+        wrong: None,
+        unseen: None,
+    };
     if command.dry_run {
-        return Ok(OpsAnswer::of_record(CommandOutcome::WouldDo { change: Change { before: Value::Null, after } }));
+        return Ok(OpsAnswer::of_record(CommandOutcome::WouldDo { change: Change { before: Value::Null, after: json!(after) } }));
     }
     let (call, name) = continued.unwrap_or_else(|| (0, ClaimToken::random()));
     let mut trial = Trial::new(&*relay.forge, &found, &name.hex());
@@ -62,9 +69,11 @@ pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     } else {
         (Box::pin(trial.end(ended.ok())).await, (part != MERGE).then(|| MERGE.to_owned()))
     };
-    after["wrong"] = json!(checks.iter().filter(|check| check.is_wrong()).count());
-    after["unseen"] = json!(checks.iter().filter(|check| check.ok.is_none()).count());
+    let Findings { wrong, unseen, checks, .. } = Findings::of(checks);
+    after.wrong = Some(wrong);
+    after.unseen = Some(unseen);
     let concerns = Concerns { partition: Some(key), ..Concerns::default() };
-    let outcome = relay.store.run(&RecordCommand { command, concerns, change: Change { before: Value::Null, after } }).await?;
-    Ok(OpsAnswer::of_record(outcome).with("checks", json!(checks)).with("next", json!(next)))
+    let outcome =
+        relay.store.run(&RecordCommand { command, concerns, change: Change { before: Value::Null, after: json!(after) } }).await?;
+    Ok(OpsAnswer::of_record(outcome).and(&TrialPart { checks, next }))
 }

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
-use serde_json::{Value, json};
+use shared::answers::ops::persons::ForgetAnswer;
+use shared::answers::ops::{Outcome, orders};
 
-use super::look::text;
-use super::operate::{agreed, event, with};
+use super::operate::agreed;
+use super::operate::send::{Answered, order};
+use super::operate::words::{counted, named_in_rules, result, short};
 use super::orders::Signed;
 use crate::client::Client;
 use crate::client::failure::Failure;
@@ -15,6 +17,7 @@ use crate::screen::Screen;
 #[derive(Debug, Args)]
 pub struct Forget {
     /// The person to forget, in any spelling of the name
+    #[arg(value_name = "PERSON")]
     pub subject: String,
     #[command(flatten)]
     pub signed: Signed,
@@ -28,53 +31,57 @@ pub async fn forget(client: &Client, forget: Forget, screen: &Screen) -> Result<
     if !yes && !signed.dry_run {
         agreed(&format!("this replaces the name {subject} permanently"), async || {
             let rehearsal = Signed { reason: signed.reason.clone(), dry_run: true };
-            let (_, rows) = all(client, &subject, &rehearsal, screen).await?;
-            let count: u64 = rows.values().sum();
-            Ok(format!("Permanently replace the name {subject} in {count} rows"))
+            let rows = all(client, &subject, &rehearsal, screen).await?.answer.more.rows;
+            Ok(format!("Permanently replace the name {subject} in {}", records(&rows)))
         })
         .await?;
     }
-    let (answer, rows) = all(client, &subject, &signed, screen).await?;
-    screen.answer(&answer, |screen| {
-        let pseudonym = text(&answer["after"]["pseudonym"]);
-        screen.say(&match text(&answer["outcome"]).as_str() {
-            "dry_run" => "Nothing was changed. The command would change:".to_owned(),
-            "already" => format!("No row contains the name {subject}. Check its spelling in your directory."),
-            _ => format!("The pseudonym {pseudonym} replaces the name {subject}. Changed rows:"),
-        });
-        if !rows.is_empty() {
-            screen.table(&["TABLE", "ROWS"], rows.iter().map(|(table, count)| [table.clone(), count.to_string()]));
+    all(client, &subject, &signed, screen).await?.print(screen, |answer, screen| {
+        let found = &answer.more;
+        let pseudonym = answer.after.as_ref().and_then(|after| after.pseudonym.as_deref()).unwrap_or_default();
+        let records = records(&found.rows);
+        screen.say(&result(
+            if signed.dry_run && found.rows.is_empty() { Outcome::Already } else { answer.outcome },
+            format!("Replaced the name {subject} by {pseudonym} in {records}. The repository and its history keep the name."),
+            format!("replace the name {subject} in {records}."),
+            format!("No record contains the name {subject}. Check its spelling in your directory."),
+        ));
+        if !found.rows.is_empty() && !screen.is_terminal() {
+            screen.table(&["TABLE", "ROWS"], found.rows.iter().map(|(table, count)| [table.clone(), count.to_string()]));
         }
-        super::report::proposals(&answer, screen);
-        let kept: Vec<String> = answer["kept"].as_array().into_iter().flatten().map(text).collect();
-        if !kept.is_empty() {
-            screen.say(&format!(
-                "These files contain the name, and keep it until the accesses of other people in them end: {}",
-                kept.join(", ")
-            ));
+        named_in_rules(&found.named_in_rules, screen);
+        if !found.kept.is_empty() {
+            let ids: Vec<&str> = found.kept.iter().map(|id| short(id, screen)).collect();
+            screen.say(&format!("These grants of other people keep the name until their accesses end: {}", ids.join(", ")));
         }
     });
     Ok(())
 }
 
+fn records(rows: &BTreeMap<String, u64>) -> String {
+    counted(rows.values().sum::<u64>() as usize, "record")
+}
+
 /// One call changes as many rows as its time allows, so it is repeated until no rows are left. Returns the last answer, with the sums of
 /// all calls.
-async fn all(client: &Client, subject: &str, signed: &Signed, screen: &Screen) -> Result<(Value, BTreeMap<String, u64>), Failure> {
-    let (mut rows, mut kept): (BTreeMap<String, u64>, Vec<Value>) = (BTreeMap::new(), Vec::new());
-    let mut after = Value::Null;
+async fn all(client: &Client, subject: &str, signed: &Signed, screen: &Screen) -> Result<Answered<ForgetAnswer>, Failure> {
+    let mut wanted = orders::Forget { subject_id: subject.to_owned(), after: None };
+    let mut rows = BTreeMap::new();
+    let mut kept = Vec::new();
     loop {
-        let members = [("subject_id", json!(subject)), ("after", after)];
-        let mut answer = client.order(with(event("forget", &members), signed)).await?;
-        for (table, count) in answer["rows"].as_object().into_iter().flatten() {
-            *rows.entry(table.clone()).or_default() += count.as_u64().unwrap_or_default();
+        let mut part = order(client, &wanted, signed).await?;
+        for (table, count) in &part.answer.more.rows {
+            *rows.entry(table.clone()).or_default() += count;
         }
-        kept.extend(answer["kept"].as_array().into_iter().flatten().cloned());
-        after = answer["next"].clone();
-        if after.is_null() {
-            answer["rows"] = json!(rows);
-            answer["kept"] = json!(kept);
-            return Ok((answer, rows));
+        kept.extend_from_slice(&part.answer.more.kept);
+        if part.answer.more.next.is_none() {
+            part.update(|answer| {
+                answer.more.rows = rows;
+                answer.more.kept = kept;
+            });
+            return Ok(part);
         }
-        screen.state(&format!("{} rows so far, continuing with {}", rows.values().sum::<u64>(), text(&after)));
+        wanted.after = part.answer.more.next;
+        screen.progress(&format!("So far {}", records(&rows)));
     }
 }

@@ -3,27 +3,25 @@
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use serde::Deserialize;
 use serde_json::{Value, json};
+use shared::answers::ops::persons::{Entry, Lockout, Mention, OffboardAnswer, Offboarded, Revoke};
+use shared::answers::ops::{Outcome, orders};
 
-use super::look::{cells, given, reason, text};
-use super::operate::{event, with};
+use super::operate::send::Answered;
+use super::operate::words::{counted, ended_proposals, form, named_in_rules, sentences, short};
 use super::orders::Signed;
-use super::paged::{Parts, Retries, items};
-use super::{report, watch};
+use super::paged::{InParts, Retries, all_parts, join};
+use super::watch;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::moment::duration;
 use crate::screen::Screen;
 
-const PARTS: Parts = Parts {
-    next: "/next",
-    numbers: &[],
-    lists: &["/requests", "/entries", "/mentions", "/unexplained", "/unreadable", "/refused", "/transient", "/ended_proposals"],
-};
-
 #[derive(Debug, Args)]
 pub struct Offboard {
     /// The person who loses all accesses
+    #[arg(value_name = "PERSON")]
     subject: String,
     #[command(flatten)]
     signed: Signed,
@@ -35,93 +33,181 @@ pub struct Offboard {
     timeout: Option<Duration>,
 }
 
+/// The members of an ended revoke that the command shows.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Ended {
+    operation_id: String,
+    status: String,
+    target_key: String,
+    code: Option<String>,
+    message: Option<String>,
+}
+
 pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> Result<(), Failure> {
     let Offboard { subject, signed, no_wait, timeout } = offboard;
     let ordered = order(client, &subject, &signed, screen).await?;
     if signed.dry_run || no_wait {
-        screen.answer(&ordered, |screen| {
-            let count = items(&ordered["requests"]).len();
-            screen.say(&if signed.dry_run {
-                format!("Nothing was changed. Accesses of {subject} that the command would revoke: {count}")
+        ordered.print(screen, |answer, screen| {
+            let accesses = format!("{} of {subject}", counted(answer.more.requests.len(), "access"));
+            screen.say(&if answer.more.requests.is_empty() {
+                format!("Muster has found no access of {subject} to revoke. If you expected some, check the spelling.")
+            } else if signed.dry_run {
+                format!("Nothing was changed. The command would revoke {accesses}.")
             } else {
-                format!("Revokes under way for {subject}: {count}. Run the command without --no-wait to confirm the result.")
+                format!("Muster is revoking {accesses}. Run the command without --no-wait to confirm the result.")
             });
-            show(&ordered, screen);
+            show(answer, screen);
         });
-        return verdict(&ordered, &["unexplained", "unreadable", "refused"], format!("Muster cannot remove {subject} everywhere"));
+        return verdict(obstacles(&ordered.answer.more), &format!("Muster cannot remove {subject} everywhere"));
     }
-    let ids: Vec<String> = items(&ordered["requests"]).iter().filter_map(|one| given(&one["operation_id"])).collect();
-    let (started, mut retries) = (Instant::now(), Retries::new(true));
-    let ended = loop {
-        match watch::all(client, &ids, timeout.map(|limit| limit.saturating_sub(started.elapsed())), screen).await {
-            Ok(ended) => break ended,
-            Err(failure) => retries.after(failure, screen).await?,
-        }
-    };
-    let mut left = order(client, &subject, &Signed { dry_run: true, ..signed }, screen).await?;
-    let mut refused = items(&ordered["refused"]).to_vec();
-    refused.extend(items(&left["refused"]).iter().filter(|why| !items(&ordered["refused"]).contains(why)).cloned());
-    (left["outcome"], left["refused"], left["ended"]) = (ordered["outcome"].clone(), json!(refused), json!(ended));
-    left["ended_proposals"] = ordered["ended_proposals"].clone();
-    let done = verdict(&left, &["entries", "requests", "unexplained", "unreadable", "refused"], format!("{subject} may still have access"));
-    screen.answer(&left, |screen| {
-        if !ended.is_empty() {
-            let row = |one| [cells(one, &["operation_id", "status", "target_key"]), vec![reason(one).unwrap_or_default()]].concat();
-            let rows: Vec<_> = ended.iter().map(row).collect();
-            screen.table(&["REQUEST", "STATUS", "TARGET", ""], &rows);
-        }
-        if !items(&left["requests"]).is_empty() {
+    let OffboardAnswer { outcome, more: ordered, .. } = ordered.answer;
+    let ended = wait(client, &ordered.requests, timeout, screen).await?;
+    let mut confirmed = order(client, &subject, &Signed { dry_run: true, ..signed }, screen).await?;
+    confirmed.update(|answer| {
+        answer.outcome = outcome;
+        join(ordered.refused, &mut answer.more.refused);
+        answer.more.ended = Some(ended);
+        answer.more.ended_proposals = ordered.ended_proposals;
+    });
+    let left = &confirmed.answer.more;
+    let mut counts = vec![(left.entries.len(), "entry", "on the branch"), (left.requests.len(), "access", "not revoked")];
+    counts.extend(obstacles(left));
+    let done = verdict(counts, &format!("{subject} may still have access"));
+    confirmed.print(screen, |answer, screen| {
+        let ended = left.ended.as_deref().unwrap_or_default();
+        show_ended(ended, screen);
+        if !left.requests.is_empty() {
             screen.say("These accesses are not revoked yet:");
         }
-        show(&left, screen);
-        match (&done, ended.is_empty()) {
-            (Ok(()), _) if !items(&left["mentions"]).is_empty() => {
-                screen.say(&format!("The places give {subject} no access. The mentions are comments, leavers or the person's own record."));
-            }
-            (Ok(()), true) => screen.say(&format!("{subject} has no access and no entry. If you expected some, check the spelling.")),
-            (Ok(()), false) => screen.say(&format!("{subject} has no entry in the places of the target branches any more.")),
-            (Err(_), _) => {}
+        show(answer, screen);
+        if done.is_err() {
+            return;
         }
+        screen.say(&if !left.mentions.is_empty() {
+            format!("The places give {subject} no access. The mentions are comments, leavers or the person's own record.")
+        } else if ended.is_empty() {
+            format!("{subject} has no access and no entry. If you expected some, check the spelling.")
+        } else {
+            format!("{subject} has no entry in the places of the target branches any more.")
+        });
     });
     done
 }
 
-/// Each pass goes through all partitions, so one that cannot be read does not delay the revokes in the others.
-async fn order(client: &Client, subject: &str, signed: &Signed, screen: &Screen) -> Result<Value, Failure> {
-    let event = with(event("offboard", &[("subject_id", json!(subject))]), signed);
-    let (mut sum, mut retries) = (Value::Null, Retries::new(true));
+/// Returns the revokes when all have ended.
+async fn wait(client: &Client, revokes: &[Revoke], timeout: Option<Duration>, screen: &Screen) -> Result<Vec<Value>, Failure> {
+    let ids: Vec<String> = revokes.iter().filter_map(|revoke| revoke.operation_id.clone()).collect();
+    let started = Instant::now();
+    let mut retries = Retries::new(true);
     loop {
-        let progress = |sum: &Value| format!("Entries found so far: {}", items(&sum["entries"]).len());
-        sum = PARTS.added(&sum, PARTS.order(client, event.clone(), screen, progress).await?);
-        match sum["transient"][0].as_str() {
+        match watch::all(client, &ids, timeout.map(|limit| limit.saturating_sub(started.elapsed())), screen).await {
+            Ok(ended) => return Ok(ended.iter().map(|request| json!(request)).collect()),
+            Err(failure) => retries.after(failure, screen).await?,
+        }
+    }
+}
+
+/// Each pass goes through all partitions, so one that cannot be read does not delay the revokes in the others.
+async fn order(client: &Client, subject: &str, signed: &Signed, screen: &Screen) -> Result<Answered<OffboardAnswer>, Failure> {
+    let mut earlier = None;
+    let mut retries = Retries::new(true);
+    loop {
+        let mut sum = all_parts(client, orders::Offboard { subject_id: subject.to_owned(), after: None }, Some(signed), screen).await?;
+        if let Some(earlier) = earlier.take() {
+            sum.update(|answer| orders::Offboard::add(answer, earlier));
+        }
+        match sum.answer.more.transient.first() {
             Some(why) if retries.pause(why, screen).await => {}
             _ => return Ok(sum),
         }
-        (sum["refused"], sum["transient"]) = (json!([]), json!([]));
+        sum.answer.more.refused.clear();
+        sum.answer.more.transient.clear();
+        earlier = Some(sum.answer);
     }
 }
 
-fn show(answer: &Value, screen: &Screen) {
-    let requests: Vec<_> = items(&answer["requests"]).iter().map(|one| cells(one, &["partition", "target_key", "operation_id"])).collect();
-    if !requests.is_empty() {
-        screen.table(&["PARTITION", "TARGET", "REQUEST"], &requests);
+impl InParts for orders::Offboard {
+    fn after(&mut self) -> &mut Option<String> {
+        &mut self.after
     }
-    for entry in items(&answer["entries"]) {
-        screen.say(&format!("on the branch of {}: {} ({})", text(&entry["partition"]), text(&entry["path"]), text(&entry["target_key"])));
+
+    fn next(answer: &OffboardAnswer) -> Option<&String> {
+        answer.more.next.as_ref()
     }
-    for mention in items(&answer["mentions"]) {
-        let [partition, path, line, words] = ["partition", "path", "line", "text"].map(|name| text(&mention[name]));
-        screen.say(&format!("other mention in {partition}: {path}:{line}: {words}"));
+
+    fn add(answer: &mut OffboardAnswer, earlier: OffboardAnswer) {
+        if answer.outcome == Outcome::Already {
+            answer.outcome = earlier.outcome;
+        }
+        let (sum, earlier) = (&mut answer.more, earlier.more);
+        join(earlier.requests, &mut sum.requests);
+        join(earlier.entries, &mut sum.entries);
+        join(earlier.mentions, &mut sum.mentions);
+        join(earlier.unexplained, &mut sum.unexplained);
+        join(earlier.unreadable, &mut sum.unreadable);
+        join(earlier.refused, &mut sum.refused);
+        join(earlier.transient, &mut sum.transient);
+        join(earlier.ended_proposals, &mut sum.ended_proposals);
     }
-    report::sentences("may give access; remove the name there, or add a place for its list", &answer["unexplained"], screen);
-    report::proposals(answer, screen);
-    report::sentences("not read", &answer["unreadable"], screen);
-    report::sentences("not ended", &answer["refused"], screen);
+
+    fn progress(sum: &OffboardAnswer) -> String {
+        format!("So far {} found", counted(sum.more.entries.len(), "entry"))
+    }
 }
 
-/// Fails if one of these lists is not empty.
-fn verdict(answer: &Value, lists: &[&str], message: String) -> Result<(), Failure> {
-    let counts = lists.iter().map(|name| (name, items(&answer[*name]).len())).filter(|(_, count)| *count > 0);
-    let counts: Vec<String> = counts.map(|(name, count)| format!("{name}: {count}")).collect();
-    if counts.is_empty() { Ok(()) } else { Err(Failure::new(Kind::No, format!("{message} ({})", counts.join(", "))).shown()) }
+fn show_ended(ended: &[Value], screen: &Screen) {
+    let row = |request: &Value| {
+        let Ended { operation_id, status, target_key, code, message } = Ended::deserialize(request).unwrap_or_default();
+        let reason = shared::codes::explained(code.as_deref(), message.as_deref()).unwrap_or_default();
+        [short(&operation_id, screen).to_owned(), status, target_key, reason]
+    };
+    if !ended.is_empty() {
+        screen.table(&["REQUEST", "STATUS", "TARGET", ""], ended.iter().map(row));
+    }
+}
+
+fn show(answer: &OffboardAnswer, screen: &Screen) {
+    let found = &answer.more;
+    let row = |revoke: &Revoke| {
+        let id = short(revoke.operation_id.as_deref().unwrap_or_default(), screen);
+        [revoke.partition.clone(), revoke.target_key.clone(), id.to_owned()]
+    };
+    if !found.requests.is_empty() {
+        screen.table(&["PARTITION", "TARGET", "REQUEST"], found.requests.iter().map(row));
+    }
+    for Entry { partition, target_key, path } in &found.entries {
+        screen.say(&format!("on the branch of {partition}: {path} ({target_key})"));
+    }
+    for Mention { partition, path, line, text } in &found.mentions {
+        screen.say(&format!("other mention in {partition}: {path}:{line}: {text}"));
+    }
+    sentences("may give access; remove the name there, or add a place for its list", &found.unexplained, screen);
+    if let Some(Lockout { is_new, sub }) = &found.lockout {
+        let is = if answer.outcome == Outcome::DryRun && *is_new { "would be" } else { "is" };
+        let how = sub.as_ref().map_or("only by name, because no account is bound to it".into(), |sub| format!("with the account {sub}"));
+        screen.say(&format!("The person {is} locked out, {how}. `muster unlock` ends that."));
+    }
+    ended_proposals(&found.ended_proposals, screen);
+    named_in_rules(&found.named_in_rules, screen);
+    sentences("not read", &found.unreadable, screen);
+    sentences("not ended", &found.refused, screen);
+}
+
+/// A number of things, their noun, and what is wrong with them.
+type Count = (usize, &'static str, &'static str);
+
+fn obstacles(found: &Offboarded) -> Vec<Count> {
+    vec![
+        (found.unexplained.len(), "mention", "not explained by a place"),
+        (found.unreadable.len(), "file", "not read"),
+        (found.refused.len(), "step", "not done"),
+    ]
+}
+
+/// Fails unless all counts are 0.
+fn verdict(counts: Vec<Count>, message: &str) -> Result<(), Failure> {
+    let words = |(count, noun, state): Count| format!("{} {} {state}", counted(count, noun), form(count, "is", "are"));
+    let found: Vec<String> = counts.into_iter().filter(|(count, ..)| *count > 0).map(words).collect();
+    if found.is_empty() { Ok(()) } else { Err(Failure::new(Kind::No, format!("{message}: {}", found.join(", "))).shown()) }
 }

@@ -3,21 +3,60 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
+use serde::Serialize;
 
 /// Reason for the audit, which also stores the caller's name
-#[derive(Debug, Args)]
+#[derive(Debug, Args, Serialize)]
 pub struct Signed {
     /// Reason, which the audit stores with your name
     #[arg(long, short = 'm', value_name = "TEXT")]
     pub reason: String,
     /// Change nothing, only show what the command would do
     #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub dry_run: bool,
+}
+
+#[derive(Debug, Args)]
+pub struct WhichPartition {
+    /// Name of the partition [default: default]
+    #[arg(long, value_name = "NAME")]
+    partition: Option<String>,
+    #[arg(hide = true, value_name = "PARTITION", conflicts_with = "partition")]
+    positional: Option<String>,
+}
+
+impl WhichPartition {
+    pub fn given(&self) -> Option<&str> {
+        self.partition.as_deref().or(self.positional.as_deref())
+    }
+
+    pub fn name(&self) -> String {
+        self.given().unwrap_or("default").to_owned()
+    }
+}
+
+// The partition that a command creates or changes. It has no default.
+#[derive(Debug, Args)]
+pub struct NamedPartition {
+    /// Name of the partition
+    #[arg(value_name = "PARTITION", required_unless_present = "partition")]
+    positional: Option<String>,
+    /// The same as PARTITION
+    #[arg(long, value_name = "NAME", conflicts_with = "positional")]
+    partition: Option<String>,
+}
+
+impl NamedPartition {
+    pub fn name(&self) -> String {
+        self.positional.clone().or_else(|| self.partition.clone()).unwrap_or_default()
+    }
 }
 
 #[derive(Debug, Args)]
 pub struct Unlock {
     /// The person who is locked out, in any spelling of the name
+    #[arg(value_name = "PERSON")]
     pub subject: String,
     #[command(flatten)]
     pub signed: Signed,
@@ -26,6 +65,7 @@ pub struct Unlock {
 #[derive(Debug, Args)]
 pub struct Bind {
     /// The person, as the account's tokens name them
+    #[arg(value_name = "PERSON")]
     pub subject: String,
     /// The claim iss of the account's tokens
     #[arg(long, value_name = "URL")]
@@ -40,6 +80,7 @@ pub struct Bind {
 #[derive(Debug, Args)]
 pub struct Ending {
     /// Number of the batch
+    #[arg(value_name = "BATCH")]
     pub batch_id: String,
     #[command(flatten)]
     pub signed: Signed,
@@ -54,6 +95,7 @@ pub struct Ending {
 #[derive(Debug, Args)]
 pub struct OnBatch {
     /// Number of the batch
+    #[arg(value_name = "BATCH")]
     pub batch_id: String,
     #[command(flatten)]
     pub signed: Signed,
@@ -69,22 +111,22 @@ pub struct Accept {
 }
 
 #[derive(Debug, Args)]
+#[command(mut_arg("partition", |option| option.help("Only this partition [default: all]")))]
 pub struct Round {
-    /// Only this partition [default: all]
-    pub partition: Option<String>,
-    /// Claim at most this number of requests
+    #[command(flatten)]
+    pub which: WhichPartition,
+    /// Take at most this number of requests
     #[arg(long, value_name = "NUMBER")]
     pub max_requests: Option<u32>,
-    /// Only show the requests that the round would claim
+    /// Only show the requests that the round would take
     #[arg(long)]
     pub dry_run: bool,
 }
 
 #[derive(Debug, Args)]
 pub struct Plan {
-    /// Name of the partition
-    #[arg(default_value = "default")]
-    pub partition: String,
+    #[command(flatten)]
+    pub which: WhichPartition,
 }
 
 #[derive(Debug, Args)]
@@ -95,11 +137,10 @@ pub struct Why {
 
 #[derive(Debug, Args)]
 pub struct Pause {
-    /// Name of the partition
-    #[arg(default_value = "default")]
-    pub partition: String,
+    #[command(flatten)]
+    pub which: WhichPartition,
     /// Pause all partitions, of all repositories and branches
-    #[arg(long, conflicts_with = "partition")]
+    #[arg(long, conflicts_with_all = ["partition", "positional"])]
     pub all: bool,
     #[command(flatten)]
     pub signed: Signed,
@@ -113,9 +154,11 @@ pub struct Pause {
 
 #[derive(Debug, Args)]
 pub struct Resume {
-    /// Name of the partition
-    #[arg(default_value = "default")]
-    pub partition: String,
+    #[command(flatten)]
+    pub which: WhichPartition,
+    /// Resume all partitions, except those that Muster has paused because of a fault
+    #[arg(long, conflicts_with_all = ["partition", "positional"])]
+    pub all: bool,
     #[command(flatten)]
     pub signed: Signed,
 }
@@ -123,6 +166,7 @@ pub struct Resume {
 #[derive(Debug, Args)]
 pub struct Recover {
     /// Id of the FAILED request; a REJECTED request can only wait again
+    #[arg(value_name = "ID")]
     pub operation_id: String,
     /// New state of the request; before `closed` and `merged`, Muster checks Git
     #[arg(long)]
@@ -143,7 +187,7 @@ pub struct Audit {
     /// Check the newest ended requests, as the schedule does each hour
     #[arg(long)]
     pub newest: bool,
-    /// Continue after this request: `next` of the previous answer
+    /// Continue where the previous audit has stopped; it prints this value
     #[arg(long, value_name = "REQUEST")]
     pub after: Option<String>,
     /// Compare the batches before this one with Git
@@ -161,24 +205,29 @@ pub enum Partition {
     /// Create or change a partition; omitted settings do not change
     Set(Box<SetPartition>),
     /// Move folders, with their waiting changes, into a new partition on the same branch
-    Split {
-        /// Name of the new partition
-        partition: String,
-        /// A folder or a file, such as apps/production/, but no pattern; repeat the option for several
-        #[arg(long = "folder", value_name = "PATH", required = true)]
-        folders: Vec<String>,
-        /// The partition that has the folders now
-        #[arg(long, value_name = "PARTITION", default_value = "default")]
-        from: String,
-        #[command(flatten)]
-        signed: Signed,
-    },
+    Split(SplitPartition),
 }
 
 #[derive(Debug, Args)]
+#[command(override_usage = "muster partition split [OPTIONS] --folder <PATH> --reason <TEXT> <PARTITION>")]
+pub struct SplitPartition {
+    #[command(flatten)]
+    pub named: NamedPartition,
+    /// A folder or a file, such as apps/production/, but no pattern; repeat the option for several
+    #[arg(long = "folder", value_name = "PATH", required = true)]
+    pub folders: Vec<String>,
+    /// The partition that has the folders now
+    #[arg(long, value_name = "PARTITION", default_value = "default")]
+    pub from: String,
+    #[command(flatten)]
+    pub signed: Signed,
+}
+
+#[derive(Debug, Args)]
+#[command(override_usage = "muster partition set [OPTIONS] --reason <TEXT> <PARTITION>")]
 pub struct SetPartition {
-    /// Name of the partition
-    pub partition: String,
+    #[command(flatten)]
+    pub named: NamedPartition,
     /// Path of the project on the forge, such as acme/access
     #[arg(long)]
     pub project: Option<String>,
@@ -234,7 +283,7 @@ pub enum Target {
     /// Show targets and their settings
     List {
         /// Only targets of this partition
-        #[arg(long)]
+        #[arg(long, value_name = "NAME")]
         partition: Option<String>,
     },
     /// Create or change a target; omitted settings do not change
@@ -246,7 +295,7 @@ pub struct SetTarget {
     /// Name of the target
     pub target: String,
     /// Partition of the target
-    #[arg(long)]
+    #[arg(long, value_name = "NAME")]
     pub partition: Option<String>,
     /// Largest number of accesses, or `none` for no limit
     #[arg(long, value_name = "NUMBER")]

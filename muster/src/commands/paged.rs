@@ -1,11 +1,16 @@
 //! Repeats an order that the server carries out in parts, and adds the answers up. After an interruption it continues at the same part.
 
 use std::collections::HashSet;
+use std::hash::Hash;
 use std::time::Duration;
 
-use serde_json::{Map, Value, json};
+use serde::Deserialize;
+use serde_json::Value;
+use shared::answers::ops::Refusal;
+use shared::answers::ops::orders::Order;
 
-use super::look::text;
+use super::operate::send::{Answered, send};
+use super::orders::Signed;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
@@ -37,95 +42,73 @@ impl Retries {
     /// Waits for the next try, or returns the failure if it is final.
     pub async fn after(&mut self, failure: Failure, screen: &Screen) -> Result<(), Failure> {
         self.has_reached |= !failure.is_unsent;
-        let is_transient = failure.kind() == Kind::Unavailable || failure.to_json()["is_transient"] == true;
+        let refusal = Refusal::deserialize(failure.to_json()).unwrap_or_default();
+        let is_transient = failure.kind() == Kind::Unavailable || refusal.is_transient == Some(true);
         if self.has_reached && is_transient && self.pause(failure.message(), screen).await { Ok(()) } else { Err(failure) }
     }
 }
 
-/// The members of an answer, as JSON pointers.
-pub struct Parts {
-    /// Where the next call continues.
-    pub next: &'static str,
-    pub numbers: &'static [&'static str],
-    pub lists: &'static [&'static str],
-}
+/// An order that the server carries out in parts.
+pub trait InParts: Order {
+    /// Where the order begins.
+    fn after(&mut self) -> &mut Option<String>;
 
-impl Parts {
-    /// The last answer, with the numbers and lists of all answers.
-    pub async fn order(
-        &self,
-        client: &Client,
-        mut event: Map<String, Value>,
-        screen: &Screen,
-        progress: fn(&Value) -> String,
-    ) -> Result<Value, Failure> {
-        let (mut sum, mut retries) = (Value::Null, Retries::new(false));
-        loop {
-            let answer = match client.order(event.clone()).await {
-                Ok(answer) => answer,
-                Err(failure) => {
-                    retries.after(failure, screen).await?;
-                    continue;
-                }
-            };
-            retries.has_reached = true;
-            let has_adopted = answer["after"]["adopted"].as_u64() > Some(0);
-            sum = self.added(&sum, answer);
-            let Some(next) = sum.pointer(self.next).filter(|next| !next.is_null()) else { return Ok(sum) };
-            let why = format!("the server does not get past {}", text(next));
-            if has_adopted || event.get("after") != Some(next) {
-                retries.made = 0;
-            } else if !retries.pause(&why, screen).await {
-                return Err(Failure::new(Kind::No, format!("the command did not finish: {why}; run it again")).with(sum));
-            }
-            event.insert("after".to_owned(), next.clone());
-            screen.progress(&progress(&sum));
-        }
+    /// Where the next order continues. `None`: this is the last part.
+    fn next(answer: &Self::Answer) -> Option<&String>;
+
+    /// Whether the server has made progress, although it may not have finished the part.
+    fn has_stored(_answer: &Self::Answer) -> bool {
+        false
     }
 
-    pub fn added(&self, earlier: &Value, mut answer: Value) -> Value {
-        for pointer in self.numbers {
-            if let Some(before) = earlier.pointer(pointer).and_then(Value::as_u64) {
-                let member = member(&mut answer, pointer);
-                *member = json!(before + member.as_u64().unwrap_or_default());
+    /// Adds the numbers and lists of the earlier parts.
+    fn add(answer: &mut Self::Answer, earlier: Self::Answer);
+
+    fn progress(sum: &Self::Answer) -> String;
+}
+
+/// The last answer, with the numbers and lists of all answers.
+pub async fn all_parts<O: InParts>(
+    client: &Client,
+    mut order: O,
+    signed: Option<&Signed>,
+    screen: &Screen,
+) -> Result<Answered<O::Answer>, Failure> {
+    let mut earlier = None;
+    let mut retries = Retries::new(false);
+    loop {
+        let mut sum = match send(client, &order, signed).await {
+            Ok(part) => part,
+            Err(failure) => {
+                retries.after(failure, screen).await?;
+                continue;
             }
+        };
+        retries.has_reached = true;
+        let has_stored = O::has_stored(&sum.answer);
+        if let Some(earlier) = earlier.take() {
+            sum.update(|answer| O::add(answer, earlier));
         }
-        for pointer in self.lists {
-            if let Some(before) = earlier.pointer(pointer).and_then(Value::as_array) {
-                let (member, seen): (_, HashSet<&Value>) = (member(&mut answer, pointer), before.iter().collect());
-                *member = before.iter().chain(items(member).iter().filter(|item| !seen.contains(item))).cloned().collect();
-            }
+        let Some(next) = O::next(&sum.answer).cloned() else { return Ok(sum) };
+        let why = "the server does not get further in the branch";
+        if has_stored || order.after().as_ref() != Some(&next) {
+            retries.made = 0;
+        } else if !retries.pause(why, screen).await {
+            return Err(Failure::new(Kind::No, format!("the command did not finish: {why}; run it again")).with(sum.document));
         }
-        if answer["outcome"] == "already" && !earlier.is_null() {
-            answer["outcome"] = earlier["outcome"].clone();
-        }
-        answer
+        *order.after() = Some(next);
+        screen.progress(&O::progress(&sum.answer));
+        earlier = Some(sum.answer);
     }
 }
 
-/// Creates the member if it is missing.
-fn member<'a>(answer: &'a mut Value, pointer: &str) -> &'a mut Value {
-    pointer.split('/').skip(1).fold(answer, |parent, name| &mut parent[name])
+/// Puts the earlier items before those of the list that are new.
+pub fn join<T: Eq + Hash>(earlier: Vec<T>, list: &mut Vec<T>) {
+    let seen: HashSet<&T> = earlier.iter().collect();
+    list.retain(|item| !seen.contains(item));
+    list.splice(..0, earlier);
 }
 
 pub fn items(list: &Value) -> &[Value] {
     list.as_array().map_or(&[], Vec::as_slice)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_answers_of_all_parts_are_added_up() {
-        let parts = Parts { next: "/next", numbers: &["/after/adopted", "/held"], lists: &["/unreadable", "/refused"] };
-        let answers = [
-            json!({ "outcome": "already", "after": null, "held": 1, "unreadable": ["a"], "next": "1" }),
-            json!({ "outcome": "done", "after": { "adopted": 2 }, "held": 2, "unreadable": ["a", "b"], "refused": ["r"], "next": "2" }),
-            json!({ "outcome": "already", "after": null, "held": 4, "unreadable": ["c"], "next": null }),
-        ];
-        let sum = answers.into_iter().fold(Value::Null, |sum, answer| parts.added(&sum, answer));
-        let all = json!({ "outcome": "done", "after": { "adopted": 2 }, "held": 7, "unreadable": ["a", "b", "c"], "refused": ["r"], "next": null });
-        assert_eq!(sum, all);
-    }
 }

@@ -1,53 +1,66 @@
 //! `muster doctor --trial`: tries on scratch branches what Muster assumes of the forge.
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
+use shared::answers::ops::checks::Findings;
+use shared::answers::ops::orders;
 
-use super::look::{given, text};
-use super::operate::{agreed, event};
-use super::paged::items;
-use super::report;
+use super::operate::checks::{list_checks, show_problems};
+use super::operate::send::order;
+use super::operate::words::counted;
+use super::operate::{self, agreed};
+use super::orders::Signed;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
 pub struct Trial {
-    /// Instead of the checks: commit, open, close and merge on scratch branches in this partition's project [default: default]
-    #[arg(long, value_name = "PARTITION", num_args = 0..=1, default_missing_value = "default")]
-    pub trial: Option<String>,
+    /// Instead of the checks: commit, open, close and merge on scratch branches in the project of a partition
+    #[arg(long, value_name = "PARTITION", num_args = 0..=1)]
+    trial: Option<Option<String>>,
+    /// The partition of the trial [default: default]
+    #[arg(long, value_name = "NAME", requires = "trial")]
+    partition: Option<String>,
     /// Do not ask for confirmation of the trial
     #[arg(long, short, requires = "trial")]
-    pub yes: bool,
+    yes: bool,
 }
 
-pub async fn trial(client: &Client, partition: &str, yes: bool, screen: &Screen) -> Result<(), Failure> {
-    let order = |name: &'static str, value: Value| {
-        client.order(event("trial", &[("partition", json!(partition)), ("reason", json!("trial by an operator")), (name, value)]))
-    };
+pub async fn doctor(client: &Client, options: Trial, screen: &Screen) -> Result<(), Failure> {
+    match (options.trial, options.partition) {
+        (None, _) => operate::doctor(client, screen).await,
+        (Some(Some(_)), Some(_)) => Err(Failure::new(Kind::Usage, "name the partition only once, with --partition")),
+        (Some(one), other) => trial(client, one.or(other).unwrap_or_else(|| "default".to_owned()), options.yes, screen).await,
+    }
+}
+
+async fn trial(client: &Client, partition: String, yes: bool, screen: &Screen) -> Result<(), Failure> {
+    let signed = |dry_run| Signed { reason: "trial by an operator".to_owned(), dry_run };
+    let mut wanted = orders::Trial { partition, part: None };
     if !yes {
         agreed("this writes to scratch branches on the forge", async || {
-            let rehearsal = order("dry_run", json!(true)).await?;
-            let (branches, project) = (text(&rehearsal["after"]["branches"]), text(&rehearsal["after"]["project"]));
-            Ok(format!("Make, merge and delete branches {branches} in {project}, which can start its pipelines"))
+            let scratch = order(client, &wanted, &signed(true)).await?.answer.after.unwrap_or_default();
+            Ok(format!("Make, merge and delete branches {} in {}, which can start its pipelines", scratch.branches, scratch.project))
         })
         .await?;
     }
-    let (mut checks, mut part) = (Vec::new(), None);
+    let mut checks = Vec::new();
     loop {
-        let answer = order("part", json!(part)).await?;
-        checks.extend(items(&answer["checks"]).iter().cloned());
-        part = given(&answer["next"]);
-        if part.is_none() {
+        let part = order(client, &wanted, &signed(false)).await?.answer.more;
+        checks.extend(part.checks);
+        wanted.part = part.next;
+        if wanted.part.is_none() {
             break;
         }
     }
-    let count = |ok: Value| checks.iter().filter(|check| check["ok"] == ok).count();
-    let (wrong, unseen) = (count(json!(false)), count(Value::Null));
-    let found = json!({ "healthy": wrong + unseen == 0, "wrong": wrong, "unseen": unseen, "checks": checks });
-    screen.answer(&json!({ "trial": found }), |screen| report::doctor(&found, screen));
-    if wrong + unseen == 0 {
+    let mut found = Findings::of(checks);
+    found.healthy &= found.unseen == 0;
+    screen.answer(&json!({ "trial": found }), |screen| {
+        if screen.is_terminal() { show_problems(&found, screen) } else { list_checks(&found.checks, screen) }
+    });
+    if found.healthy {
         return Ok(());
     }
-    Err(Failure::new(Kind::No, format!("assumptions that do not hold: {wrong}; steps that did not end: {unseen}")).shown())
+    Err(Failure::new(Kind::No, format!("{} failed, and {} did not end", counted(found.wrong, "step"), found.unseen)).shown())
 }

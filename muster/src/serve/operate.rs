@@ -4,8 +4,12 @@
 use std::time::Instant;
 
 use adapters::problem::{Problem, ProblemType};
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use shared::StoreError;
+use shared::answers::ops::orders::{Doctor, Log, Order, Round};
+use shared::answers::ops::rounds::RoundsAnswer;
+use shared::answers::ops::{Outcome, Refusal};
 use shared::ids::{PartitionKey, Principal};
 use shared::read::partitions::partitions;
 use shared::read::rules::rule_sets;
@@ -19,18 +23,30 @@ const INVALID_REQUEST: ProblemType = ProblemType { status: 400, name: "invalid-r
 const UNAVAILABLE: ProblemType = ProblemType { status: 503, name: "unavailable", title: "The database cannot be reached" };
 const RETRY_S: u32 = 5;
 
+/// The member of an event that decides who may send it. `ops` reports an action that is no text.
+#[derive(Default, Deserialize)]
+struct Heading {
+    action: String,
+}
+
 /// Carries out one order, with the caller as its actor.
 ///
 /// # Errors
 /// The problem to answer. A refusal because of the state is no problem, but an answer with the outcome `refused`.
 pub async fn order(background: &Background, caller: &Identity, warnings: &[String], body: &[u8]) -> Result<Value, Problem> {
-    let mut parsed = serde_json::from_slice::<Map<String, Value>>(body).ok();
-    let is_allowed = match parsed.as_mut().filter(|event| !caller.is_operator && event.get("action") == Some(&json!("log"))) {
-        Some(event) => limit_to_reader(&background.store, caller, event).await.map_err(|error| unavailable(error.into()))?,
-        None => caller.is_operator,
+    let document: Value = serde_json::from_slice(body).unwrap_or_default();
+    let Heading { action } = Heading::deserialize(&document).unwrap_or_default();
+    let mut parsed = if let Value::Object(event) = document { Some(event) } else { None };
+    let is_allowed = match &mut parsed {
+        Some(event) if !caller.is_operator && action == Log::ACTION => {
+            limit_to_reader(&background.store, caller, event).await.map_err(|error| unavailable(error.into()))?
+        }
+        _ => caller.is_operator,
     };
     if !is_allowed {
-        if let Some(event) = parsed.filter(|event| event.get("action") == Some(&json!("get"))) {
+        if action == "get"
+            && let Some(event) = parsed
+        {
             return checked(ops::get_for(&background.relay(), caller, event).await.map_err(|error| unavailable(error.into()))?);
         }
         let refusal = NOT_AN_OPERATOR.because(format!(
@@ -42,20 +58,19 @@ pub async fn order(background: &Background, caller: &Identity, warnings: &[Strin
     let Some(mut event) = parsed else {
         return Err(invalid(vec![r#"the body is not a JSON object such as {"action":"status"}"#.to_owned()]));
     };
-    if event.get("actor").is_some_and(|actor| *actor != json!(caller.principal)) {
+    if event.remove("actor").is_some_and(|actor| actor != json!(caller.principal)) {
         return Err(invalid(vec![format!("actor must be the caller, {}; omit it", caller.principal)]));
     }
-    if event.get("action") == Some(&json!("round")) {
+    if action == Round::ACTION {
         event.remove("action");
-        event.remove("actor");
         return round(background, caller, event).await;
     }
     event.insert("actor".to_owned(), json!(caller.principal));
     event.insert("actor_person".to_owned(), json!(caller.person));
-    let mut event = Value::Object(event);
-    if event["action"] == "doctor" {
-        event["notifies"] = background.notifies.into();
+    if action == Doctor::ACTION {
+        event.insert("notifies".to_owned(), background.notifies.into());
     }
+    let mut event = Value::Object(event);
     if let Some(provider) = &background.provider {
         ops::note_sign_in(&mut event, provider);
     }
@@ -63,8 +78,8 @@ pub async fn order(background: &Background, caller: &Identity, warnings: &[Strin
 }
 
 fn checked(answer: Value) -> Result<Value, Problem> {
-    match answer["problems"].as_array() {
-        Some(problems) => Err(invalid(problems.iter().filter_map(|one| one.as_str().map(str::to_owned)).collect())),
+    match Refusal::deserialize(&answer).unwrap_or_default().problems {
+        Some(problems) => Err(invalid(problems)),
         None => Ok(answer),
     }
 }
@@ -85,7 +100,7 @@ async fn round(background: &Background, caller: &Identity, mut event: Map<String
     if !answer.problems.is_empty() {
         return Err(invalid(answer.problems));
     }
-    Ok(json!({ "action": "round", "outcome": "done", "rounds": answer.rounds }))
+    Ok(json!(RoundsAnswer { action: Round::ACTION.to_owned(), outcome: Outcome::Done, rounds: answer.rounds }))
 }
 
 fn invalid(errors: Vec<String>) -> Problem {

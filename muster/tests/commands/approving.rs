@@ -174,7 +174,10 @@ async fn a_reader_sees_who_approved_and_both_parties_read_that_a_request_shorten
     company.run("ann", &format!("watch {id}"), 0).await;
     company.told("The grant of wiki for ann@x.org ends on 20").await;
     has(&company.run("rita", "accesses --target wiki", 0).await.out, &["\tbob@x.org\thandbook\n"]);
-    has(&company.run("rita", "log --person BOB@x.org --target wiki", 0).await.out, &["\tbob@x.org\tapprove\t", "\tann@x.org\twiki\n"]);
+    has(
+        &company.run("rita", "log --person BOB@x.org --target wiki", 0).await.out,
+        &["\tbob@x.org\tapprove\t", "\tann@x.org\twiki\tgrant\t"],
+    );
     has(&company.run("bob", "log", 3).await.err, &["bob@x.org is not an operator"]);
     company.run("rita", "pause --reason audit", 3).await;
     company.journey.world.sql("INSERT INTO audit_record (dedup_key, action, actor) VALUES ('whole', 'offboard', 'olga')", ()).await;

@@ -76,7 +76,7 @@ async fn the_log_is_a_table_a_document_or_a_spreadsheet() {
     let newest = server.run(&["log"]).await;
     assert!(newest.out.lines().count() == 50 && newest.err.contains("--all"), "{newest:?}");
     let first: Vec<&str> = newest.out.lines().next().expect("a line").split('\t').skip(2).collect();
-    assert_eq!(first, ["pause", "default", "", "", "=freeze, \"now\"", "", ""]);
+    assert_eq!(first, ["pause", "default", "", "", "=freeze, \"now\"", "", "", "", "", ""]);
     let paused = server.run(&["log", "--json", "--since", "1h", "--action", "pause", "--partition", "default"]).await;
     assert_eq!((paused.json().as_array().map(Vec::len), &paused.json()[0]["action"], paused.err.as_str()), (Some(1), &json!("pause"), ""));
     let day = server.run(&["log", "--all", "--actor", "portal", "--since", "2020-03-01", "--until", "2020-03-01"]).await;
@@ -89,4 +89,35 @@ async fn the_log_is_a_table_a_document_or_a_spreadsheet() {
         assert!(wrong.code == Some(2) && wrong.out.is_empty(), "{flag}: {wrong:?}");
     }
     assert_eq!(server.end().await, Some(0));
+}
+
+#[tokio::test]
+async fn the_log_tells_a_grant_from_a_revoke_and_keeps_role_and_value() {
+    let journey = Journey::new().await;
+    journey.forge.push_as("kim", "main", &[("access/shop.yaml", Some("owner: kim\n"))], "Add a file").await.expect("a push");
+    let server = Server::start(&journey, &[]).await;
+    let command = async |line: &str| {
+        let mut command = muster(&line.split(' ').chain(["--url", &server.url]).collect::<Vec<_>>());
+        command.current_dir("/");
+        run(command).await
+    };
+    for line in ["grant ann db --role reader --wait", "revoke ann db --wait", "set access/shop.yaml owner=zoe@example.com --wait"] {
+        let done = command(line).await;
+        assert_eq!(done.code, Some(0), "{line}: {done:?}");
+    }
+    journey.world.sql("DELETE FROM operation_content", ()).await;
+    for (action, end) in [
+        ("grant", "\tann\tdb\tgrant\treader\t\n"),
+        ("revoke", "\tann\tdb\trevoke\t\t\n"),
+        ("change", "\tchange\taccess/shop.yaml: owner = zoe@example.com\t\n"),
+    ] {
+        let found = command(&format!("log --action {action}")).await.out;
+        assert!(found.lines().count() == 1 && found.contains("\tadmit\t") && found.ends_with(end), "{action}: {found:?}");
+    }
+    assert_eq!(command("log --action admit").await.out.lines().count(), 3);
+    let unknown = command("log --action grants").await;
+    assert!(unknown.code == Some(2) && unknown.err.contains("grant, revoke, change, abort"), "{unknown:?}");
+
+    assert_eq!(command("forget zoe@example.com -m left --yes").await.code, Some(0));
+    assert!(!command("log --json").await.out.contains("zoe@"));
 }

@@ -34,9 +34,9 @@ async fn audit_and_drift_fail_until_the_accesses_and_the_branch_agree() {
     for command in ["audit", "drift"] {
         expect(server.run(&[command]).await, 1, "ann\tdb");
     }
-    expect(server.run(&["adopt", "-m", "given by hand"]).await, 0, "Adopted: 1");
+    expect(server.run(&["adopt", "-m", "given by hand"]).await, 0, "Adopted 1 access.");
     for command in ["audit", "drift"] {
-        expect(server.run(&[command]).await, 0, "0 of them differ");
+        expect(server.run(&[command]).await, 0, "none differs");
     }
     push(&journey, "access/db/ann.json", None).await;
     for command in ["drift", "audit"] {
@@ -56,7 +56,7 @@ async fn audit_and_drift_fail_until_the_accesses_and_the_branch_agree() {
 async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry() {
     let journey = Journey::new().await;
     let server = Server::start(&journey, &[]).await;
-    expect(set_places(&server, PLACES).await, 0, "done");
+    expect(set_places(&server, PLACES).await, 0, "Changed the partition");
     expect(server.run(&["partition", "list"]).await, 0, "\tteams/{target_key}.yaml\t");
     expect(server.run(&["drift"]).await, 1, "no match: ");
     push(&journey, "teams/core.yaml", Some("# ann has the spare key\nleads: []\nmembers: [ann, ben]\n")).await;
@@ -67,7 +67,7 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
 
     // Muster has no record of this entry.
     push(&journey, "teams/broken.yaml", Some("members: [ann, cy]\n")).await;
-    expect(server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await, 0, "would revoke: 2");
+    expect(server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await, 0, "would revoke 2 accesses of ann");
     expect(server.run(&["offboard", "ann", "-m", "left"]).await, 0, "other mention in default: teams/core.yaml:1");
     assert_eq!(journey.file_on_main("teams/broken.yaml").as_deref(), Some("members: [cy]"));
     assert_eq!(journey.file_on_main("teams/core.yaml").as_deref(), Some("# ann has the spare key\nleads: []\nmembers: [ben]"));
@@ -90,11 +90,11 @@ async fn a_revoke_and_an_offboard_reach_the_end_of_a_chain_beside_an_empty_item(
         { "path": "teams/all/{target_key}.yaml", "at": ["members"], "requires": "org" },
         { "path": "teams/all/{target_key}.yaml", "at": ["mentors"], "role": "mentors", "requires": "{target_key}" },
     ]);
-    expect(set_places(&server, &places.to_string()).await, 0, "done");
+    expect(set_places(&server, &places.to_string()).await, 0, "Changed the partition");
     push(&journey, "teams/members.yaml", Some("members:\n- ann\n- ben\n- kim\n")).await;
     push(&journey, "teams/all/web.yaml", Some("members:\n- ann\n- ben\n- kim\nmentors:\n- ann\n- ben\n- kim\n")).await;
     push(&journey, "teams/all/new.yaml", Some("members:\n  - \"\"\n")).await;
-    expect(server.run(&["adopt", "-m", "given by hand"]).await, 0, "Adopted: 6");
+    expect(server.run(&["adopt", "-m", "given by hand"]).await, 0, "Adopted 6 accesses");
 
     expect(server.run(&["offboard", "kim", "-m", "left"]).await, 0, "no entry");
     expect(server.run(&["revoke", "ben", "org", "--wait"]).await, 0, "MERGED");
@@ -144,11 +144,11 @@ async fn adopt_and_offboard_continue_after_a_lost_answer_and_a_failing_forge() {
     journey.forge.inject(Fault::broken("GET", "repository/tree", false).times(2));
     let adopted = run(muster(&["--url", &losing_first_answer(&server).await, "adopt", "-m", "given by hand"])).await;
     assert_eq!(adopted.err.matches("Trying again").count(), 2, "{adopted:?}");
-    expect(adopted, 0, "Adopted: 1");
+    expect(adopted, 0, "Adopted 1 access.");
 
     push(&journey, "access/web/ann.json", Some("{}\n")).await;
     journey.forge.inject(Fault::broken("GET", "repository/tree", false).times(2));
-    expect(server.run(&["offboard", "ann", "-m", "left", "--no-wait"]).await, 0, "Revokes under way for ann: 2");
+    expect(server.run(&["offboard", "ann", "-m", "left", "--no-wait"]).await, 0, "is revoking 2 accesses of ann");
 
     let url = server.url.clone();
     server.end().await;

@@ -74,7 +74,10 @@ async fn texts_stay_texts_and_a_condition_is_checked() {
 async fn a_job_lands_in_the_new_partition_after_a_split() {
     let (journey, server) = serving(&[(SHOP, "tag: v1\n")]).await;
     let split = server.run(&["partition", "split", "production", "--folder", "apps/production", "--reason", "reviews"]).await;
-    assert!(split.code == Some(0) && split.out.contains("!apps/production/") && split.out.contains("not tested together"), "{split:?}");
+    assert!(
+        split.code == Some(0) && split.out.contains("(without apps/production/)") && split.out.contains("not tested together"),
+        "{split:?}"
+    );
     assert!(!split.out.contains("Warning"), "{split:?}");
     let paused = server.run(&["pause", "--reason", "only the other folders wait"]).await;
     assert_eq!(paused.out, "Paused `default`. `production` still runs; `muster pause --all` stops all.\n", "{paused:?}");

@@ -103,7 +103,7 @@ async fn an_offboarded_operator_can_neither_order_nor_read_metrics_until_unlock(
         ("ann", "offboard bob@x.org -m left", 0, "is locked out"),
         ("bob", "unlock bob@x.org -m back", 3, "locked out"),
         ("bob", "round", 3, "locked out"),
-        ("ann", "unlock Bob@x.org -m back", 0, "done"),
+        ("ann", "unlock Bob@x.org -m back", 0, "may use Muster again"),
         ("bob", bind.as_str(), 0, "cy@x.org"),
         ("bob", "offboard ann@x.org -m left", 0, "with the account ann"),
     ] {

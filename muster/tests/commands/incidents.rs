@@ -106,7 +106,7 @@ async fn a_pause_and_a_freeze_name_what_still_runs_and_one_command_stops_all() {
     let shop = Shop::new(&[]).await;
     for name in ["eu", "us"] {
         let line = format!("partition set {name} --project acme/access --branch main --allow {name}/ -m own");
-        shop.expect(&line, 0, "done").await;
+        shop.expect(&line, 0, "Created the partition").await;
     }
     let freeze = |name: &str| format!("partition set {name} --freeze Sat-Sun --time-zone UTC -m weekend");
     shop.expect(&freeze("default"), 0, "Warning: this freeze does not stop the other partitions of the branch: eu, us.").await;

@@ -25,6 +25,7 @@ mod login;
 mod manual;
 mod metrics;
 mod own_mysql;
+mod operating;
 mod page;
 mod proposing;
 mod releasing;

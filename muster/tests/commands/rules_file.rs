@@ -56,7 +56,7 @@ async fn check_names_all_problems_and_explains_each_rule() {
     std::fs::write(&file, format!("{example}{deploy}{}", deploy.replace("deploy", "hidden"))).expect("it can be written");
     let job = "--claim iss=ci --claim project=7 --action change --subject shop --path";
     for (request, code, words) in [
-        ("--person ann --role reader --for 8h", 0, "production allows the request if 1 of these owners approve: bob@example.com, cy@"),
+        ("--person ann --role reader --for 8h", 0, "production allows the request if 1 of these owners approves: bob@example.com, cy@"),
         ("--person ann --role reader --for 9h", 1, "The rule production needs an end within 8h.\nThe rule give-up is for other actions."),
         ("--token ci --subject ann --role reader --for 8h", 1, "The rule production is for everyone (everyone means each signed-in person"),
         (&format!("{job} apps/a/b.yaml"), 0, "The rule deploy allows the request without approval."),
@@ -93,4 +93,31 @@ async fn each_reader_refuses_a_small_file_that_stands_for_too_much() {
         let done = command(folder.path(), "serve --config muster.toml").await;
         assert!(done.code != Some(0) && done.err.contains("muster.toml is not valid"), "{done:?}");
     }
+}
+
+#[tokio::test]
+async fn check_compares_the_rules_with_the_places_of_the_checkout() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path();
+    let write = |name: &str, text: &str| std::fs::write(folder.join(name), text).expect("it can be written");
+    std::fs::create_dir(folder.join("teams")).expect("a folder");
+    write("teams/billing.yaml", "members:\n  - ann@example.com\n  - bob@example.com\nadmins:\n  - ann@example.com\n  - cy@example.com\n");
+    write("teams/wiki.yaml", "members:\n  - bob@example.com\n  - cy@example.com\nadmins:\n  - bob@example.com\n  - dee@example.com\n");
+    write(
+        "muster-rules.yaml",
+        "rules:\n  - {name: billing, actions: [grant, revoke], targets: billing, callers: everyone, roles: reader}\n",
+    );
+    let valid = "muster-rules.yaml is valid, and has 1 rule.\n";
+    assert_eq!(command(folder, "rules check").await.out, valid, "this is no checkout");
+
+    std::fs::create_dir(folder.join(".git")).expect("a folder");
+    let done = command(folder, "rules check").await;
+    let has_all =
+        ["the role reader for billing, which has no roles", "that `muster init` finds"].iter().all(|words| done.out.contains(words));
+    assert!(done.code == Some(0) && has_all, "{done:?}");
+
+    write("muster-places.yaml", "places:\n  - {path: 'teams/{target_key}.yaml', at: ['{role:reader|admin}']}\n");
+    assert_eq!(command(folder, "rules check").await.out, valid);
+    write("other.yaml", "- {path: teams/wiki.yaml, at: [members], target: wiki}\n");
+    assert!(command(folder, "rules check --places other.yaml").await.out.contains("no place can have this target"));
 }

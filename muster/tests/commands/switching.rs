@@ -42,7 +42,11 @@ async fn rules_go_on_after_the_fence_and_doctor_warns_while_they_are_off() {
     expect(operate(&["rules", "on", "-m", "owners decide"]).await, 1, "has no file muster-rules.yaml");
 
     let commit = journey.forge.push_as("kim", "main", &[("muster-rules.yaml", Some(RULES))], "Add rules").await.expect("a push");
-    expect(operate(&["rules", "on", "-m", "owners decide"]).await, 0, &commit);
+    expect(
+        operate(&["rules", "on", "-m", "owners decide"]).await,
+        0,
+        &format!("Rules are on for `default`, from muster-rules.yaml of commit {}.", &commit[..8]),
+    );
     expect(operate(&["rules", "show", "--partition", "default"]).await, 0, "billing\tgrant\tbilling-*\toperators\t\tbob@example.com");
     assert!(!operate(&["doctor"]).await.out.contains(warning));
     expect(operate(&["grant", "ann", "billing-db"]).await, 0, "bob@example.com");
@@ -51,4 +55,26 @@ async fn rules_go_on_after_the_fence_and_doctor_warns_while_they_are_off() {
     expect(operate(&["rules", "off", "-m", "rollback"]).await, 0, "The open proposal");
     expect(migrate("--fence-all").await, 0, "has the fence");
     expect(migrate("--no-fence").await, 0, "has no fence");
+}
+
+#[tokio::test]
+async fn rules_on_and_doctor_report_a_role_that_no_place_has() {
+    let journey = Journey::new().await;
+    expect(run(muster(&["migrate", "--database", journey.world.url(), "--fence"])).await, 0, "has the fence");
+    let rules = format!("{RULES}    roles: [reader]\n");
+    let files = [("muster-rules.yaml", Some(rules.as_str())), ("teams/billing-db.yaml", Some("members: [ann]\n"))];
+    journey.forge.push_as("kim", "main", &files, "Add rules").await.expect("a push");
+    let server = Server::start(&journey, &[]).await;
+    let set_places = async |at: &str| {
+        let places = format!(r#"places=[{{"path": "teams/{{target_key}}.yaml", "at": ["{at}"]}}]"#);
+        server.run(&["partition", "set", "default", "--allow", "teams/", "--set", &places, "-m", "our layout"]).await
+    };
+    expect(set_places("members").await, 0, "accesses: access/{target_key}/{subject_id}.json → teams/{target_key}.yaml");
+    let finding = "the rule billing allows the role reader for billing-*, which has no roles";
+    expect(server.run(&["rules", "on", "-m", "owners decide", "--dry-run"]).await, 0, &format!("Warning: {finding}"));
+    expect(server.run(&["rules", "on", "-m", "owners decide"]).await, 0, &format!("Warning: {finding}"));
+    assert!(server.run(&["doctor"]).await.out.contains(&format!("warning\trules.default\t{finding}")));
+
+    expect(set_places("{role:members|reader}").await, 0, "accesses: other places in teams/{target_key}.yaml");
+    assert!(!server.run(&["doctor"]).await.out.contains("the rule billing"));
 }

@@ -5,14 +5,20 @@ use std::collections::BTreeMap;
 use edits::Edit;
 use places::Wish;
 
+use crate::answers::ops::log::Content;
 use crate::decide::render::RenderedFile;
 use crate::moment::Moment;
-use crate::request::Change;
+use crate::request::{Change, Request};
+use crate::state::Action;
 
 /// Most edits of one file that are listed. The rest is counted.
 const NAMED_EDITS: usize = 20;
 /// Most files that are listed. The rest is counted.
 const NAMED_FILES: usize = 100;
+/// Most files of a change that the audit keeps.
+const RECORDED_FILES: usize = 3;
+/// Longest role, and longest line about a file, that the audit keeps.
+const RECORDED_BYTES: usize = 300;
 
 /// A line for each file, such as `teams/core.yaml: members + ann@example.com, − ben@example.com`.
 pub fn words(files: &[RenderedFile]) -> Vec<String> {
@@ -46,6 +52,21 @@ pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
         lines.push(format!("and {more} more files"));
     }
     lines
+}
+
+/// The role of a grant, or the first values of a change. A long text is left out and not cut, because `forget` finds only whole names.
+pub fn recorded(request: &Request) -> Content {
+    let is_whole = |text: &String| text.len() <= RECORDED_BYTES && !text.contains('…');
+    match request.action {
+        Action::Grant => {
+            let role = request.attributes.get("role").filter(|role| !role.is_null());
+            Content { role: role.map(edits::in_words).filter(is_whole), changes: Vec::new() }
+        }
+        Action::Revoke => Content::default(),
+        Action::Change => {
+            Content { role: None, changes: asked(&request.change).into_iter().filter(is_whole).take(RECORDED_FILES).collect() }
+        }
+    }
 }
 
 /// The keys that a change has added, such as `apps/shop.yaml: image.tag`.

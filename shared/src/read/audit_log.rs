@@ -1,11 +1,13 @@
 //! Pages of audit records, newest first.
 
 use mysql_async::Value as Parameter;
-use serde_json::{Value, json};
+use serde_json::Value;
 
+use crate::answers::ops::log::Record;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::moment::Moment;
+use crate::state::Action;
 use crate::store::Store;
 
 /// Most records in a page.
@@ -28,6 +30,8 @@ pub struct Filter {
     pub subject: Option<SubjectId>,
     pub target: Option<TargetKey>,
     pub action: Option<String>,
+    /// The action of the request that the record's new state names.
+    pub asked: Option<Action>,
     pub partition: Option<PartitionKey>,
     /// The partitions that a reader may see. `-` stands for the records without one.
     pub partitions: Option<Vec<String>>,
@@ -63,7 +67,7 @@ impl std::fmt::Display for Cursor {
 /// A page may be short or empty although another one follows.
 #[derive(Debug)]
 pub struct Page {
-    pub records: Vec<Value>,
+    pub records: Vec<Record>,
     pub next: Option<Cursor>,
 }
 
@@ -90,6 +94,17 @@ macro_rules! name_in_record {
     };
 }
 
+/// The state of `bind` calls its subject the person.
+macro_rules! subject_of_record {
+    () => {
+        concat!(
+            "COALESCE(",
+            name_in_record!("subject_id"),
+            ", CASE WHEN record.action = 'bind' THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.person')) END)"
+        )
+    };
+}
+
 macro_rules! select_records {
     ($name:literal, $index:literal, $key:literal) => {
         concat!(
@@ -100,7 +115,7 @@ macro_rules! select_records {
              'batch_id', CAST(record.batch_id AS CHAR), 'person', ",
             person_of_record!(),
             ", 'subject_id', ",
-            name_in_record!("subject_id"),
+            subject_of_record!(),
             ", 'target_key', ",
             name_in_record!("target_key"),
             "), before_state, after_state FROM audit_record record FORCE INDEX (",
@@ -108,9 +123,10 @@ macro_rules! select_records {
             ") LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = record.operation_id WHERE ",
             $key,
             "at >= ? AND at <= ? AND (at < ? OR dedup_key < ?) AND (? IS NULL OR record.action = ?) \
+             AND (? IS NULL OR JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.action')) = ?) \
              AND (? IS NULL OR record.partition_key = ?) AND (? IS NULL OR record.batch_id = ?) \
              AND (? IS NULL OR FIND_IN_SET(COALESCE(record.partition_key, '-'), ?)) AND (? IS NULL OR LOWER(?) = LOWER(",
-            name_in_record!("subject_id"),
+            subject_of_record!(),
             ")) AND (? IS NULL OR LOWER(?) = LOWER(",
             name_in_record!("target_key"),
             ")) AND (? IS NULL OR CAST(? AS BINARY) = actor OR LOWER(?) = LOWER(",
@@ -145,10 +161,18 @@ pub async fn page(store: &Store, filter: &Filter, after: Option<Cursor>, limit: 
         }
     };
     params.extend([end_of_window.map_or(since, Moment::to_sql), newest.clone(), newest, key].map(Parameter::from));
-    let Filter { action, partition, batch, partitions, subject, target, actor, .. } = filter;
+    let Filter { action, asked, partition, batch, partitions, subject, target, actor, .. } = filter;
     let partitions = partitions.as_ref().map(|keys| keys.join(","));
-    let optional: [Parameter; 7] =
-        [action.into(), partition.into(), batch.into(), partitions.into(), subject.into(), target.into(), actor.into()];
+    let optional: [Parameter; 8] = [
+        action.into(),
+        asked.map(Action::name).into(),
+        partition.into(),
+        batch.into(),
+        partitions.into(),
+        subject.into(),
+        target.into(),
+        actor.into(),
+    ];
     params.extend(optional.into_iter().flat_map(|value| [value.clone(), value]).chain([actor.into()]));
     // The additional row shows that there is a next page.
     params.push((limit + 1).into());
@@ -163,11 +187,14 @@ fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>) -> Result<Page
         }
         bytes += columns.len() + before.iter().chain(&after).map(String::len).sum::<usize>();
         let state = |text: Option<String>| text.map_or(Ok(Value::Null), |text| serde_json::from_str(&text));
-        let (at, mut record): (_, Value) = (moment(&at)?, serde_json::from_str(&columns)?);
-        for (name, value) in [("audit_id", json!(key)), ("at", json!(at)), ("before", state(before)?), ("after", state(after)?)] {
-            record[name] = value;
-        }
-        records.push(record);
+        let at = moment(&at)?;
+        records.push(Record {
+            audit_id: key.clone(),
+            at: at.to_rfc3339(),
+            before: state(before)?,
+            after: state(after)?,
+            ..serde_json::from_str(&columns)?
+        });
         last = Some(Cursor { at, key });
     }
     Ok(Page { records, next: end_of_window.map(Cursor::before) })

@@ -5,7 +5,7 @@ pub mod fence;
 mod schema;
 mod server;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::error::StoreError;
 use crate::sql::sql;
@@ -15,7 +15,7 @@ use crate::tx::{Decision, Guarded, Tx, refuse};
 pub use server::{ServerFacts, judge as judge_server};
 
 /// One check and its result.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Check {
     /// Subject of the check: `schema.keys`, `session.isolation`, …
     pub name: String,

@@ -3,10 +3,12 @@
 use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
+use crate::answers::ops::partitions::{PartitionView, PauseView};
+use crate::answers::ops::texts;
 use crate::error::StoreError;
 use crate::freeze::Freeze;
 use crate::ids::PartitionKey;
-use crate::layout::{Form, Layout};
+use crate::layout::{Form, Layout, NO_ACCESSES};
 use crate::settings::Settings;
 use crate::settings::limits::Limits;
 use crate::store::Store;
@@ -120,7 +122,7 @@ pub(crate) struct Row {
 
 /// Answers an operator who names an unknown partition.
 pub fn unknown_partition(key: &PartitionKey) -> String {
-    format!("there is no partition {key}; list_partitions shows all partitions")
+    format!("there is no partition {key}; `muster partition list` shows all partitions")
 }
 
 pub async fn partition(store: &Store, key: &PartitionKey) -> Result<Option<Partition>, StoreError> {
@@ -172,29 +174,46 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
 }
 
 impl Partition {
-    /// JSON for operators. The forge's number is a string, like all ids of 64 bits.
-    pub fn to_json(&self) -> Value {
-        let listing = |form: Form| self.settings.listing.as_ref().filter(|listing| listing.form == form).map(|listing| &listing.written);
-        let mut shown = json!({
-            "partition": self.key, "project": self.settings.project, "target_branch": self.settings.target_branch,
-            "project_id": self.settings.project_id.map(|id| id.to_string()), "path_template": Some(&self.settings.path_template).filter(|template| *template != crate::layout::NO_ACCESSES),
-            "entry_template": listing(Form::EntryTemplate), "places": listing(Form::Places),
-            "allowed_prefixes": self.settings.allowed_prefixes, "message_template": self.settings.message_template,
-            "required_checks": self.settings.required_checks,
-            "freeze_windows": self.settings.freeze.listed(), "freeze_time_zone": self.settings.freeze.time_zone,
-            "paused": self.pause.as_ref().map(|pause| json!({
-                "reason": pause.reason, "by": pause.by, "until": pause.until, "holds": pause.holds,
-                "except": pause.spares_revokes.then_some(EXCEPT_REVOKES),
-            })),
-            "closed_at": self.closed_at, "created_at": self.created_at, "updated_at": self.updated_at, "version": self.version,
-        });
-        shown["labels"] = json!(self.settings.labels);
-        shown["reviewers"] = json!(self.settings.reviewers);
-        shown["generated_paths"] = json!(self.settings.generated_paths);
-        shown["split_from"] = json!(self.position.split_from);
-        for (name, value) in Limits::NAMES.iter().zip(self.settings.limits.values()) {
-            shown[*name] = value.into();
+    pub fn view(&self) -> PartitionView {
+        let settings = self.settings.clone();
+        let listing = |form: Form| settings.listing.as_ref().filter(|listing| listing.form == form).map(|listing| listing.written.clone());
+        let limits = Limits::NAMES.iter().zip(settings.limits.values()).filter(|(name, _)| **name != "max_requests");
+        PartitionView {
+            partition: self.key.to_string(),
+            entry_template: listing(Form::EntryTemplate),
+            places: listing(Form::Places),
+            project: settings.project,
+            target_branch: settings.target_branch,
+            project_id: settings.project_id.map(|id| id.to_string()),
+            path_template: (settings.path_template != NO_ACCESSES).then_some(settings.path_template),
+            allowed_prefixes: settings.allowed_prefixes,
+            message_template: settings.message_template,
+            required_checks: settings.required_checks,
+            labels: settings.labels,
+            reviewers: settings.reviewers,
+            generated_paths: settings.generated_paths,
+            freeze_windows: texts(settings.freeze.listed()),
+            freeze_time_zone: settings.freeze.time_zone,
+            paused: self.pause.as_ref().map(Pause::view),
+            split_from: self.position.split_from.as_ref().map(PartitionKey::to_string),
+            closed_at: self.closed_at.clone(),
+            created_at: self.created_at.clone(),
+            updated_at: self.updated_at.clone(),
+            version: self.version,
+            max_requests: settings.limits.max_requests,
+            others: limits.map(|(name, value)| ((*name).to_owned(), value.into())).collect(),
         }
-        shown
+    }
+
+    /// Its state in an audit record.
+    pub fn to_json(&self) -> Value {
+        json!(self.view())
+    }
+}
+
+impl Pause {
+    pub fn view(&self) -> PauseView {
+        let Self { reason, by, until, holds, spares_revokes } = self.clone();
+        PauseView { reason, by, until, holds, except: spares_revokes.then(|| EXCEPT_REVOKES.to_owned()) }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::error::StoreError;
@@ -68,7 +68,7 @@ pub(crate) fn names<'i>(ids: impl Iterator<Item = (&'i SubjectId, &'i TargetKey)
 }
 
 /// Two stored names that differ only by spelling. An earlier version of Muster distinguished letter case, and stored both.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Twins {
     /// One person has two accesses to the target.

@@ -3,6 +3,7 @@
 use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
+use crate::answers::ops::partitions::TargetView;
 use crate::error::StoreError;
 use crate::ids::{PartitionKey, TargetKey};
 use crate::store::Store;
@@ -68,12 +69,21 @@ pub async fn targets(
 }
 
 impl Target {
-    /// JSON for operators; `used` is null if seats are not counted.
+    pub fn view(&self) -> TargetView {
+        TargetView {
+            target_key: self.key.to_string(),
+            partition: self.partition.to_string(),
+            capacity: self.capacity,
+            used: self.capacity.map(|_| self.used),
+            closed_at: self.closed_at.clone(),
+            created_at: self.created_at.clone(),
+            updated_at: self.updated_at.clone(),
+            version: self.version,
+        }
+    }
+
+    /// Its state in an audit record.
     pub fn to_json(&self) -> Value {
-        json!({
-            "target_key": self.key, "partition": self.partition, "capacity": self.capacity,
-            "used": self.capacity.map(|_| self.used), "closed_at": self.closed_at,
-            "created_at": self.created_at, "updated_at": self.updated_at, "version": self.version,
-        })
+        json!(self.view())
     }
 }

@@ -5,6 +5,7 @@ mod identity;
 mod judge;
 mod parse;
 mod pattern;
+mod unmet;
 
 use std::collections::BTreeMap;
 
@@ -17,6 +18,7 @@ pub use gitea::gitea_warnings;
 pub use identity::{Callers, Identity, Kind};
 pub use judge::{JudgedRequest, Mismatch};
 pub use pattern::Pattern;
+pub use unmet::{Reach, unmet};
 
 /// The file at the root of the target branch. No request may write it.
 pub const FILE: &str = "muster-rules.yaml";

@@ -5,6 +5,7 @@
 
 use serde_json::{Value, json};
 
+use crate::answers::ops::persons::{Accounts, BoundAccount};
 use crate::ids::SubjectId;
 use crate::read::standing::{Account, Party, is_any_locked_at_commit};
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
@@ -42,10 +43,10 @@ impl Guarded for Bind {
             return refuse(done);
         }
         let wanted = (self.person.folded(), self.account.issuer.clone(), self.account.principal.to_string());
-        let shown = |(person, issuer, sub): &(String, String, String)| json!({ "person": person, "issuer": issuer, "sub": sub });
+        let shown = |(person, issuer, sub)| BoundAccount { person, issuer, sub };
         let bound = tx.rows::<(String, String, String)>(READ_BOUND, (&wanted.0, &wanted.2, &wanted.1)).await?;
         if bound.contains(&wanted) {
-            return refuse(CommandOutcome::Already { state: shown(&wanted) });
+            return refuse(CommandOutcome::Already { state: json!(shown(wanted)) });
         }
         for row in bound.iter().filter(|_| self.replaces) {
             tx.write(END_READ_ACCOUNT, row.clone()).await?;
@@ -57,7 +58,8 @@ impl Guarded for Bind {
         if is_any_locked_at_commit(tx, &persons).await? {
             return refuse(CommandOutcome::Refused(PersonLockedOut));
         }
-        let before = if bound.is_empty() { Value::Null } else { json!({ "replaced": bound.iter().map(shown).collect::<Vec<_>>() }) };
-        self.command.conclude(tx, &Concerns::default(), Change { before, after: shown(&wanted) }).await
+        let before =
+            if bound.is_empty() { Value::Null } else { json!(Accounts::Replaced { replaced: bound.into_iter().map(shown).collect() }) };
+        self.command.conclude(tx, &Concerns::default(), Change { before, after: json!(shown(wanted)) }).await
     }
 }

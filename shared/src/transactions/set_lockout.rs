@@ -7,6 +7,7 @@
 
 use serde_json::json;
 
+use crate::answers::ops::persons::LockoutState;
 use crate::ids::SubjectId;
 use crate::read::standing::{Party, is_any_locked};
 use crate::sql::sql;
@@ -52,7 +53,7 @@ impl Guarded for SetLockout {
             return refuse(done);
         }
         let (name, actor) = (self.person.folded(), Party::of_caller(&self.command.actor, None));
-        let state = |is_locked: bool| json!({ "subject_id": self.person, "locked_out": is_locked });
+        let state = |locked_out: bool| json!(LockoutState { subject_id: self.person.to_string(), locked_out });
         let was_actor_locked = is_any_locked(tx, &actor).await?;
         let is_changed = match self.is_locked {
             true => matches!(tx.insert_new(INSERT_NEW_LOCKOUT, (&name,)).await?, Inserted::New(_)),

@@ -30,9 +30,11 @@ pub type SetTargetOutcome = CommandOutcome<TargetRefusal>;
 #[must_use]
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TargetRefusal {
-    #[error("there is no partition {partition}; create it with set_partition first")]
+    #[error("there is no partition {partition}; create it with `muster partition set` first")]
     UnknownPartition { partition: PartitionKey },
-    #[error("the partition {partition} is closed; open it with set_partition and \"closed\": false, or choose another partition")]
+    #[error(
+        "the partition {partition} is closed; open it with `muster partition set {partition} --closed false`, or choose another partition"
+    )]
     PartitionClosed { partition: PartitionKey },
     /// It cannot move to another partition while one of its accesses is in force, because the files are in the present one.
     #[error(

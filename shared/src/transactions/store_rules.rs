@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
+use crate::answers::ops::rules::RulesState;
 use crate::error::StoreError;
 use crate::ids::{PartitionKey, Principal};
 use crate::rules::Rules;
@@ -112,7 +113,7 @@ impl Guarded for StoreRules {
 impl StoreRules {
     /// The audit names the commit and not the content, because the content names persons.
     fn state(&self, commit_sha: &str, blob_id: &str) -> Value {
-        json!({ "partition": self.partition, "commit_sha": commit_sha, "blob_id": blob_id })
+        json!(RulesState { partition: self.partition.to_string(), commit_sha: commit_sha.to_owned(), blob_id: blob_id.to_owned() })
     }
 
     async fn write_rules(&self, tx: &mut Tx<'_>, partition: &PartitionKey, read_version: Option<u64>) -> Result<(), StoreError> {

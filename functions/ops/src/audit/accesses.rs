@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use pipeline::relay::Relay;
-use serde_json::{Value, json};
 use shared::StoreError;
+use shared::answers::ops::checks::AuditedAccesses;
 use shared::ids::PartitionKey;
 use shared::read::accesses::{self, Access, Sample};
 use shared::read::{partitions, spellings};
@@ -23,7 +23,7 @@ const ACCESSES_MAX: u64 = 500;
 const TWINS_MAX: u32 = 100;
 const LIMIT: Duration = Duration::from_secs(8);
 
-pub(super) async fn look(relay: &Relay, order: &Command, stop_at: Instant) -> Result<Value, StoreError> {
+pub(super) async fn look(relay: &Relay, order: &Command, stop_at: Instant) -> Result<AuditedAccesses, StoreError> {
     let Sample { accesses: all, count, hour } = accesses::some(&relay.store, ACCESSES_MAX).await?;
     let partitions: BTreeSet<&PartitionKey> = all.iter().map(|access| &access.partition).collect();
     let (mut differing, mut unasked, mut looked_at) = (Vec::new(), Vec::new(), 0);
@@ -60,7 +60,5 @@ pub(super) async fn look(relay: &Relay, order: &Command, stop_at: Instant) -> Re
         tracing::warn!(event = "accesses_differ", accesses = differing.len());
     }
     let twins = spellings::twins(&relay.store, TWINS_MAX).await?;
-    Ok(json!({
-        "looked_at": looked_at, "active": count, "differing": differing, "without_access": without_access, "unasked": unasked, "twins": twins,
-    }))
+    Ok(AuditedAccesses { looked_at, active: count, differing, without_access, unasked, twins })
 }

@@ -14,7 +14,7 @@ use shared::read::batch;
 use shared::transactions::command::Command;
 use shared::transactions::fail_as_ordered::FailAsOrdered;
 
-use super::{Ending, NOT_MERGED, drive, has_code, run, snapshot};
+use super::{Ending, drive, has_code, run, snapshot};
 use crate::answer::{Answered, OpsAnswer};
 
 /// Time for all calls to the forge together. A forge that does not answer is a reason for this action.
@@ -64,7 +64,7 @@ fn refusal(batch: BatchId, ending: Ending, seen: &Look, merge_request: &str) -> 
         (MergeRequestState::Opened { .. }, _) => {
             let url = seen.url.as_deref().unwrap_or_default();
             Some(format!(
-                "the {merge_request} of batch {batch} is open ({url}) and can still be withdrawn; {action} it without {NOT_MERGED}, or \
+                "the {merge_request} of batch {batch} is open ({url}) and can still be withdrawn; {action} it without --confirm-not-merged, or \
                  close the {merge_request} by hand if Muster's user may not close it"
             ))
         }

@@ -1,4 +1,4 @@
-//! The doctor's checks of the rules: they are on where people sign in, current, and protected by the fence.
+//! The doctor's checks of the rules: they are on where people sign in, current, possible to meet, and protected by the fence.
 
 use shared::StoreError;
 use shared::ids::PartitionKey;
@@ -7,12 +7,16 @@ use shared::read::doctor::fence::{ADD_FENCE, is_fenced};
 use shared::read::partitions::partitions;
 use shared::read::rules::rule_sets;
 use shared::read::rules_files::{RulesFile, rules_files};
+use shared::read::siblings;
 use shared::rules::{FILE, gitea_warnings};
 use shared::store::Store;
+
+use crate::rules::unmet_on_branch;
 
 pub async fn examine(store: &Store, has_sign_in: bool) -> Result<Vec<Check>, StoreError> {
     let files = rules_files(store).await?;
     let mut checks: Vec<Check> = files.iter().map(judge).collect();
+    checks.extend(unmet_rules(store).await?);
     if !files.is_empty() {
         let problem = "the database has no fence, so an older version of Muster would admit requests without checking the rules";
         checks.push(if is_fenced(store).await? {
@@ -24,6 +28,22 @@ pub async fn examine(store: &Store, has_sign_in: bool) -> Result<Vec<Check>, Sto
     if has_sign_in {
         let open = partitions(store).await?.into_iter().filter(|one| one.closed_at.is_none()).map(|one| one.key);
         checks.extend(open.filter(|key| files.iter().all(|file| file.partition != *key)).map(|key| without_rules(&key)));
+    }
+    Ok(checks)
+}
+
+/// The partitions of a branch share their rules, so only the first one reports them.
+async fn unmet_rules(store: &Store) -> Result<Vec<Check>, StoreError> {
+    let mut checks = Vec::new();
+    let mut examined = Vec::new();
+    for set in rule_sets(store).await? {
+        if examined.contains(&set.partition) {
+            continue;
+        }
+        examined.extend(siblings::keys(store, &set.partition).await?);
+        for why in unmet_on_branch(store, &set.partition, &set.rules).await? {
+            checks.push(Check::warning(format!("rules.{}", set.partition), why, format!("the rules are in {FILE} on the target branch")));
+        }
     }
     Ok(checks)
 }

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use edits::{Cause, Edit, folded};
-use places::{Entry, Places};
+use places::{Attributes, Entry, Places};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::checkout::Checkout;
+use super::draft::Draft;
 use super::evidence::Evidence;
 use super::notes;
 use super::words::most;
@@ -17,11 +18,11 @@ const EXAMPLES: usize = 3;
 /// A place and what it matches.
 #[derive(Debug, Default, Serialize)]
 pub struct Matches {
-    pub place: Value,
+    pub place: Draft,
     pub files: usize,
     pub targets: usize,
     pub entries: usize,
-    pub examples: Vec<Value>,
+    pub examples: Vec<Example>,
     pub unreadable: Vec<String>,
     /// What the user should know about the place, or could add to it.
     pub notes: Vec<String>,
@@ -35,20 +36,31 @@ pub struct Matches {
     foreign: BTreeSet<String>,
 }
 
+#[derive(Debug, Serialize)]
+pub struct Example {
+    pub subject_id: String,
+    pub target_key: String,
+    pub attributes: Attributes,
+    pub path: String,
+}
+
 /// `taken` has the entries of the earlier places, and gets those of this one. `Err`: why the place is left out.
-pub fn of(checkout: &Checkout, evidence: &Evidence, taken: &mut BTreeSet<String>, mut place: Value) -> Result<Matches, String> {
+pub fn of(checkout: &Checkout, evidence: &Evidence, taken: &mut BTreeSet<String>, mut place: Draft) -> Result<Matches, String> {
     let mut found = read(checkout, evidence, &place)?;
     let is_wanted = |entry: &&Entry| evidence.files.contains(&entry.path) && !taken.contains(&location(entry));
     let wanted: BTreeSet<&String> = found.listed.iter().filter(is_wanted).map(|entry| &entry.access.target).collect();
     let unwanted = found.listed.iter().map(|entry| &entry.access.target).chain(&found.foreign).filter(|target| !wanted.contains(target));
     let removed = found.names.iter().filter(|target| target.split('/').any(|part| evidence.is_removed(part)));
-    let except =
-        (json!(unwanted.chain(removed).collect::<BTreeSet<_>>()), "these targets are left out, have no list, or belong to another place");
-    let names = (json!(not_persons(evidence, &found.listed)), "these names are teams or headings");
+    let except: BTreeSet<String> = unwanted.chain(removed).cloned().collect();
+    let names = not_persons(evidence, &found.listed);
     let mut notes = Vec::new();
-    for (member, (patterns, why)) in [("except", except), ("not_persons", names)].into_iter().filter(|(_, one)| one.0 != json!([])) {
-        notes.push(format!("`{member}`: {why}"));
-        place[member] = patterns;
+    if !except.is_empty() {
+        notes.push("`except`: these targets are left out, have no list, or belong to another place".to_owned());
+        place.except = Some(Vec::from_iter(except));
+    }
+    if !names.is_empty() {
+        notes.push("`not_persons`: these names are teams or headings".to_owned());
+        place.not_persons = Some(Vec::from_iter(names));
     }
     if !notes.is_empty() {
         found = read(checkout, evidence, &place)?;
@@ -60,18 +72,17 @@ pub fn of(checkout: &Checkout, evidence: &Evidence, taken: &mut BTreeSet<String>
         _ => taken.extend(found.listed.iter().map(location)),
     }
     if found.listed.chunk_by(|a, b| a.path == b.path).any(|entries| has_anchor(checkout, entries)) {
-        found.place["anchors"] = json!("edit");
+        found.place.anchors = Some("edit");
         notes.push("`anchors`: YAML aliases repeat some lists, so a change of such a list also changes the others".to_owned());
     }
-    notes.extend(place.get("leavers").map(|_| "`leavers`: a revoke moves the name to this list".to_owned()));
+    notes.extend(place.leavers.map(|_| "`leavers`: a revoke moves the name to this list".to_owned()));
     found.notes.extend(notes);
     Ok(found)
 }
 
-fn read(checkout: &Checkout, evidence: &Evidence, place: &Value) -> Result<Matches, String> {
+fn read(checkout: &Checkout, evidence: &Evidence, place: &Draft) -> Result<Matches, String> {
     // The place is read without the place that it requires.
-    let mut alone = place.clone();
-    alone.as_object_mut().and_then(|members| members.remove("requires"));
+    let alone = Draft { requires: None, ..place.clone() };
     let places = Places::parse(&json!([alone])).map_err(|problems| problems.join("; "))?;
     let (mut found, mut entries) = (Matches { place: place.clone(), ..Matches::default() }, Vec::new());
     for path in checkout.paths.iter().filter(|path| places.is_source(path, None)) {
@@ -87,8 +98,12 @@ fn read(checkout: &Checkout, evidence: &Evidence, place: &Value) -> Result<Match
     }
     (found.entries, found.targets) = (entries.len(), found.names.iter().map(|target| folded(target)).collect::<BTreeSet<_>>().len());
     for entry in entries.iter().step_by(entries.len().div_ceil(EXAMPLES).max(1)) {
-        let (subject, target) = (&entry.access.subject, &entry.access.target);
-        found.examples.push(json!({ "subject_id": subject, "target_key": target, "attributes": entry.attributes, "path": entry.path }));
+        found.examples.push(Example {
+            subject_id: entry.access.subject.clone(),
+            target_key: entry.access.target.clone(),
+            attributes: entry.attributes.clone(),
+            path: entry.path.clone(),
+        });
     }
     found.notes.extend(notes::free_role(place, &entries));
     found.notes.extend(notes::refused_grant(checkout, &places, &entries));

@@ -1,6 +1,7 @@
 //! `muster init`: proposes places for the accesses of a checkout, and first rules. It calls no server.
 
 mod checkout;
+mod draft;
 mod evidence;
 mod families;
 mod first_rules;
@@ -21,16 +22,16 @@ use clap::Args;
 use serde_json::{Value, json};
 use shared::ids::SubjectId;
 
-use super::look::{given, text};
 use super::operate::is_confirmed;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
 use checkout::Checkout;
+use draft::Draft;
 use first_rules::FirstRules;
-use matches::Matches;
+use matches::{Example, Matches};
 
-/// The members of a place, in the order in which people read them.
-const MEMBERS: &str = "path format at entry value target role requires except not_persons order anchors leavers";
+/// The file that the command writes, unless `--output` names another one.
+pub const PLACES_FILE: &str = "muster-places.yaml";
 /// Sentences of one kind that are printed for a place. `--json` has all.
 const SHOWN_MAX: usize = 10;
 
@@ -40,7 +41,7 @@ pub struct Init {
     #[arg(default_value = ".")]
     folder: PathBuf,
     /// The file for the places
-    #[arg(long, short, value_name = "FILE", default_value = "muster-places.yaml")]
+    #[arg(long, short, value_name = "FILE", default_value = PLACES_FILE)]
     output: PathBuf,
     /// A person who approves grants in the first rules; repeat the option for several persons [default: the rules allow no grant]
     #[arg(long = "approver", value_name = "PERSON", value_parser = |name: &str| SubjectId::parse(name))]
@@ -62,7 +63,7 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
     let (checkout, found, left_out) = survey(&init.folder)?;
     let (mut accepted, mut has_required) = (Vec::new(), true);
     for (at, one) in found.iter().enumerate() {
-        let requires = one.place.get("requires").is_some();
+        let requires = one.place.requires.is_some();
         if requires && !has_required {
             screen.say(&format!("Place {} is left out, because it requires a place that you declined.\n", at + 1));
             continue;
@@ -73,13 +74,13 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
         accepted.extend(is_accepted.then(|| one.place.clone()));
     }
     left_out.iter().for_each(|sentence| screen.say(&format!("left out: {sentence}")));
-    let rules = FirstRules::new(&init.approvers, accepted.iter().any(|place| place.get("requires").is_some()))?;
+    let rules = FirstRules::new(&init.approvers, accepted.iter().any(|place| place.requires.is_some()))?;
     let rules = rules.propose(&init.folder, || init.yes || asks && is_confirmed("Write these rules"), screen)?;
     let writes = (asks || init.yes) && !accepted.is_empty();
     let mut next = Vec::new();
     if writes {
         let file = OpenOptions::new().write(true).create_new(!init.force).create(true).truncate(true).open(&init.output);
-        let content = format!("places:\n{}", accepted.iter().map(yaml).collect::<String>());
+        let content = format!("places:\n{}", accepted.iter().map(Draft::yaml).collect::<String>());
         file.and_then(|mut file| file.write_all(content.as_bytes())).map_err(|why| wrong(&init.output, why.to_string()))?;
         next = commands(&accepted, &init.output);
     }
@@ -111,9 +112,13 @@ pub struct Proposal {
 /// Prints and writes nothing. `None`: the checkout has no accesses.
 pub fn propose(folder: &Path) -> Result<Option<Proposal>, Failure> {
     let (_, found, left_out) = survey(folder)?;
-    let places: Vec<Value> = found.iter().map(|one| one.place.clone()).collect();
+    let places: Vec<Draft> = found.iter().map(|one| one.place.clone()).collect();
     let notes = found.iter().map(described).chain(left_out.iter().map(|sentence| format!("left out: {sentence}"))).collect();
-    Ok((!places.is_empty()).then(|| Proposal { folders: prefixes(&places), places, notes }))
+    Ok((!places.is_empty()).then(|| Proposal {
+        folders: prefixes(&places),
+        places: places.iter().map(|place| json!(place)).collect(),
+        notes,
+    }))
 }
 
 /// The places that match entries, and sentences about everything else that looks like accesses.
@@ -127,7 +132,7 @@ fn survey(folder: &Path) -> Result<(Checkout, Vec<Matches>, Vec<String>), Failur
     }
     let (mut has_required, mut taken) = (true, BTreeSet::new());
     for place in propose::places(lists, evidence.leavers.clone()) {
-        let (name, requires) = (format!("{} at {}", text(&place["path"]), place["at"]), place.get("requires").is_some());
+        let (name, requires) = (format!("{} at {}", place.path, place.at), place.requires.is_some());
         let before = found.len();
         let is_possible = has_required || !requires;
         match is_possible.then(|| matches::of(&checkout, &evidence, &mut taken, place)) {
@@ -147,34 +152,27 @@ fn survey(folder: &Path) -> Result<(Checkout, Vec<Matches>, Vec<String>), Failur
 fn described(found: &Matches) -> String {
     let Matches { place, files, targets, entries, examples, unreadable, notes, .. } = found;
     let mut lines = vec![format!("files: {files}, targets: {targets}, entries: {entries}")];
-    for one in examples {
-        let attributes = Some(admit::csv::words(&one["attributes"])).filter(|words| !words.is_empty()).map(|words| format!(" ({words})"));
-        let [subject, target, path] = ["subject_id", "target_key", "path"].map(|name| text(&one[name]));
-        lines.push(format!("example: {subject} has {target}{} in {path}", attributes.unwrap_or_default()));
+    for Example { subject_id, target_key, attributes, path } in examples {
+        let attributes = if attributes.is_empty() { String::new() } else { format!(" ({})", admit::csv::words(&json!(attributes))) };
+        lines.push(format!("example: {subject_id} has {target_key}{attributes} in {path}"));
     }
     lines.extend(notes.iter().map(|sentence| format!("note: {sentence}")));
     lines.extend(unreadable.iter().take(SHOWN_MAX).map(|sentence| format!("not read: {sentence}")));
     lines.extend((unreadable.len() > SHOWN_MAX).then(|| format!("not read: {} more; --json lists all", unreadable.len() - SHOWN_MAX)));
-    format!("{}\n  {}\n", yaml(place), lines.join("\n  "))
+    format!("{}\n  {}\n", place.yaml(), lines.join("\n  "))
 }
 
-/// An item of a YAML list. Its values are written as JSON, which is also YAML.
-fn yaml(place: &Value) -> String {
-    let members: Vec<String> = MEMBERS.split(' ').filter_map(|name| Some(format!("{name}: {}", place.get(name)?))).collect();
-    format!("  - {}\n", members.join("\n    "))
-}
-
-fn prefixes(places: &[Value]) -> Vec<String> {
+fn prefixes(places: &[Draft]) -> Vec<String> {
     let prefix = |path: String| {
         path.find(['{', '*']).map_or(path.clone(), |at| path[..path[..at].rfind('/').map_or(0, |slash| slash + 1)].to_owned())
     };
-    let all: BTreeSet<String> =
-        places.iter().flat_map(|place| [&place["path"], &place["leavers"]["path"]]).filter_map(given).map(prefix).collect();
+    let of_leavers = places.iter().filter_map(|place| place.leavers.as_ref()?.path.clone());
+    let all: BTreeSet<String> = places.iter().map(|place| place.path.clone()).chain(of_leavers).map(prefix).collect();
     let covers = |outer: &String, inner: &String| outer != inner && inner.starts_with(outer) && (outer.is_empty() || outer.ends_with('/'));
     all.iter().filter(|inner| !all.iter().any(|outer| covers(outer, inner))).cloned().collect()
 }
 
-fn commands(places: &[Value], output: &Path) -> Vec<String> {
+fn commands(places: &[Draft], output: &Path) -> Vec<String> {
     let allowed: String = prefixes(places).iter().map(|prefix| format!(" --allow {}", quoted(prefix))).collect();
     let file = quoted(&output.display().to_string());
     vec![

@@ -2,21 +2,25 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use admit::csv::words;
 use edits::{Format, folded};
 use places::{Access, Entry, Files, Places, Wish};
 use serde_json::{Value, json};
 
 use super::checkout::{Checkout, split};
+use super::draft::Draft;
 use super::matches::Matches;
-use crate::commands::look::text;
 
 /// The person of a grant that is tried in memory.
 const NEW_PERSON: &str = "new-person";
+/// The attribute that `{role}` captures.
+const ROLE: &str = "role";
 
 /// `{role}` accepts any text. The files may lack a valid role, so only the user can restrict it.
-pub fn free_role(place: &Value, entries: &[Entry]) -> Option<String> {
-    let member = ["value", "entry"].into_iter().find(|member| place[*member].to_string().contains("{role}"))?;
-    let roles: BTreeSet<String> = entries.iter().filter_map(|entry| entry.attributes.get("role")).map(text).collect();
+pub fn free_role(place: &Draft, entries: &[Entry]) -> Option<String> {
+    let (member, _) =
+        [("value", &place.value), ("entry", &place.entry)].into_iter().find(|(_, form)| json!(form).to_string().contains("{role}"))?;
+    let roles: BTreeSet<String> = entries.iter().filter_map(|entry| entry.attributes.get(ROLE)).map(words).collect();
     let roles = Some(Vec::from_iter(roles)).filter(|roles| !roles.is_empty())?;
     Some(format!(
         "`{{role}}` accepts any role, also a mistyped one. The files have: {}. To refuse other roles, write `{{role:{}}}` in `{member}`",
@@ -39,8 +43,8 @@ pub fn refused_grant(checkout: &Checkout, places: &Places, entries: &[Entry]) ->
 
 /// Suggests `requires` for the place with this index, if each of its persons is also in the target of a folder above the entry.
 pub fn requirement(all: &[Matches], at: usize) -> Option<String> {
-    let inner = all.get(at).filter(|inner| inner.place.get("requires").is_none())?;
-    let mut others = all.iter().enumerate().filter(|(other, outer)| *other != at && outer.place.get("requires").is_none());
+    let inner = all.get(at).filter(|inner| inner.place.requires.is_none())?;
+    let mut others = all.iter().enumerate().filter(|(other, outer)| *other != at && outer.place.requires.is_none());
     others.find_map(|(other, outer)| {
         let members: Vec<String> = requiring(inner, outer)?.iter().map(|(name, value)| format!("`{name}: {value}`")).collect();
         Some(format!(
@@ -53,11 +57,11 @@ pub fn requirement(all: &[Matches], at: usize) -> Option<String> {
 
 /// The members with which `inner` requires `outer`. The path of `outer` is like `orgs/{target_key}/org.yaml`.
 fn requiring(inner: &Matches, outer: &Matches) -> Option<Vec<(&'static str, Value)>> {
-    let target_of = |place: &Value| place["target"].as_str().unwrap_or("{target_key}").to_owned();
-    let (inner_path, outer_path, outer_target) = (text(&inner.place["path"]), text(&outer.place["path"]), target_of(&outer.place));
-    let (outer_folders, ..) = split(&outer_path);
+    let target_of = |place: &Draft| place.target.as_deref().unwrap_or("{target_key}").to_owned();
+    let (inner_path, outer_path, outer_target) = (&inner.place.path, &outer.place.path, target_of(&outer.place));
+    let (outer_folders, ..) = split(outer_path);
     let (capture, above) = outer_folders.split_last().filter(|(last, _)| last.starts_with('{'))?;
-    let (inner_folders, ..) = split(&inner_path);
+    let (inner_folders, ..) = split(inner_path);
     let folder = *inner_folders.strip_prefix(above)?.first()?;
     let required = |folder: &str| outer_target.replace(capture, folder);
     let listed: BTreeSet<_> = outer.listed.iter().map(|entry| (folded(&entry.access.subject), folded(&entry.access.target))).collect();
@@ -81,14 +85,14 @@ fn requiring(inner: &Matches, outer: &Matches) -> Option<Vec<(&'static str, Valu
     let mut path: Vec<&str> = inner_path.split('/').collect();
     path[above.len()] = capture;
     let mut members = vec![("path", json!(renamed(&path.join("/"))))];
-    for name in ["at", "entry", "leavers"] {
-        let old = inner.place[name].to_string();
+    for (name, old) in [("at", json!(inner.place.at)), ("entry", json!(inner.place.entry)), ("leavers", json!(inner.place.leavers))] {
+        let old = old.to_string();
         if old.contains("{target_key}") {
             members.push((name, serde_json::from_str(&renamed(&old)).ok()?));
         }
     }
-    if let Some(except) = inner.place["except"].as_array() {
-        members.push(("except", except.iter().map(|target| format!("*/{}", text(target))).collect()));
+    if let Some(except) = &inner.place.except {
+        members.push(("except", except.iter().map(|target| format!("*/{target}")).collect()));
     }
     members.push(("target", json!(format!("{{org}}/{}", renamed(&target_of(&inner.place))))));
     members.push(("requires", json!(required("{org}"))));

@@ -6,11 +6,11 @@ use edits::folded;
 use serde_json::{Value, json};
 
 use super::checkout::split;
+use super::draft::{Draft, Leavers};
 use super::families::{self, Family};
 use super::lists::{List, NAME, PERSON, ROLE};
 use super::naming::{self, Naming};
 use super::words;
-use crate::commands::look::text;
 
 const MEMBERS: &str = "members";
 
@@ -26,7 +26,7 @@ enum Lists {
 }
 
 /// A place with `requires` follows the place that it requires.
-pub fn places(lists: Vec<List>, mut leavers: Vec<List>) -> Vec<Value> {
+pub fn places(lists: Vec<List>, mut leavers: Vec<List>) -> Vec<Draft> {
     let (mut taken, mut named, mut all) = (BTreeSet::new(), Vec::new(), Vec::new());
     for family in families::of(lists) {
         let naming = naming::of(&family, &taken);
@@ -52,19 +52,18 @@ pub fn places(lists: Vec<List>, mut leavers: Vec<List>) -> Vec<Value> {
             _ => Vec::from_iter(members.iter().map(|key| place("", &[*key]))),
         };
         if let Some((first, list)) = places.first_mut().and_then(|first| Some((first, leavers_of(family, &mut leavers)?))) {
-            first["leavers"] = json!({ "at": at_key(list.key) });
-            if family.lists.iter().all(|own| own.path != list.path) {
-                first["leavers"]["path"] = json!(list.path);
-            }
+            let has_own_file = family.lists.iter().all(|own| own.path != list.path);
+            first.leavers = Some(Leavers { at: at_key(list.key), path: has_own_file.then_some(list.path) });
         }
         if *relation == Lists::Separate {
             let mut place = place("list", &others);
-            place["target"] = json!(format!("{}/{}", naming.target, if let [only] = others[..] { only } else { "{list}" }));
+            place.target = Some(format!("{}/{}", naming.target, if let [only] = others[..] { only } else { "{list}" }));
             places.push(place);
         }
         for key in others.iter().filter(|_| *relation == Lists::AmongMembers) {
             let mut place = place("", &[*key]);
-            (place["role"], place["requires"]) = (json!(key), json!(naming.target));
+            place.role = Some((*key).to_owned());
+            place.requires = Some(naming.target.clone());
             places.push(place);
         }
         all.extend(places);
@@ -77,7 +76,7 @@ fn keys(family: &Family) -> BTreeSet<&str> {
 }
 
 fn has_role_in_entry(family: &Family) -> bool {
-    family.lists.iter().flat_map(|list| &list.forms).any(|form| text(form).contains(ROLE))
+    family.lists.iter().flat_map(|list| &list.forms).any(|form| form.to_string().contains(ROLE))
 }
 
 /// The names of a family's lists, and the roles that other families have below the same keys. Its files may get those lists later.
@@ -123,19 +122,19 @@ fn leavers_of(family: &Family, all: &mut Vec<List>) -> Option<List> {
     Some(list).filter(|list| !list.persons.iter().any(|name| first.persons.contains(name)))
 }
 
-fn place(naming: &Naming, at: Value, lists: &[&List]) -> Value {
+fn place(naming: &Naming, at: Value, lists: &[&List]) -> Draft {
     let forms: Vec<Value> = forms(lists).iter().map(|form| filled(form, &mut naming.names.last().into_iter())).collect();
     let is_map = lists.iter().any(|list| list.is_map);
-    let mut place = json!({
-        "path": naming.path,
-        "format": lists.first().and_then(|list| list.format),
-        "at": at,
-        "value": forms.first().filter(|_| is_map),
-        "entry": Some(&forms).filter(|forms| !is_map && forms.iter().any(|form| form != PERSON)),
-        "target": Some(&naming.target).filter(|target| *target != "{target_key}"),
-        "order": order(lists).filter(|_| !is_map),
-    });
-    place.as_object_mut().into_iter().for_each(|members| members.retain(|_, value| !value.is_null()));
+    let mut place = Draft { path: naming.path.clone(), format: lists.first().and_then(|list| list.format), at, ..Draft::default() };
+    if naming.target != "{target_key}" {
+        place.target = Some(naming.target.clone());
+    }
+    if is_map {
+        place.value = forms.into_iter().next();
+    } else {
+        place.entry = forms.iter().any(|form| form != PERSON).then(|| json!(forms));
+        place.order = order(lists);
+    }
     place
 }
 

@@ -1,14 +1,17 @@
 //! `muster rules on`, `off` and `show`.
 
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::Value;
+use shared::answers::ops::orders;
+use shared::answers::ops::rules::{RuleSetView, RuleSummary};
+use shared::rules::{Callers, FILE};
 
 use crate::client::Client;
 use crate::client::failure::Failure;
-use crate::commands::look::{given, names, text};
-use crate::commands::operate::{self, event};
+use crate::commands::operate::send::{ask, order};
+use crate::commands::operate::words::{ended_proposals, minute, partition_option, result, sentences};
 use crate::commands::orders::Signed;
-use crate::commands::paged::items;
 use crate::screen::Screen;
 
 #[derive(Debug, Subcommand)]
@@ -35,37 +38,79 @@ pub struct Order {
 }
 
 pub async fn run(client: &Client, switch: Switch, screen: &Screen) -> Result<(), Failure> {
-    let (on, order) = match switch {
-        Switch::On(order) => (true, order),
-        Switch::Off(order) => (false, order),
+    match switch {
+        Switch::On(wanted) => set(client, &wanted, true, screen).await,
+        Switch::Off(wanted) => set(client, &wanted, false, screen).await,
         Switch::Show { partition } => {
-            let answer = client.order(event("list_rules", &[("partition", json!(partition))])).await?;
-            screen.answer(&answer, |screen| show(items(&answer["rule_sets"]), partition.as_deref(), screen));
-            return Ok(());
+            let answered = ask(client, &orders::ListRules { partition: partition.clone() }).await?;
+            answered.print(screen, |answer, screen| show(&answer.rule_sets, partition.as_deref(), screen));
+            Ok(())
         }
-    };
-    let members = [("partition", json!(order.partition)), ("on", json!(on))];
-    operate::order(client, event("set_rules", &members), &order.signed, screen).await
+    }
 }
 
-fn show(sets: &[Value], partition: Option<&str>, screen: &Screen) {
+async fn set(client: &Client, Order { partition, signed }: &Order, on: bool, screen: &Screen) -> Result<(), Failure> {
+    order(client, &orders::SetRules { partition: partition.clone(), on: Some(on) }, signed).await?.print(screen, |answer, screen| {
+        screen.say(&match &answer.after {
+            Some(after) if on => {
+                let file = format!("{FILE} of commit {}", after.commit_sha.get(..8).unwrap_or(&after.commit_sha));
+                result(
+                    answer.outcome,
+                    format!("Rules are on for `{partition}`, from {file}. `muster rules show{}` lists them.", partition_option(partition)),
+                    format!("turn rules on for `{partition}`, from {file}."),
+                    format!("Rules are already on for `{partition}`, from {file}."),
+                )
+            }
+            _ => result(
+                answer.outcome,
+                format!("Rules are off for `{partition}`. Each caller may now ask for everything, without approval."),
+                format!("turn rules off for `{partition}`, and end its open proposals."),
+                format!("Rules are already off for `{partition}`."),
+            ),
+        });
+        ended_proposals(answer.more.ended_proposals.as_deref().unwrap_or_default(), screen);
+        sentences("Warning", &answer.more.warnings, screen);
+        sentences("Note", &answer.more.notes, screen);
+    });
+    Ok(())
+}
+
+fn show(sets: &[RuleSetView], partition: Option<&str>, screen: &Screen) {
     if sets.is_empty() {
         let which = partition.map_or_else(|| "No partition has rules".to_owned(), |name| format!("The partition {name} has no rules"));
         screen.say(&format!("{which}, so each caller may ask for everything. `muster rules on` turns rules on."));
     }
-    for set in sets {
+    // The partitions of a branch have the same rules. A person reads them once.
+    let is_same = |a: &RuleSetView, b: &RuleSetView| a.commit_sha == b.commit_sha && a.problem == b.problem && a.stale == b.stale;
+    for same in sets.chunk_by(|a, b| screen.is_terminal() && is_same(a, b)) {
+        let set = &same[0];
+        let names: Vec<&str> = same.iter().map(|set| set.partition.as_str()).collect();
         screen.facts(&[
-            ("partition", given(&set["partition"])),
-            ("commit", given(&set["commit_sha"])),
-            ("confirmed", given(&set["confirmed_at"])),
-            ("problem", given(&set["problem"])),
-            ("grants", (set["stale"] == true).then(|| "stopped until Muster reads a valid file".to_owned())),
+            ("partition", Some(names.join(", "))),
+            ("commit", Some(set.commit_sha.clone())),
+            ("confirmed", Some(if screen.is_terminal() { minute(&set.confirmed_at) } else { set.confirmed_at.clone() })),
+            ("problem", set.problem.clone()),
+            ("grants", set.stale.then(|| "stopped until Muster reads a valid file".to_owned())),
         ]);
-        let row = |rule: &Value| {
-            let mut cells = vec![text(&rule["name"])];
-            cells.extend(["actions", "targets", "callers", "roles", "approvers"].map(|name| names(&rule[name]).unwrap_or_default()));
-            cells
-        };
-        screen.table(&["RULE", "ACTIONS", "TARGETS", "CALLERS", "ROLES", "APPROVERS"], items(&set["rules"]).iter().map(row));
+        screen.table(&["RULE", "ACTIONS", "TARGETS", "CALLERS", "ROLES", "APPROVERS"], set.rules.iter().map(|rule| row(rule, screen)));
+    }
+}
+
+fn row(rule: &Value, screen: &Screen) -> [String; 6] {
+    let RuleSummary { name, actions, targets, callers, roles, approvers } = RuleSummary::deserialize(rule).unwrap_or_default();
+    let callers: Vec<String> = callers.iter().map(|callers| named(callers, screen)).collect();
+    [name, actions.join(", "), targets.join(", "), callers.join(", "), roles.join(", "), approvers.join(", ")]
+}
+
+fn named(callers: &Value, screen: &Screen) -> String {
+    if let Some(name) = callers.as_str() {
+        return name.to_owned();
+    }
+    match Callers::deserialize(callers) {
+        Ok(Callers::Claims(claims)) if screen.is_terminal() => {
+            let claims: Vec<String> = claims.iter().map(|(name, value)| format!("{name}={value}")).collect();
+            format!("jobs with {}", claims.join(" "))
+        }
+        _ => callers.to_string(),
     }
 }

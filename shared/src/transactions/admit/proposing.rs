@@ -14,6 +14,7 @@ use super::stored_state::StoredState;
 use super::{Admission, AdmitOutcome, Member, Proposed};
 use crate::decide::order::{Mark, Ruling};
 use crate::decide::words;
+use crate::decide::words::recorded;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
 use crate::moment::Moment;
@@ -243,7 +244,10 @@ pub(super) fn open(
         (&request.subject, &request.target, request.action, edits::folded(requester(member)), request.subject.folded()).into();
     let terms: Params = (key_of(request), content, &content_hash, rule.needed(), deadline.to_sql()).into();
     let row = Params::Positional([names, access, terms].into_iter().flat_map(values).collect());
-    let more = json!({ "requester": person, "rule": rule.name, "hash": content_hash });
+    let mut more = json!(recorded(request));
+    more["requester"] = json!(person);
+    more["rule"] = json!(rule.name);
+    more["hash"] = json!(content_hash);
     let mut records = vec![heading.audit(("propose", 1), &member.principal, request.reason.as_deref(), ProposalStatus::Open, more)];
     records.extend(heading.event(ProposalStatus::Open, json!({})));
     let keyed = Keyed {

@@ -11,6 +11,7 @@ use super::spelled::first_spellings;
 use super::stored_state::StoredState;
 use super::supersede::Superseded;
 use super::{bindings, overtake, replace};
+use crate::decide::words::recorded;
 use crate::error::StoreError;
 use crate::hot_row::note_group;
 use crate::ids::TargetKey;
@@ -169,7 +170,10 @@ fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     };
     let audit = |one: &Admitted<'_>| {
         let (member, request) = (one.member, &one.member.request);
-        let mut after = json!({ "status": OperationStatus::Waiting.name(), "action": request.action.name(), "files": one.change.writes().paths().len() });
+        let mut after = json!(recorded(request));
+        after["status"] = OperationStatus::Waiting.name().into();
+        after["action"] = request.action.name().into();
+        after["files"] = one.change.writes().paths().len().into();
         let Cleared { requester, clearance } = &one.cleared;
         for (name, value) in
             [("requester", json!(requester)), ("clearance", json!(clearance))].into_iter().filter(|(_, value)| !value.is_null())

@@ -79,8 +79,11 @@ impl fmt::Display for Held {
             ));
         }
         if !self.undelivered.is_empty() {
-            let all: Vec<String> = self.undelivered.iter().map(|(kind, due)| format!("{kind} (due {due})")).collect();
-            reasons.push(format!("not delivered yet: {}; run forget again after the relay has delivered them", all.join(", ")));
+            let all: Vec<String> = self.undelivered.iter().map(|(kind, _)| kind.replace('_', " ")).collect();
+            reasons.push(format!(
+                "Muster has not finished its work for the person's requests ({}); try again in some minutes",
+                all.join(", ")
+            ));
         }
         write!(f, "{}", reasons.join("; "))
     }

@@ -40,7 +40,7 @@ async fn an_operator_can_requeue_a_batch_whose_merge_is_not_in_git() {
     let journey = Journey::new().await;
     let batch = merged_and_taken_off(&journey).await;
     assert_eq!(journey.settle(batch).await, Progress::Waiting, "the batch does not fail by itself");
-    refused(&journey, "requeue", json!({ "batch_id": batch }), "confirm_not_merged").await;
+    refused(&journey, "requeue", json!({ "batch_id": batch }), "--confirm-not-merged").await;
 
     let done = rehearsed_then_done(&journey, "requeue", confirmed(batch)).await;
 

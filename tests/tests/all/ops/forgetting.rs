@@ -204,7 +204,7 @@ async fn forget_is_refused_while_the_name_is_in_use() {
     refused(&journey, "forget", zara.clone(), "db (REVOKING)").await;
     let last = world.claimed("3").await;
     let _ = world.run(&succeed(last, "settler")).await;
-    refused(&journey, "forget", zara.clone(), &format!("delete_branch of batch {last}")).await;
+    refused(&journey, "forget", zara.clone(), &format!("delete branch of batch {last}")).await;
     world.sql("UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6) WHERE kind <> 'publish'", ()).await;
     refused(&journey, "forget", zara.clone(), "publish").await;
     deliver_all(world).await;
@@ -330,7 +330,7 @@ async fn an_interrupted_forget_continues_with_the_same_pseudonym() {
     let late = ops::handle(&journey.relay, event(&json!("operation")), stop_at()).await.expect("the database answers");
     assert_eq!(late["outcome"], "already", "an ended order does not start again in the middle: {late}");
     let found = ask(&journey, json!({ "action": "doctor" })).await.to_string();
-    assert!(!found.contains("order forget again"), "{found}");
+    assert!(!found.contains("`muster forget` again"), "{found}");
 }
 
 /// More accesses than one transaction takes.

@@ -40,7 +40,7 @@ async fn a_new_partition_gets_defaults_and_its_project_number() {
     assert_eq!((&after["max_requests"], &after["content_attempts"], &after["max_bytes"]), (&json!(100), &json!(8), &json!(8_388_608)));
     assert_eq!((&after["paused"], &after["closed_at"], &after["version"]), (&Value::Null, &Value::Null, &json!(1)));
     assert_eq!(done["warnings"], json!([]));
-    assert!(done["notes"][0].as_str().is_some_and(|note| note.contains("StrictTargets")), "{done}");
+    assert!(done["notes"][0].as_str().is_some_and(|note| note.contains("STRICT_TARGETS")), "{done}");
     already(&journey, "set_partition", access()).await;
     already(&journey, "set_partition", json!({ "partition": "default" })).await;
     let listed = ask(&journey, json!({ "action": "list_partitions" })).await;

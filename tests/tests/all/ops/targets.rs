@@ -45,7 +45,7 @@ async fn set_target_creates_and_changes_a_target() {
 #[tokio::test]
 async fn without_the_default_partition_a_target_must_name_one() {
     let journey = Journey::with_world(World::empty().await).await;
-    refused(&journey, "set_target", json!({ "target_key": "db" }), "create it with set_partition").await;
+    refused(&journey, "set_target", json!({ "target_key": "db" }), "create it with `muster partition set`").await;
 }
 
 #[tokio::test]

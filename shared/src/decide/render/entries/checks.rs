@@ -113,7 +113,7 @@ fn lost_file(places: &Places, change: &Change, wish: &Wish, outcome: &Outcome, s
     };
     let reason = format!(
         "the file with the entry was not found ({place}), so the access may still exist. If the file has moved, correct the places of the \
-         partition. If the target does not exist any more, close it with set_target. Then revoke again"
+         partition. If the target does not exist any more, close it with `muster target set`. Then revoke again"
     );
     Some((ENTRY_FILE_MISSING, reason))
 }

@@ -1,0 +1,150 @@
+//! `muster partition list`, `set` and `split`.
+
+use std::path::Path;
+
+use serde::Deserialize;
+use serde_json::{Map, Value};
+use shared::answers::ops::orders;
+use shared::answers::ops::partitions::{Advice, PartitionView, SetPartitionAnswer};
+
+use super::send::{Answered, ask, order};
+use super::words::{counted, form, result, sentences};
+use super::{Done, settings};
+use crate::client::Client;
+use crate::client::failure::{Failure, Kind};
+use crate::commands::options;
+use crate::commands::orders::{Partition, SetPartition, Signed, SplitPartition};
+use crate::screen::Screen;
+use crate::{input, typed};
+
+pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -> Done {
+    match partition {
+        Partition::List => ask(client, &orders::ListPartitions {}).await?.print(screen, |list, screen| show_list(&list.partitions, screen)),
+        Partition::Set(set) => {
+            let wish = wish(&set)?;
+            set_partition(client, &wish, &set.signed).await?.print(screen, |answer, screen| show_set(answer, &wish.partition, screen));
+        }
+        Partition::Split(wanted) => split(client, wanted, screen).await?,
+    }
+    Ok(())
+}
+
+fn show_list(partitions: &[PartitionView], screen: &Screen) {
+    if partitions.is_empty() && screen.is_terminal() {
+        return screen.say("There is no partition. `muster setup` or `muster partition set` creates one.");
+    }
+    let row = |one: &PartitionView| {
+        let mut notes = Vec::new();
+        match &one.paused {
+            Some(pause) if pause.holds => notes.push(format!("paused: {}", pause.reason)),
+            _ if one.closed_at.is_some() => notes.push("closed".to_owned()),
+            _ => {}
+        }
+        notes.extend(settings::freeze(one).map(|windows| format!("freeze: {windows}")));
+        match one.required_checks.as_deref() {
+            Some([]) => notes.push("no checks".to_owned()),
+            Some(names) => notes.push(format!("checks: {}", names.join("; "))),
+            None => {}
+        }
+        let mut row = vec![one.partition.clone(), one.project.clone(), one.target_branch.clone()];
+        if screen.is_terminal() {
+            row.push(settings::folders(&one.allowed_prefixes));
+        } else {
+            row.extend([one.access_paths().join(", "), one.max_requests.to_string()]);
+        }
+        row.push(notes.join("; "));
+        row
+    };
+    screen.table(&["PARTITION", "PROJECT", "BRANCH", "MAY CHANGE", ""], partitions.iter().map(row));
+}
+
+/// Creates or changes a partition, and prints nothing.
+pub async fn set_partition(client: &Client, wish: &orders::SetPartition, signed: &Signed) -> Result<Answered<SetPartitionAnswer>, Failure> {
+    order(client, wish, signed).await.map_err(|failure| options::named(&failure, options::OF_PARTITION))
+}
+
+fn wish(set: &SetPartition) -> Result<orders::SetPartition, Failure> {
+    let mut settings = Map::new();
+    for pair in &set.settings {
+        let (name, value) = typed::pair_of("--set", pair).map_err(|why| Failure::new(Kind::Usage, why))?;
+        // Numbers and truth values keep their type; everything else is text.
+        settings.insert(name.to_owned(), serde_json::from_str(value).unwrap_or_else(|_| value.into()));
+    }
+    Ok(orders::SetPartition {
+        partition: set.named.name(),
+        project: set.project.clone(),
+        target_branch: set.branch.clone(),
+        path_template: set.path_template.clone(),
+        places: set.places.as_deref().map(places).transpose()?,
+        allowed_prefixes: set.allowed_prefixes.clone(),
+        labels: set.labels.clone(),
+        reviewers: set.reviewers.clone(),
+        generated_paths: set.generated_paths.clone(),
+        required_checks: (set.no_checks || !set.checks.is_empty()).then(|| set.checks.clone()),
+        freeze_windows: (set.no_freeze || !set.freeze.is_empty()).then(|| set.freeze.clone()),
+        freeze_time_zone: set.time_zone.clone(),
+        closed: set.closed,
+        settings,
+    })
+}
+
+/// Reads the file of `--places`.
+pub fn places(path: &Path) -> Result<Vec<Value>, Failure> {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum File {
+        List(Vec<Value>),
+        BelowKey { places: Vec<Value> },
+    }
+    let wrong = |why: String| Failure::new(Kind::Usage, format!("--places {}: {why}", path.display()));
+    let text = input::unicode(path).map_err(wrong)?;
+    let file = edits::settings(&text, edits::Format::Yaml).map_err(|why| wrong(format!("this is neither YAML nor JSON: {why}")))?;
+    match File::deserialize(file) {
+        Ok(File::List(places) | File::BelowKey { places }) if !places.is_empty() => Ok(places),
+        _ => Err(wrong("the file has no list of places; `muster init` writes one, and --set places=null removes all".to_owned())),
+    }
+}
+
+fn show_set(answer: &SetPartitionAnswer, name: &str, screen: &Screen) {
+    let (done, would) = if answer.before.is_some() { ("Changed", "change") } else { ("Created", "create") };
+    let lines = answer.after.as_ref().map(|after| settings::changes(answer.before.as_ref(), after)).unwrap_or_default();
+    let list = if lines.is_empty() { ".".to_owned() } else { format!(":\n  {}", lines.join("\n  ")) };
+    screen.say(&result(
+        answer.outcome,
+        format!("{done} the partition `{name}`{list}"),
+        format!("{would} the partition `{name}`{list}"),
+        format!("The partition `{name}` already has these settings."),
+    ));
+    show_advice(&answer.more, screen);
+}
+
+fn show_advice(advice: &Advice, screen: &Screen) {
+    sentences("Warning", &advice.warnings, screen);
+    sentences("Note", &advice.notes, screen);
+}
+
+async fn split(client: &Client, SplitPartition { named, folders, from, signed }: SplitPartition, screen: &Screen) -> Done {
+    let name = named.name();
+    let wish = orders::SplitPartition { partition: name.clone(), folders, from: Some(from.clone()) };
+    order(client, &wish, &signed).await?.print(screen, |answer, screen| {
+        let Some(after) = &answer.after else { return };
+        let folders = settings::folders(&after.allowed_prefixes);
+        let requests = match after.moved_requests {
+            0 => String::new(),
+            count => format!(", with {}", counted(count, "waiting request")),
+        };
+        let what = format!("{folders} from `{from}` into the new partition `{name}`{requests}.");
+        let is = form(after.allowed_prefixes.len(), "is", "are");
+        screen.say(&result(
+            answer.outcome,
+            format!("Moved {what}"),
+            format!("move {what}"),
+            format!("{folders} {is} already in `{name}`."),
+        ));
+        if !after.prefixes_of_source.is_empty() {
+            screen.say(&format!("`{from}` keeps {}.", settings::folders(&after.prefixes_of_source)));
+        }
+        show_advice(&answer.more, screen);
+    });
+    Ok(())
+}

@@ -1,0 +1,103 @@
+//! Answers of `adopt` and `drift`, which compare the accesses with the target branch.
+
+use serde::{Deserialize, Serialize};
+
+use super::Changed;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
+pub struct AccessName {
+    pub subject_id: String,
+    pub target_key: String,
+}
+
+impl AccessName {
+    pub fn new(subject: &impl ToString, target: &impl ToString) -> Self {
+        Self { subject_id: subject.to_string(), target_key: target.to_string() }
+    }
+}
+
+/// A recorded access that the branch does not have as it was granted.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
+pub struct DifferingAccess {
+    pub subject_id: String,
+    pub target_key: String,
+    /// Its grant.
+    pub operation_id: String,
+    /// Its file or its entry is missing.
+    pub gone: bool,
+    pub reason: String,
+}
+
+/// The first accesses, and the number of all.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Counted<Access> {
+    pub count: usize,
+    pub accesses: Vec<Access>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct DriftAnswer {
+    pub drift: DriftView,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct DriftView {
+    pub partition: String,
+    pub target_key: Option<String>,
+    /// The number of recorded accesses that were compared.
+    pub accesses: usize,
+    pub is_whole: bool,
+    /// The `after` of the next order.
+    pub next: Option<String>,
+    pub differing: Counted<DifferingAccess>,
+    /// Accesses on the branch that are not recorded.
+    pub without_access: Counted<AccessName>,
+    #[serde(default)]
+    pub unreadable: Vec<String>,
+    /// A sentence for each place that matches nothing.
+    #[serde(default)]
+    pub unmatched: Vec<String>,
+}
+
+pub type AdoptAnswer = Changed<AdoptState, Adopted>;
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct AdoptState {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub adopted: Option<usize>,
+    /// The accesses on the branch, if there was nothing to adopt.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub accesses: Option<usize>,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Adopted {
+    /// Accesses on the branch that were recorded before.
+    pub held: usize,
+    /// New targets without an access.
+    pub targets: usize,
+    /// Recorded accesses that the branch does not have any more.
+    pub vanished: usize,
+    /// Accesses and files for which there was no time.
+    pub left: usize,
+    pub refused: Vec<String>,
+    pub unreadable: Vec<String>,
+    /// A sentence for each place that matches nothing.
+    pub unmatched: Vec<String>,
+    /// The `after` of the next order.
+    pub next: Option<String>,
+    /// The first accesses that a dry run would adopt.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub accesses: Option<Vec<AccessName>>,
+}
+
+impl AdoptAnswer {
+    /// The number of accesses that are new.
+    pub fn adopted(&self) -> usize {
+        self.after.as_ref().and_then(|after| after.adopted).unwrap_or_default()
+    }
+}

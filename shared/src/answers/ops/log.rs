@@ -1,0 +1,109 @@
+//! Answer of `log`.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// The actions that audit records have.
+pub const ACTIONS: [&str; 40] = [
+    "abort",
+    "accept",
+    "admit",
+    "adopt",
+    "approve",
+    "audit",
+    "begin_fail",
+    "bind",
+    "break_glass",
+    "close_failed",
+    "deny",
+    "end_proposal",
+    "expire",
+    "forget",
+    "hold",
+    "late_merge",
+    "lock_out",
+    "offboard",
+    "pause",
+    "propose",
+    "purge",
+    "recover",
+    "release",
+    "reopen",
+    "requeue",
+    "resume",
+    "rewrite_accepted",
+    "rewrite_found",
+    "rules_changed",
+    "set_partition",
+    "set_rules",
+    "set_target",
+    "split_partition",
+    "supersede",
+    "trial",
+    "unblock",
+    "unlock",
+    "vanished",
+    "withdraw",
+    "withdraw_requested",
+];
+
+/// The action of the record of a new request.
+pub const ADMIT: &str = "admit";
+
+/// A page may be short or empty although another one follows.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct LogPage {
+    pub records: Vec<Record>,
+    /// The `after` of the next order.
+    pub next_after: Option<String>,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Record {
+    pub audit_id: String,
+    pub at: String,
+    pub action: String,
+    pub actor: String,
+    /// The person behind the actor.
+    pub person: Option<String>,
+    pub reason: Option<String>,
+    pub partition: Option<String>,
+    pub operation_id: Option<String>,
+    pub batch_id: Option<String>,
+    pub subject_id: Option<String>,
+    pub target_key: Option<String>,
+    /// The form of both states depends on the action.
+    pub before: Value,
+    pub after: Value,
+}
+
+impl Record {
+    pub fn asked(&self) -> Asked {
+        Asked::deserialize(&self.after).unwrap_or_default()
+    }
+}
+
+/// What the state after an admission, or after a step of a proposal, says about the request.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct Asked {
+    /// `grant`, `revoke` or `change`.
+    pub action: Option<String>,
+    pub proposal_id: Option<String>,
+    /// The number of files that the request writes.
+    pub files: Option<usize>,
+    #[serde(flatten)]
+    pub content: Content,
+}
+
+/// What the audit keeps of a request's content, which is deleted some time after its end.
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Content {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
+    /// The first files of a change, such as `apps/shop.yaml: image.tag = v42`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub changes: Vec<String>,
+}

@@ -1,0 +1,122 @@
+//! Answers of `offboard`, `unlock`, `bind` and `forget`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::Changed;
+
+pub type OffboardAnswer = Changed<OffboardState, Offboarded>;
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct OffboardState {
+    pub subject_id: String,
+    pub revokes: usize,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Offboarded {
+    pub requests: Vec<Revoke>,
+    /// The person's entries on the target branches.
+    pub entries: Vec<Entry>,
+    /// The other lines with the name.
+    pub mentions: Vec<Mention>,
+    /// The mentions that may give an access.
+    pub unexplained: Vec<String>,
+    pub unreadable: Vec<String>,
+    pub refused: Vec<String>,
+    /// The refusals that the same order may not meet later.
+    pub transient: Vec<String>,
+    pub lockout: Option<Lockout>,
+    pub ended_proposals: Vec<String>,
+    /// The partitions whose rules name the person.
+    pub named_in_rules: Vec<String>,
+    /// The `after` of the next order.
+    pub next: Option<String>,
+    /// The revokes at their end. The command adds them after it has waited.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ended: Option<Vec<Value>>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Revoke {
+    /// `None`: a dry run would send this revoke.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub operation_id: Option<String>,
+    pub target_key: String,
+    pub partition: String,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Entry {
+    pub partition: String,
+    pub target_key: String,
+    pub path: String,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Mention {
+    pub partition: String,
+    pub path: String,
+    /// Counted from 1.
+    pub line: usize,
+    pub text: String,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Lockout {
+    pub is_new: bool,
+    /// The person's account. `None`: only the name is locked out.
+    pub sub: Option<String>,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct LockoutState {
+    pub subject_id: String,
+    pub locked_out: bool,
+}
+
+/// The state before `bind` lists the accounts that it replaces. The state after it is the new account.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Accounts {
+    Replaced { replaced: Vec<BoundAccount> },
+    Bound(BoundAccount),
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct BoundAccount {
+    pub person: String,
+    pub issuer: String,
+    pub sub: String,
+}
+
+pub type ForgetAnswer = Changed<Pseudonym, ForgottenRows>;
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Pseudonym {
+    pub pseudonym: Option<String>,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ForgottenRows {
+    /// The number of changed rows, by table.
+    pub rows: BTreeMap<String, u64>,
+    /// Requests of other persons whose contents keep the name.
+    pub kept: Vec<String>,
+    /// The `after` of the next order.
+    pub next: Option<String>,
+    /// The partitions whose rules name the person.
+    pub named_in_rules: Vec<String>,
+}
