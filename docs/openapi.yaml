@@ -160,6 +160,12 @@ paths:
       summary: Requests, newest first
       description: Only those that the caller may see. An owner gets the requests of other persons with `target`.
       parameters:
+        - name: id
+          in: query
+          description: >-
+            The beginning or the end of an id; ends are compared for the newest 50,000. It can be combined only with `limit`, and
+            the list has one page. The answer is 400 if 1,000 ids or more match.
+          schema: { type: string, pattern: "^[0-9a-f-]{4,36}$" }
         - name: subject
           in: query
           schema: { $ref: "#/components/schemas/RelationshipId" }
@@ -358,6 +364,12 @@ paths:
       operationId: listProposals
       summary: Requests that need or needed approval, newest first
       parameters:
+        - name: id
+          in: query
+          description: >-
+            The beginning or the end of an id; ends are compared for the newest 50,000. It can be combined only with `limit`, and
+            the list has one page. The answer is 400 if 1,000 ids or more match.
+          schema: { type: string, pattern: "^[0-9a-f-]{4,36}$" }
         - name: view
           in: query
           description: >-
@@ -1492,6 +1504,17 @@ components:
         duration_s: { type: [integer, "null"] }
         temporary: { type: boolean }
         shortens: { type: boolean, description: An approval now would end the access earlier than it ends without one. }
+        waits:
+          description: Only if one OPEN proposal is read. It names a pause that would stop the request after its approval.
+          type: object
+          required: [for, reason, about_s]
+          properties:
+            for: { const: approval }
+            reason: { type: string }
+            about_s: { type: "null" }
+            paused_by: { type: string }
+            pause_reason: { type: string }
+            paused_until: { type: string, format: date-time }
         changes:
           description: What the request changes, one line for each file.
           type: array
@@ -1681,6 +1704,14 @@ components:
             about_s:
               description: Estimated seconds until the merge, from the last batches of the partition; null if there is no estimate.
               type: [integer, "null"]
+            paused_by: { type: string, description: "Who has paused the partition, if the pause stops this request." }
+            pause_reason: { type: string }
+            paused_until: { type: string, format: date-time, description: Only if the pause ends by itself. }
+            position:
+              description: >-
+                Only of a WAITING request, and up to 1,000. Its position among the waiting requests of the partition, by age and
+                priority: 1 is the next. A round can differ from this order, for example because callers take turns.
+              type: integer
         failed_job:
           description: The job that failed when the request was tried alone. Not in lists. Omitted if the forge named no job.
           type: object

@@ -6,7 +6,7 @@ use serde_json::Value;
 use shared::moment::Span;
 use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
-use time::{Date, OffsetDateTime, Time};
+use time::{Date, OffsetDateTime, Time, UtcOffset};
 
 /// Reads a [`Span`].
 pub fn duration(text: &str) -> Result<Duration, String> {
@@ -56,22 +56,43 @@ fn read(text: &str, of_duration: impl Fn(Duration) -> OffsetDateTime, of_day: fn
     found.ok_or_else(|| format!("{text:?} is not a time: give 8h, 30d, 2027-01-31 or 2027-01-31T18:00:00+01:00"))
 }
 
-fn parsed(value: &Value) -> Option<OffsetDateTime> {
-    OffsetDateTime::parse(value.as_str()?, &Rfc3339).ok()
+fn parsed(time: &str) -> Option<OffsetDateTime> {
+    OffsetDateTime::parse(time, &Rfc3339).ok()
 }
 
 /// Seconds from one time of the API to another.
-pub fn between(from: &Value, to: &Value) -> Option<u64> {
-    u64::try_from((parsed(to)? - parsed(from)?).whole_seconds()).ok()
+pub fn between(from: &str, to: Option<&str>) -> Option<u64> {
+    u64::try_from((parsed(to?)? - parsed(from)?).whole_seconds()).ok()
 }
 
-pub fn seconds_since(from: &Value) -> Option<u64> {
+pub fn seconds_since(from: &str) -> Option<u64> {
     u64::try_from((OffsetDateTime::now_utc() - parsed(from)?).whole_seconds()).ok()
 }
 
-/// `3 min ago`; a time in the future by this clock counts as now.
+/// A time of the API as people read it: `2027-01-31 09:00 UTC`. Any other text stays as it is.
+pub fn at(time: &str) -> String {
+    let format = format_description!("[year]-[month]-[day] [hour]:[minute] UTC");
+    let utc = parsed(time).and_then(|time| time.checked_to_offset(UtcOffset::UTC));
+    utc.and_then(|time| time.format(format).ok()).unwrap_or_else(|| time.to_owned())
+}
+
+/// A sentence of the server, with each of its times in the form of [`at`].
+pub fn plain_times(sentence: &str) -> String {
+    let word = |word: &str| {
+        let time = word.trim_end_matches([',', ';', ':', '.', ')']);
+        at(time) + &word[time.len()..]
+    };
+    sentence.split(' ').map(word).collect::<Vec<_>>().join(" ")
+}
+
+/// `3 min ago`, for lists; a time in the future by this clock counts as now.
+pub fn since(time: &str) -> String {
+    format!("{} ago", ago(seconds_since(time).unwrap_or(0)))
+}
+
+/// As [`since`]; empty for `null`.
 pub fn age(value: &Value) -> String {
-    if value.is_null() { String::new() } else { format!("{} ago", ago(seconds_since(value).unwrap_or(0))) }
+    value.as_str().map(since).unwrap_or_default()
 }
 
 /// Seconds in the largest unit that is precise enough.
@@ -106,8 +127,14 @@ mod tests {
         assert_eq!(from_now("2027-01-31").unwrap(), "2027-01-31");
         assert!(from_now("30d").unwrap() > from_now("29d").unwrap());
         assert!(until("tomorrow").unwrap_err().contains("30d"));
-        let left = seconds_since(&Value::from(until("8h").unwrap()));
+        let left = seconds_since(&until("8h").unwrap());
         assert_eq!(left, None, "it is in the future");
+    }
+
+    #[test]
+    fn a_time_is_shown_in_minutes_and_with_its_zone() {
+        assert_eq!(at("2027-01-31T18:00:59.123456789+01:00"), "2027-01-31 17:00 UTC");
+        assert_eq!(plain_times("it ends at 2027-01-31T09:00:00.000000Z, or never."), "it ends at 2027-01-31 09:00 UTC, or never.");
     }
 
     #[test]

@@ -144,7 +144,7 @@ fn failed(failure: &Failure) -> Response<Body> {
         Kind::Usage => StatusCode::BAD_REQUEST,
         Kind::SignIn => StatusCode::FORBIDDEN,
         Kind::NotFound => StatusCode::NOT_FOUND,
-        Kind::Unavailable | Kind::TimeOver => StatusCode::SERVICE_UNAVAILABLE,
+        Kind::Unavailable | Kind::TimeOver | Kind::Interrupted => StatusCode::SERVICE_UNAVAILABLE,
     };
     answer(status, "application/problem+json", json!({ "status": status.as_u16(), "detail": failure.message() }).to_string())
 }

@@ -1,5 +1,7 @@
 //! Output of a command: tables and colour on a terminal, tab-separated lines for other programs, or one JSON document.
 
+mod table;
+
 use std::io::{IsTerminal, Write};
 
 use serde::de::DeserializeOwned;
@@ -10,6 +12,8 @@ use crate::environment::variable;
 
 /// Blanks between two columns on a terminal.
 const GAP: usize = 2;
+/// Characters of a short id. It is the end of the id, because ids of the same time begin alike.
+pub const SHORT_ID: usize = 8;
 
 pub struct Screen {
     json: bool,
@@ -29,6 +33,11 @@ impl Screen {
 
     pub fn is_terminal(&self) -> bool {
         self.is_terminal && !self.json
+    }
+
+    /// The id of a request or a proposal: short on a terminal, and whole for other programs.
+    pub fn id<'i>(&self, id: &'i str) -> &'i str {
+        if self.is_terminal() { id.get(id.len().saturating_sub(SHORT_ID)..).unwrap_or(id) } else { id }
     }
 
     /// The whole answer with `--json`, else what `show` prints of it.
@@ -67,23 +76,42 @@ impl Screen {
         }
     }
 
-    /// Rows below their headings. Other programs get tabs between the cells, and no headings.
+    /// Rows below their headings, within the width of the terminal. Other programs get tabs between the cells, and no headings.
     pub fn table(&self, headings: &[&str], rows: impl IntoIterator<Item = impl AsRef<[String]>>) {
         let rows: Vec<Vec<String>> = rows.into_iter().map(|row| row.as_ref().iter().map(|cell| one_line(cell)).collect()).collect();
         if !self.is_terminal {
             rows.iter().for_each(|row| put(&format!("{}\n", row.join("\t"))));
             return;
         }
-        let widths: Vec<usize> = headings
-            .iter()
-            .enumerate()
-            .map(|(at, heading)| rows.iter().filter_map(|row| row.get(at)).map(|cell| width(cell)).max().unwrap_or(0).max(width(heading)))
-            .collect();
-        let heading = headings.iter().zip(&widths).map(|(text, wide)| padded(text, text, *wide)).collect::<String>();
+        if rows.is_empty() {
+            return;
+        }
+        let available = terminal_size::terminal_size().map_or(usize::MAX, |(columns, _)| usize::from(columns.0));
+        let Some(widths) = table::widths(headings, &rows, available) else { return self.blocks(headings, rows) };
+        let columns: Vec<(usize, usize)> = widths.into_iter().enumerate().filter(|(_, wide)| *wide > 0).collect();
+        let heading: String = columns.iter().map(|(at, wide)| padded(headings[*at], headings[*at], *wide)).collect();
         put(&format!("{}\n", self.dim(heading.trim_end())));
         for row in &rows {
-            let line = row.iter().zip(&widths).map(|(cell, wide)| padded(cell, &self.coloured(cell), *wide)).collect::<String>();
-            put(&format!("{}\n", line.trim_end()));
+            let cells: Vec<Vec<String>> =
+                columns.iter().map(|(at, wide)| table::lines(row.get(*at).map_or("", String::as_str), *wide)).collect();
+            for number in 0..cells.iter().map(Vec::len).max().unwrap_or(0) {
+                let part = |(lines, (_, wide)): (&Vec<String>, &(usize, usize))| {
+                    let text = lines.get(number).map_or("", String::as_str);
+                    if number == 0 { padded(text, &self.coloured(text), *wide) } else { padded(text, text, *wide) }
+                };
+                put(&format!("{}\n", cells.iter().zip(&columns).map(part).collect::<String>().trim_end()));
+            }
+        }
+    }
+
+    /// For a terminal that is too narrow for the table: each row as a block of names and values.
+    fn blocks(&self, headings: &[&str], rows: Vec<Vec<String>>) {
+        for (number, row) in rows.into_iter().enumerate() {
+            if number > 0 {
+                put("\n");
+            }
+            let values = row.into_iter().map(|cell| (!cell.is_empty()).then_some(cell));
+            self.facts(&headings.iter().copied().zip(values).collect::<Vec<_>>());
         }
     }
 

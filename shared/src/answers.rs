@@ -4,6 +4,14 @@
 //! states and codes are texts. Times are RFC 3339, in UTC.
 
 pub mod ops;
+pub mod admissions;
+pub mod batches;
+pub mod holds;
+pub mod named;
+pub mod problems;
+pub mod proposals;
+pub mod requests;
+pub mod values;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -105,6 +113,11 @@ pub struct Paused {
     pub except: Option<String>,
 }
 
+impl Paused {
+    /// The value of `by` for a caller who may not read the reason in the status.
+    pub const UNNAMED: &str = "an operator";
+}
+
 /// Intended effects that are not performed yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutboxStatus {
@@ -132,8 +145,8 @@ pub struct ForgeView {
     pub noted_at: String,
 }
 
-/// Tells a requester why a request waits.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// Tells a requester why a request or a proposal waits.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Waits {
     /// Stable name of the reason.
     #[serde(rename = "for")]
@@ -141,6 +154,28 @@ pub struct Waits {
     pub reason: String,
     /// Estimated seconds until it is merged, from the last batches of the partition; `None`: there is no estimate.
     pub about_s: Option<u64>,
+    /// Who has paused the partition, if the pause stops this request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub paused_by: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pause_reason: Option<String>,
+    /// Only if the pause ends by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub paused_until: Option<String>,
+    /// Among the requests of its partition that wait for a batch, by age and priority: 1 is the next.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub position: Option<u64>,
+}
+
+impl Waits {
+    pub fn new(name: &str, reason: String, about_s: Option<u64>) -> Self {
+        Self { code: name.to_owned(), reason, about_s, ..Self::default() }
+    }
+
+    #[must_use]
+    pub fn with_pause(self, pause: &Paused) -> Self {
+        Self { paused_by: Some(pause.by.clone()), pause_reason: Some(pause.reason.clone()), paused_until: pause.until.clone(), ..self }
+    }
 }
 
 /// The job that failed for a request alone.
@@ -180,6 +215,22 @@ impl Reasons {
         let failing = self.fail_code.as_deref().filter(|_| self.settled_at.is_none());
         codes::explained(failing.or(self.code.as_deref()), self.message.as_deref())
     }
+}
+
+/// Input of the action `why`.
+#[derive(Debug, Serialize)]
+#[serde(tag = "action", rename = "why")]
+pub struct WhyQuestion {
+    #[serde(flatten)]
+    pub about: WhyAbout,
+}
+
+#[derive(Debug, Serialize)]
+pub enum WhyAbout {
+    #[serde(rename = "operation_id")]
+    Request(String),
+    #[serde(rename = "batch_id")]
+    Batch(String),
 }
 
 /// Answer of the action `why`.

@@ -135,6 +135,18 @@ text_id!(
     |value| OperationId::parse(value).is_ok()
 );
 
+text_id!(
+    /// The beginning or the end of the id of a request or a proposal.
+    IdPart, "the part of an id", "4 to 36 of the characters 0-9 a-f -",
+    |value| (4..=36).contains(&value.len()) && value.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f' | b'-'))
+);
+
+impl IdPart {
+    pub fn matches(&self, id: &str) -> bool {
+        id.starts_with(&self.0) || id.ends_with(&self.0)
+    }
+}
+
 /// A proposal takes the id that its request would have had. The request gets a new id at the last approval.
 impl From<&OperationId> for ProposalId {
     fn from(id: &OperationId) -> Self {

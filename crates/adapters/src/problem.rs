@@ -39,7 +39,7 @@ pub struct Problem {
 impl Problem {
     /// Adds a member with a part of the current state.
     #[must_use]
-    pub fn with(mut self, name: &'static str, value: impl Into<Value>) -> Self {
+    pub fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
         self.members.insert(name.to_owned(), value.into());
         self
     }

@@ -1,10 +1,9 @@
 //! `GET /batches`, `GET /batches/{id}` and `GET /status`.
 
 use lambda_http::Request;
-use serde::Serialize;
-use serde_json::json;
+use shared::answers::batches::{BatchAnswer, BatchPage, Member};
 use shared::ids::{BatchId, PartitionKey};
-use shared::read::batches::{self as read, BatchView, MemberView};
+use shared::read::batches as read;
 use shared::read::view::{Listed, Page};
 use shared::state::BatchStatus;
 
@@ -13,14 +12,6 @@ use crate::caller::Caller;
 use crate::query::Query;
 use crate::sight::{About, Sight};
 use crate::{AdmitState, problems, redact};
-
-/// A batch with the members that the caller may see.
-#[derive(Serialize)]
-struct Shown {
-    #[serde(flatten)]
-    batch: BatchView,
-    members: Vec<MemberView>,
-}
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["status", "partition", "cursor", "limit"]);
@@ -32,8 +23,8 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let listed = read::batches(&state.store, partition.as_ref(), status, &page).await;
     let Listed { items, next_cursor } = listed.map_err(|error| problems::store(&error))?;
     let sight = Sight::of(state, caller).await?;
-    let items: Vec<BatchView> = items.into_iter().map(|batch| redact::batch(&sight, batch)).collect();
-    answer::ok(&json!({ "batches": items, "next_cursor": next_cursor }))
+    let batches: Vec<BatchAnswer> = items.into_iter().map(|batch| redact::batch(&sight, batch).into()).collect();
+    answer::ok(&BatchPage { batches, next_cursor })
 }
 
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
@@ -43,7 +34,8 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     let sight = Sight::of(state, caller).await?;
     let mut members = read::members(&state.store, id).await.map_err(|error| problems::store(&error))?;
     members.retain(|member| sight.sees(&About::member(&batch, member)));
-    answer::ok(&Shown { batch: redact::batch(&sight, batch), members })
+    let members = Some(members.into_iter().map(Member::from).collect());
+    answer::ok(&BatchAnswer { members, ..redact::batch(&sight, batch).into() })
 }
 
 pub(crate) async fn status(state: &AdmitState, caller: &Caller) -> Answered {

@@ -1,7 +1,7 @@
 //! `POST /proposals/{proposal_id}/decisions`.
 
 use lambda_http::Request;
-use serde::Deserialize;
+use shared::answers::proposals::NewDecision;
 use shared::ids::OperationId;
 use shared::request::{BODY_BYTES_MAX, check_reason, text_of};
 use shared::rules::Kind;
@@ -17,14 +17,6 @@ use crate::{AdmitState, problems, proposals};
 
 const FORM: &str = "send a JSON object with verdict (approve or deny), the hash of the proposal, and optionally a comment";
 const HASH_DIGITS: usize = 64;
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Sent {
-    verdict: String,
-    hash: String,
-    comment: Option<String>,
-}
 
 pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Answered {
     let (verdict, hash, comment) = parse(&unpacked(request, BODY_BYTES_MAX)?).map_err(problems::invalid)?;
@@ -68,7 +60,7 @@ fn parse(body: &[u8]) -> Result<(OwnerVerdict, String, String), Vec<String>> {
     if !text.trim_start().starts_with('{') {
         return Err(vec![format!("the body is not a JSON object; {FORM}")]);
     }
-    let sent: Sent = serde_json::from_str(&text).map_err(|why| vec![format!("the body is not a decision: {why}; {FORM}")])?;
+    let sent: NewDecision = serde_json::from_str(&text).map_err(|why| vec![format!("the body is not a decision: {why}; {FORM}")])?;
     let verdict = OwnerVerdict::from_name(&sent.verdict.trim().to_lowercase());
     let (hash, comment) = (sent.hash.trim().to_lowercase(), sent.comment.unwrap_or_default().trim().to_owned());
     let is_hash = hash.len() == HASH_DIGITS && hash.bytes().all(|digit| digit.is_ascii_hexdigit());

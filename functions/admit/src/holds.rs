@@ -3,7 +3,7 @@
 use adapters::problem::Problem;
 use lambda_http::http::{Response, StatusCode};
 use lambda_http::{Body, Request};
-use serde_json::{Value, json};
+use shared::answers::holds::{Hold, Holds};
 use shared::decide::order::Mark;
 use shared::read::marks;
 use shared::request::check_reason;
@@ -27,13 +27,16 @@ fn is_seen(sight: &Sight<'_>, hold: &Mark) -> bool {
 }
 
 fn listed(holds: &[Mark]) -> Result<Response<Body>, Problem> {
-    let shown = |hold: &Mark| {
-        json!({
-            "operation_id": hold.operation_id, "partition": hold.partition_key, "path": hold.path, "keys": hold.keys(),
-            "holder": hold.asked_by, "reason": hold.reason, "created_at": hold.created_at,
-        })
+    let shown = |hold: &Mark| Hold {
+        operation_id: hold.operation_id.to_string(),
+        partition: hold.partition_key.to_string(),
+        path: hold.path.clone(),
+        keys: hold.keys(),
+        holder: hold.asked_by.clone(),
+        reason: hold.reason.clone(),
+        created_at: hold.created_at.to_rfc3339(),
     };
-    answer::json(StatusCode::OK, &json!({ "holds": holds.iter().map(shown).collect::<Vec<Value>>() }))
+    answer::json(StatusCode::OK, &Holds::<Hold> { holds: holds.iter().map(shown).collect() })
 }
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller) -> Result<Response<Body>, Problem> {
@@ -57,7 +60,7 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
         may_change(&sight, hold, |rule| rule.hold && has_subject(rule))
     };
     if !sight.identity.is_operator && !holds.iter().all(may_hold) {
-        return Err(problems::refused("only operators, and callers whom a rule allows to hold these places, can release them"));
+        return Err(problems::refused("only operators, and callers whom a rule allows to hold these keys, can release them"));
     }
     let transaction = ReleaseHold { operation: first.operation_id.clone(), actor: caller.principal.clone(), reason };
     caller.run(state, &transaction).await?;

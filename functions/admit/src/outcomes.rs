@@ -2,12 +2,13 @@
 
 use adapters::problem::Problem;
 use lambda_http::http::StatusCode;
-use serde_json::{Value, json};
+use shared::answers::admissions::{Admitted, AdmittedRequest, OpenedProposal};
+use shared::answers::problems::{Facts, HeldAccess};
 use shared::ids::{OperationId, ProposalId};
 use shared::state::{AccessStatus, Action, ProposalStatus};
 use shared::transactions::admit::{Admission, AdmitOutcome, Proposed};
 
-use crate::problems;
+use crate::problems::{self, with_facts};
 
 /// The answer to a request that was not refused.
 #[derive(Debug)]
@@ -15,7 +16,7 @@ pub(crate) struct Accepted {
     pub status: StatusCode,
     /// The path of the request or the proposal.
     pub location: String,
-    pub body: Value,
+    pub body: Admitted,
 }
 
 const KEY_REUSED: &str = "this Idempotency-Key was sent before with another request; nothing was done, send this one with a new key";
@@ -27,34 +28,43 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
         AdmitOutcome::Admitted(admission) => Ok(of_request(StatusCode::CREATED, &admission, notice)),
         AdmitOutcome::Replayed(admission) => Ok(of_request(StatusCode::OK, &admission, notice)),
         AdmitOutcome::Proposed(Proposed { proposal, is_duplicate, rule, approvers, needed, deadline, .. }) => {
-            let body = json!({
-                "proposal_id": proposal, "status": ProposalStatus::Open, "duplicate": is_duplicate, "rule": rule, "approvers": approvers,
-                "needed": needed, "deadline": deadline,
-            });
-            of_proposal(StatusCode::ACCEPTED, &proposal, body)
+            let opened = OpenedProposal {
+                proposal_id: proposal.to_string(),
+                status: ProposalStatus::Open.into(),
+                duplicate: is_duplicate,
+                rule,
+                approvers: approvers.into_vec(),
+                needed,
+                deadline,
+            };
+            of_proposal(StatusCode::ACCEPTED, &proposal, Admitted::Proposal(opened))
         }
         AdmitOutcome::RevokedProposal { proposal } => {
-            of_proposal(StatusCode::OK, &proposal, json!({ "proposal_id": proposal, "status": ProposalStatus::Refused }))
+            of_proposal(StatusCode::OK, &proposal, Admitted::EndedProposal { proposal_id: proposal.to_string(), status: ProposalStatus::Refused })
         }
-        AdmitOutcome::KeyReused { operation } => Err(problems::KEY_REUSED.because(KEY_REUSED).with("operation_id", operation.as_str())),
-        AdmitOutcome::KeyOfProposal { proposal } => Err(problems::KEY_REUSED.because(KEY_REUSED).with("proposal_id", proposal.as_str())),
+        AdmitOutcome::KeyReused { operation } => Err(with_facts(problems::KEY_REUSED.because(KEY_REUSED), about_request(&operation))),
+        AdmitOutcome::KeyOfProposal { proposal } => Err(with_facts(problems::KEY_REUSED.because(KEY_REUSED), about_proposal(Some(&proposal)))),
         AdmitOutcome::NotAllowed { reason } => Err(problems::NOT_ALLOWED.because(format!("nothing was done, because {reason}"))),
         AdmitOutcome::RulesStale => Err(problems::rules_unconfirmed()),
-        AdmitOutcome::ProposalOpen { proposal: Some(proposal) } if action == Action::Change => Err(problems::PROPOSAL_OPEN
-            .because(format!("the later change {proposal} waits for approval; nothing was done; if that change is denied, send this one again"))
-            .with("proposal_id", proposal.as_str())),
-        AdmitOutcome::ProposalOpen { proposal } => Err(problems::PROPOSAL_OPEN
-            .because("another request for this subject and target waits for approval; nothing was done; wait for its decision, or withdraw it")
-            .with("proposal_id", json!(proposal))),
-        AdmitOutcome::ProposalEnded { proposal, status } => Err(problems::PROPOSAL_ENDED
-            .because(format!("the proposal with this Idempotency-Key is {status}; nothing was done; to ask again, use a new key"))
-            .with("proposal_id", proposal.as_str())
-            .with("proposal_status", status.name())),
-        AdmitOutcome::TooManyProposals { open_max } => Err(problems::TOO_MANY_WAITING
-            .because(format!("you already have {open_max} open proposals, which is the limit; nothing was done; withdraw one, or wait for a decision"))
-            .with("waiting_max", open_max)
-            .with("needs_decisions", true)
-            .retry_after(problems::RETRY_ROUND_S)),
+        AdmitOutcome::ProposalOpen { proposal: Some(proposal) } if action == Action::Change => {
+            let why = format!("the later change {proposal} waits for approval; nothing was done; if that change is denied, send this one again");
+            Err(with_facts(problems::PROPOSAL_OPEN.because(why), about_proposal(Some(&proposal))))
+        }
+        AdmitOutcome::ProposalOpen { proposal } => {
+            let why = "another request for this subject and target waits for approval; nothing was done; wait for its decision, or withdraw it";
+            Err(with_facts(problems::PROPOSAL_OPEN.because(why), about_proposal(proposal.as_ref())))
+        }
+        AdmitOutcome::ProposalEnded { proposal, status } => {
+            let why = format!("the proposal with this Idempotency-Key is {status}; nothing was done; to ask again, use a new key");
+            Err(proposal_ended(why, &proposal, status))
+        }
+        AdmitOutcome::TooManyProposals { open_max } => {
+            let why = format!(
+                "you already have {open_max} open proposals, which is the limit; nothing was done; withdraw one, or wait for a decision"
+            );
+            let problem = problems::TOO_MANY_WAITING.because(why).with("waiting_max", open_max).retry_after(problems::RETRY_ROUND_S);
+            Err(with_facts(problem, Facts { needs_decisions: true, ..Facts::default() }))
+        }
         AdmitOutcome::Preempted => Err(problems::try_again("other requests for the same access or target changed the state first")),
         AdmitOutcome::Unknown => Err(problems::unanswered()),
         AdmitOutcome::BindingHeld { status, operation } => Err(held(action, status, operation.as_ref())),
@@ -65,24 +75,25 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
             ))
             .with("capacity", capacity)
             .with("used", used)),
-        AdmitOutcome::StaleSequence { sequence, operation, is_merged } => Err(problems::STALE_SEQUENCE
-            .because(format!("the later change {operation} sets the same places; nothing was done, so its values stay"))
-            .with("sequence", sequence)
-            .with("merged", is_merged)
-            .with("operation_id", operation.as_str())),
-        AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value } => Err(problems::STALE_SEQUENCE
-            .because(format!(
-                "the later change {operation} has the same subject or a part of the same places, and the rest of this change cannot land \
-                 alone; nothing was done, so these places have no value of either change: {}",
+        AdmitOutcome::StaleSequence { sequence, operation, is_merged } => {
+            let why = format!("the later change {operation} sets the same keys; nothing was done, so its values stay");
+            let facts = Facts { sequence: Some(sequence), merged: Some(is_merged), ..about_request(&operation) };
+            Err(with_facts(problems::STALE_SEQUENCE.because(why), facts))
+        }
+        AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value } => {
+            let why = format!(
+                "the later change {operation} has the same subject or a part of the same keys, and the rest of this change cannot land \
+                 alone; nothing was done, so these keys have no value of either change: {}",
                 without_value.join(", ")
-            ))
-            .with("sequence", sequence)
-            .with("merged", is_merged)
-            .with("operation_id", operation.as_str())
-            .with("without_value", json!(without_value))),
-        AdmitOutcome::PlaceHeld { operation, hold } => Err(problems::PLACE_HELD
-            .because(format!("{hold}; nothing was done; send the change again after the hold is released"))
-            .with("operation_id", operation.as_str())),
+            );
+            let without_value = Some(without_value.to_vec());
+            let facts = Facts { sequence: Some(sequence), merged: Some(is_merged), without_value, ..about_request(&operation) };
+            Err(with_facts(problems::STALE_SEQUENCE.because(why), facts))
+        }
+        AdmitOutcome::PlaceHeld { operation, hold } => {
+            let why = format!("{hold}; nothing was done; send the change again after the hold is released");
+            Err(with_facts(problems::PLACE_HELD.because(why), about_request(&operation)))
+        }
         AdmitOutcome::TooManyWaiting { waiting_max } => Err(problems::TOO_MANY_WAITING
             .because(format!(
                 "you already have {waiting_max} waiting requests in this partition, which is the limit for one caller; nothing was done, send the same \
@@ -107,17 +118,27 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
 }
 
 fn of_request(status: StatusCode, admission: &Admission, notice: Option<&str>) -> Accepted {
-    let (operation, is_duplicate) = (&admission.operation, status == StatusCode::OK);
-    let mut body =
-        json!({ "operation_id": operation, "status": admission.status, "duplicate": is_duplicate, "created_at": admission.created_at });
-    // No operator has set up this target, and no request has named it before. It may be a typing error.
-    if admission.target_is_new {
-        body["target_is_new"] = json!(true);
-    }
-    if let Some(notice) = notice {
-        body["notice"] = json!(notice);
-    }
-    Accepted { status, location: format!("/requests/{operation}"), body }
+    let request = AdmittedRequest {
+        operation_id: admission.operation.to_string(),
+        status: admission.status.into(),
+        duplicate: status == StatusCode::OK,
+        created_at: admission.created_at.clone(),
+        target_is_new: admission.target_is_new,
+        notice: notice.map(str::to_owned),
+    };
+    Accepted { status, location: format!("/requests/{}", admission.operation), body: Admitted::Request(request) }
+}
+
+fn about_request(operation: &OperationId) -> Facts {
+    Facts { operation_id: Some(operation.to_string()), ..Facts::default() }
+}
+
+fn about_proposal(proposal: Option<&ProposalId>) -> Facts {
+    Facts { proposal_id: Some(proposal.map(ProposalId::to_string)), ..Facts::default() }
+}
+
+pub(crate) fn proposal_ended(why: String, proposal: &ProposalId, status: ProposalStatus) -> Problem {
+    with_facts(problems::PROPOSAL_ENDED.because(why), Facts { proposal_status: Some(status.into()), ..about_proposal(Some(proposal)) })
 }
 
 fn held(action: Action, status: Option<AccessStatus>, operation: Option<&OperationId>) -> Problem {
@@ -149,8 +170,8 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
         (Action::Revoke, Some(AccessStatus::Failed)) => "its last request, a revoke, is FAILED; Muster tries that revoke again".to_owned(),
         (_, Some(status)) => format!("the access is {status}: another request for it has not ended; wait for that request, or withdraw it"),
     };
-    let state = status.map(|status| json!({ "status": status, "operation_id": operation }));
-    problems::BINDING_HELD.because(format!("{meaning}. Nothing was done")).with("binding", state)
+    let access = status.map(|status| HeldAccess { status: status.into(), operation_id: operation.map(OperationId::to_string) });
+    with_facts(problems::BINDING_HELD.because(format!("{meaning}. Nothing was done")), Facts { binding: Some(access), ..Facts::default() })
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use lambda_http::Request;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
+use shared::answers::admissions::{ItemResult, ItemResults, NewRequests};
 use shared::request::{self, BATCH_BYTES_MAX, BATCH_ITEMS_MAX, BODY_BYTES_MAX, other_than_json, text_of};
 use shared::state::Action;
 use shared::transactions::admit::{Member, MemberAnswer};
@@ -17,14 +18,6 @@ use crate::bounded::bounded;
 use crate::caller::Caller;
 use crate::outcomes::{Accepted, answer_for};
 use crate::{AdmitState, post_request, problems, redact};
-
-/// The items are kept as text and parsed one by one, so that each invalid item gets its own answer.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Batch<'b> {
-    #[serde(borrow)]
-    requests: Vec<&'b RawValue>,
-}
 
 /// The key of an item, which is part of its answer even if the item is not a valid request.
 #[derive(Deserialize)]
@@ -49,10 +42,10 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
     while !rest.is_empty() {
         let (part, after) = rest.split_at(part_of(rest));
         let answers = admit_part(state, caller, until, part, api_request.as_deref()).await;
-        results.extend(part.iter().zip(answers).map(|(item, answer)| result(answer, key_in(item))));
+        results.extend(part.iter().zip(answers).map(|(item, answer)| json!(result(answer, key_in(item)))));
         rest = after;
     }
-    answer::ok(&json!({ "results": bounded(results) }))
+    answer::ok(&ItemResults { results: bounded(results) })
 }
 
 /// Number of items for the next part; at least one.
@@ -121,7 +114,7 @@ fn key_in(item: &RawValue) -> Option<String> {
 
 fn read(text: &str) -> Result<Vec<&RawValue>, Problem> {
     let unread = |why| other_than_json(text).map_or_else(|| format!("the body is not a batch of requests: {why}"), str::to_owned);
-    let batch: Batch<'_> = serde_json::from_str(text).map_err(|why| problems::invalid(vec![unread(why)]))?;
+    let batch: NewRequests<&RawValue> = serde_json::from_str(text).map_err(|why| problems::invalid(vec![unread(why)]))?;
     match batch.requests.len() {
         1..=BATCH_ITEMS_MAX => Ok(batch.requests),
         0 => Err(problems::invalid(vec!["requests is empty; name at least one".into()])),
@@ -147,19 +140,23 @@ async fn of_outcome(state: &AdmitState, caller: &Caller, outcome: MemberAnswer, 
     answer_for(outcome, action, None)
 }
 
-fn result(answer: Option<ItemAnswer>, key: Option<String>) -> Value {
+fn result(answer: Option<ItemAnswer>, idempotency_key: Option<String>) -> ItemResult<Value> {
     // Each item has an answer, because it was either refused or admitted.
     let answer = answer.unwrap_or_else(|| Err(problems::internal(&"an item of a batch without an answer")));
     match answer {
-        Ok(Accepted { status, body, .. }) => json!({ "idempotency_key": key, "http_status": status.as_u16(), "request": body }),
+        Ok(Accepted { status, body, .. }) => {
+            ItemResult { idempotency_key, http_status: status.as_u16(), request: Some(body), problem: None, retry_after_s: None }
+        }
         Err(problem) => {
             problems::note(&problem);
-            let mut result = json!({ "idempotency_key": key, "http_status": problem.kind.status, "problem": problem.to_json() });
-            // In the answer to a single request, a header contains this value.
-            if let Some(seconds) = problem.retry_after_s {
-                result["retry_after_s"] = json!(seconds);
+            let http_status = problem.kind.status;
+            ItemResult {
+                idempotency_key,
+                http_status,
+                request: None,
+                problem: Some(problem.to_json()),
+                retry_after_s: problem.retry_after_s,
             }
-            result
         }
     }
 }

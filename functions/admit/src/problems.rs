@@ -4,7 +4,9 @@ use std::fmt::Display;
 
 use adapters::problem::{Problem, ProblemType};
 use lambda_http::http::Method;
+use serde_json::{Value, json};
 use shared::StoreError;
+use shared::answers::problems::Facts;
 use shared::request::BATCH_BYTES_MAX;
 
 const fn kind(status: u16, name: &'static str, title: &'static str) -> ProblemType {
@@ -47,6 +49,17 @@ pub(crate) const RETRY_ROUND_S: u32 = 60;
 pub(crate) fn note(problem: &Problem) {
     let detail = (problem.kind.status >= 500).then_some(&problem.detail);
     tracing::info!(event = "problem", problem = problem.kind.name, status = problem.kind.status, detail);
+}
+
+/// Adds the state that has caused the problem.
+pub(crate) fn with_facts(problem: Problem, facts: Facts) -> Problem {
+    let Value::Object(members) = json!(facts) else { return problem };
+    members.into_iter().fold(problem, |problem, (name, value)| problem.with(&name, value))
+}
+
+/// More ids match the parameter `id` than one call reads.
+pub(crate) fn too_many_ids() -> Problem {
+    invalid(vec!["the query parameter id matches too many ids, and needs more characters".to_owned()])
 }
 
 pub(crate) fn rules_unconfirmed() -> Problem {

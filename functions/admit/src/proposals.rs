@@ -4,12 +4,14 @@ mod shown;
 
 use adapters::problem::Problem;
 use lambda_http::Request;
-use serde::Serialize;
 use shared::StoreError;
-use shared::ids::ProposalId;
+use shared::answers::proposals::ProposalPage;
+use shared::ids::{IdPart, ProposalId};
+use shared::read::id_parts;
 use shared::read::proposal_list;
 use shared::read::proposal_view::{self, ProposalView};
 use shared::read::view::{Listed, Page};
+use shared::read::waits::proposal_waits_for;
 use shared::state::ProposalStatus;
 use shared::transactions::proposals::{EndOutcome, EndProposal, Ending};
 
@@ -17,27 +19,32 @@ use crate::answer::{self, Answered};
 use crate::caller::Caller;
 use crate::query::Query;
 use crate::sight::{About, Sight};
-use crate::{AdmitState, problems};
-use shown::Shown;
-
-#[derive(Serialize)]
-struct ShownPage {
-    proposals: Vec<Shown>,
-    next_cursor: Option<String>,
-}
+use crate::{AdmitState, outcomes, problems};
+use shown::shown;
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
-    let mut query = Query::of(request, &["view", "status", "cursor", "limit"]);
+    let mut query = Query::of(request, &["id", "view", "status", "cursor", "limit"]);
     let view = query.one_of("view", &["mine", "inbox", "all"]).unwrap_or("all");
     let status = query.one_of("status", ProposalStatus::ALL);
     let after = query.optional("cursor", |text| ProposalId::parse(text).map_err(|why| why.to_string()));
     let page = Page { after, limit: query.limit() };
+    let part = query.id_part();
     query.end()?;
     let sight = Sight::of(state, caller).await?;
-    let ids = find(state, &sight, view, status, &page).await.map_err(|error| problems::store(&error))?;
+    let ids = match &part {
+        Some(part) => matching(state, &sight, part, page.limit).await?,
+        None => find(state, &sight, view, status, &page).await.map_err(|error| problems::store(&error))?,
+    };
     let Listed { items, next_cursor } = proposal_view::page(&state.store, ids).await.map_err(|error| problems::store(&error))?;
-    let proposals = items.into_iter().map(|proposal| Shown::to(&sight, proposal)).collect();
-    answer::ok(&ShownPage { proposals, next_cursor })
+    let proposals: Vec<_> = items.into_iter().map(|proposal| shown(&sight, proposal)).collect();
+    answer::ok(&ProposalPage { proposals, next_cursor })
+}
+
+/// The newest proposals that the caller may see, and whose ids begin or end with `part`.
+async fn matching(state: &AdmitState, sight: &Sight<'_>, part: &IdPart, limit: u32) -> Result<Listed<ProposalId>, Problem> {
+    let found = id_parts::proposals(&state.store, part).await.map_err(|error| problems::store(&error))?;
+    let seen = found.ok_or_else(problems::too_many_ids)?.into_iter().filter(|parties| sight.sees(&About::parties(parties)));
+    Ok(Listed { items: seen.take(limit as usize).map(|parties| parties.proposal_id).collect(), next_cursor: None })
 }
 
 async fn find(
@@ -61,7 +68,10 @@ async fn find(
 }
 
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
-    current(state, &Sight::of(state, caller).await?, id).await
+    let sight = Sight::of(state, caller).await?;
+    let mut proposal = shown(&sight, seen(state, &sight, id).await?);
+    proposal.waits = proposal_waits_for(&state.store, &proposal).await.map_err(|error| problems::store(&error))?;
+    answer::ok(&proposal)
 }
 
 pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
@@ -80,7 +90,7 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> A
 
 /// The answer with the proposal as it is now.
 pub(crate) async fn current(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Answered {
-    answer::ok(&Shown::to(sight, seen(state, sight, id).await?))
+    answer::ok(&shown(sight, seen(state, sight, id).await?))
 }
 
 /// A proposal that this caller may see. Any other proposal is answered as not found.
@@ -95,8 +105,5 @@ pub(crate) fn missing(id: &str) -> Problem {
 }
 
 pub(crate) fn ended(proposal: &ProposalId, status: ProposalStatus) -> Problem {
-    problems::PROPOSAL_ENDED
-        .because(format!("the proposal is {status}, which is final; nothing was done"))
-        .with("proposal_id", proposal.as_str())
-        .with("proposal_status", status.name())
+    outcomes::proposal_ended(format!("the proposal is {status}, which is final; nothing was done"), proposal, status)
 }

@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use adapters::problem::Problem;
 use lambda_http::{Request, RequestExt};
+use shared::ids::IdPart;
 
 use crate::problems;
 
@@ -70,6 +71,15 @@ impl Query {
     pub fn number(&mut self, name: &str, max: u32) -> Option<u32> {
         let parse = |text: &str| text.parse().ok().filter(|number| (1..=max).contains(number));
         self.optional(name, |text| parse(text).ok_or_else(|| format!("{text:?} is not a number from 1 to {max}")))
+    }
+
+    /// The beginning or the end of an id. It is the only filter of its list, and that list has one page.
+    pub fn id_part(&mut self) -> Option<IdPart> {
+        let part = self.optional("id", |text| IdPart::parse(text).map_err(|why| why.to_string()))?;
+        if self.pairs.iter().any(|(name, value)| name != "id" && name != "limit" && !value.is_empty()) {
+            self.errors.push("the query parameter id can be combined only with limit".to_owned());
+        }
+        Some(part)
     }
 
     pub fn limit(&mut self) -> u32 {

@@ -1,6 +1,7 @@
 //! Removes from an answer what its caller may not read of other callers' requests.
 
 use adapters::problem::Problem;
+use shared::answers::requests::{Details, RequestAnswer};
 use shared::answers::{FailedJob, Paused, StatusView};
 use shared::read::access_list::{AccessView, EarlierGrants};
 use shared::read::batches::BatchView;
@@ -42,27 +43,30 @@ pub(crate) fn batch(sight: &Sight<'_>, mut batch: BatchView) -> BatchView {
     batch
 }
 
-/// The reason that an operator gave for a pause may also contain the name of a person.
+/// The reason that an operator gave for a pause may also contain the name of a person. Other callers read it only in a request or a
+/// proposal that the pause stops.
 pub(crate) fn pauses(sight: &Sight<'_>, mut status: StatusView) -> StatusView {
     let hidden = status.partitions.iter_mut().filter(|partition| !sight.reads_all_of(&partition.partition));
     for Paused { reason, by, .. } in hidden.filter_map(|partition| partition.paused.as_mut()) {
         *reason = "an operator paused this partition; operators can read why".to_owned();
-        *by = "an operator".to_owned();
+        *by = Paused::UNNAMED.to_owned();
     }
     status
 }
 
 /// A grant that changes an access keeps the attributes that it leaves out. A revoke undoes the changes of a grant. So both contain data
 /// of the access that their requester did not send.
-pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView) -> RequestView {
+pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView, mut details: Details) -> RequestAnswer {
+    let may_withdraw = (!request.status.is_terminal() || request.may_return) && sight.may_withdraw_request(&request).is_ok();
     if !sight.sees_access(&About::request(&request)) {
         if request.changes_access || request.action == Action::Revoke {
-            (request.attributes, request.changes) = (None, None);
-            request.failed_job = request.failed_job.map(|job| FailedJob { lines: Vec::new(), ..job });
+            details.attributes = None;
+            details.changes = None;
+            details.failed_job = details.failed_job.map(|job| FailedJob { lines: Vec::new(), ..job });
         }
         request.binding = request.binding.filter(|binding| binding.operation_id == request.operation_id);
     }
-    request
+    RequestAnswer::of(request, details, may_withdraw)
 }
 
 /// As [`request`], for the access that such a grant has changed.

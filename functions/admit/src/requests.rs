@@ -3,13 +3,14 @@
 use adapters::problem::Problem;
 use lambda_http::Request;
 use lambda_http::http::StatusCode;
-use serde::Serialize;
 use serde_json::json;
+use shared::answers::requests::{Details, RequestPage, Withdrawn};
 use shared::decide::words::asked;
-use shared::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
+use shared::ids::{IdPart, OperationId, PartitionKey, SubjectId, TargetKey};
 use shared::layout::attributes::attributes;
 use shared::read::changes::{changes, skipped};
 use shared::read::failed_job::failed_job;
+use shared::read::id_parts;
 use shared::read::requests::{self as read, RequestFilter, RequestView};
 use shared::read::view::{Listed, Page};
 use shared::read::waits::waits_for;
@@ -23,23 +24,8 @@ use crate::query::Query;
 use crate::sight::{About, Sight};
 use crate::{AdmitState, problems, redact};
 
-/// A request as one caller sees it.
-#[derive(Serialize)]
-struct Shown {
-    #[serde(flatten)]
-    request: RequestView,
-    may_withdraw: bool,
-}
-
-impl Shown {
-    fn to(sight: &Sight<'_>, request: RequestView) -> Self {
-        let may_withdraw = (!request.status.is_terminal() || request.may_return) && sight.may_withdraw_request(&request).is_ok();
-        Self { request: redact::request(sight, request), may_withdraw }
-    }
-}
-
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
-    let mut query = Query::of(request, &["subject", "target", "status", "adopted", "break_glass", "cursor", "limit"]);
+    let mut query = Query::of(request, &["id", "subject", "target", "status", "adopted", "break_glass", "cursor", "limit"]);
     let only = |word: &'static str| move |text: &str| if text == word { Ok(()) } else { Err(format!("the only value is {word}")) };
     let mut filter = RequestFilter {
         without_adopted: query.optional("adopted", only("false")).is_some(),
@@ -51,8 +37,12 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     };
     let after = query.optional("cursor", |text| OperationId::parse(text).map_err(|why| why.to_string()));
     let limit = query.limit();
+    let part = query.id_part();
     query.end()?;
     let sight = Sight::of(state, caller).await?;
+    if let Some(part) = part {
+        return page_of(&sight, matching(state, &sight, &part, limit).await?, None);
+    }
     // A scope cannot name all targets of an owner. So all break-glass requests are read, and the page is cut from those that the caller sees.
     filter.scope = sight.scope_of_requests(filter.target.as_ref()).filter(|_| !(filter.only_break_glass && sight.is_owner()));
     let page = Page { after, limit: if filter.only_break_glass { read::BREAK_GLASS_MAX } else { limit } };
@@ -64,8 +54,24 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         next_cursor = (items.len() > limit as usize).then(|| items[limit as usize - 1].operation_id.to_string());
         items.truncate(limit as usize);
     }
-    let items: Vec<Shown> = items.into_iter().map(|request| Shown::to(&sight, request)).collect();
-    answer::ok(&json!({ "requests": items, "next_cursor": next_cursor }))
+    page_of(&sight, items, next_cursor)
+}
+
+fn page_of(sight: &Sight<'_>, items: Vec<RequestView>, next_cursor: Option<String>) -> Answered {
+    let requests: Vec<_> = items.into_iter().map(|request| redact::request(sight, request, Details::default())).collect();
+    answer::ok(&RequestPage { requests, next_cursor })
+}
+
+/// The newest requests that the caller may see, and whose ids begin or end with `part`.
+async fn matching(state: &AdmitState, sight: &Sight<'_>, part: &IdPart, limit: u32) -> Result<Vec<RequestView>, Problem> {
+    let found = id_parts::requests(&state.store, part).await.map_err(|error| problems::store(&error))?;
+    let mut found = found.ok_or_else(problems::too_many_ids)?;
+    found.retain(|parties| sight.sees(&About::request_parties(parties)));
+    let mut requests = Vec::new();
+    for parties in found.into_iter().take(limit as usize) {
+        requests.extend(read::request(&state.store, &parties.operation_id).await.map_err(|error| problems::store(&error))?);
+    }
+    Ok(requests)
 }
 
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
@@ -75,7 +81,8 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     {
         return Err(missing(id));
     }
-    answer::ok(&Shown::to(&sight, with_details(state, request).await?))
+    let details = details(state, &request).await?;
+    answer::ok(&redact::request(&sight, request, details))
 }
 
 /// Withdraws a request: at once if it waits, otherwise when its batch has given way or its failure is closed.
@@ -107,11 +114,12 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> A
         WithdrawOutcome::Preempted => return Err(problems::try_again("the request changed in between")),
     };
     // The request is withdrawn, even if its new state cannot be read.
-    let body = match async { with_details(state, stored(state, id).await?).await }.await {
-        Ok(request) => json!(Shown::to(&sight, request)),
-        Err(_) => json!({ "operation_id": operation, "status": status }),
-    };
-    answer::json(code, &body)
+    if let Ok(request) = stored(state, id).await
+        && let Ok(details) = details(state, &request).await
+    {
+        return answer::json(code, &redact::request(&sight, request, details));
+    }
+    answer::json(code, &Withdrawn { operation_id: operation.to_string(), status })
 }
 
 /// The answer for a request that does not exist, and for one that the caller may not see.
@@ -124,21 +132,20 @@ async fn stored(state: &AdmitState, id: &str) -> Result<RequestView, Problem> {
     read::request(&state.store, &operation).await.map_err(|error| problems::store(&error))?.ok_or_else(|| missing(id))
 }
 
-/// Adds what a list does not show.
-async fn with_details(state: &AdmitState, mut request: RequestView) -> Result<RequestView, Problem> {
+async fn details(state: &AdmitState, request: &RequestView) -> Result<Details, Problem> {
     let operation = &request.operation_id;
     let change = changes(&state.store, &[operation]).await.map_err(|error| problems::store(&error))?.pop().map(|(_, change)| change);
-    request.changes = Some(asked(&change));
+    let mut details = Details { changes: Some(asked(&change)), ..Details::default() };
     if let Some(change) = &change
         && request.action == Action::Change
         && request.status == OperationStatus::Merged
     {
-        request.added = shared::decide::words::added(change);
-        request.skipped = skipped(&state.store, operation, change).await.map_err(|error| problems::store(&error))?;
+        details.added = shared::decide::words::added(change);
+        details.skipped = skipped(&state.store, operation, change).await.map_err(|error| problems::store(&error))?;
     }
     let granted = change.as_ref().and_then(Change::as_grant);
-    request.attributes = granted.and_then(|grant| attributes(grant, request.subject_id.as_str(), request.target_key.as_str()));
-    request.failed_job = failed_job(&state.store, &request).await.map_err(|error| problems::store(&error))?;
-    request.waits = waits_for(&state.store, &request).await.map_err(|error| problems::store(&error))?;
-    Ok(request)
+    details.attributes = granted.and_then(|grant| attributes(grant, request.subject_id.as_str(), request.target_key.as_str()));
+    details.failed_job = failed_job(&state.store, request).await.map_err(|error| problems::store(&error))?;
+    details.waits = waits_for(&state.store, request).await.map_err(|error| problems::store(&error))?;
+    Ok(details)
 }

@@ -7,6 +7,7 @@ use adapters::problem::Problem;
 use shared::ids::{SubjectId, TargetKey};
 use shared::read::access_list::AccessView;
 use shared::read::batches::{BatchView, MemberView};
+use shared::read::id_parts::RequestParties;
 use shared::read::proposal_list::Parties;
 use shared::read::proposal_view::ProposalRow;
 use shared::read::requests::RequestView;
@@ -41,6 +42,10 @@ impl<'r> About<'r> {
 
     pub fn request(one: &'r RequestView) -> Self {
         Self::new(&one.partition, &one.target_key, &one.subject_id, &one.requested_by)
+    }
+
+    pub fn request_parties(one: &'r RequestParties) -> Self {
+        Self::new(&one.partition_key, &one.target_key, &one.subject_id, &one.requested_by)
     }
 
     pub fn access(one: &'r AccessView) -> Self {

@@ -7,6 +7,7 @@ use pipeline::contents::base;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
+use shared::answers::values::{FoundValue, NoValue};
 use shared::decide::route::{NO_TARGET, route};
 use shared::ids::{OperationId, PartitionKey, TargetKey};
 use shared::paths;
@@ -36,23 +37,23 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
     let home = match targets::target(store, &target).await? {
         Some(stored) => stored.partition,
         None if target.as_str() == NO_TARGET => PartitionKey::default_partition(),
-        None => return Ok(refused("not_found", format!("there is no target {target}"))),
+        None => return Ok(refused(NoValue::NotFound, format!("there is no target {target}"))),
     };
     let key = match route(&target, &home, &siblings::of_target(store, &target).await?, &[path]) {
         Ok(key) => key,
-        Err(why) => return Ok(refused("forbidden", why)),
+        Err(why) => return Ok(refused(NoValue::Forbidden, why)),
     };
-    let Some(found) = partition(store, &key).await? else { return Ok(refused("not_found", unknown_partition(&key))) };
+    let Some(found) = partition(store, &key).await? else { return Ok(refused(NoValue::NotFound, unknown_partition(&key))) };
     let (layout, project) = (found.settings.layout(), ProjectRef::of(&found.settings));
     let places = layout.places();
     if found.settings.closed || !paths::is_allowed(path, &found.settings.allowed_prefixes) {
-        return Ok(refused("forbidden", format!("{path} lies outside the folders that requests for {target} may change")));
+        return Ok(refused(NoValue::Forbidden, format!("{path} lies outside the folders that requests for {target} may change")));
     }
     if let Some(caller) = caller {
         let rules = rule_sets(store).await?.into_iter().find(|set| set.partition == key);
         if places.touches_access(path, Some(&file.edit)) || rules.is_some_and(|set| !may_read(&set, caller, &target, path)) {
             let why = "a reader may, and a caller who may change it without an approval; only operators read accesses";
-            return Ok(refused("forbidden", format!("{} may not read this value of {path}: {why}", caller.name())));
+            return Ok(refused(NoValue::Forbidden, format!("{} may not read this value of {path}: {why}", caller.name())));
         }
     }
     let members = vec![(OperationId::new(), Change::of(Action::Change, Writes::of_edits(vec![file.clone()])))];
@@ -61,10 +62,11 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
         Err(error) => Err(error),
     };
     Ok(match read.map(|(head, found)| (head, found.and_then(|found| found.text))) {
-        Ok((head, Some(Ok(text)))) => shown(&file, &text).with("commit", head.into()),
-        Ok((_, Some(Err(why)))) => refused("unreadable", format!("{path}: {why}")),
-        Ok((_, None)) => refused("not_found", format!("the branch {} has no file {path}", project.target_branch)),
-        Err(error) => refused("unavailable", error),
+        // A refusal names the commit, too.
+        Ok((head, Some(Ok(text)))) => shown(&file, &text, &head).with("commit", head.into()),
+        Ok((_, Some(Err(why)))) => refused(NoValue::Unreadable, format!("{path}: {why}")),
+        Ok((_, None)) => refused(NoValue::NotFound, format!("the branch {} has no file {path}", project.target_branch)),
+        Err(error) => refused(NoValue::Unavailable, error),
     })
 }
 
@@ -73,20 +75,24 @@ fn may_read(set: &RuleSet, caller: &Identity, target: &TargetKey, path: &str) ->
     !set.is_stale && (set.rules.is_reader(caller) || deciding.is_some_and(|rule| rule.needed() == 0))
 }
 
-fn shown(FileEdit { path, edit }: &FileEdit, text: &str) -> OpsAnswer {
+fn shown(FileEdit { path, edit }: &FileEdit, text: &str, commit: &str) -> OpsAnswer {
     let place = format!("{path}: {}", edits::place(&edit.at));
     let is_data = matches!(edit.at.first(), Some(Step::Key(key)) if key == "data" || key == "stringData");
     let is_secret = is_data && edits::documents(path, text, edit.format).is_ok_and(|all| all.iter().any(|one| one["kind"] == "Secret"));
     match edits::value_at(path, text, edit).map(|found| found.map(|value| edits::written(&value).map(Value::from).unwrap_or(value))) {
-        _ if is_secret => refused("forbidden", format!("{place}: the file has a Secret, so Muster does not show its data")),
-        Ok(Some(Value::String(text))) if text.starts_with("ENC[") => refused("forbidden", format!("{place}: the value is encrypted")),
-        Ok(Some(Value::Array(_) | Value::Object(_))) => refused("unreadable", format!("{place}: this is a list or a map; name one value")),
-        Ok(None | Some(Value::Null)) => refused("not_found", format!("{place}: there is no value")),
-        Ok(Some(value)) => OpsAnswer::read("value", value),
-        Err(refusal) => refused("unreadable", refusal),
+        _ if is_secret => refused(NoValue::Forbidden, format!("{place}: the file has a Secret, so Muster does not show its data")),
+        Ok(Some(Value::String(text))) if text.starts_with("ENC[") => {
+            refused(NoValue::Forbidden, format!("{place}: the value is encrypted"))
+        }
+        Ok(Some(Value::Array(_) | Value::Object(_))) => {
+            refused(NoValue::Unreadable, format!("{place}: this is a list or a map; name one value"))
+        }
+        Ok(None | Some(Value::Null)) => refused(NoValue::NotFound, format!("{place}: there is no value")),
+        Ok(Some(value)) => OpsAnswer::done(&FoundValue { value, commit: commit.to_owned() }),
+        Err(refusal) => refused(NoValue::Unreadable, refusal),
     }
 }
 
-fn refused(code: &str, reason: impl std::fmt::Display) -> OpsAnswer {
-    OpsAnswer::refused(reason, Value::Null).with("code", code.into())
+fn refused(code: NoValue, reason: impl std::fmt::Display) -> OpsAnswer {
+    OpsAnswer::refused(reason, Value::Null).with("code", json!(code))
 }

@@ -1,6 +1,8 @@
 //! Why a command failed, and its exit code.
 
+use serde::Deserialize;
 use serde_json::{Value, json};
+use shared::answers::problems::{Facts, ProblemAnswer};
 
 /// Each kind has its own exit code: docs/reference/CLI.md.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -16,10 +18,12 @@ pub enum Kind {
     Unavailable = 5,
     /// `--timeout` has passed.
     TimeOver = 6,
-    /// Each place of the change has its value or a later one.
+    /// Each key of the change has its value or a later one.
     Late = 7,
-    /// A place of the change is held.
+    /// A key of the change is held.
     Held = 8,
+    /// Ctrl-C has ended the waiting. A shell reports this signal with the same code.
+    Interrupted = 130,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -69,9 +73,8 @@ impl Failure {
             429 | 500.. => Kind::Unavailable,
             _ => Kind::No,
         };
-        // API Gateway's own errors are {"message"}.
-        let text = answer["detail"].as_str().or_else(|| answer["message"].as_str());
-        let message = text.map_or_else(|| format!("the server answered {status} without a reason"), str::to_owned);
+        let problem = ProblemAnswer::deserialize(&answer).unwrap_or_default();
+        let message = problem.detail.or(problem.message).unwrap_or_else(|| format!("the server answered {status} without a reason"));
         Self { kind, message, answer: answer.is_object().then_some(answer), is_shown: false, is_unsent: false }
     }
 
@@ -101,8 +104,24 @@ impl Failure {
 
     /// Last part of the problem's type.
     pub fn name(&self) -> &str {
-        let name = self.answer.as_ref().and_then(|answer| answer["type"].as_str());
-        name.and_then(|name| name.rsplit('/').next()).unwrap_or_default()
+        #[derive(Deserialize)]
+        struct Type<'a> {
+            #[serde(rename = "type")]
+            uri: &'a str,
+        }
+        let found = self.answer.as_ref().and_then(|answer| Type::deserialize(answer).ok());
+        found.and_then(|found| found.uri.rsplit('/').next()).unwrap_or_default()
+    }
+
+    /// The state that has caused the server's refusal.
+    pub fn facts(&self) -> Facts {
+        self.answer.as_ref().and_then(|answer| Facts::deserialize(answer).ok()).unwrap_or_default()
+    }
+
+    /// The same failure in other words.
+    #[must_use]
+    pub fn reworded(self, message: impl Into<String>) -> Self {
+        Self { message: message.into(), ..self }
     }
 
     pub fn to_json(&self) -> Value {

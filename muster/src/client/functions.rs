@@ -1,6 +1,7 @@
 //! Operators' actions on a stack without a server route for them: the command invokes the functions, and AWS checks the rights.
 
 use reqwest::{Method, Request, Url};
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::Client;
@@ -17,17 +18,38 @@ pub struct Functions {
     pub actor: String,
 }
 
+/// The members by which Lambda or a function reports an error.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Errors {
+    /// Lambda has refused the invocation.
+    #[serde(alias = "Message")]
+    message: Option<String>,
+    /// The function has failed.
+    #[serde(rename = "errorMessage")]
+    error_message: Option<String>,
+    /// The mistakes in the event.
+    problems: Vec<String>,
+}
+
+/// The member of the answer of `claim-round` that `POST /ops` passes on.
+#[derive(Default, Deserialize)]
+struct Rounds {
+    rounds: Value,
+}
+
 impl Client {
     /// Returns what `POST /ops` of `muster serve` would answer.
     pub(super) async fn invoke(&self, functions: &Functions, mut event: Map<String, Value>) -> Result<Value, Failure> {
-        if event.get("action") != Some(&json!("round")) {
+        let action = event.remove("action");
+        if action != Some(json!("round")) {
+            event.extend(action.map(|action| ("action".to_owned(), action)));
             event.insert("actor".to_owned(), json!(functions.actor));
             return self.answer_of(functions, "ops", &Value::Object(event)).await;
         }
-        event.remove("action");
         event.insert("requested_by".to_owned(), json!(functions.actor));
         let answer = self.answer_of(functions, "claim-round", &Value::Object(event)).await?;
-        Ok(json!({ "action": "round", "outcome": "done", "rounds": answer["rounds"] }))
+        Ok(json!({ "action": "round", "outcome": "done", "rounds": Rounds::deserialize(answer).unwrap_or_default().rounds }))
     }
 
     async fn answer_of(&self, functions: &Functions, name: &str, event: &Value) -> Result<Value, Failure> {
@@ -43,22 +65,24 @@ impl Client {
         let (status, has_failed) = (sent.status(), sent.headers().contains_key("x-amz-function-error"));
         let text = sent.text().await.map_err(|why| self.unreachable(&functions.endpoint, &why))?;
         let answer: Value = serde_json::from_str(&text).unwrap_or_default();
-        let message = |names: &[&str]| names.iter().find_map(|name| answer[name].as_str()).unwrap_or(&text).to_owned();
+        let errors = Errors::deserialize(&answer).unwrap_or_default();
         if !status.is_success() {
             let kind = match status.as_u16() {
                 401 | 403 => Kind::SignIn,
                 404 => Kind::NotFound,
                 _ => Kind::Unavailable,
             };
-            let why = message(&["message", "Message"]);
+            let why = errors.message.unwrap_or(text);
             return Err(Failure::new(kind, format!("the function {function} could not be invoked ({status}): {why}")));
         }
         if has_failed {
-            return Err(Failure::new(Kind::Unavailable, format!("the function {function} failed: {}", message(&["errorMessage"]))));
+            return Err(Failure::new(
+                Kind::Unavailable,
+                format!("the function {function} failed: {}", errors.error_message.unwrap_or(text)),
+            ));
         }
-        if let Some(problems) = answer["problems"].as_array().filter(|problems| !problems.is_empty()) {
-            let problems: Vec<&str> = problems.iter().filter_map(Value::as_str).collect();
-            return Err(Failure::new(Kind::Usage, format!("nothing was done: {}", problems.join("; "))).with(answer.clone()));
+        if !errors.problems.is_empty() {
+            return Err(Failure::new(Kind::Usage, format!("nothing was done: {}", errors.problems.join("; "))).with(answer));
         }
         Ok(answer)
     }

@@ -1,5 +1,6 @@
 //! Calls the API for a command.
 
+mod answer;
 pub mod credentials;
 pub mod failure;
 mod functions;
@@ -14,10 +15,13 @@ use std::time::Duration;
 use reqwest::header::{AUTHORIZATION, RETRY_AFTER};
 use reqwest::redirect::Policy;
 use reqwest::{Method, StatusCode, Url};
-use serde_json::{Map, Value};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep};
 
 use crate::address::is_here;
+pub use answer::Answer;
 use credentials::Credentials;
 use failure::{Failure, Kind};
 pub use profile::Connection;
@@ -37,6 +41,13 @@ pub struct Client {
     http: reqwest::Client,
     profile: Profile,
     has_answered: AtomicBool,
+}
+
+/// The members that the answer to each order has.
+#[derive(Default, Deserialize)]
+struct Outcome {
+    outcome: String,
+    reason: Option<String>,
 }
 
 /// One call to the API.
@@ -118,6 +129,22 @@ impl Client {
         }
     }
 
+    /// As [`Self::call`], with the answer in its type.
+    ///
+    /// # Errors
+    /// Also if the answer has another form.
+    pub async fn read<T: DeserializeOwned>(&self, call: Call<'_>) -> Result<Answer<T>, Failure> {
+        Answer::of(self.call(call).await?)
+    }
+
+    /// As [`Self::order`], with the order and the answer in their types.
+    ///
+    /// # Errors
+    /// Also if the answer has another form.
+    pub async fn read_order<T: DeserializeOwned>(&self, order: &impl Serialize) -> Result<Answer<T>, Failure> {
+        Answer::of(self.order(serde_json::from_value(json!(order)).unwrap_or_default()).await?)
+    }
+
     /// Whether orders go to the functions on AWS instead of the API.
     pub fn invokes_functions(&self) -> bool {
         self.profile.functions.is_some()
@@ -135,9 +162,9 @@ impl Client {
                 self.call(Call { method: Method::POST, path: "/ops".into(), query: Vec::new(), key: None, body: Some(&body) }).await?
             }
         };
-        if answer["outcome"] == "refused" {
-            let reason = answer["reason"].as_str().unwrap_or("the order was refused").to_owned();
-            return Err(Failure::new(Kind::No, reason).with(answer));
+        let Outcome { outcome, reason } = Outcome::deserialize(&answer).unwrap_or_default();
+        if outcome == "refused" {
+            return Err(Failure::new(Kind::No, reason.as_deref().unwrap_or("the order was refused")).with(answer));
         }
         Ok(answer)
     }

@@ -227,7 +227,11 @@ impl<'c> AsyncHttpClient<'c> for Provider {
 
 /// The claim `exp` of a JWT.
 pub fn expiry(token: &str) -> Option<u64> {
-    unverified_claims(token)?.get("exp")?.as_u64()
+    #[derive(Deserialize)]
+    struct Claims {
+        exp: u64,
+    }
+    Some(Claims::deserialize(serde_json::json!(unverified_claims(token)?)).ok()?.exp)
 }
 
 fn require_tls(address: &str) -> Result<(), Failure> {

@@ -5,17 +5,16 @@ use std::time::Duration;
 
 use clap::Args;
 use reqwest::Method;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
+use shared::answers::admissions::{Admitted, NewRequest};
 use shared::moment::{Moment, Span};
+use shared::state::Action;
 use uuid::Uuid;
 
-use super::look::{given, pages, text};
-use super::operate::{flag, object};
-use super::proposals;
-use super::watch::{self, Watch};
+use super::{lists, options, proposals, spelling, watch, wording};
 use crate::client::failure::{Failure, Kind};
-use crate::client::{Call, Client};
-use crate::moment::{duration, until};
+use crate::client::{Answer, Call, Client};
+use crate::moment::{at, duration, until};
 use crate::screen::Screen;
 use crate::{input, typed};
 
@@ -23,9 +22,9 @@ use crate::{input, typed};
 pub struct Grant {
     /// The person who gets the access
     subject: String,
-    /// The target of the access
+    /// What the access is for, such as a team or a database
     target: String,
-    /// The attribute `role` of the access
+    /// The role, such as reader
     #[arg(long, value_parser = not_blank)]
     role: Option<String>,
     /// Another attribute; repeat the option for several attributes
@@ -45,7 +44,7 @@ pub struct Grant {
 pub struct Revoke {
     /// The person who loses the access
     subject: String,
-    /// The target of the access
+    /// What the access is for, such as a team or a database
     target: String,
     #[command(flatten)]
     asking: Asking,
@@ -64,7 +63,7 @@ struct Asking {
 #[derive(Debug, Args)]
 pub struct Sending {
     /// Why you ask, for the approvers and the audit
-    #[arg(long, value_name = "TEXT", value_parser = not_blank)]
+    #[arg(long, short = 'm', value_name = "TEXT", value_parser = not_blank)]
     reason: Option<String>,
     /// In an emergency: use a break-glass rule, which needs no approval and tells the owners
     #[arg(long, requires = "reason")]
@@ -90,17 +89,23 @@ pub async fn grant(client: &Client, grant: Grant, screen: &Screen) -> Result<(),
     let mut attributes = typed::pairs("--attribute", &grant.attributes).map_err(|why| Failure::new(Kind::Usage, why))?;
     attributes.extend(grant.role.map(|role| ("role".to_owned(), json!(role))));
     let end = grant.until.as_deref().map(until).transpose().map_err(|why| Failure::new(Kind::Usage, format!("--until {why}")))?;
-    let body = object(&[
-        ("attributes", json!((!attributes.is_empty()).then_some(attributes))),
-        ("temporary", flag(grant.length.is_some())),
-        ("duration_s", json!(grant.length.map(|length| length.as_secs()))),
-        ("expires_at", json!(end)),
-    ]);
-    ask(client, "grant", grant.subject, grant.target, body, grant.asking, screen).await
+    let request = NewRequest {
+        action: Action::Grant.into(),
+        subject_id: grant.subject,
+        target_key: grant.target,
+        attributes,
+        temporary: grant.length.is_some(),
+        duration_s: grant.length.map(|length| length.as_secs()),
+        expires_at: end,
+        ..NewRequest::default()
+    };
+    ask(client, request, grant.asking, screen).await
 }
 
 pub async fn revoke(client: &Client, revoke: Revoke, screen: &Screen) -> Result<(), Failure> {
-    ask(client, "revoke", revoke.subject, revoke.target, Map::new(), revoke.asking, screen).await
+    let request =
+        NewRequest { action: Action::Revoke.into(), subject_id: revoke.subject, target_key: revoke.target, ..NewRequest::default() };
+    ask(client, request, revoke.asking, screen).await
 }
 
 fn not_blank(text: &str) -> Result<String, String> {
@@ -113,118 +118,112 @@ fn change(path: &Path) -> Result<Value, Failure> {
     serde_json::from_str(&input::unicode(path).map_err(wrong)?).map_err(|why| wrong(format!("this is not JSON: {why}")))
 }
 
-async fn ask(
-    client: &Client,
-    action: &str,
-    subject: String,
-    target: String,
-    mut body: Map<String, Value>,
-    asking: Asking,
-    screen: &Screen,
-) -> Result<(), Failure> {
-    if let Some(path) = &asking.change {
-        body.insert("change".to_owned(), change(path)?);
-    }
-    let body = asking.sending.body(action, &subject, &target, body);
-    let shortened = if screen.is_json() { None } else { shortening(client, &body).await };
-    let admitted = match asking.sending.post(client, &body).await {
+async fn ask(client: &Client, mut request: NewRequest, asking: Asking, screen: &Screen) -> Result<(), Failure> {
+    request.change = asking.change.as_deref().map(change).transpose()?;
+    let request = asking.sending.completed(request);
+    let shortened = if screen.is_json() { None } else { shortening(client, &request).await };
+    let admitted = match asking.sending.post(client, &request).await {
         Ok(admitted) => admitted,
-        Err(failure) => return Err(hinted(client, failure, &target).await),
+        Err(failure) => return Err(explained(client, &failure, &request.target_key, screen).await),
     };
-    let id = id_of(&admitted);
-    let is_new = admitted["target_is_new"] == true;
-    let meant = if screen.is_json() || action != "grant" { None } else { super::look::likely_target(client, &target, &id).await };
-    let new = if is_new { "a new target, which no earlier request names" } else { "a target that you have not requested before" };
-    let meant = match meant {
-        Some(meant) => format!("\n{target} is {new}. If you meant {meant}, withdraw the request: muster withdraw {id}"),
-        None if is_new => format!("\n{target} is {new}. If it is a typing error, withdraw the request: muster withdraw {id}"),
-        None => String::new(),
-    };
-    let attributes = given(&body["attributes"]).map(|_| format!(" ({})", admit::csv::words(&body["attributes"])));
-    let end = given(&body["expires_at"]).map(|end| if end == "never" { " without an end".to_owned() } else { format!(" until {end}") });
-    let end = end.or_else(|| body["duration_s"].as_u64().map(|seconds| format!(" for {}", Span(seconds))));
-    let notice = given(&admitted["notice"]).map(|notice| format!("\n{notice}"));
-    let asked = format!("{action} {subject} {target}{}", [attributes, end, shortened, notice].into_iter().flatten().collect::<String>());
-    asking.sending.show(&admitted, &asked, &meant, screen);
+    let mut notes: Vec<String> = at_its_end(&request).into_iter().chain(shortened).collect();
+    if request.action == Action::Grant && !screen.is_json() {
+        notes.extend(spelling::doubt(client, &request.target_key, &admitted, screen).await);
+    }
+    asking.sending.show(&admitted, &in_words(&request), &notes, screen);
     asking.sending.follow(client, &admitted, screen).await
 }
 
-/// A line of warning, if the request has an earlier end than the access, and the caller may read the access.
-async fn shortening(client: &Client, body: &Value) -> Option<String> {
-    let end = |one: &Value| Moment::parse(one["expires_at"].as_str()?).ok();
-    let asked = end(body)?;
-    let filters = [("subject", given(&body["subject_id"])), ("target", given(&body["target_key"]))];
-    let access = pages(client, "/accesses", "accesses", &filters, 1).await.ok()?.pop()?;
-    let present = given(&access["expires_at"]).map_or_else(|| "has no end".to_owned(), |present| format!("lasts until {present}"));
-    end(&access).is_none_or(|present| asked.unix_s() < present.unix_s()).then(|| format!("\nThis shortens the access, which {present}"))
+/// `grant ann billing (role: reader) for 8h`
+fn in_words(request: &NewRequest) -> String {
+    let attributes = wording::attributes(&request.attributes).map(|words| format!(" ({words})")).unwrap_or_default();
+    let end = match (request.expires_at.as_deref(), request.duration_s) {
+        (Some("never"), _) => " without an end".to_owned(),
+        (Some(end), _) => format!(" until {}", at(end)),
+        (None, Some(seconds)) => format!(" for {}", Span(seconds)),
+        (None, None) => String::new(),
+    };
+    format!("{}{attributes}{end}", wording::what(&request.action, &request.subject_id, &request.target_key))
 }
 
-/// The id of the admitted request, or else of the proposal.
-fn id_of(admitted: &Value) -> String {
-    given(&admitted["operation_id"]).unwrap_or_else(|| text(&admitted["proposal_id"]))
+/// What happens when the time of a grant is over.
+fn at_its_end(request: &NewRequest) -> Option<String> {
+    let words = match request.expires_at.as_deref() {
+        _ if request.temporary => "After that time the access ends. If the person had an access before, its role and end return.",
+        None | Some("never") => return None,
+        Some(_) => "Then the whole access ends, also if the person had it before. With --for, the earlier role would return.",
+    };
+    Some(words.to_owned())
 }
 
-/// Whether a revoke found no access, and has only ended the open proposal for it.
-pub fn has_ended_proposal(admitted: &Value) -> bool {
-    admitted["operation_id"].is_null() && admitted["status"] == "REFUSED"
+/// A warning, if the request has an earlier end than the access, and the caller may read the access.
+async fn shortening(client: &Client, request: &NewRequest) -> Option<String> {
+    let asked = Moment::parse(request.expires_at.as_ref()?).ok()?;
+    let filters = [("subject", Some(request.subject_id.clone())), ("target", Some(request.target_key.clone()))];
+    let present = match lists::accesses(client, &filters, 1).await.ok()?.pop()?.expires_at {
+        Some(end) if Moment::parse(&end).ok()?.unix_s() <= asked.unix_s() => return None,
+        Some(end) => format!("lasts until {}", at(&end)),
+        None => "has no end".to_owned(),
+    };
+    Some(format!("This shortens the access, which {present}."))
 }
 
 impl Sending {
-    /// The body of a request: these members, and those that every request has.
-    pub fn body(&self, action: &str, subject: &str, target: &str, mut members: Map<String, Value>) -> Value {
-        members.extend(object(&[
-            ("subject_id", json!(subject)),
-            ("target_key", json!(target)),
-            ("action", json!(action)),
-            ("approval_ref", json!(self.approval)),
-            ("reason", json!(self.reason)),
-            ("break_glass", flag(self.break_glass)),
-            ("priority", json!(self.priority)),
-        ]));
-        Value::Object(members)
+    /// Adds the members that every request has.
+    pub fn completed(&self, request: NewRequest) -> NewRequest {
+        let (approval_ref, reason) = (self.approval.clone(), self.reason.clone());
+        NewRequest { approval_ref, reason, break_glass: self.break_glass, priority: self.priority, ..request }
     }
 
-    pub async fn post(&self, client: &Client, body: &Value) -> Result<Value, Failure> {
+    pub async fn post(&self, client: &Client, request: &NewRequest) -> Result<Answer<Admitted>, Failure> {
         let key = self.key.clone().unwrap_or_else(|| format!("muster-{}", Uuid::now_v7()));
-        client.call(Call { method: Method::POST, path: "/requests".into(), query: Vec::new(), key: Some(&key), body: Some(body) }).await
+        client.read(Call { method: Method::POST, key: Some(&key), body: Some(&json!(request)), ..Call::get("/requests") }).await
     }
 
-    /// Prints the answer to an admitted request. `asked` describes the request, and `hint` follows at the end.
-    pub fn show(&self, admitted: &Value, asked: &str, hint: &str, screen: &Screen) {
-        let (id, is_proposal) = (id_of(admitted), admitted["operation_id"].is_null());
-        let kind = if is_proposal { "Proposal" } else { "Request" };
-        if has_ended_proposal(admitted) {
-            return screen
-                .answer(admitted, |screen| screen.say(&format!("There is no access to revoke. Its proposal {id} is now REFUSED")));
-        } else if self.wait {
-            return screen.say(&format!("{kind} {id}: {asked}{hint}"));
+    /// Prints the answer to an admitted request. `asked` describes the request, and each note gets a line below it.
+    pub fn show(&self, admitted: &Answer<Admitted>, asked: &str, notes: &[String], screen: &Screen) {
+        let id = screen.id(admitted.id());
+        let mut notes = notes.to_vec();
+        let (kind, status, is_repeated) = match &admitted.typed {
+            Admitted::Request(request) => ("Request", request.status.to_string(), request.duplicate),
+            Admitted::Proposal(proposal) => {
+                // With --wait, the progress names the owners.
+                if !self.wait {
+                    notes.push(proposals::who_must_approve(proposal.needed, &proposal.deadline, &proposal.approvers));
+                }
+                ("Proposal", proposal.status.to_string(), proposal.duplicate)
+            }
+            Admitted::EndedProposal { status, .. } => {
+                let said = format!("There is no access to revoke. Its proposal {id} is now {status}.");
+                return screen.answer(&admitted.json, |screen| screen.say(&said));
+            }
+        };
+        let notes: String = notes.iter().map(|note| format!("\n{note}")).collect();
+        if self.wait {
+            return screen.say(&format!("{kind} {id}: {asked}{notes}"));
         }
-        screen.answer(admitted, |screen| {
-            let again = if admitted["duplicate"] == true { " (it was requested before with the same key)" } else { "" };
-            let status = admitted["status"].as_str().unwrap_or("admitted");
-            let owners = if is_proposal { format!("\n{}", proposals::who_must_approve(admitted)) } else { String::new() };
-            screen.say(&format!("{kind} {id} is {status}{again}\nAsked: {asked}{owners}\nFollow it: muster watch {id}{hint}"));
+        let again = if is_repeated { " (it was requested before with the same --key)" } else { "" };
+        screen.answer(&admitted.json, |screen| {
+            screen.say(&format!("{kind} {id} is {status}{again}: {asked}{notes}\nFollow it: muster watch {id}"))
         });
     }
 
     /// With `--wait`: watches the request or the proposal until it ends.
-    pub async fn follow(&self, client: &Client, admitted: &Value, screen: &Screen) -> Result<(), Failure> {
-        if !self.wait || has_ended_proposal(admitted) {
+    pub async fn follow(&self, client: &Client, admitted: &Admitted, screen: &Screen) -> Result<(), Failure> {
+        if !self.wait || matches!(admitted, Admitted::EndedProposal { .. }) {
             return Ok(());
         }
-        watch::watch(client, &Watch::of(id_of(admitted), self.timeout), screen).await
+        watch::follow(client, admitted.id(), self.timeout, screen).await
     }
 }
 
-/// Adds the next command to a failure, if the client finds a better one than the server's answer contains.
-async fn hinted(client: &Client, failure: Failure, target: &str) -> Failure {
+/// Words a refusal with the options of the command, and adds the next step.
+async fn explained(client: &Client, failure: &Failure, target: &str, screen: &Screen) -> Failure {
+    let failure = options::named(failure, options::OF_ACCESS);
     match failure.name() {
-        "unknown-target" => match super::look::known_target(client, target).await {
-            Some(meant) => failure.then(&format!("Did you mean {meant}?")),
-            None => failure,
-        },
-        "binding-held" => match failure.to_json()["binding"]["operation_id"].as_str() {
-            Some(id) => failure.then(&format!("Show the request that caused this state: muster show {id}")),
+        "unknown-target" | "not-allowed" => spelling::refused(client, failure, target).await,
+        "binding-held" => match failure.facts().binding.flatten().and_then(|access| access.operation_id) {
+            Some(id) => failure.then(&format!("Show the request that caused this state: muster show {}", screen.id(&id))),
             None => failure,
         },
         "proposal-open" => {

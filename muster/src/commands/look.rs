@@ -3,22 +3,25 @@
 use clap::Args;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
-use shared::answers::{Reasons, Waits};
-use shared::forge_words::ForgeWords;
+use shared::answers::Reasons;
+use shared::answers::batches::{BatchAnswer, Member};
+use shared::answers::named::Named;
+use shared::answers::requests::RequestAnswer;
+use shared::decide::route::NO_TARGET;
+use shared::state::{Action, OperationStatus};
 
+use super::ids::{Id, id_or_batch};
+use super::lists::{self, PAGE};
 use super::proposals::{self, Found};
+use super::wording::{self, joined};
 use crate::client::failure::Failure;
-use crate::client::{Call, Client};
-use crate::moment::{age, ago};
-use crate::near::nearest;
+use crate::client::{Answer, Call, Client};
+use crate::moment::{age, at, since};
 use crate::screen::Screen;
-
-/// The API's largest page.
-const PAGE: usize = 100;
 
 #[derive(Debug, Args)]
 pub struct List {
-    /// Only requests for this subject, such as a person
+    /// Only requests for this person, or changes of this FILE:KEY
     #[arg(long)]
     subject: Option<String>,
     /// Only requests for this target
@@ -47,24 +50,29 @@ pub struct Batches {
 
 #[derive(Debug, Args)]
 pub struct Show {
-    /// Id of a request or a proposal, or number of a batch
+    /// Id of a request or a proposal (its beginning or end is enough), or number of a batch
     id: String,
 }
 
 pub async fn list(client: &Client, list: List, screen: &Screen) -> Result<(), Failure> {
     let status = list.status.map(|status| status.to_uppercase());
     let filters = [("subject", list.subject), ("target", list.target), ("status", status)];
-    let found = pages(client, "/requests", "requests", &filters, list.limit).await?;
-    screen.answer(&Value::Array(found.clone()), |screen| {
-        let row = |one: &Value| {
-            let mut row = cells(one, &["operation_id", "status", "action", "subject_id", "target_key", "created_at"]);
-            if screen.is_terminal() && !one["superseded_by"].is_null() {
-                row[1].push_str(" (superseded)");
-            }
-            row
+    let found = lists::requests(client, &filters, list.limit).await?;
+    screen.answer(&Answer::array(&found), |screen| {
+        if !screen.is_terminal() {
+            let row = |one: &Answer<RequestAnswer>| {
+                let (subject, target) = (one.subject_id.clone(), one.target_key.clone());
+                [one.operation_id.clone(), one.status.to_string(), one.action.to_string(), subject, target, since(&one.created_at)]
+            };
+            return screen.table(&[], found.iter().map(row));
+        }
+        let row = |one: &Answer<RequestAnswer>| {
+            let status = if one.superseded_by.is_some() { format!("{} (superseded)", one.status) } else { one.status.to_string() };
+            let what = wording::what(&one.action, &one.subject_id, &one.target_key);
+            [screen.id(&one.operation_id).to_owned(), status, what, since(&one.created_at)]
         };
-        screen.table(&["REQUEST", "STATUS", "ACTION", "SUBJECT", "TARGET", "ASKED"], found.iter().map(row));
-        if found.is_empty() && screen.is_terminal() {
+        screen.table(&["ID", "STATUS", "REQUEST", "ASKED"], found.iter().map(row));
+        if found.is_empty() {
             screen.say("No requests found. Unless you are an operator, you see only your own requests.");
         }
     });
@@ -73,72 +81,151 @@ pub async fn list(client: &Client, list: List, screen: &Screen) -> Result<(), Fa
 
 pub async fn batches(client: &Client, batches: Batches, screen: &Screen) -> Result<(), Failure> {
     let status = batches.status.map(|status| status.to_uppercase());
-    let found = pages(client, "/batches", "batches", &[("status", status), ("partition", batches.partition)], batches.limit).await?;
-    screen.answer(&Value::Array(found.clone()), |screen| {
-        let row = |one: &Value| {
-            let mut row = cells(one, &["batch_id", "status", "partition", "member_count", "step", "created_at"]);
-            row.push(text(&one["merge_request"]["url"]));
-            row
+    let found = lists::batches(client, &[("status", status), ("partition", batches.partition)], batches.limit).await?;
+    screen.answer(&Answer::array(&found), |screen| {
+        let row = |one: &Answer<BatchAnswer>| {
+            let step = if screen.is_terminal() { present_step(one).unwrap_or_default() } else { one.step.clone() };
+            let url = one.merge_request_url().unwrap_or_default().to_owned();
+            [
+                one.batch_id.clone(),
+                one.status.to_string(),
+                one.partition.clone(),
+                one.member_count.to_string(),
+                step,
+                since(&one.created_at),
+                url,
+            ]
         };
         screen.table(&["BATCH", "STATUS", "PARTITION", "REQUESTS", "STEP", "STARTED", "MERGE REQUEST"], found.iter().map(row));
+        if found.is_empty() && screen.is_terminal() {
+            screen.say("No batches found.");
+        }
     });
     Ok(())
 }
 
 pub async fn show(client: &Client, show: &Show, screen: &Screen) -> Result<(), Failure> {
-    if show.id.bytes().all(|b| b.is_ascii_digit()) {
-        let batch = client.call(Call::get(format!("/batches/{}", show.id))).await?;
-        screen.answer(&batch, |screen| show_batch(&batch, screen));
-        return Ok(());
-    }
-    match proposals::find(client, &show.id).await? {
-        Found::Proposal(proposal) => screen.answer(&proposal, |screen| proposals::show(&proposal, screen)),
+    let id = match id_or_batch(client, &show.id).await? {
+        Id::RequestOrProposal(id) => id,
+        Id::Batch(number) => {
+            let batch = batch(client, &number).await?;
+            screen.answer(&batch.json, |screen| show_batch(&batch, screen));
+            return Ok(());
+        }
+    };
+    match proposals::find(client, &id).await? {
+        Found::Proposal(proposal) => screen.answer(&proposal.json, |screen| proposals::show(&proposal, screen)),
         Found::Request(request) => {
             let commit = if screen.is_json() { None } else { merge_commit(client, &request).await };
-            screen.answer(&request, |screen| show_request(&request, commit, screen));
+            screen.answer(&request.json, |screen| show_request(&request, commit, screen));
         }
     }
     Ok(())
 }
 
-/// The commit that brought a merged request to the target branch. `None` also if its batch needed no commit, or cannot be read now.
-pub async fn merge_commit(client: &Client, request: &Value) -> Option<String> {
-    let batch = given(&request["batch_id"]).filter(|_| request["status"] == "MERGED")?;
-    given(&client.call(Call::get(format!("/batches/{batch}"))).await.ok()?["merge_sha"])
+pub async fn request(client: &Client, id: &str) -> Result<Answer<RequestAnswer>, Failure> {
+    client.read(Call::get(format!("/requests/{}", encoded(id)))).await
 }
 
-fn show_request(one: &Value, commit: Option<String>, screen: &Screen) {
-    let fact = |name: &str| given(&one[name]);
-    screen.facts(&[
-        ("request", fact("operation_id")),
-        ("status", fact("status")),
-        ("why", reason(one)),
-        ("failed job", Reasons::of(one).failed_job.map(|job| [vec![job.title()], job.lines].concat().join("; "))),
-        ("superseded by", fact("superseded_by")),
-        ("waits", Reasons::of(one).waits.map(|waits| format!("{}{}", waits.reason, time_left(&waits)))),
-        ("next", fact("next")),
-        ("action", fact("action")),
-        ("subject", fact("subject_id")),
-        ("target", fact("target_key")),
-        ("sequence", fact("sequence")),
-        ("attributes", Some(admit::csv::words(&one["attributes"])).filter(|words| !words.is_empty())),
-        ("changes", lines(&one["changes"])),
-        ("kept a later value", lines(&one["skipped"])),
-        ("access", given(&one["binding"]["status"])),
-        ("expires", fact("expires_at")),
-        ("asked by", requester(one)),
-        ("reason", fact("reason")),
-        ("rule", fact("rule").map(|rule| if one["break_glass"] == true { format!("{rule} (break-glass)") } else { rule })),
-        ("approved by", names(&one["approvers"])),
-        ("proposal", fact("proposal_id")),
-        ("approval", fact("approval_ref")),
-        ("partition", fact("partition")),
-        ("batch", fact("batch_id")),
-        (forge_words(one).merge_request, given(&one["merge_request"]["url"])),
+pub async fn batch(client: &Client, number: &str) -> Result<Answer<BatchAnswer>, Failure> {
+    client.read(Call::get(format!("/batches/{}", encoded(number)))).await
+}
+
+/// The commit that brought a merged request to the target branch. `None` also if its batch needed no commit, or cannot be read now.
+pub async fn merge_commit(client: &Client, request: &RequestAnswer) -> Option<String> {
+    if request.status != OperationStatus::Merged {
+        return None;
+    }
+    batch(client, request.batch_id.as_ref()?).await.ok()?.typed.merge_sha
+}
+
+/// The facts `action`, `subject` and `target`. The lines of a change name its files and keys, so it has only those that add something.
+pub fn asked_for(action: &Named<Action>, subject: &str, target: &str, changes: &[String]) -> [(&'static str, Option<String>); 3] {
+    let is_change = *action == Action::Change;
+    let file = subject.split([':', '#', ',']).next().unwrap_or_default();
+    let is_named_by_changes = is_change && changes.iter().any(|line| line.starts_with(&format!("{file}:")));
+    [
+        ("action", Some(action.to_string())),
+        ("subject", (!is_named_by_changes).then(|| subject.to_owned())),
+        ("target", (!is_change || target != NO_TARGET).then(|| target.to_owned())),
+    ]
+}
+
+fn show_request(one: &RequestAnswer, commit: Option<String>, screen: &Screen) {
+    let details = &one.details;
+    let changes = details.changes.as_deref().unwrap_or_default();
+    let mut facts = vec![
+        ("request", Some(one.operation_id.clone())),
+        ("status", Some(one.status.to_string())),
+        ("why", wording::reason(one)),
+        ("failed job", details.failed_job.as_ref().map(|job| [&[job.title()][..], &job.lines].concat().join("; "))),
+        ("superseded by", one.superseded_by.clone()),
+        ("waits", details.waits.as_ref().map(|waits| wording::waiting_for(waits, &one.partition) + &wording::outlook(waits))),
+        ("next", wording::next_step(one, screen)),
+    ];
+    facts.extend(asked_for(&one.action, &one.subject_id, &one.target_key, changes));
+    facts.extend([
+        ("sequence", one.sequence.map(|sequence| sequence.to_string())),
+        ("attributes", details.attributes.as_ref().and_then(wording::attributes)),
+        ("changes", joined(changes, "; ")),
+        ("kept a later value", joined(&details.skipped, "; ")),
+        ("access", one.binding.as_ref().map(|access| access.status.to_string())),
+        ("expires", one.expires_at.as_deref().map(at)),
+        ("asked by", Some(one.requester.as_ref().unwrap_or(&one.requested_by).clone())),
+        ("reason", one.reason.clone()),
+        ("rule", one.rule.clone().map(|rule| if one.break_glass { format!("{rule} (break-glass)") } else { rule })),
+        ("approved by", joined(&one.approvers, ", ")),
+        ("proposal", one.proposal_id.clone()),
+        ("approval", one.approval_ref.clone()),
+        ("partition", Some(one.partition.clone())),
+        ("batch", one.batch_id.clone()),
+        (wording::forge(one.merge_request_url()).merge_request, one.merge_request_url().map(str::to_owned)),
         ("merge commit", commit),
-        ("asked", fact("created_at")),
-        ("ended", fact("settled_at")),
+        ("asked", Some(at(&one.created_at))),
+        ("ended", one.settled_at.as_deref().map(at)),
     ]);
+    screen.facts(&facts);
+}
+
+/// `None`: the batch has ended, so its status says all.
+fn present_step(batch: &BatchAnswer) -> Option<String> {
+    batch.settled_at.is_none().then(|| wording::step(&batch.step, wording::forge(batch.merge_request_url())))
+}
+
+fn show_batch(one: &BatchAnswer, screen: &Screen) {
+    screen.facts(&[
+        ("batch", Some(one.batch_id.clone())),
+        ("status", Some(one.status.to_string())),
+        ("why", wording::reason_of_batch(one)),
+        ("partition", Some(one.partition.clone())),
+        ("step", present_step(one)),
+        (wording::forge(one.merge_request_url()).merge_request, one.merge_request_url().map(str::to_owned)),
+        ("branch", Some(one.branch.clone())),
+        ("started", Some(at(&one.created_at))),
+        ("ended", one.settled_at.as_deref().map(at)),
+        ("requests", Some(one.member_count.to_string())),
+    ]);
+    let members = one.members.as_deref().unwrap_or_default();
+    if !members.is_empty() {
+        screen.say("");
+        screen.table(&["ID", "STATUS", "REQUEST", ""], members.iter().map(|member| member_row(member, one, screen)));
+    }
+}
+
+fn member_row(one: &Member, batch: &BatchAnswer, screen: &Screen) -> Vec<String> {
+    let evidence = one.evidence.clone().unwrap_or_default();
+    if !screen.is_terminal() {
+        let (subject, target) = (one.subject_id.clone(), one.target_key.clone());
+        return vec![one.operation_id.clone(), one.status.to_string(), one.action.to_string(), subject, target, evidence];
+    }
+    let repeats_batch = [batch.message.as_deref(), batch.merge_request_url()].contains(&Some(&evidence));
+    let note = if repeats_batch || one.status == OperationStatus::Withdrawn { String::new() } else { evidence };
+    vec![
+        screen.id(&one.operation_id).to_owned(),
+        one.status.to_string(),
+        wording::what(&one.action, &one.subject_id, &one.target_key),
+        note,
+    ]
 }
 
 /// The person who sent a request or a proposal, or else its caller.
@@ -151,47 +238,15 @@ pub fn names(list: &Value) -> Option<String> {
     list.as_array()?.iter().map(text).reduce(|all, one| format!("{all}, {one}"))
 }
 
-/// The words of the forge that has the merge request of this request or batch.
-pub fn forge_words(one: &Value) -> ForgeWords {
-    ForgeWords::of_url(one["merge_request"]["url"].as_str().unwrap_or_default())
-}
-
 /// Why a request, a proposal or a batch is in its state.
 pub fn reason(one: &Value) -> Option<String> {
     Reasons::of(one).explained().map(|reason| if one["action"] == "change" { super::options::of_edits(&reason) } else { reason })
-}
-
-/// The server's estimate, to follow a sentence; empty if there is none.
-pub fn time_left(waits: &Waits) -> String {
-    waits.about_s.map(|seconds| format!(" (merged in about {})", ago(seconds))).unwrap_or_default()
 }
 
 /// Joins several texts to one, such as the changes of a request in each file.
 pub fn lines(texts: &Value) -> Option<String> {
     let texts: Vec<&str> = texts.as_array()?.iter().filter_map(Value::as_str).collect();
     (!texts.is_empty()).then(|| texts.join("; "))
-}
-
-fn show_batch(one: &Value, screen: &Screen) {
-    let fact = |name: &str| given(&one[name]);
-    screen.facts(&[
-        ("batch", fact("batch_id")),
-        ("status", fact("status")),
-        ("why", reason(one)),
-        ("partition", fact("partition")),
-        ("step", fact("step")),
-        (forge_words(one).merge_request, given(&one["merge_request"]["url"])),
-        ("branch", fact("branch")),
-        ("started", fact("created_at")),
-        ("ended", fact("settled_at")),
-        ("requests", fact("member_count")),
-    ]);
-    let members = one["members"].as_array().cloned().unwrap_or_default();
-    if !members.is_empty() {
-        screen.say("");
-        let rows = members.iter().map(|one| cells(one, &["operation_id", "status", "action", "subject_id", "target_key", "evidence"]));
-        screen.table(&["REQUEST", "STATUS", "ACTION", "SUBJECT", "TARGET", "EVIDENCE"], rows);
-    }
 }
 
 /// Entries from as many pages as `limit` needs.
@@ -216,25 +271,6 @@ pub async fn pages(
         }
     }
     Ok(found)
-}
-
-/// A similar target for which the caller has requested an access before.
-pub async fn known_target(client: &Client, typed: &str) -> Option<String> {
-    let requests = pages(client, "/requests", "requests", &[], PAGE).await.ok()?;
-    nearest(typed, requests.iter().filter_map(|one| one["target_key"].as_str())).map(str::to_owned)
-}
-
-/// For the first request for the target `typed`: an earlier target that the caller may have meant.
-pub async fn likely_target(client: &Client, typed: &str, asked_now: &str) -> Option<String> {
-    let requests = pages(client, "/requests", "requests", &[], PAGE).await.ok()?;
-    let earlier = requests.iter().filter(|one| one["operation_id"] != asked_now);
-    let targets: Vec<&str> = earlier.filter_map(|one| one["target_key"].as_str()).collect();
-    if targets.iter().any(|one| one.to_lowercase() == typed.to_lowercase()) {
-        return None;
-    }
-    // Names that differ only in their numbers, such as db-1 and db-2, are not typing errors.
-    let without_digits = |name: &str| name.chars().filter(|one| !one.is_ascii_digit()).collect::<String>();
-    nearest(typed, targets.into_iter().filter(|one| without_digits(one) != without_digits(typed))).map(str::to_owned)
 }
 
 /// One part of a path.

@@ -6,8 +6,10 @@ mod backup;
 mod branch;
 mod change;
 mod forget;
+mod ids;
 mod import;
 mod init;
+mod lists;
 mod log;
 mod login;
 mod look;
@@ -18,14 +20,16 @@ mod orders;
 mod outage;
 mod paged;
 mod proposals;
-mod report;
 mod rules;
 mod setup;
+mod spelling;
 mod status;
 mod token;
 mod trial;
 mod watch;
+mod why;
 mod withdraw;
+mod wording;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -150,8 +154,8 @@ pub enum ClientCommand {
     Round(orders::Round),
     /// Operators: show the requests that the next round would claim, and their changes
     Plan(orders::Plan),
-    /// Operators: explain why a request or a batch waits, and what happens next
-    Why(orders::Why),
+    /// Explain why a request, a proposal or a batch waits, and what happens next
+    Why(why::Why),
     /// Operators: stop the rounds of a partition; its active batch is still settled
     Pause(orders::Pause),
     /// Operators: end the pause of a partition
@@ -231,14 +235,14 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Holds => change::holds(&client, screen).await,
         ClientCommand::Release(release) => change::release(&client, release, screen).await,
         ClientCommand::Inbox(inbox) => proposals::inbox(&client, &inbox, screen).await,
-        ClientCommand::Approve(decide) => proposals::decide(&client, "approve", decide, screen).await,
-        ClientCommand::Deny(decide) => proposals::decide(&client, "deny", decide, screen).await,
+        ClientCommand::Approve(decide) => proposals::approve(&client, decide, screen).await,
+        ClientCommand::Deny(decide) => proposals::deny(&client, decide, screen).await,
         ClientCommand::Status => status::status(&client, screen).await,
         ClientCommand::Batches(batches) => look::batches(&client, batches, screen).await,
         ClientCommand::Page(options) => crate::page::serve(connection, client, &options).await,
         ClientCommand::Round(round) => operate::round(&client, round, screen).await,
         ClientCommand::Plan(plan) => operate::plan(&client, plan, screen).await,
-        ClientCommand::Why(why) => operate::why(&client, why, screen).await,
+        ClientCommand::Why(why) => why::why(&client, why, screen).await,
         ClientCommand::Pause(pause) => operate::pause(&client, pause, screen).await,
         ClientCommand::Resume(resume) => operate::resume(&client, resume, screen).await,
         ClientCommand::Unblock(on) => operate::unblock(&client, on, screen).await,

@@ -15,9 +15,6 @@ use std::io::{BufRead, IsTerminal, Write};
 
 use serde_json::{Map, Value, json};
 
-use super::orders::Why;
-use super::report;
-use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
 pub use batches::{accept, end, recover, reopen, unblock};
@@ -43,12 +40,6 @@ pub(super) fn object(members: &[(&str, Value)]) -> Map<String, Value> {
 /// A member that is sent only if it is true.
 pub(super) fn flag(is_set: bool) -> Value {
     json!(is_set.then_some(true))
-}
-
-pub async fn why(client: &Client, why: Why, screen: &Screen) -> Done {
-    let name = if why.id.bytes().all(|b| b.is_ascii_digit()) { "batch_id" } else { "operation_id" };
-    let answer = client.order(event("why", &[(name, json!(why.id))])).await?;
-    screen.typed_answer(&answer, report::why)
 }
 
 /// Asks the person at the terminal, and waits for a yes.

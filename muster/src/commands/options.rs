@@ -2,7 +2,7 @@
 
 use crate::client::failure::Failure;
 
-const OF_EDITS: [(&str, &str); 14] = [
+const OF_EDITS: &[(&str, &str)] = &[
     ("name that file as \"path\"", "write ./ before it"),
     ("send \"was\": null", "add --was KEY:=null"),
     ("send \"create\"", "add --create"),
@@ -17,6 +17,13 @@ const OF_EDITS: [(&str, &str); 14] = [
     ("and submit it whole", "and send it with `muster submit`"),
     ("not of the form NAME=VALUE", "not of the form NAME=VALUE; for a file with another format, add --format"),
     ("hcl, lines, env", "hcl, env"),
+    ("the same place", "the same key"),
+    ("of its place", "of its key"),
+    ("set its places", "set its keys"),
+    ("a place is held", "a key is held"),
+    ("may change the place", "may change the key"),
+    ("a place of the request", "a key of the request"),
+    ("a part of the places", "a part of the keys"),
 ];
 
 pub const OF_REQUEST: &[(&str, &str)] = &[
@@ -24,6 +31,52 @@ pub const OF_REQUEST: &[(&str, &str)] = &[
     ("target_key ", "--target "),
     ("approval_ref ", "--approval "),
     ("change.edits has", "the command has"),
+    ("with --reason or the member reason", "with -m"),
+    ("this Idempotency-Key", "this --key"),
+];
+
+pub const OF_ACCESS: &[(&str, &str)] = &[
+    ("attributes.role has no place in the entries of the target", "there are no roles for the target"),
+    ("; leave it out, or ask an operator to add {role}", "; leave out --role, or ask an operator to add {role}"),
+    ("attributes.role ", "--role "),
+    ("attributes.", "--attribute "),
+    // In a template, this is the name of a placeholder.
+    ("{--attribute ", "{attributes."),
+    ("expires_at ", "--until "),
+    ("duration_s ", "--for "),
+    ("subject_id ", "the person "),
+    ("check target_key", "check its spelling"),
+    ("target_key ", "the target "),
+    ("approval_ref ", "--approval "),
+    ("send \"change\" with", "add --change with"),
+    ("its own \"change\"", "--change"),
+    ("with --reason or the member reason", "with -m"),
+    ("this Idempotency-Key", "this --key"),
+];
+
+/// For the rows of `import`, whose columns stand for the options of `grant`.
+pub const OF_ROWS: &[(&str, &str)] = &[
+    ("attributes.role ", "the role "),
+    ("expires_at ", "the end "),
+    ("subject_id ", "the person "),
+    ("check target_key", "check its spelling"),
+    ("target_key ", "the target "),
+    ("approval_ref ", "the approval "),
+    (", or you can send \"change\" with the changes that remove it", ""),
+    ("with --reason or the member reason", "with -m or a column reason"),
+];
+
+/// The action `why` names other actions.
+pub const OF_WHY: &[(&str, &str)] = &[
+    ("unblock continues it, requeue lets", "`muster unblock` continues it, `muster requeue` lets"),
+    (", abort rejects them", ", `muster abort` rejects them"),
+    ("`requeue` frees", "`muster requeue` frees"),
+    ("an operator resumes it", "an operator runs `muster resume`"),
+    ("an operator recovers it", "an operator runs `muster recover`"),
+    ("invokes claim-round", "runs `muster round`"),
+    ("a manual claim-round", "`muster round`"),
+    ("\"confirm_not_merged\": true", "--confirm-not-merged"),
+    ("its place is", "its position is"),
 ];
 
 pub const OF_PARTITION: &[(&str, &str)] = &[
@@ -40,13 +93,13 @@ pub const OF_PARTITION: &[(&str, &str)] = &[
 
 /// The reason for which an edit was refused.
 pub fn of_edits(message: &str) -> String {
-    replaced(message, &OF_EDITS)
+    replaced(message, OF_EDITS)
 }
 
 pub fn named(failure: &Failure, names: &[(&str, &str)]) -> Failure {
-    Failure::new(failure.kind(), replaced(failure.message(), names)).with(failure.to_json())
+    failure.clone().reworded(replaced(failure.message(), names))
 }
 
-fn replaced(message: &str, names: &[(&str, &str)]) -> String {
+pub fn replaced(message: &str, names: &[(&str, &str)]) -> String {
     names.iter().fold(message.to_owned(), |message, (member, option)| message.replace(member, option))
 }

@@ -130,12 +130,6 @@ pub struct Plan {
 }
 
 #[derive(Debug, Args)]
-pub struct Why {
-    /// Id of a request, or number of a batch
-    pub id: String,
-}
-
-#[derive(Debug, Args)]
 pub struct Pause {
     #[command(flatten)]
     pub which: WhichPartition,

@@ -1,4 +1,4 @@
-//! Lets a command that waits survive a restart of the server.
+//! What can happen to a command that waits: a restart of the server, and Ctrl-C.
 
 use std::time::Duration;
 
@@ -11,6 +11,15 @@ use crate::screen::Screen;
 const TRY_EVERY: Duration = Duration::from_secs(1);
 /// Without `--timeout`, a command gives up after an outage of this length.
 const OUTAGE_MAX: Duration = Duration::from_secs(600);
+
+/// Ends the waiting at Ctrl-C with this message. The process ignores a later Ctrl-C, so this must be the last long step of a command.
+pub async fn until_ctrl_c<T>(message: &str, waiting: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    tokio::select! {
+        biased;
+        Ok(()) = tokio::signal::ctrl_c() => Err(Failure::new(Kind::Interrupted, message)),
+        done = waiting => done,
+    }
+}
 
 /// Repeats `read` while the server is away. If the server has never answered, the address may be wrong, and the command fails at once.
 pub async fn read_again<T, Read: Future<Output = Result<T, Failure>>>(
@@ -28,7 +37,7 @@ pub async fn read_again<T, Read: Future<Output = Result<T, Failure>>>(
             result => return result,
         };
         if Instant::now() + TRY_EVERY > until {
-            return Err(failure.then(&format!("Muster continues when it runs again. See the result: muster watch {id}")));
+            return Err(failure.then(&format!("Muster continues when it runs again. See the result: muster watch {}", screen.id(id))));
         }
         if !is_announced {
             screen.progress("Muster does not answer. The command keeps waiting.");

@@ -4,14 +4,17 @@ use std::time::Duration;
 
 use clap::Args;
 use reqwest::Method;
-use serde_json::Value;
+use serde::de::DeserializeOwned;
+use shared::answers::proposals::ProposalAnswer;
+use shared::answers::requests::RequestAnswer;
+use shared::state::OperationStatus;
 use tokio::time::{Instant, sleep};
 
-use super::look::{encoded, given, text};
-use super::outage::read_again;
-use super::proposals;
+use super::ids::whole_id;
+use super::outage::{read_again, until_ctrl_c};
+use super::{look, proposals};
 use crate::client::failure::{Failure, Kind};
-use crate::client::{Call, Client};
+use crate::client::{Answer, Call, Client};
 use crate::moment::duration;
 use crate::screen::Screen;
 
@@ -19,67 +22,86 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub struct Withdraw {
-    /// Id of the request or the proposal
-    operation_id: String,
+    /// Id of the request or the proposal; its beginning or end is enough
+    id: String,
     /// For a request in a batch: stop waiting for the result after this time
     #[arg(long, value_parser = duration, value_name = "DURATION", default_value = "5m")]
     timeout: Duration,
 }
 
 pub async fn withdraw(client: &Client, withdraw: &Withdraw, screen: &Screen) -> Result<(), Failure> {
-    let id = &withdraw.operation_id;
+    let id = &whole_id(client, &withdraw.id).await?;
     let proposal = match withdraw_request(client, id, withdraw.timeout, screen).await {
         Ok(()) => return Ok(()),
         Err(failure) => proposals::instead_of_request(client, id, failure).await?,
     };
-    if let Some(request) = given(&proposal["operation_id"]) {
-        return withdraw_request(client, &request, withdraw.timeout, screen).await;
+    if let Some(request) = &proposal.operation_id {
+        return withdraw_request(client, request, withdraw.timeout, screen).await;
     }
-    let proposal = delete(client, proposals::path(id)).await?;
-    screen.answer(&proposal, |screen| screen.say(&format!("Proposal {id} is {}", text(&proposal["status"]))));
+    let proposal: Answer<ProposalAnswer> = delete(client, proposals::path(id)).await?;
+    screen.answer(&proposal.json, |screen| screen.say(&format!("Proposal {} is {}.", screen.id(id), proposal.status)));
     Ok(())
 }
 
 async fn withdraw_request(client: &Client, id: &str, timeout: Duration, screen: &Screen) -> Result<(), Failure> {
-    let (path, until) = (format!("/requests/{}", encoded(id)), Instant::now() + timeout);
-    let mut request = delete(client, path.clone()).await?;
-    if request["status"] == "IN_BATCH" && !is_blocked(client, &request).await {
-        screen.progress(&format!("Request {id} is in batch {}. Muster makes that batch again without it.", text(&request["batch_id"])));
+    let until = Instant::now() + timeout;
+    let mut request: Answer<RequestAnswer> = delete(client, format!("/requests/{}", look::encoded(id))).await?;
+    let id = screen.id(id);
+    if waits_for_batch(client, &request).await {
+        let batch = request.batch_id.as_deref().unwrap_or_default();
+        screen.progress(&format!("Request {id} is in batch {batch}. Muster makes that batch again without it."));
+        let stopped = format!("the command has stopped waiting. Your withdrawal is stored. See the result: muster watch {id}");
+        request = until_ctrl_c(&stopped, after_its_batch(client, request, until, screen)).await?;
     }
-    while request["status"] == "IN_BATCH" && !is_blocked(client, &request).await {
-        if Instant::now() + LOOK_EVERY >= until {
-            let message = format!("the batch of request {id} has not ended. Your withdrawal is stored. See the result: muster watch {id}");
-            return Err(Failure::new(Kind::TimeOver, message).with(request));
+    let result = match request.status.known() {
+        Some(OperationStatus::Merged) => {
+            let message = format!(
+                "request {id} is MERGED: the merge came before Muster could stop the batch. To undo it, send a revoke or another change"
+            );
+            return Err(Failure::new(Kind::No, message).with(request.json));
         }
-        sleep(LOOK_EVERY).await;
-        request = read_again(client, id, Some(until), screen, || client.call(Call::get(path.clone()))).await?;
-    }
-    if request["status"] == "MERGED" {
-        let message = format!(
-            "request {id} is MERGED: the merge came before Muster could stop the batch. To undo it, send a revoke or another change"
-        );
-        return Err(Failure::new(Kind::No, message).with(request));
-    }
-    screen.answer(&request, |screen| {
-        screen.say(&match request["status"].as_str() {
-            Some(status @ ("WITHDRAWN" | "REJECTED")) => format!("Request {id} is {status}"),
-            Some("CLOSED") => format!("Request {id} stays CLOSED. Muster does not send its value again, also if the newer request fails"),
-            Some("IN_BATCH") => {
-                format!("Muster has stored your withdrawal. Request {id} ends when an operator continues its BLOCKED batch")
-            }
-            Some(status) => {
-                format!("Muster has stored your withdrawal. Request {id} is still {status}. See what happens next: muster show {id}")
-            }
-            None => format!("Muster has stored your withdrawal of request {id}"),
-        });
-    });
+        Some(status @ (OperationStatus::Withdrawn | OperationStatus::Rejected)) => format!("Request {id} is {status}."),
+        Some(OperationStatus::Closed) => {
+            format!("Request {id} stays CLOSED. Muster does not send its value again, also if the newer request fails.")
+        }
+        Some(OperationStatus::InBatch) => {
+            format!("Muster has stored your withdrawal. Request {id} ends when an operator continues its BLOCKED batch.")
+        }
+        _ => format!("Muster has stored your withdrawal. Request {id} is still {}. See what happens next: muster why {id}", request.status),
+    };
+    screen.answer(&request.json, |screen| screen.say(&result));
     Ok(())
 }
 
-async fn is_blocked(client: &Client, request: &Value) -> bool {
-    client.call(Call::get(format!("/batches/{}", text(&request["batch_id"])))).await.is_ok_and(|batch| batch["status"] == "BLOCKED")
+/// The request when its batch has ended, or needs an operator.
+async fn after_its_batch(
+    client: &Client,
+    mut request: Answer<RequestAnswer>,
+    until: Instant,
+    screen: &Screen,
+) -> Result<Answer<RequestAnswer>, Failure> {
+    let id = &request.operation_id.clone();
+    while waits_for_batch(client, &request).await {
+        if Instant::now() + LOOK_EVERY >= until {
+            let id = screen.id(id);
+            let message = format!("the batch of request {id} has not ended. Your withdrawal is stored. See the result: muster watch {id}");
+            return Err(Failure::new(Kind::TimeOver, message).with(request.json));
+        }
+        sleep(LOOK_EVERY).await;
+        request = read_again(client, id, Some(until), screen, || look::request(client, id)).await?;
+    }
+    Ok(request)
 }
 
-async fn delete(client: &Client, path: String) -> Result<Value, Failure> {
-    client.call(Call { method: Method::DELETE, ..Call::get(path) }).await
+/// Whether the request is in a batch that ends without an operator.
+async fn waits_for_batch(client: &Client, request: &RequestAnswer) -> bool {
+    if request.status != OperationStatus::InBatch {
+        return false;
+    }
+    let Some(number) = &request.batch_id else { return true };
+    !look::batch(client, number).await.is_ok_and(|batch| batch.needs_operator())
+}
+
+async fn delete<T: DeserializeOwned>(client: &Client, path: String) -> Result<Answer<T>, Failure> {
+    client.read(Call { method: Method::DELETE, ..Call::get(path) }).await
 }

@@ -72,7 +72,15 @@ async fn two_owners_approve_what_they_saw_and_git_and_the_chat_name_them() {
     let ask = "grant ann@x.org db --role reader --for 8h --reason incident --approval by-the-boss --key k";
     let asked = company.run("ann", ask, 0).await;
     let id = company.propose(ask).await;
-    has(&asked.out, &[&format!("Proposal {id} is OPEN\n"), "2 of these owners must approve", "UTC: Bob@x.org, cy@x.org\n", "muster watch"]);
+    has(
+        &asked.out,
+        &[
+            &format!("Proposal {id} is OPEN: grant ann@x.org db (role: reader) for 8h\n"),
+            "2 of these owners must approve",
+            "UTC: Bob@x.org, cy@x.org\n",
+            "muster watch",
+        ],
+    );
     let news = "Approval needed: grant of db for ann@x.org as reader for 8h, requested by ann@x.org.";
     company.told(&format!("{news} https://muster.example.com/#/proposals/{id}\n2 of these owners must approve before 20")).await;
     company.told("UTC: Bob@x.org, cy@x.org.\nReason: “incident”").await;
@@ -116,7 +124,10 @@ async fn two_owners_approve_what_they_saw_and_git_and_the_chat_name_them() {
 async fn each_end_of_a_proposal_reaches_its_requester_and_other_programs() {
     let company = Company::start("json").await;
     let denied = company.propose("set access/shop.yaml tag=v2 --create").await;
-    has(&company.run("bob", &format!("deny {denied} --yes --comment frozen"), 0).await.out, &["Edit: ", "\"v2\"", "is DENIED"]);
+    has(
+        &company.run("bob", &format!("deny {denied} --yes --comment frozen"), 0).await.out,
+        &["In access/shop.yaml, sets tag to \"v2\"; creates what is missing\n", "is DENIED"],
+    );
     has(&company.run("ann", &format!("watch {denied}"), 1).await.err, &["DENIED: bob@x.org denied: frozen"]);
     let withdrawn = company.propose("grant ann@x.org wiki").await;
     has(&company.run("ann", "grant ann@x.org wiki", 1).await.err, &["muster inbox --mine"]);
@@ -192,6 +203,72 @@ async fn a_reader_sees_who_approved_and_both_parties_read_that_a_request_shorten
     has(&asked, &["This shortens the access, which lasts until 20"]);
     has(&company.run("bob", &format!("show {}", asked.split(' ').nth(1).expect("an id")), 0).await.out, &["this shortens the access"]);
     company.told(", which shortens the access, requested by ann@x.org.").await;
+}
+
+#[tokio::test]
+async fn a_requester_learns_who_paused_and_the_position_but_nothing_of_other_requests() {
+    let company = Company::start("json").await;
+    company.journey.world.sql("UPDATE merge_partition SET pause_reason = 'release freeze', pause_by = 'olga'", ()).await;
+    let pause = "olga has paused `default` until an operator resumes it: release freeze";
+    let of_cy = company.run("cy", "grant cy@x.org wiki-secret --json", 0).await.json()["proposal_id"].as_str().expect("an id").to_owned();
+    company.run("bob", &format!("approve {of_cy} --yes"), 0).await;
+    let id = company.propose("grant ann@x.org wiki -m handbook").await;
+    let why = format!("why {}", &id[28..]);
+    has(&company.run("ann", &why, 0).await.out, &["OPEN: it has 0 of 1 approvals. bob@x.org must approve", pause, "muster approve"]);
+    company.run("bob", &format!("approve {} --yes -m fine", &id[28..]), 0).await;
+    let waiting = company.run("ann", &why, 0).await.out;
+    assert_eq!(waiting.lines().next(), Some(format!("WAITING: {pause} (number 2 in the queue)").as_str()));
+    assert!(!waiting.contains("secret") && !waiting.contains("cy@"), "{waiting}");
+    for hidden in [&of_cy, &of_cy[28..]] {
+        let refused = company.run("ann", &format!("why {hidden}"), 4).await;
+        assert!(!refused.err.contains("secret") && !refused.err.contains("OPERATOR_CLAIM"), "{refused:?}");
+    }
+
+    // On AWS, Lambda refuses a requester.
+    let lambda = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+    let endpoint = format!("http://{}", lambda.local_addr().expect("an address"));
+    let refusing = axum::Router::new().fallback(async || (axum::http::StatusCode::FORBIDDEN, r#"{"Message":"not authorized"}"#));
+    tokio::spawn(async move { axum::serve(lambda, refusing).await });
+    let profiles = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&profiles, format!("[profile.aws]\nurl = '{}'\naws = true\nactor = 'ann'\n", company.server.url))
+        .expect("it can be written");
+    let mut on_aws = muster(&["--profile", "aws", "why", &id]);
+    on_aws.env("MUSTER_PROFILES", profiles.path()).env("AWS_ENDPOINT_URL", endpoint).envs(crate::cloud::KEYS);
+    on_aws.env("MUSTER_TOKEN", company.issuer.sign(&json!({ "sub": "00uann", "email": "ann@x.org" })));
+    let on_aws = run(on_aws).await;
+    assert_eq!((on_aws.code, &on_aws.out), (Some(0), &waiting), "{on_aws:?}");
+}
+
+#[tokio::test]
+async fn a_part_of_an_id_is_resolved_among_what_the_caller_may_see() {
+    let company = Company::start("json").await;
+    let (first, second) = (company.propose("grant ann@x.org wiki-a").await, company.propose("grant ann@x.org wiki-b").await);
+    let of_cy = company.run("cy", "grant cy@x.org wiki-c --json", 0).await.json()["proposal_id"].as_str().expect("an id").to_owned();
+    // An id begins with its time, so these are the ids that no clock makes different.
+    let alike = ["01890000-0000-7000-8000-00000000000a", "01890000-0000-7000-8000-000012345678", "01890000-0000-7000-8000-00000000000c"];
+    for (id, new) in [&first, &second, &of_cy].into_iter().zip(alike) {
+        company.journey.world.sql("UPDATE proposal SET proposal_id = ? WHERE proposal_id = ?", (new, id)).await;
+    }
+    let ambiguous = company.run("ann", "withdraw 01890000-", 2).await.err;
+    has(&ambiguous, &[&format!("{}  OPEN proposal: grant ann@x.org wiki-a", alike[0]), alike[1]]);
+    assert!(!ambiguous.contains(alike[2]), "{ambiguous}");
+    has(&company.run("bob", "deny 01890000- --yes", 2).await.err, &alike);
+    has(&company.run("cy", "show 01890000-", 0).await.out, &[alike[2]]);
+    has(&company.run("ann", "show 12345678", 0).await.out, &["wiki-b"]);
+    has(&company.run("ann", "withdraw 000A", 0).await.out, &[&format!("{} is WITHDRAWN", alike[0])]);
+    company.run("ann", "watch 000c", 4).await;
+}
+
+#[tokio::test]
+async fn a_mistyped_target_is_named_although_the_rules_refuse_it() {
+    let company = Company::start("json").await;
+    let other = "  - {name: bill, actions: grant, targets: billing, callers: everyone}\n  - {name: operators, actions: grant, targets: '*', callers: operators}\n";
+    let rules = format!("{RULES}{other}");
+    company.journey.forge.push_as("dora", "main", &[(FILE, Some(&rules))], "Add two rules").await.expect("a push");
+    company.journey.world.set_rules(&rules).await;
+    company.run("ann", "grant ann@x.org billing", 0).await;
+    let refused = company.run("ann", "grant ann@x.org biling", 3).await.err;
+    assert!(refused.ends_with("by ann@x.org\nDid you mean billing?\n"), "{refused}");
 }
 
 #[tokio::test]

@@ -1,7 +1,13 @@
 //! Commands of requesters and operators, and their output.
 
+use std::process::Stdio;
+use std::time::Duration;
+
+use local::gitlab::PipelinePlan;
+use muster_tests::deadline::within;
 use muster_tests::journey::Journey;
 use serde_json::json;
+use tokio::io::{AsyncBufReadExt, BufReader};
 
 use crate::running::{Server, muster, run};
 
@@ -87,6 +93,50 @@ async fn an_operator_must_confirm_an_abort() {
     assert!(unsure.code == Some(2) && unsure.err.contains("--yes"), "{unsure:?}");
     let none = server.run(&["abort", "1", "--reason", "wrong", "--yes"]).await;
     assert!(none.code == Some(1) && none.err.contains("no batch 1"), "{none:?}");
+}
+
+#[tokio::test]
+async fn answers_have_plain_times_and_no_word_of_the_api() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    assert_eq!(server.run(&["pause", "--until", "2097-01-31", "-m", "a freeze"]).await.code, Some(0));
+    let until = server.run(&["grant", "ann", "db", "--until", "2097-01-31T18:00:00.5+01:00", "-m", "an audit"]).await.out;
+    assert!(until.contains("is WAITING: grant ann db until 2097-01-31 17:00 UTC\n"), "{until}");
+    let id = until.split(' ').nth(1).expect("an id");
+    let why = server.run(&["why", &id[28..]]).await.out;
+    assert!(why.contains("a freeze (number 1 in the queue)") && why.contains("it ends at 2097-02-01 00:00 UTC"), "{why}");
+    let mut said = vec![server.run(&["grant", "ben", "db", "--for", "8h"]).await.out, server.run(&["show", id]).await.out];
+    journey.forge.set_pipeline(PipelinePlan::fail(Duration::ZERO));
+    assert_eq!(server.run(&["resume", "-m", "over"]).await.code, Some(0));
+    said.push(server.run(&["watch", id]).await.err);
+    let failed = server.run(&["show", id]).await.out;
+    assert!(failed.contains(&format!("To give it up: muster withdraw {id}\n")), "{failed}");
+    let batch = failed.lines().find_map(|line| line.strip_prefix("batch\t")).expect("its batch");
+    said.extend([server.run(&["why", batch]).await.out, server.run(&["show", batch]).await.out]);
+    for text in said.iter().chain([&until, &why, &failed]) {
+        let words = ["expires_at", "temporary", "DELETE", "Idempotency", "due_at", "delete_branch", "{\""];
+        let has_raw_time = text.as_bytes().windows(2).any(|pair| pair[0].is_ascii_digit() && pair[1] == b'Z');
+        assert!(!text.is_empty() && !has_raw_time && !words.iter().any(|word| text.contains(word)), "{text}");
+    }
+}
+
+#[tokio::test]
+async fn ctrl_c_says_how_to_follow_again() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    assert_eq!(server.run(&["pause", "-m", "the request must wait"]).await.code, Some(0));
+    let mut command = muster(&["--url", &server.url, "grant", "ann", "db", "--wait"]);
+    let mut job = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("muster starts");
+    let mut printed = BufReader::new(job.stdout.take().expect("a pipe")).lines();
+    while !within("the wait", printed.next_line()).await.expect("text").expect("the job runs").starts_with("WAITING") {}
+    let sent = tokio::process::Command::new("kill").args(["-INT", &job.id().expect("it runs").to_string()]).status().await;
+    assert!(sent.expect("kill starts").success());
+    let ended = within("the job's end", job.wait_with_output()).await.expect("it is ours");
+    let id: String = journey.world.scalar("SELECT operation_id FROM operation", ()).await;
+    assert!(
+        ended.status.code() == Some(130) && String::from_utf8_lossy(&ended.stderr).contains(&format!("muster watch {id}")),
+        "{ended:?}"
+    );
 }
 
 #[tokio::test]

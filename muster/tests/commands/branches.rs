@@ -105,6 +105,16 @@ async fn a_revoke_and_an_offboard_reach_the_end_of_a_chain_beside_an_empty_item(
 }
 
 #[tokio::test]
+async fn a_role_for_a_target_without_roles_is_refused_by_its_option() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    expect(set_places(&server, r#"[{"path": "teams/{target_key}.yaml", "at": ["members"]}]"#).await, 0, "");
+    let refused = server.run(&["grant", "ann", "core", "--role", "reader"]).await;
+    assert!(!refused.err.contains("attributes"), "{refused:?}");
+    expect(refused, 2, "there are no roles for the target \"core\"; leave out --role");
+}
+
+#[tokio::test]
 async fn a_grant_for_some_time_says_what_happens_at_its_end() {
     let journey = Journey::new().await;
     let server = Server::start(&journey, &[]).await;

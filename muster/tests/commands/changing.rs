@@ -113,13 +113,15 @@ async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
     let below = folder.path().join("apps/production");
     let set = async |words: &[&str]| run_in(&below, &[&["set", "--dry-run"], words].concat()).await;
     let diff = format!("--- a/{SHOP}\n+++ b/{SHOP}\n@@ -1 +1 @@\n-tag: v1\t# note\n+tag: v2\t# note\n");
-    for file in ["shop.yaml", "../production/./shop.yaml", below.join("shop.yaml").to_str().expect("Unicode")] {
+    for file in ["shop.yaml", SHOP, "../production/./shop.yaml", below.join("shop.yaml").to_str().expect("Unicode")] {
         assert_eq!(set(&[file, "tag=v2", "--was", "v1"]).await.out, diff, "{file}");
     }
     assert!(set(&["../two.yaml", "tag=v2", "--document", "1"]).await.out.ends_with(" ---\n-tag: v1\n+tag: v2\n"));
     let absent = set(&["new.yaml", "b=1", "a:=1", "--create"]).await;
     assert_fails(&absent, 0, "is not in the working tree");
-    assert_eq!([&absent.json()["subject_id"], &absent.json()["target_key"]], ["apps/production/new.yaml:a,b", "default"]);
+    assert_eq!(absent.out, "Nothing was sent. The command would ask for apps/production/new.yaml: b = 1, a = 1\n");
+    let request = set(&["new.yaml", "b=1", "a:=1", "--create", "--json"]).await.json()["request"].take();
+    assert_eq!([&request["subject_id"], &request["target_key"]], ["apps/production/new.yaml:a,b", "default"]);
     for (words, code, cause) in [
         (&["shop.yaml", "tag=v1"][..], 0, "already has these values"),
         (&["shop.yaml", "tag=v2", "--was", "v0"], 1, "the value is v1, not v0"),
@@ -129,6 +131,8 @@ async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
         (&["shop.yaml", "a=1", "--was", "0", "--was", "a=2"], 2, "two conditions"),
         (&["shop.yaml", "a=1", "a=2"], 2, "set twice"),
         (&["shop.yaml", "images[0].tag=v2"], 2, "position"),
+        (&["apps/two.yaml", "tag=v2"], 2, "Write ../../apps/two.yaml for the existing one"),
+        (&["./apps/two.yaml", "tag=v2"], 0, "apps/production/apps/two.yaml is not in the working tree"),
         (&["../../../shop.yaml", "tag=v2"], 2, "is outside"),
     ] {
         assert_fails(&set(words).await, code, cause);

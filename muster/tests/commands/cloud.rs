@@ -16,7 +16,7 @@ use tokio::process::Command;
 
 use crate::running::{Server, muster, run};
 
-const KEYS: [(&str, &str); 3] =
+pub const KEYS: [(&str, &str); 3] =
     [("AWS_ACCESS_KEY_ID", "AKIDEXAMPLE"), ("AWS_SECRET_ACCESS_KEY", "a-secret-key"), ("AWS_REGION", "eu-west-1")];
 
 /// One recorded call.

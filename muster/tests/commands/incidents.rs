@@ -61,7 +61,8 @@ async fn a_hotfix_and_a_hold_stop_the_jobs_that_wait_in_a_pause() {
     shop.expect(&format!("watch {hold}"), 0, "MERGED").await;
     shop.expect("holds", 0, &format!("{SHOP}\ttag\t")).await;
     shop.expect("release FILE replicas", 4, "there is no hold").await;
-    shop.expect("release FILE tag", 0, "Released").await;
+    shop.expect(&format!("release {} replicas", &hold[28..]), 4, "there is no hold").await;
+    shop.expect(&format!("release {} tag -m over", &hold[28..]), 0, "Released").await;
     shop.expect("set FILE tag=v42 --sequence 42", 7, "a later change was sent after its first run").await;
     shop.admitted("set FILE tag=v43 --sequence 43").await;
 }
@@ -93,6 +94,8 @@ async fn withdraw_takes_a_request_out_of_its_batch_or_says_that_it_has_merged() 
     let unwanted = shop.admitted("set FILE tag=v41").await;
     until("a merge request", armed).await;
     shop.expect(&format!("withdraw {unwanted}"), 0, "is WITHDRAWN").await;
+    let shown = shop.expect(&format!("show {unwanted}"), 0, "WITHDRAWN").await.out;
+    assert!(!shown.contains("why\t"), "the reason of its batch is not its own: {shown}");
 
     let merged = shop.admitted("set FILE tag=v42").await;
     let pipeline = until("a pipeline", async || armed().await?.pipeline).await;

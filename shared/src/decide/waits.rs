@@ -60,7 +60,7 @@ pub enum Wait<'s> {
     Freeze(&'s Frozen),
     /// The slot is free. `muster why` also says whether the next round takes the request.
     Round,
-    /// The batch is BLOCKED.
+    /// The batch is BLOCKED. `is_failing`: it has been ended since, so it needs no operator any more.
     Operator {
         is_failing: bool,
     },
@@ -105,8 +105,7 @@ impl<'s> Wait<'s> {
             Self::Freeze(_) => ("frozen", "frozen"),
             Self::Round => ("next_round", "next_round"),
             Self::Operator { is_failing: false } => ("operator", "blocked"),
-            Self::Operator { is_failing: true } => ("operator", "failing"),
-            Self::Withdrawal => ("failing_batch", "failing"),
+            Self::Operator { is_failing: true } | Self::Withdrawal => ("failing_batch", "failing"),
             Self::Opening { has_failed: false } => ("pipeline", "not_started"),
             Self::Opening { has_failed: true } => (FORGE_AWAY, "not_started"),
             Self::TargetBranch => ("target_red", "target_red"),
@@ -123,15 +122,14 @@ impl<'s> Wait<'s> {
 /// A requester's code if the forge does not answer, limits the calls, or refuses the commit.
 pub const FORGE_AWAY: &str = "forge_away";
 
-/// The text contains no names and no content of other requests. `usual_s`: the usual duration of a batch in this partition.
+/// The answer contains no names and no content of other requests. `usual_s`: the usual duration of a batch in this partition.
 pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>) -> Waits {
     let wait = Wait::of_request(situation, revokes);
-    let coded = |name: &str, reason: String, about_s| Waits { code: name.to_owned(), reason, about_s };
-    let say = |reason, about_s| coded(wait.codes().0, reason, about_s);
+    let say = |reason, about_s| Waits::new(wait.codes().0, reason, about_s);
     let after = |seconds: Option<u64>| Some(seconds? + usual_s?);
     let divided = |who: &str| {
         let cause = "a batch with this request failed, and the cause may be another request; smaller batches find the cause";
-        coded("division", format!("{cause}, and {who} tries some of the requests"), None)
+        Waits::new("division", format!("{cause}, and {who} tries some of the requests"), None)
     };
     let batch = situation.batch.as_ref().map(|(batch, _)| batch);
     let words = batch.and_then(|batch| batch.merge_request.as_ref()?.url.as_deref()).map(ForgeWords::of_url);
@@ -139,12 +137,12 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
     let what = if situation.is_member { format!("its batch {id}") } else { format!("batch {id} must end first. It") };
     let left_s = batch.zip(usual_s).map(|(batch, usual_s)| usual_s.saturating_sub(batch.age_s));
     match wait {
-        Wait::Pause(_) => {
+        Wait::Pause(pause) => {
             let pause_s = situation.pause_s.and_then(|seconds| u64::try_from(seconds).ok());
             let end = if pause_s.is_some() { "the pause ends by itself" } else { "until an operator resumes it" };
             // A freeze may last longer than the pause.
             let freeze_s = situation.frozen.as_ref().filter(|_| !revokes).map_or(0, |frozen| frozen.left_s);
-            say(format!("an operator paused the partition of this target; {end}"), after(pause_s.map(|seconds| seconds.max(freeze_s))))
+            say(format!("an operator paused the partition; {end}"), after(pause_s.map(|seconds| seconds.max(freeze_s)))).with_pause(pause)
         }
         Wait::Freeze(frozen) if situation.is_hold => {
             let remedy = "a hold passes a freeze only with a reason, from an operator or by a rule";
@@ -154,11 +152,11 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
         _ if situation.is_forge_away => {
             let forge = words.map_or("the forge", |words| words.name);
             let reason = format!("{forge} does not answer, or limits the calls; Muster continues when {forge} accepts calls again");
-            coded(FORGE_AWAY, reason, None)
+            Waits::new(FORGE_AWAY, reason, None)
         }
         Wait::Round if situation.is_suspect => divided("the next round"),
         Wait::Round => say("the next round takes the request".into(), usual_s),
-        Wait::Operator { .. } => {
+        Wait::Operator { is_failing: false } => {
             let cause = codes::sentence(batch.and_then(|batch| batch.code.as_deref())).map(|sentence| format!(": {sentence}"));
             say(format!("{what} is blocked until an operator has checked it{}", cause.unwrap_or_default()), None)
         }
@@ -168,7 +166,9 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
         Wait::Withdrawal if batch.is_some_and(|batch| matches!(batch.fail_code.as_deref(), Some(MEMBER_WITHDRAWN | VALUE_REPLACED))) => {
             say(format!("{what} is being made again, because one of its requests was withdrawn or replaced"), None)
         }
-        Wait::Withdrawal => say(format!("{what} has failed and is being withdrawn; then the next round begins"), None),
+        Wait::Withdrawal | Wait::Operator { is_failing: true } => {
+            say(format!("{what} has failed and is being withdrawn; then the next round begins"), None)
+        }
         Wait::TargetBranch => say(
             format!("{what} waits until the pipeline of the target branch passes again; a push or a new request must repair the branch"),
             None,
@@ -185,7 +185,7 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
         }
         Wait::Opening { .. } | Wait::Pipeline if situation.is_suspect => divided(&format!("batch {id}")),
         Wait::Opening { .. } | Wait::Pipeline => {
-            coded("batch_before", format!("batch {id} must end first; then the next batch takes the request"), after(left_s))
+            Waits::new("batch_before", format!("batch {id} must end first; then the next batch takes the request"), after(left_s))
         }
     }
 }
@@ -221,6 +221,7 @@ mod tests {
             (batch("waits_for_approval"), true, "people", "approval", None),
             (with("armed", json!({ "status": "BLOCKED" })), true, "operator", "until an operator has checked it", None),
             (with("failing", json!({ "fail_code": "aborted" })), false, "failing_batch", "being withdrawn", None),
+            (with("failing", json!({ "status": "BLOCKED", "fail_code": "requeued" })), true, "failing_batch", "being withdrawn", None),
             (Situation { is_forge_away: true, ..batch("claimed") }, true, "forge_away", "the forge", None),
             (Situation { is_forge_away: true, ..on_gitea("armed") }, true, "forge_away", "Gitea does not answer", None),
             (on_gitea("waits_for_approval"), true, "people", "its pull request lacks", None),

@@ -1,8 +1,7 @@
 //! Batches and their members.
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
-use crate::codes;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::read::view::{Listed, MergeRequestView, Page, by_code, from_json, from_optional_json};
@@ -10,7 +9,7 @@ use crate::state::{Action, BatchStatus, FailCause, MemberOutcome, OperationStatu
 use crate::store::Store;
 
 /// One batch in its current state. Times are RFC 3339, in UTC, with microseconds.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Deserialize)]
 pub struct BatchView {
     pub batch_id: BatchId,
     pub partition: String,
@@ -32,9 +31,6 @@ pub struct BatchView {
     pub fail_cause: Option<FailCause>,
     /// Why it ended or is BLOCKED.
     pub code: Option<String>,
-    /// What `code` means, or `fail_code` while the batch is failing.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    pub explanation: Option<String>,
     pub message: Option<String>,
     pub created_at: String,
     pub updated_at: String,
@@ -49,7 +45,7 @@ pub struct BatchView {
 }
 
 /// One claim of a request.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Deserialize)]
 pub struct MemberView {
     pub operation_id: OperationId,
     /// Its place in the round.
@@ -65,7 +61,6 @@ pub struct MemberView {
     pub action: Action,
     pub subject_id: SubjectId,
     pub target_key: TargetKey,
-    #[serde(skip_serializing)]
     pub requested_by: String,
 }
 
@@ -150,7 +145,5 @@ pub async fn members(store: &Store, id: BatchId) -> Result<Vec<MemberView>, Stor
 
 fn view_from((batch, merge_request): Columns) -> Result<BatchView, StoreError> {
     let batch: BatchView = from_json("batches.read", &batch)?;
-    let code = batch.fail_code.as_deref().filter(|_| batch.settled_at.is_none()).or(batch.code.as_deref());
-    let explanation = codes::sentence(code).map(str::to_owned);
-    Ok(BatchView { merge_request: from_optional_json("batches.read", merge_request)?, explanation, ..batch })
+    Ok(BatchView { merge_request: from_optional_json("batches.read", merge_request)?, ..batch })
 }

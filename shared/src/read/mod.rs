@@ -19,6 +19,7 @@ pub mod freeze;
 pub mod history;
 pub mod hot_rows;
 pub mod installation;
+pub mod id_parts;
 pub mod landed;
 pub mod marks;
 pub mod obsolete_proposals;

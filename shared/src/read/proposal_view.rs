@@ -1,7 +1,6 @@
 //! Proposals with their contents and decisions.
 
 use mysql_async::prelude::FromRow;
-use serde::Serialize;
 use serde_json::json;
 
 use crate::error::StoreError;
@@ -59,7 +58,7 @@ pub struct ProposalView {
 }
 
 /// Times are RFC 3339, in UTC, with microseconds.
-#[derive(Debug, Clone, FromRow, Serialize)]
+#[derive(Debug, Clone, FromRow)]
 pub struct ProposalRow {
     pub proposal_id: ProposalId,
     pub status: ProposalStatus,
@@ -83,19 +82,14 @@ pub struct ProposalRow {
     pub deadline: String,
     pub created_at: String,
     pub ended_at: Option<String>,
-    #[serde(skip)]
     pub is_late: bool,
-    #[serde(skip)]
     pub now: String,
-    #[serde(skip)]
     content: String,
-    #[serde(skip)]
     clearance: Option<String>,
 }
 
-#[derive(Debug, Clone, FromRow, Serialize)]
+#[derive(Debug, Clone, FromRow)]
 pub struct DecisionView {
-    #[serde(skip)]
     proposal_id: ProposalId,
     /// Folded.
     pub person: String,

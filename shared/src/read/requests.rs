@@ -1,11 +1,8 @@
 //! Requests as their requesters see them.
 
 use mysql_async::Value as Sql;
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde::Deserialize;
 
-use crate::answers::{FailedJob, Waits};
-use crate::codes;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
 use crate::read::origin::Origin;
@@ -17,7 +14,7 @@ use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::store::Store;
 
 /// One request in its current state. Times are RFC 3339, in UTC, with microseconds.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Deserialize)]
 pub struct RequestView {
     pub operation_id: OperationId,
     #[serde(deserialize_with = "by_code")]
@@ -37,52 +34,23 @@ pub struct RequestView {
     pub batch_id: Option<BatchId>,
     /// Why it is in this state, if that needs a reason.
     pub code: Option<String>,
-    /// What `code` means.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    pub explanation: Option<String>,
     pub message: Option<String>,
     #[serde(deserialize_with = "truth")]
     pub withdraw_requested: bool,
     pub withdraw_requested_at: Option<String>,
-    /// Its changes in words, one line for each file. Only if a single request is read; empty after the content was purged.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    pub changes: Option<Vec<String>>,
-    /// The keys that a change has added because they were missing, each with its file. Only if a single request is read.
-    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
-    pub added: Vec<String>,
-    /// The places that a change has left as they were, because they had later values. Only if a single request is read.
-    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
-    pub skipped: Vec<String>,
-    /// The role and the other attributes that a grant asks for. Only if a single request is read, and its content is still stored.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    pub attributes: Option<Map<String, Value>>,
-    /// Result of the wish to withdraw a grant, if its batch decides or has decided about it.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    pub withdrawal: Option<String>,
-    /// Why it waits, and for about how long. Only if a single request is read.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    pub waits: Option<Waits>,
-    /// Only if a single request is read.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    pub failed_job: Option<FailedJob>,
-    /// What its requester can do after it failed or was rejected.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    pub next: Option<String>,
     pub created_at: String,
     pub updated_at: String,
     /// When it ended.
     pub settled_at: Option<String>,
     /// Whether this grant changes an existing access in place.
-    #[serde(default, deserialize_with = "truth", skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, deserialize_with = "truth")]
     pub changes_access: bool,
     /// The build number that the caller gave to a change.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sequence: Option<u64>,
     /// The newer request for the same places, if this request was closed for it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub superseded_by: Option<OperationId>,
     /// It was replaced. If no later change of its places lands, Muster sends its value again, and `superseded_by` names that request.
-    #[serde(default, deserialize_with = "truth", skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, deserialize_with = "truth")]
     pub may_return: bool,
     /// The merge request of `batch_id`.
     #[serde(default)]
@@ -92,7 +60,7 @@ pub struct RequestView {
     pub binding: Option<BindingView>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct BindingView {
     #[serde(deserialize_with = "by_code")]
     pub status: AccessStatus,
@@ -107,7 +75,8 @@ impl RequestView {
         self.action == Action::Revoke || self.requested_by == Principal::expiry().as_str()
     }
 
-    fn next_now(&self) -> Option<&'static str> {
+    /// What a caller of the API can do after it failed or was rejected.
+    pub fn next(&self) -> Option<&'static str> {
         match (self.status, self.action) {
             (OperationStatus::Failed, _) if self.withdraw_requested => {
                 Some("nothing: Muster closes the request when Git confirms that its change is not on the target branch")
@@ -131,7 +100,8 @@ impl RequestView {
         }
     }
 
-    fn withdrawal_now(&self) -> Option<&'static str> {
+    /// Result of the wish to withdraw it, if its batch decides or has decided about that.
+    pub fn withdrawal(&self) -> Option<&'static str> {
         match (self.withdraw_requested, self.action, self.status) {
             (true, Action::Grant, OperationStatus::InBatch) if self.changes_access => {
                 Some("withdrawn if its batch fails; if its batch is merged, Muster restores the earlier state")
@@ -298,12 +268,9 @@ fn view_from((request, merge_request, binding): Columns) -> Result<RequestView, 
     let mut request: RequestView = from_json("requests.read", &request)?;
     request.merge_request = from_optional_json("requests.read", merge_request)?;
     request.binding = from_optional_json("requests.read", binding)?;
-    request.withdrawal = request.withdrawal_now().map(str::to_owned);
-    request.next = request.next_now().map(str::to_owned);
     if request.status == OperationStatus::InBatch {
         // The stored code and message belong to an earlier batch.
         (request.code, request.message) = (None, None);
     }
-    request.explanation = codes::sentence(request.code.as_deref()).map(str::to_owned);
     Ok(request)
 }

@@ -1,6 +1,7 @@
-//! What a request or a batch that has not ended waits for.
+//! What a request, a proposal or a batch that has not ended waits for.
 
 use crate::answers::Waits;
+use crate::answers::proposals::ProposalAnswer;
 use crate::decide::waits::{Situation, tell_requester};
 use crate::error::StoreError;
 use crate::freeze::Freeze;
@@ -9,7 +10,7 @@ use crate::read::requests::RequestView;
 use crate::read::status::{active_batch, active_batch_from, pause_and_freeze};
 use crate::read::view::{from_json, from_optional_json};
 use crate::sql::sql;
-use crate::state::OperationStatus;
+use crate::state::{OperationStatus, ProposalStatus};
 use crate::store::Store;
 
 const READ_SITUATION: &str = sql!(
@@ -44,6 +45,16 @@ const LIST_DURATIONS: &str = sql!(
         WHERE partition_key = ? ORDER BY created_at DESC LIMIT 50) b WHERE b.status = {BatchStatus::Succeeded}"
 );
 
+/// The highest position that an answer has. Commands that wait read their request each second, so the count has a limit.
+const POSITION_MAX: u64 = 1_000;
+
+/// In the order in which a round reads the waiting requests.
+const COUNT_WAITING_AHEAD: &str = "/* waits.count_waiting_ahead */ \
+    SELECT COUNT(*) FROM (SELECT ahead.id FROM merge_batch_request own FORCE INDEX (uk_operation_id) \
+        STRAIGHT_JOIN merge_batch_request ahead FORCE INDEX (idx_waiting_rank) \
+            ON ahead.partition_key = own.partition_key AND ahead.batch_id IS NULL AND ahead.rank_at <= own.rank_at \
+        WHERE own.operation_id = ? AND (ahead.rank_at < own.rank_at OR ahead.id < own.id) LIMIT ?) counted";
+
 /// The situation of a partition, and of one of its requests if `operation` names one.
 pub async fn situation(store: &Store, partition: &str, operation: Option<&OperationId>) -> Result<Situation, StoreError> {
     const NAME: &str = "waits.read_situation";
@@ -71,5 +82,28 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
     let mut durations = store.rows::<(u64,)>(LIST_DURATIONS, (&request.partition,)).await?;
     durations.sort_unstable();
     let usual_s = durations.get(durations.len() / 2).map(|(seconds,)| *seconds);
-    Ok(Some(tell_requester(&situation, request.revokes(), usual_s)))
+    let mut waits = tell_requester(&situation, request.revokes(), usual_s);
+    if request.status == OperationStatus::Waiting && !situation.is_member {
+        // A round takes holds first.
+        waits.position = if situation.is_hold { Some(1) } else { position(store, &request.operation_id).await? };
+    }
+    Ok(Some(waits))
+}
+
+async fn position(store: &Store, operation: &OperationId) -> Result<Option<u64>, StoreError> {
+    let (ahead,) = store.first::<(u64,)>(COUNT_WAITING_AHEAD, (operation, POSITION_MAX)).await?.unwrap_or_default();
+    Ok((ahead < POSITION_MAX).then_some(ahead + 1))
+}
+
+/// `None`: the proposal has ended. The answer also names a pause, which would stop the request after its approval.
+pub async fn proposal_waits_for(store: &Store, proposal: &ProposalAnswer) -> Result<Option<Waits>, StoreError> {
+    if proposal.status != ProposalStatus::Open {
+        return Ok(None);
+    }
+    let reason = format!("owners must approve it; approvals so far: {} of {}", proposal.given, proposal.needed);
+    let waits = Waits::new("approval", reason, None);
+    Ok(Some(match situation(store, &proposal.partition, None).await?.paused {
+        Some(pause) => waits.with_pause(&pause),
+        None => waits,
+    }))
 }

@@ -43,7 +43,7 @@ async fn a_request_is_created_once_and_has_a_location() {
             "may_withdraw": true,
             "created_at": created_at, "updated_at": created_at, "settled_at": null, "merge_request": null,
             "changes": ["access/db/carol.json: written"], "attributes": { "role": "reader" },
-            "waits": { "for": "next_round", "reason": "the next round takes the request", "about_s": null },
+            "waits": { "for": "next_round", "reason": "the next round takes the request", "about_s": null, "position": 1 },
             "binding": { "status": "APPLYING", "operation_id": id, "expires_at": "2099-12-31T22:00:00.000000Z" },
         })
     );

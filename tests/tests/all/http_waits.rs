@@ -27,10 +27,11 @@ async fn a_waiting_request_shows_what_it_waits_for() {
     world.sql("UPDATE merge_batch SET created_at = settled_at - INTERVAL 300 SECOND", ()).await;
     let id = api.grant(ALICE, "ann").await;
     let waits = async || shown(&api, ALICE, &id).await["waits"].clone();
-    assert_eq!(waits().await, json!({ "for": "next_round", "reason": "the next round takes the request", "about_s": 300 }));
-    world.sql("UPDATE merge_partition SET pause_reason = 'eve sent nonsense', pause_by = 'olga'", ()).await;
+    assert_eq!(waits().await, json!({ "for": "next_round", "reason": "the next round takes the request", "about_s": 300, "position": 1 }));
+    world.sql("UPDATE merge_partition SET pause_reason = 'a release', pause_by = 'olga'", ()).await;
     let paused = waits().await;
-    assert!(paused["for"] == "paused" && paused["about_s"].is_null() && !paused.to_string().contains("eve"), "{paused}");
+    assert!(paused["for"] == "paused" && paused["about_s"].is_null(), "{paused}");
+    assert_eq!([&paused["paused_by"], &paused["pause_reason"]], ["olga", "a release"]);
     world.sql("UPDATE merge_partition SET pause_reason = NULL, pause_by = NULL", ()).await;
     let batch = world.claimed("round-1").await;
     assert_eq!(waits().await["for"], "pipeline");
@@ -45,6 +46,36 @@ async fn a_waiting_request_shows_what_it_waits_for() {
     assert_eq!((waits().await["for"].clone(), waits().await["about_s"].clone()), (json!("people"), Value::Null));
     world.sql("UPDATE merge_batch SET step = 'waits_for_target' WHERE status = 1", ()).await;
     assert_eq!(shown(&api, BOB, &later).await["waits"]["for"], "target_red");
+}
+
+#[tokio::test]
+async fn the_position_follows_age_and_priority_and_ends_with_the_claim() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    let position = async |who: &str, id: &str| shown(&api, who, id).await["waits"].get("position").and_then(Value::as_u64);
+    let (first, second) = (api.grant(ALICE, "ann").await, api.grant(BOB, "ben").await);
+    assert_eq!((position(ALICE, &first).await, position(BOB, &second).await), (Some(1), Some(2)));
+    let urgent = json!({ "subject_id": "cy", "target_key": "db", "action": "grant", "priority": 9 });
+    let urgent = api.post(BOB, "urgent", &urgent).await.text("operation_id");
+    assert_eq!((position(BOB, &urgent).await, position(ALICE, &first).await), (Some(1), Some(2)));
+    world.claimed("round-1").await;
+    assert_eq!(position(ALICE, &first).await, None);
+}
+
+#[tokio::test]
+async fn a_part_of_an_id_finds_only_requests_that_the_caller_may_see() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    let own = api.grant(ALICE, "ann").await;
+    for part in [&own[..30], &own[28..]] {
+        assert_eq!(api.get(ALICE, &format!("/requests?id={part}")).await.each("requests", "operation_id"), [own.as_str()]);
+        assert_eq!(api.get(BOB, &format!("/requests?id={part}")).await.body, json!({ "requests": [], "next_cursor": null }));
+    }
+    for wrong in ["id=abc", "id=%25%25%25%25", "id=abcd&status=WAITING"] {
+        assert_eq!(api.get(ALICE, &format!("/requests?{wrong}")).await.status, 400, "{wrong}");
+    }
+    world.add_history(1_000).await;
+    assert_eq!(api.get(ALICE, "/requests?id=0188").await.status, 400, "too many ids begin so");
 }
 
 #[tokio::test]

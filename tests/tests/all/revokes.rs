@@ -127,7 +127,7 @@ async fn a_grant_withdrawn_too_late_is_revoked_automatically() {
     assert_eq!((journey.status_of(&granted).await.as_str(), journey.binding_of("ann", "db").await.as_str()), ("MERGED", "ACTIVE"));
 
     let shown = shared::read::requests::request(&journey.relay.store, &granted).await.expect("an answer").expect("a request");
-    assert!(shown.withdrawal.is_some_and(|shown| shown.contains("Muster revokes the access")));
+    assert!(shown.withdrawal().is_some_and(|shown| shown.contains("Muster revokes the access")));
 
     assert_eq!(journey.sweep().await["expiry_revokes"], 1);
     let batch = journey.claimed().await;

@@ -116,11 +116,9 @@ async fn next_round(store: &Store, request: &RequestView, plan: &Plan) -> Result
         let closed = plan.partition.closed_at.as_ref().map_or(String::new(), |at| {
             format!("; the partition was closed at {at} during the admission, but it still merges waiting requests")
         });
-        let reason = format!(
-            "request {} waits for the next round, which takes {} requests{closed}",
-            request.operation_id,
-            plan.seen.chosen.members.len()
-        );
+        let taken = plan.seen.chosen.members.len();
+        let requests = if taken == 1 { "request" } else { "requests" };
+        let reason = format!("request {} waits for the next round, which takes {taken} {requests}{closed}", request.operation_id);
         let next = "the schedule starts a round, or an operator invokes claim-round; if no round starts, check the schedule";
         return Ok(held(Wait::Round.operator_code(), json!("the next round"), since, reason, next));
     };

@@ -5,44 +5,46 @@ use std::path::Path;
 
 use clap::Args;
 use reqwest::Method;
-use serde_json::{Value, json};
+use shared::answers::holds::{Hold, Holds};
+use shared::ids::IdPart;
 
 use super::location::Location;
 use super::{assignment, wrong};
 use crate::client::failure::{Failure, Kind};
-use crate::client::{Call, Client};
-use crate::commands::look::{names, text};
+use crate::client::{Answer, Call, Client};
+use crate::commands::ids::{Candidate, only};
+use crate::commands::wording;
+use crate::moment::since;
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
 pub struct Release {
-    /// The held file, as for `muster set`; or the id of the request that holds it
+    /// The held file, as for `muster set`; or the ID that `muster holds` shows
     #[arg(value_name = "FILE")]
     held: String,
     /// Release only the holds of these keys [default: all holds of the file]
     #[arg(value_name = "KEY")]
     keys: Vec<String>,
     /// Why the hold ends, for the audit
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, short = 'm', value_name = "TEXT")]
     reason: Option<String>,
 }
 
-fn of(answer: &Value) -> Vec<Value> {
-    answer["holds"].as_array().cloned().unwrap_or_default()
+async fn call(client: &Client, call: Call<'_>) -> Result<Vec<Answer<Hold>>, Failure> {
+    Ok(client.read::<Holds<Answer<Hold>>>(call).await?.typed.holds)
 }
 
-fn keys(hold: &Value) -> String {
-    names(&hold["keys"]).unwrap_or_else(|| "the whole file".to_owned())
+fn keys(hold: &Hold) -> String {
+    wording::joined(&hold.keys, ", ").unwrap_or_else(|| "the whole file".to_owned())
 }
 
 /// Whether the hold stops a change of one of these keys. Without keys: a change of any key of the document.
-fn covers(hold: &Value, document: Option<&str>, wanted: &[String]) -> bool {
+fn covers(hold: &Hold, document: Option<&str>, wanted: &[String]) -> bool {
     let contains = |outer: &str, inner: &str| inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']));
-    let keys: Vec<&str> = hold["keys"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-    keys.is_empty()
-        || keys.iter().any(|key| {
+    hold.keys.is_empty()
+        || hold.keys.iter().any(|key| {
             let (own, key) =
-                key.strip_prefix('#').and_then(|rest| rest.split_once(' ')).map_or((None, *key), |(own, key)| (Some(own), key));
+                key.strip_prefix('#').and_then(|rest| rest.split_once(' ')).map_or((None, key.as_str()), |(own, key)| (Some(own), key));
             let is_in_document =
                 own.zip(document).is_none_or(|(own, document)| own == document || own.split('/').any(|word| word == document));
             is_in_document && (wanted.is_empty() || wanted.iter().any(|one| contains(one, key) || contains(key, one)))
@@ -50,14 +52,32 @@ fn covers(hold: &Value, document: Option<&str>, wanted: &[String]) -> bool {
 }
 
 pub async fn holds(client: &Client, screen: &Screen) -> Result<(), Failure> {
-    let holds = of(&client.call(Call::get("/holds")).await?);
-    let row = |hold: &Value| {
-        let rest = ["holder", "reason", "created_at", "partition", "operation_id"].map(|name| text(&hold[name]));
-        [text(&hold["path"]), keys(hold)].into_iter().chain(rest).collect()
+    let holds = call(client, Call::get("/holds")).await?;
+    let has_one_partition = holds.iter().all(|hold| hold.partition == holds[0].partition);
+    let row = |hold: &Answer<Hold>| {
+        let time = if screen.is_terminal() { since(&hold.created_at) } else { hold.created_at.clone() };
+        let partition = if screen.is_terminal() && has_one_partition { String::new() } else { hold.partition.clone() };
+        let reason = hold.reason.clone().unwrap_or_default();
+        [hold.path.clone(), keys(hold), hold.holder.clone(), reason, time, partition, screen.id(&hold.operation_id).to_owned()]
     };
-    let rows: Vec<Vec<String>> = holds.iter().map(row).collect();
-    screen.answer(&json!(holds), |screen| screen.table(&["FILE", "KEYS", "HOLDER", "REASON", "SINCE", "PARTITION", "REQUEST"], &rows));
+    screen.answer(&Answer::array(&holds), |screen| {
+        screen.table(&["FILE", "KEYS", "HOLDER", "REASON", "SINCE", "PARTITION", "ID"], holds.iter().map(row));
+        if screen.is_terminal() {
+            screen.say(if holds.is_empty() { "Nothing is held." } else { "\nEnd a hold: muster release FILE" });
+        }
+    });
     Ok(())
+}
+
+/// The request of one of these holds whose id begins or ends with `typed`.
+fn holder_by_id(holds: &[Answer<Hold>], typed: &str) -> Result<Option<String>, Failure> {
+    let Ok(part) = IdPart::parse(typed.to_lowercase()) else { return Ok(None) };
+    let matching = holds.iter().filter(|hold| part.matches(&hold.operation_id));
+    let mut found: Vec<Candidate> =
+        matching.map(|hold| Candidate { id: hold.operation_id.clone(), what: format!("holds {}", hold.path) }).collect();
+    found.sort_by(|a, b| a.id.cmp(&b.id));
+    found.dedup_by(|a, b| a.id == b.id);
+    if found.is_empty() { Ok(None) } else { only(&part, found).map(Some) }
 }
 
 pub async fn release(client: &Client, Release { held, keys: wanted, reason }: Release, screen: &Screen) -> Result<(), Failure> {
@@ -66,25 +86,26 @@ pub async fn release(client: &Client, Release { held, keys: wanted, reason }: Re
     let (path, without_document) = (repository_path(&held)?, repository_path(file)?);
     let spelled = |key: &String| assignment::place(key).map(|at| edits::place(&at)).map_err(wrong);
     let wanted = wanted.iter().map(spelled).collect::<Result<Vec<_>, _>>()?;
-    let mut holds = of(&client.call(Call::get("/holds")).await?);
+    let mut holds = call(client, Call::get("/holds")).await?;
+    let id = if holds.iter().any(|hold| hold.path == path) { None } else { holder_by_id(&holds, &held)? };
     holds.retain(|hold| {
-        let is_named = hold["path"] == path || hold["operation_id"] == held;
-        is_named && covers(hold, None, &wanted) || hold["path"] == without_document && covers(hold, document, &wanted)
+        let is_named = hold.path == path || Some(&hold.operation_id) == id.as_ref();
+        is_named && covers(hold, None, &wanted) || hold.path == without_document && covers(hold, document, &wanted)
     });
     if holds.is_empty() {
         let place = [&[path][..], &wanted[..]].concat().join(" ");
         return Err(Failure::new(Kind::NotFound, format!("there is no hold of {place}. List the holds: muster holds")));
-    } else if holds.iter().any(|hold| hold["partition"] != holds[0]["partition"]) {
+    } else if holds.iter().any(|hold| hold.partition != holds[0].partition) {
         return Err(wrong(format!("{path} is held in several partitions; give the id of the request, which `muster holds` shows")));
     }
     let mut released = Vec::new();
-    for id in holds.iter().map(|hold| text(&hold["operation_id"])).collect::<BTreeSet<_>>() {
+    for id in holds.iter().map(|hold| &hold.operation_id).collect::<BTreeSet<_>>() {
         let query = reason.iter().map(|reason| ("reason", reason.clone())).collect();
-        let ended = of(&client.call(Call { method: Method::DELETE, query, ..Call::get(format!("/holds/{id}")) }).await?);
-        ended.iter().for_each(|hold| screen.say(&format!("Released {}: {}", text(&hold["path"]), keys(hold))));
+        let ended = call(client, Call { method: Method::DELETE, query, ..Call::get(format!("/holds/{id}")) }).await?;
+        ended.iter().for_each(|hold| screen.say(&format!("Released {}: {}", hold.path, keys(hold))));
         released.extend(ended);
     }
-    screen.answer(&json!(released), |screen| screen.say("Jobs that the hold has stopped do not run again by themselves."));
+    screen.answer(&Answer::array(&released), |screen| screen.say("Jobs that the hold has stopped do not run again by themselves."));
     Ok(())
 }
 
@@ -94,7 +115,9 @@ mod tests {
 
     #[test]
     fn a_release_finds_each_hold_that_stops_a_change_of_its_key() {
-        let finds = |keys: &[&str], document, key: &str| covers(&json!({ "keys": keys }), document, &[key.to_owned()]);
+        let finds = |keys: &[&str], document, key: &str| {
+            covers(&Hold { keys: keys.iter().map(ToString::to_string).collect(), ..Hold::default() }, document, &[key.to_owned()])
+        };
         let ledger = ["#Deployment/ledger image.|tag"];
         assert!(
             finds(&ledger, None, "image")

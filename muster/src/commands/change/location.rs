@@ -20,7 +20,7 @@ impl Location {
     /// The path from the root, with `/` between its names. It is empty for the root.
     pub fn repository_path(&self, typed: &Path) -> Result<String, String> {
         let mut whole = PathBuf::new();
-        for part in self.current.join(typed).components() {
+        for part in self.start_of(typed)?.join(typed).components() {
             match part {
                 Component::ParentDir => drop(whole.pop()),
                 part => whole.push(part),
@@ -33,5 +33,26 @@ impl Location {
             below.ok_or_else(|| format!("{} is outside {}; give a path in the repository", typed.display(), self.root.display()))?;
         let names: Option<Vec<&str>> = below.iter().map(|name| name.to_str()).collect();
         names.map(|names| names.join("/")).ok_or_else(|| format!("the path {} is not Unicode", typed.display()))
+    }
+
+    /// The folder at which a typed path starts. In a subfolder, people also type paths from the root, as Muster prints them.
+    fn start_of(&self, typed: &Path) -> Result<&Path, String> {
+        let Some(Component::Normal(first)) = typed.parent().and_then(|folder| folder.components().next()) else { return Ok(&self.current) };
+        if self.current == self.root || self.current.join(first).exists() {
+            return Ok(&self.current);
+        }
+        let from_root = self.root.join(typed);
+        if from_root.starts_with(&self.current) {
+            return Ok(&self.root);
+        }
+        // The user may mean a new file below the current folder, and a guess could change another application.
+        if from_root.exists() {
+            let up = "../".repeat(self.current.components().count() - self.root.components().count());
+            let typed = typed.display();
+            return Err(format!(
+                "{typed} is not in the current folder. Write {up}{typed} for the existing one, or ./{typed} for a new one"
+            ));
+        }
+        Ok(&self.current)
     }
 }

@@ -10,15 +10,17 @@ mod submit;
 mod working_tree;
 
 use clap::Args;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
+use shared::answers::admissions::{Admitted, NewRequest};
+use shared::decide::route::NO_TARGET;
 use shared::ids::NAME_MAX;
+use shared::state::Action;
 
 use super::ask::Sending;
-use super::look::text;
 use super::options;
 use crate::client::failure::{Failure, Kind};
-use crate::client::{Client, Connection};
+use crate::client::{Answer, Client, Connection};
 use crate::screen::{Screen, put};
 pub use get::{Get, get};
 pub use holds::{Release, holds, release};
@@ -32,16 +34,16 @@ const HASH_DIGITS: usize = 12;
 
 #[derive(Debug, Args)]
 struct Options {
-    /// Name of what changes, such as shop-api; it has its own --sequence [default: made from the arguments; the numbers then belong to the keys]
+    /// A name that has its own --sequence, such as shop-api [default: the numbers belong to the keys]
     #[arg(long)]
     subject: Option<String>,
-    /// Where it changes, such as production; the target selects the branch, and the paths select its partition
+    /// Selects the repository and the branch, if Muster has several
     #[arg(long, env = "MUSTER_TARGET", default_value = "default")]
     target: String,
     /// A number that grows with each build; a request with a lower number than an earlier one exits 7
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(..=SEQUENCE_MAX))]
     sequence: Option<u64>,
-    /// Land first, and hold the places until `muster release`: other changes of them exit 8. With --reason, it can pass a freeze
+    /// Land first, and hold the keys until `muster release`: other changes of them exit 8. With --reason, it can pass a freeze
     #[arg(long)]
     hold: bool,
     /// Land also over a later commit, and over a change that followed an earlier run with this --sequence
@@ -56,47 +58,50 @@ struct Options {
 
 impl Options {
     /// The body of the request. `named` is the subject if the user gave none.
-    fn body(&self, named: &str, change: Value) -> Value {
-        let subject = self.subject.clone().unwrap_or_else(|| shortened(named));
-        let mut members = Map::from_iter([("change".to_owned(), change)]);
-        members.extend(self.sequence.map(|sequence| ("sequence".to_owned(), json!(sequence))));
-        let flags = [("sequence_of_place", self.subject.is_none()), ("hold", self.hold), ("overwrite", self.overwrite)];
-        members.extend(flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| (name.to_owned(), json!(true))));
-        self.sending.body("change", &subject, &self.target, members)
+    fn body(&self, named: &str, change: Value) -> NewRequest {
+        self.sending.completed(NewRequest {
+            action: Action::Change.into(),
+            subject_id: self.subject.clone().unwrap_or_else(|| shortened(named)),
+            target_key: self.target.clone(),
+            change: Some(change),
+            sequence: self.sequence,
+            sequence_of_place: self.subject.is_none(),
+            hold: self.hold,
+            overwrite: self.overwrite,
+            ..NewRequest::default()
+        })
     }
 
     /// Sends the request. `asked` describes the change for a person.
-    async fn send(&self, connection: &Connection, body: &Value, asked: &str, screen: &Screen) -> Result<(), Failure> {
+    async fn send(&self, connection: &Connection, body: &NewRequest, asked: &str, screen: &Screen) -> Result<(), Failure> {
         let client = Client::connect(connection).await?;
-        let admitted = self.post(&client, body, screen).await.map_err(|failure| self.explained(failure, body))?;
-        self.sending.show(&admitted, asked, "", screen);
+        let admitted = self.post(&client, body, screen).await.map_err(|failure| self.explained(failure, body, screen))?;
+        self.sending.show(&admitted, asked, &[], screen);
         self.sending.follow(&client, &admitted, screen).await
     }
 
     /// With `--wait`, a change is late only when the later change has landed. Until then it waits in the server, which keeps its age.
-    async fn post(&self, client: &Client, body: &Value, screen: &Screen) -> Result<Value, Failure> {
-        let problem = match self.sending.post(client, body).await {
-            Err(failure) if self.sending.wait && failure.to_json()["merged"] == false => failure.to_json(),
+    async fn post(&self, client: &Client, body: &NewRequest, screen: &Screen) -> Result<Answer<Admitted>, Failure> {
+        let refusal = match self.sending.post(client, body).await {
+            Err(failure) if self.sending.wait && failure.facts().merged == Some(false) => failure,
             answer => return answer,
         };
-        let mut in_turn = body.clone();
-        in_turn["wait_in_turn"] = json!(true);
-        let later = format!("the later change {} has not landed yet", text(&problem["operation_id"]));
-        match self.sending.post(client, &in_turn).await {
+        let later = format!("the later change {} has not landed yet", screen.id(&refusal.facts().operation_id.unwrap_or_default()));
+        match self.sending.post(client, &NewRequest { wait_in_turn: true, ..body.clone() }).await {
             // The last release does not know this member.
             Err(failure) if failure.name() == "invalid-request" => {
-                Err(Failure::new(Kind::No, format!("{later}, so nothing was changed; run this job again if that one fails")).with(problem))
+                Err(refusal.reworded(format!("{later}, so nothing was changed; run this job again if that one fails")))
             }
             answer => answer.inspect(|_| screen.progress(&format!("Waiting, because {later}. If it fails, this change takes its turn."))),
         }
     }
 
-    fn explained(&self, failure: Failure, body: &Value) -> Failure {
-        let (problem, target) = (failure.to_json(), &self.target);
+    fn explained(&self, failure: Failure, body: &NewRequest, screen: &Screen) -> Failure {
+        let (problem, facts, target) = (failure.to_json(), failure.facts(), &self.target);
+        let later = screen.id(facts.operation_id.as_deref().unwrap_or_default());
         match failure.name() {
-            "stale-sequence" if !problem["without_value"].is_null() => failure.then("Start a new job, or set these places by another command."),
-            "stale-sequence" if problem["sequence"] == body["sequence"] => {
-                let later = text(&problem["operation_id"]);
+            "stale-sequence" if facts.without_value.is_some() => failure.then("Start a new job, or set these keys by another command."),
+            "stale-sequence" if facts.sequence == body.sequence => {
                 let message = format!(
                     "this job is late, so nothing was changed: a later change was sent after its first run\n\
                      Show that change: muster show {later}\nTo replace its value, start a new job, or add --overwrite"
@@ -104,12 +109,13 @@ impl Options {
                 Failure::new(Kind::Late, message).with(problem)
             }
             "stale-sequence" => {
-                let (subject, own, highest) = (text(&body["subject_id"]), &body["sequence"], &problem["sequence"]);
-                let newer = problem["operation_id"].as_str().map(|id| format!("\nShow the newer request: muster show {id}"));
+                let own = body.sequence.map_or_else(|| "no sequence".to_owned(), |own| format!("the sequence {own}"));
                 let message = format!(
-                    "this job is late, so nothing was changed: it has the sequence {own}, and {subject} already has {highest}{}\n\
+                    "this job is late, so nothing was changed: it has {own}, and {} already has {}\n\
+                     Show the newer request: muster show {later}\n\
                      If your build numbers have started again, add a constant to them, or give the job a new --subject",
-                    newer.unwrap_or_default()
+                    body.subject_id,
+                    facts.sequence.unwrap_or_default()
                 );
                 Failure::new(Kind::Late, message).with(problem)
             }
@@ -117,8 +123,11 @@ impl Options {
             "unknown-target" | "partition-not-configured" => failure.then(&format!(
                 "Choose another target with --target, or let an operator create it: muster target set {target} --partition NAME --reason TEXT"
             )),
-            "invalid-request" => options::named(&failure, options::OF_REQUEST),
-            _ => failure,
+            _ => {
+                let message = options::replaced(failure.message(), options::OF_REQUEST);
+                // The rules name the target, which the user has not typed.
+                failure.reworded(message.replace(&format!("this change of {NO_TARGET} by"), "this change by"))
+            }
         }
     }
 }
@@ -143,14 +152,16 @@ fn diff(path: &str, before: Option<&str>, after: Option<&str>) -> String {
     format!("--- {}\n+++ {}\n{}", name("a", before), name("b", after), lines.unified_diff())
 }
 
-/// Prints the result of `--dry-run`: the diff if it is known, else the request. `--json` prints both.
-fn show_dry_run(body: &Value, diff: Option<&str>, screen: &Screen) {
-    let pretty = |value: &Value| serde_json::to_string_pretty(&edits::AsWritten(value)).unwrap_or_default() + "\n";
-    put(&match diff {
-        _ if screen.is_json() => pretty(&json!({ "request": body, "diff": diff })),
-        Some(diff) => diff.to_owned(),
-        None => pretty(body),
-    });
+/// Prints the result of `--dry-run`: the diff if it is known, else the change in words. `--json` prints the request and the diff.
+fn show_dry_run(body: &NewRequest, asked: &str, diff: Option<&str>, screen: &Screen) {
+    if screen.is_json() {
+        let document = json!({ "request": body, "diff": diff });
+        return put(&(serde_json::to_string_pretty(&edits::AsWritten(&document)).unwrap_or_default() + "\n"));
+    }
+    match diff {
+        Some(diff) => put(diff),
+        None => screen.say(&format!("Nothing was sent. The command would ask for {asked}")),
+    }
 }
 
 #[cfg(test)]

@@ -54,8 +54,9 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
     let location = Location::current().map_err(wrong)?;
     let change = Change::of(shared::state::Action::Change, Writes::of_edits(set.edits(&location).map_err(wrong)?));
     let body = set.options.body(&subject(change.edits()), json!({ "edits": change.edits() }));
+    let asked = asked([&change]).join("; ");
     if !set.options.dry_run {
-        return set.options.send(connection, &body, &asked([&change]).join("; "), screen).await;
+        return set.options.send(connection, &body, &asked, screen).await;
     }
     let mut diffs = Some(String::new());
     for (path, edits) in change.writes().edits_by_path() {
@@ -63,11 +64,11 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
             let changed = tried(path, &before, edits, screen)?;
             diffs = diffs.map(|diffs| diffs + &changed);
         } else {
-            screen.progress(&format!("{path} is not in the working tree, so there is no diff. This request would be sent:"));
+            screen.progress(&format!("{path} is not in the working tree, so there is no diff."));
             diffs = None;
         }
     }
-    show_dry_run(&body, diffs.as_deref(), screen);
+    show_dry_run(&body, &asked, diffs.as_deref(), screen);
     Ok(())
 }
 

@@ -46,7 +46,7 @@ pub async fn submit(connection: &Connection, submit: Submit, screen: &Screen) ->
     let names: Vec<String> = files.iter().map(|file| file.path.clone()).collect();
     let subject = if paths.is_empty() { &names } else { &paths }.join(",");
     let body = options.body(&subject, json!({ "files": files.iter().map(in_request).collect::<Vec<_>>() }));
-    let bytes = body.to_string().len();
+    let bytes = json!(body).to_string().len();
     if bytes > BODY_BYTES_MAX {
         return Err(wrong(format!("the request would have {bytes} bytes, and {BODY_BYTES_MAX} are allowed; submit fewer files at once")));
     }
@@ -54,7 +54,7 @@ pub async fn submit(connection: &Connection, submit: Submit, screen: &Screen) ->
         return options.send(connection, &body, &names.join(", "), screen).await;
     }
     let of_file = |file: &Changed| diff(&file.path, file.before.as_deref().map(String::from_utf8_lossy).as_deref(), file.after.as_deref());
-    show_dry_run(&body, Some(&files.iter().map(of_file).collect::<String>()), screen);
+    show_dry_run(&body, &names.join(", "), Some(&files.iter().map(of_file).collect::<String>()), screen);
     Ok(())
 }
 

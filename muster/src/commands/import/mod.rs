@@ -13,14 +13,16 @@ use std::time::Duration;
 
 use clap::Args;
 use serde_json::json;
+use shared::answers::requests::RequestAnswer;
+use shared::state::OperationStatus;
 use tokio::time::Instant;
 
-use super::look::text;
-use super::{proposals, watch};
-use crate::client::Client;
+use super::outage::until_ctrl_c;
+use super::{proposals, watch, wording};
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
 use crate::input::{self, Text};
-use crate::moment::duration;
+use crate::moment::{at, duration};
 use crate::screen::Screen;
 use headings::{Chosen, Column};
 use rows::{Action, Outcome, Row};
@@ -40,7 +42,7 @@ pub struct Import {
     #[arg(long, value_name = "ORDER")]
     dates: Option<dates::Order>,
     /// Why you ask, for the approvers and the audit
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, short = 'm', value_name = "TEXT")]
     reason: Option<String>,
     /// Request nothing, only check the rows and compare them with the accesses
     #[arg(long)]
@@ -64,25 +66,31 @@ pub async fn import(client: &Client, import: Import, screen: &Screen) -> Result<
     notes.iter().for_each(|note| screen.progress(note));
     let mut rows = rows::of(&sheet, import.action, import.dates);
     if let Some(reason) = import.reason.as_ref().filter(|reason| !reason.is_empty()) {
-        rows.iter_mut().for_each(|row| row.body["reason"] = json!(reason));
+        rows.iter_mut().for_each(|row| row.body.reason = Some(reason.clone()));
     }
     let mut done = if import.dry_run { rehearse::all(client, &mut rows, screen).await } else { send::all(client, &mut rows, screen).await };
     if import.wait && done.is_ok() {
-        done = wait(client, &mut rows, import.timeout, screen).await;
+        let stopped = "the command has stopped waiting, and Muster continues with the requests";
+        done = until_ctrl_c(stopped, wait(client, &mut rows, import.timeout, screen)).await;
     }
     let mut counts: BTreeMap<Outcome, usize> = BTreeMap::new();
     rows.iter().for_each(|row| *counts.entry(row.result).or_default() += 1);
     let answer = json!({ "dry_run": import.dry_run, "counts": counts, "notes": notes, "rows": rows, "error": done.as_ref().err().map(Failure::message) });
     screen.answer(&answer, |screen| {
-        screen.table(&["ROW", "RESULT", "ACTION", "PERSON", "TARGET", "ATTRIBUTES", "UNTIL", "REQUEST", ""], rows.iter().map(cells));
+        screen.table(
+            &["ROW", "RESULT", "ACTION", "PERSON", "TARGET", "ATTRIBUTES", "UNTIL", "ID", ""],
+            rows.iter().map(|row| cells(row, screen)),
+        );
         let counts: String = counts.iter().map(|(result, count)| format!(", {}: {count}", words(*result))).collect();
         screen.progress(&format!("{}Rows: {}{counts}", if import.dry_run { "Nothing was changed. " } else { "" }, rows.len()));
     });
     done.map_err(|failure| failure.then("The import is not finished. Run it again: it requests nothing twice.").shown())?;
     match counts.get(&Outcome::Failed) {
-        Some(failed) => {
-            Err(Failure::new(Kind::No, format!("{failed} of {} rows failed; correct them and import the file again", rows.len())).shown())
-        }
+        Some(failed) => Err(Failure::new(
+            Kind::No,
+            format!("{failed} of {} failed; correct the file and import it again", wording::counted(rows.len(), "row")),
+        )
+        .shown()),
         None => Ok(()),
     }
 }
@@ -107,21 +115,26 @@ async fn wait(client: &Client, rows: &mut [Row], timeout: Option<Duration>, scre
     for row in rows.iter_mut().filter(|row| row.result == Outcome::Proposed) {
         let Some(id) = &row.proposal_id else { continue };
         match proposals::request_id(&proposals::wait(client, id, until, screen).await?) {
-            Ok(request) => (row.result, row.operation_id, row.message) = (Outcome::Requested, Some(request), None),
+            Ok(request) => {
+                row.result = Outcome::Requested;
+                row.operation_id = Some(request);
+                row.message = None;
+            }
             Err(failure) => row.ends(Outcome::Failed, failure.message()),
         }
     }
     let ids: Vec<String> = rows.iter().filter_map(|row| row.operation_id.clone()).collect();
     let ended = watch::all(client, &ids, until.map(|until| until.saturating_duration_since(Instant::now())), screen).await?;
     for (row, request) in rows.iter_mut().filter(|row| row.operation_id.is_some()).zip(ended) {
-        let why = super::look::reason(&request);
-        if request["status"] == "MERGED" {
+        let request: Answer<RequestAnswer> = Answer::of(request)?;
+        let why = wording::reason(&request);
+        if request.status == OperationStatus::Merged {
             row.result = Outcome::Merged;
-            row.message = why.filter(|_| !request["code"].is_null()).or(row.message.take());
+            row.message = why.or(row.message.take());
         } else {
             row.ends(
                 Outcome::Failed,
-                format!("the request is {}{}", text(&request["status"]), why.map(|why| format!(": {why}")).unwrap_or_default()),
+                format!("the request is {}{}", request.status, why.map(|why| format!(": {why}")).unwrap_or_default()),
             );
         }
     }
@@ -129,13 +142,20 @@ async fn wait(client: &Client, rows: &mut [Row], timeout: Option<Duration>, scre
 }
 
 fn words(result: Outcome) -> String {
-    text(&json!(result)).replace('_', " ")
+    json!(result).as_str().unwrap_or_default().replace('_', " ")
 }
 
-fn cells(row: &Row) -> Vec<String> {
-    let mut cells = vec![row.row.to_string(), words(row.result), text(&json!(row.action)), row.subject_id.clone(), row.target_key.clone()];
-    cells.push(admit::csv::words(&json!(row.attributes)));
-    let id = row.operation_id.clone().or_else(|| row.proposal_id.clone());
-    cells.extend([&row.expires_at, &id, &row.message].map(|cell| cell.clone().unwrap_or_default()));
-    cells
+fn cells(row: &Row, screen: &Screen) -> Vec<String> {
+    let end = row.expires_at.clone().unwrap_or_default();
+    vec![
+        row.row.to_string(),
+        words(row.result),
+        row.action.map(|action| shared::state::Action::from(action).to_string()).unwrap_or_default(),
+        row.subject_id.clone(),
+        row.target_key.clone(),
+        wording::attributes(&row.attributes).unwrap_or_default(),
+        if screen.is_terminal() { at(&end) } else { end },
+        row.operation_id.as_ref().or(row.proposal_id.as_ref()).map_or("", |id| screen.id(id)).to_owned(),
+        row.message.clone().unwrap_or_default(),
+    ]
 }

@@ -3,30 +3,30 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::folded;
-use serde_json::{Value, json};
 use shared::moment::Moment;
+use shared::state::AccessStatus;
 
 use super::rows::{Action, Outcome, Row};
 use crate::client::Client;
 use crate::client::failure::Failure;
-use crate::commands::look::{given, pages, text};
+use crate::commands::lists::{self, Access};
 use crate::screen::Screen;
 
 /// For more targets than this, one list of all accesses needs fewer calls.
 const TARGETS_MAX: usize = 50;
 const PROGRESS_EVERY: usize = 500;
 
-type ByAccess = BTreeMap<(String, String), Value>;
-
 pub async fn all(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(), Failure> {
     let rows: Vec<&mut Row> = rows.iter_mut().filter(|row| row.result == Outcome::NotSent).collect();
     let targets: BTreeSet<Option<String>> = rows.iter().map(|row| Some(row.target_key.clone())).collect();
-    let (mut accesses, mut open) = (ByAccess::new(), ByAccess::new());
+    let (mut accesses, mut open) = (BTreeMap::new(), BTreeMap::new());
     for target in if targets.len() > TARGETS_MAX { BTreeSet::from([None]) } else { targets } {
-        accesses.extend(pages(client, "/accesses", "accesses", &[("target", target)], usize::MAX).await?.into_iter().map(keyed));
+        let found = lists::accesses(client, &[("target", target)], usize::MAX).await?;
+        accesses.extend(found.into_iter().map(|one| (key(&one.subject_id, &one.target_key), one)));
     }
     for status in ["IN_BATCH", "WAITING"] {
-        open.extend(pages(client, "/requests", "requests", &[("status", Some(status.into()))], usize::MAX).await?.into_iter().map(keyed));
+        let found = lists::requests(client, &[("status", Some(status.into()))], usize::MAX).await?;
+        open.extend(found.into_iter().map(|one| (key(&one.subject_id, &one.target_key), one.typed)));
     }
     let count = rows.len();
     for (at, row) in rows.into_iter().enumerate() {
@@ -35,11 +35,15 @@ pub async fn all(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(
         }
         let is_grant = row.action == Some(Action::Grant);
         match (open.get(&row.access()), accesses.get(&row.access())) {
-            (Some(request), _) if request["action"] == json!(row.action) => {
-                (row.result, row.operation_id) = (Outcome::UnderWay, given(&request["operation_id"]));
+            (Some(request), _) if request.action == row.body.action => {
+                row.result = Outcome::UnderWay;
+                row.operation_id = Some(request.operation_id.clone());
             }
             (Some(request), _) => {
-                row.ends(Outcome::WouldRequest, format!("Muster may refuse it: request {} has not ended", text(&request["operation_id"])));
+                row.ends(
+                    Outcome::WouldRequest,
+                    format!("Muster may refuse it: request {} has not ended", screen.id(&request.operation_id)),
+                );
             }
             (None, Some(access)) if is_grant && is_as_wanted(row, access) => row.result = Outcome::Unchanged,
             (None, Some(_)) if is_grant => row.ends(Outcome::WouldRequest, "it changes an existing access"),
@@ -52,19 +56,20 @@ pub async fn all(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(
     Ok(())
 }
 
-fn keyed(one: Value) -> ((String, String), Value) {
-    ((folded(&text(&one["subject_id"])), folded(&text(&one["target_key"]))), one)
+/// As [`Row::access`].
+fn key(subject: &str, target: &str) -> (String, String) {
+    (folded(subject), folded(target))
 }
 
 /// A grant without attributes or without an end keeps those of the access.
-fn is_as_wanted(row: &Row, access: &Value) -> bool {
+fn is_as_wanted(row: &Row, access: &Access) -> bool {
     let end = |text: Option<&str>| text.and_then(|text| Moment::parse(text).ok()).map(Moment::unix_s);
-    access["status"] == "ACTIVE"
-        && (row.attributes.is_empty() || access["attributes"].as_object() == Some(&row.attributes))
-        && (row.expires_at.is_none() || end(row.expires_at.as_deref()) == end(access["expires_at"].as_str()))
+    access.status == AccessStatus::Active
+        && (row.attributes.is_empty() || access.attributes.as_ref() == Some(&row.attributes))
+        && (row.expires_at.is_none() || end(row.expires_at.as_deref()) == end(access.expires_at.as_deref()))
 }
 
 async fn was_requested(client: &Client, row: &Row) -> Result<bool, Failure> {
     let filters = [("subject", Some(row.subject_id.clone())), ("target", Some(row.target_key.clone()))];
-    Ok(!pages(client, "/requests", "requests", &filters, 1).await?.is_empty())
+    Ok(!lists::requests(client, &filters, 1).await?.is_empty())
 }

@@ -6,11 +6,14 @@ use clap::ValueEnum;
 use edits::folded;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
+use shared::answers::admissions::NewRequest;
+use shared::answers::named::Named;
 use shared::request::{REASON_MAX, Request};
 
 use super::dates::{self, Order};
 use super::headings::Column;
 use super::sheet::{Line, Sheet};
+use crate::commands::options;
 use crate::typed::{control_in, trimmed};
 
 /// What people and exports write into a cell that has no value.
@@ -21,6 +24,15 @@ const NO_VALUE: [&str; 8] = ["-", "–", "—", "n/a", "na", "null", "nan", "\\n
 pub enum Action {
     Grant,
     Revoke,
+}
+
+impl From<Action> for shared::state::Action {
+    fn from(action: Action) -> Self {
+        match action {
+            Action::Grant => Self::Grant,
+            Action::Revoke => Self::Revoke,
+        }
+    }
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -57,7 +69,7 @@ pub struct Row {
     pub message: Option<String>,
     /// The body of its request.
     #[serde(skip)]
-    pub body: Value,
+    pub body: NewRequest,
     /// A skipped row grants this access, so Muster may never have seen it.
     #[serde(skip)]
     pub follows_grant: bool,
@@ -65,7 +77,8 @@ pub struct Row {
 
 impl Row {
     pub fn ends(&mut self, result: Outcome, message: impl Into<String>) {
-        (self.result, self.message) = (result, Some(message.into()));
+        self.result = result;
+        self.message = Some(message.into());
     }
 
     /// The same for all spellings of the person and the target.
@@ -90,7 +103,7 @@ pub fn of(sheet: &Sheet, action: Option<Action>, order: Option<Order>) -> Vec<Ro
 }
 
 fn row(sheet: &Sheet, line: &Line, action: Option<Action>, order: Option<Order>) -> Row {
-    let mut row = Row { row: line.number, action, body: json!({}), ..Row::default() };
+    let mut row = Row { row: line.number, action, ..Row::default() };
     let mut problems = Vec::new();
     if line.cells.iter().skip(sheet.columns.len()).any(|cell| !cell.is_empty()) {
         problems.push("the row has more cells than headings; put a value that contains the separator in quotes".to_owned());
@@ -108,7 +121,7 @@ fn row(sheet: &Sheet, line: &Line, action: Option<Action>, order: Option<Order>)
         problems = complete(&mut row).err().unwrap_or_default();
     }
     if !problems.is_empty() {
-        row.ends(Outcome::Failed, problems.join("; "));
+        row.ends(Outcome::Failed, options::replaced(&problems.join("; "), options::OF_ROWS));
     }
     row
 }
@@ -125,15 +138,15 @@ fn take(row: &mut Row, column: &Column, heading: &str, cell: &str, order: Option
         }
         _ if NO_VALUE.contains(&cell.to_lowercase().as_str()) => return Ok(()),
         Column::Until => row.expires_at = Some(dates::end(cell, order, heading.to_uppercase().contains("UTC"))?),
-        Column::Approval => row.body["approval_ref"] = json!(cell),
+        Column::Approval => row.body.approval_ref = Some(cell.to_owned()),
         Column::Reason => {
-            row.body["reason"] = json!(cell.replace(char::is_control, " ").chars().take(REASON_MAX).collect::<String>());
+            row.body.reason = Some(cell.replace(char::is_control, " ").chars().take(REASON_MAX).collect::<String>());
             return Ok(());
         }
         Column::Priority => {
             let whole =
                 cell.split_once(['.', ',']).filter(|(_, rest)| rest.bytes().all(|digit| digit == b'0')).map_or(cell, |(whole, _)| whole);
-            row.body["priority"] = json!(whole.parse::<u8>().map_err(|_| format!("{cell:?} is not a whole number from 0 to 9"))?);
+            row.body.priority = Some(whole.parse::<u8>().map_err(|_| format!("{cell:?} is not a whole number from 0 to 9"))?);
         }
         Column::Attribute(name) => drop(row.attributes.insert(name.clone(), json!(cell))),
         Column::Attributes => {
@@ -187,16 +200,12 @@ fn complete(row: &mut Row) -> Result<(), Vec<String>> {
             return Err(vec!["a revoke takes effect at once, so it cannot have an end; to end the access later, write grant".to_owned()]);
         }
     }
-    row.body["subject_id"] = json!(row.subject_id);
-    row.body["target_key"] = json!(row.target_key);
-    row.body["action"] = json!(row.action);
-    if !row.attributes.is_empty() {
-        row.body["attributes"] = json!(row.attributes);
-    }
-    if let Some(end) = &row.expires_at {
-        row.body["expires_at"] = json!(end);
-    }
-    Request::parse(row.body.to_string().as_bytes()).map(drop)
+    row.body.subject_id.clone_from(&row.subject_id);
+    row.body.target_key.clone_from(&row.target_key);
+    row.body.action = row.action.map(|action| Named::Known(action.into())).unwrap_or_default();
+    row.body.attributes.clone_from(&row.attributes);
+    row.body.expires_at.clone_from(&row.expires_at);
+    Request::parse(json!(row.body).to_string().as_bytes()).map(drop)
 }
 
 #[cfg(test)]
@@ -222,7 +231,7 @@ mod tests {
             ),
             ("Note\tUser ID\tGroup\tOp\tattribute:role\r\"two\nlines\"\tann\t \"db\"\tgrant\ta, b\r\t=\"007\"\tdb\trevoke\t-\r\r", [2, 3]),
         ] {
-            let read: Vec<_> = rows(text).into_iter().map(|row| (row.row, row.result, row.body)).collect();
+            let read: Vec<_> = rows(text).into_iter().map(|row| (row.row, row.result, json!(row.body))).collect();
             assert_eq!(read, [(numbers[0], Outcome::NotSent, grant.clone()), (numbers[1], Outcome::NotSent, revoke.clone())], "{text:?}");
         }
     }
@@ -241,7 +250,7 @@ mod tests {
             ("a@example.com; b@example.com,db,grant", "several persons"),
             ("o’neil@example.com,db,grant", "typographic"),
             ("Ann Lee <ann@example.com>,db,grant", "only the address"),
-            ("..,db,grant", "subject"),
+            ("..,db,grant", "the person"),
         ] {
             let row = rows(&format!("person,target,action,role,until\n{line}")).remove(0);
             assert!(row.result == Outcome::Failed && row.message.as_ref().unwrap().contains(cause), "{row:?}");

@@ -8,15 +8,16 @@ use std::time::Duration;
 use reqwest::Method;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
+use shared::answers::admissions::{Admitted, ItemResult, ItemResults, NewRequest, NewRequests};
+use shared::answers::problems::ProblemAnswer;
+use shared::state::{AccessStatus, OperationStatus, ProposalStatus};
 use tokio::time::{Instant, sleep};
 
 use super::rows::{Action, Outcome, Row};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{BATCH_PATH, Call, Client};
-use crate::commands::ask::has_ended_proposal;
-use crate::commands::look::{given, text};
+use crate::commands::options;
 use crate::commands::proposals::who_must_approve;
-use crate::commands::watch::is_ended;
 use crate::screen::Screen;
 
 const ROWS_AT_ONCE: usize = 500;
@@ -57,7 +58,7 @@ pub async fn all(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(
                 Next::Done => {}
                 Next::KeyAfter(ended) => again.push((row, ended)),
                 Next::Later(limit) => {
-                    patience = patience.max(Some((limit, text(&result["problem"]["detail"]))));
+                    patience = patience.max(Some((limit, detail(result))));
                     later.push((row, after));
                 }
             }
@@ -81,58 +82,74 @@ pub async fn all(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(
     Ok(())
 }
 
-fn item(body: &Value, after: &str) -> Value {
-    let mut item = body.clone();
-    item["idempotency_key"] = json!(format!("import-{}", hex::encode(Sha256::digest(format!("{body}{after}")))));
-    item
+type RowAnswer = ItemResult<ProblemAnswer>;
+
+fn item(body: &NewRequest, after: &str) -> Value {
+    let key = format!("import-{}", hex::encode(Sha256::digest(format!("{}{after}", json!(body)))));
+    json!(NewRequest { idempotency_key: Some(key), ..body.clone() })
 }
 
-async fn call(client: &Client, items: Vec<Value>) -> Result<Vec<Value>, Failure> {
-    let count = items.len();
-    let body = json!({ "requests": items });
-    let answer = client.call(Call { method: Method::POST, body: Some(&body), ..Call::get(BATCH_PATH) }).await?;
-    let results = answer["results"].as_array().filter(|results| results.len() == count).cloned();
-    results.ok_or_else(|| Failure::new(Kind::Unavailable, "the server's answer does not have one result for each row"))
-}
-
-fn judge(row: &mut Row, result: &Value) -> Next {
-    let (request, problem) = (&result["request"], &result["problem"]);
-    if let Some(id) = given(&request["operation_id"]) {
-        let is_repeated = request["duplicate"] == true;
-        if is_repeated && is_ended(&text(&request["status"])) {
-            return Next::KeyAfter(id);
-        }
-        (row.result, row.operation_id) = (if is_repeated { Outcome::UnderWay } else { Outcome::Requested }, Some(id));
-        row.message = (request["target_is_new"] == true).then(|| "the target is new: check its spelling".to_owned());
-        return Next::Done;
+async fn call(client: &Client, requests: Vec<Value>) -> Result<Vec<RowAnswer>, Failure> {
+    let count = requests.len();
+    let body = json!(NewRequests { requests });
+    let answer = client.read::<ItemResults<RowAnswer>>(Call { method: Method::POST, body: Some(&body), ..Call::get(BATCH_PATH) }).await?;
+    if answer.results.len() != count {
+        return Err(Failure::new(Kind::Unavailable, "the server's answer does not have one result for each row"));
     }
-    if let Some(id) = given(&request["proposal_id"]) {
-        row.proposal_id = Some(id);
-        if has_ended_proposal(request) {
+    Ok(answer.typed.results)
+}
+
+fn detail(result: &RowAnswer) -> String {
+    let detail = result.problem.as_ref().and_then(|problem| problem.detail.as_deref());
+    options::replaced(detail.unwrap_or_default(), options::OF_ROWS)
+}
+
+fn judge(row: &mut Row, result: &RowAnswer) -> Next {
+    match &result.request {
+        Some(Admitted::Request(request)) => {
+            let has_ended = !matches!(request.status.known(), Some(OperationStatus::Waiting | OperationStatus::InBatch));
+            if request.duplicate && has_ended {
+                return Next::KeyAfter(request.operation_id.clone());
+            }
+            row.result = if request.duplicate { Outcome::UnderWay } else { Outcome::Requested };
+            row.operation_id = Some(request.operation_id.clone());
+            row.message = request.target_is_new.then(|| "the target is new: check its spelling".to_owned());
+        }
+        Some(Admitted::Proposal(proposal)) => {
+            row.proposal_id = Some(proposal.proposal_id.clone());
+            row.ends(Outcome::Proposed, who_must_approve(proposal.needed, &proposal.deadline, &proposal.approvers));
+        }
+        Some(Admitted::EndedProposal { proposal_id, .. }) => {
+            row.proposal_id = Some(proposal_id.clone());
             row.ends(Outcome::Unchanged, "there was no access; its open proposal is now REFUSED");
-        } else {
-            row.ends(Outcome::Proposed, who_must_approve(request));
         }
-        return Next::Done;
+        None => return judge_refusal(row, result),
     }
-    let binding = &problem["binding"];
-    let name = problem["type"].as_str().and_then(|name| name.rsplit('/').next());
-    match (name, row.action, binding["status"].as_str()) {
+    Next::Done
+}
+
+fn judge_refusal(row: &mut Row, result: &RowAnswer) -> Next {
+    let problem = result.problem.clone().unwrap_or_default();
+    let facts = &problem.facts;
+    let (access, proposal) = (facts.binding.clone().flatten(), facts.proposal_id.clone().flatten());
+    let is_denied = facts.proposal_status == Some(ProposalStatus::Denied.into());
+    match (problem.name(), row.action, access.as_ref().and_then(|access| access.status.known())) {
         // Rounds make room for waiting requests. Only decisions make room for proposals.
-        (Some("too-many-waiting"), ..) if problem["needs_decisions"] != true => return Next::Later(PATIENCE_FOR_ROUNDS),
-        (Some("proposal-ended"), ..) if problem["proposal_status"] == "DENIED" => {
-            row.proposal_id = given(&problem["proposal_id"]);
+        ("too-many-waiting", ..) if !facts.needs_decisions => return Next::Later(PATIENCE_FOR_ROUNDS),
+        ("proposal-ended", ..) if is_denied => {
+            row.proposal_id = proposal;
             row.ends(Outcome::Failed, "an owner has denied this row before; to ask again, use `muster grant`");
         }
-        (Some("proposal-ended"), ..) if problem["proposal_id"].is_string() => return Next::KeyAfter(text(&problem["proposal_id"])),
-        (Some("try-again" | "unavailable"), ..) => return Next::Later(PATIENCE),
-        (Some("binding-held"), Some(Action::Grant), Some("ACTIVE")) => row.result = Outcome::Unchanged,
-        (Some("binding-held"), Some(Action::Revoke), Some("CLOSED" | "REJECTED")) => row.result = Outcome::Unchanged,
-        (Some("binding-held"), Some(Action::Revoke), None) if row.follows_grant => row.result = Outcome::Unchanged,
-        (Some("binding-held"), Some(Action::Revoke), Some("REVOKING")) => {
-            (row.result, row.operation_id) = (Outcome::UnderWay, given(&binding["operation_id"]));
+        ("proposal-ended", ..) if proposal.is_some() => return Next::KeyAfter(proposal.unwrap_or_default()),
+        ("try-again" | "unavailable", ..) => return Next::Later(PATIENCE),
+        ("binding-held", Some(Action::Grant), Some(AccessStatus::Active)) => row.result = Outcome::Unchanged,
+        ("binding-held", Some(Action::Revoke), Some(AccessStatus::Closed | AccessStatus::Rejected)) => row.result = Outcome::Unchanged,
+        ("binding-held", Some(Action::Revoke), None) if access.is_none() && row.follows_grant => row.result = Outcome::Unchanged,
+        ("binding-held", Some(Action::Revoke), Some(AccessStatus::Revoking)) => {
+            row.result = Outcome::UnderWay;
+            row.operation_id = access.and_then(|access| access.operation_id);
         }
-        _ => row.ends(Outcome::Failed, text(&problem["detail"])),
+        _ => row.ends(Outcome::Failed, detail(result)),
     }
     Next::Done
 }

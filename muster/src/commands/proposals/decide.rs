@@ -2,21 +2,23 @@
 
 use clap::Args;
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
+use shared::answers::proposals::{NewDecision, ProposalAnswer};
+use shared::state::{OwnerVerdict, ProposalStatus};
 
 use super::{approvals, path, request_id, show};
 use crate::client::failure::{Failure, Kind};
-use crate::client::{Call, Client};
-use crate::commands::look::{names, text};
+use crate::client::{Answer, Call, Client};
+use crate::commands::ids::whole_id;
 use crate::commands::operate::agreed;
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
 pub struct Decide {
-    /// Id of the proposal
-    proposal_id: String,
+    /// Id of the proposal; its beginning or end is enough
+    id: String,
     /// A comment for the requester and the audit
-    #[arg(long, short = 'm', value_name = "TEXT")]
+    #[arg(long, short = 'm', alias = "reason", value_name = "TEXT")]
     comment: Option<String>,
     /// Do not ask for confirmation
     #[arg(long, short)]
@@ -26,33 +28,42 @@ pub struct Decide {
     hash: Option<String>,
 }
 
-/// `verdict` is `approve` or `deny`.
-pub async fn decide(client: &Client, verdict: &str, decide: Decide, screen: &Screen) -> Result<(), Failure> {
-    let id = &decide.proposal_id;
-    let proposal = client.call(Call::get(path(id))).await?;
+pub async fn approve(client: &Client, options: Decide, screen: &Screen) -> Result<(), Failure> {
+    decide(client, OwnerVerdict::Approve, options, screen).await
+}
+
+pub async fn deny(client: &Client, options: Decide, screen: &Screen) -> Result<(), Failure> {
+    decide(client, OwnerVerdict::Deny, options, screen).await
+}
+
+async fn decide(client: &Client, verdict: OwnerVerdict, decide: Decide, screen: &Screen) -> Result<(), Failure> {
+    let id = &whole_id(client, &decide.id).await?;
+    let proposal: ProposalAnswer = client.read(Call::get(path(id))).await?.typed;
     show(&proposal, screen);
     if !decide.yes && decide.hash.is_none() {
         check_may_decide(&proposal)?;
         agreed("this decides the proposal", async || Ok(format!("\nDo you {verdict} this proposal"))).await?;
     }
-    let hash = decide.hash.map_or_else(|| text(&proposal["hash"]), |hash| hash.to_lowercase());
-    let body = json!({ "verdict": verdict, "hash": hash, "comment": decide.comment.unwrap_or_default() });
-    let decided = client.call(Call { method: Method::POST, body: Some(&body), ..Call::get(format!("{}/decisions", path(id))) }).await?;
-    let result = match decided["status"].as_str() {
-        Some("OPEN") => format!("Your approval counts. Proposal {id} has {} approvals", approvals(&decided)),
-        Some("DENIED") => format!("Proposal {id} is DENIED"),
-        _ => format!("Proposal {id} is APPROVED\nFollow its request: muster watch {}", request_id(&decided)?),
+    let hash = decide.hash.map_or(proposal.hash, |hash| hash.to_lowercase());
+    let body = json!(NewDecision { verdict: verdict.to_string(), hash, comment: decide.comment });
+    let decided: Answer<ProposalAnswer> =
+        client.read(Call { method: Method::POST, body: Some(&body), ..Call::get(format!("{}/decisions", path(id))) }).await?;
+    let id = screen.id(id);
+    let result = match decided.status.known() {
+        Some(ProposalStatus::Open) => format!("Your approval counts. Proposal {id} has {} approvals.", approvals(&decided)),
+        Some(ProposalStatus::Denied) => format!("Proposal {id} is DENIED."),
+        _ => format!("Proposal {id} is APPROVED.\nFollow its request: muster watch {}", screen.id(&request_id(&decided)?)),
     };
-    screen.answer(&decided, |screen| screen.say(&format!("\n{result}")));
+    screen.answer(&decided.json, |screen| screen.say(&format!("\n{result}")));
     Ok(())
 }
 
 /// Saves a person a question whose answer the server would refuse.
-fn check_may_decide(proposal: &Value) -> Result<(), Failure> {
-    let failure = if proposal["status"] != "OPEN" {
-        Failure::new(Kind::No, format!("the proposal is already {}", text(&proposal["status"])))
-    } else if proposal["may_decide"] == false {
-        let approvers = names(&proposal["approvers"]).unwrap_or_default();
+fn check_may_decide(proposal: &ProposalAnswer) -> Result<(), Failure> {
+    let failure = if proposal.status != ProposalStatus::Open {
+        Failure::new(Kind::No, format!("the proposal is already {}", proposal.status))
+    } else if !proposal.may_decide {
+        let approvers = proposal.approvers.join(", ");
         let rule = "Each of them decides once, and never on a request by or for themselves";
         Failure::new(Kind::SignIn, format!("you cannot decide this proposal. Its approvers are {approvers}. {rule}"))
     } else {

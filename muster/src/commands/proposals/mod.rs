@@ -6,15 +6,18 @@ mod show;
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::Value;
+use shared::answers::proposals::ProposalAnswer;
+use shared::answers::requests::RequestAnswer;
 use shared::decide::order::HELD;
+use shared::state::{Action, OwnerVerdict, ProposalStatus};
 use tokio::time::{Instant, sleep};
 
-use super::look::{cells, encoded, given, names, pages, reason, requester, text};
+use super::{lists, look, wording};
 use crate::client::failure::{Failure, Kind};
-use crate::client::{Call, Client};
+use crate::client::{Answer, Call, Client};
+use crate::moment::{at, since};
 use crate::screen::Screen;
-pub use decide::{Decide, decide};
+pub use decide::{Decide, approve, deny};
 pub use show::show;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -23,7 +26,7 @@ const LOOK_EVERY_MAX: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Args)]
 pub struct Inbox {
-    /// List the proposals that you sent, or whose subject you are
+    /// List the proposals that you sent, or that ask for an access for you
     #[arg(long)]
     mine: bool,
     /// Show at most this number
@@ -33,70 +36,83 @@ pub struct Inbox {
 
 /// What an id names. An approved proposal stands for its request.
 pub enum Found {
-    Request(Value),
-    Proposal(Value),
+    Request(Box<Answer<RequestAnswer>>),
+    Proposal(Box<Answer<ProposalAnswer>>),
 }
 
 pub async fn inbox(client: &Client, inbox: &Inbox, screen: &Screen) -> Result<(), Failure> {
     let view = if inbox.mine { "mine" } else { "inbox" };
-    let found = pages(client, "/proposals", "proposals", &[("view", Some(view.to_owned()))], inbox.limit).await?;
-    screen.answer(&Value::Array(found.clone()), |screen| {
-        let row = |one: &Value| {
-            let more = vec![admit::csv::words(&one["attributes"]), requester(one).unwrap_or_default(), approvals(one)];
-            [cells(one, &["proposal_id", "status", "action", "subject_id", "target_key"]), more, cells(one, &["created_at"])].concat()
-        };
-        let headings = ["PROPOSAL", "STATUS", "ACTION", "SUBJECT", "TARGET", "ATTRIBUTES", "ASKED BY", "APPROVALS", "ASKED"];
-        screen.table(&headings, found.iter().map(row));
+    let found = lists::proposals(client, &[("view", Some(view.to_owned()))], inbox.limit).await?;
+    screen.answer(&Answer::array(&found), |screen| {
+        screen.table(&["ID", "STATUS", "PROPOSAL", "ASKED BY", "APPROVALS", "ASKED"], found.iter().map(|one| row(one, screen)));
         match (screen.is_terminal(), found.is_empty(), inbox.mine) {
             (true, true, true) => screen.say("You have no proposals."),
             (true, true, false) => screen.say("No proposal waits for your decision."),
-            (true, false, false) => screen.say("\nRead a proposal and decide: muster approve PROPOSAL, or muster deny PROPOSAL"),
+            (true, false, false) => screen.say("\nRead a proposal and decide: muster approve ID, or muster deny ID"),
             _ => {}
         }
     });
     Ok(())
 }
 
+fn row(one: &ProposalAnswer, screen: &Screen) -> Vec<String> {
+    let attributes = wording::attributes(&one.attributes);
+    let mut row = vec![screen.id(&one.proposal_id).to_owned(), one.status.to_string()];
+    if !screen.is_terminal() {
+        row.extend([one.action.to_string(), one.subject_id.clone(), one.target_key.clone(), attributes.unwrap_or_default()]);
+    } else if one.action == Action::Change && !one.changes.is_empty() {
+        row.push(changes(one).join("; "));
+    } else {
+        let attributes = attributes.map(|words| format!(" ({words})")).unwrap_or_default();
+        row.push(wording::what(&one.action, &one.subject_id, &one.target_key) + &attributes);
+    }
+    row.extend([requester(one).to_owned(), approvals(one), since(&one.created_at)]);
+    row
+}
+
 pub fn path(id: &str) -> String {
-    format!("/proposals/{}", encoded(id))
+    format!("/proposals/{}", look::encoded(id))
 }
 
 pub async fn find(client: &Client, id: &str) -> Result<Found, Failure> {
-    let request = async |id: &str| client.call(Call::get(format!("/requests/{}", encoded(id)))).await.map(Found::Request);
-    let proposal = match request(id).await {
-        Ok(found) => return Ok(found),
+    let proposal = match look::request(client, id).await {
+        Ok(request) => return Ok(Found::Request(Box::new(request))),
         Err(failure) => instead_of_request(client, id, failure).await?,
     };
-    match given(&proposal["operation_id"]) {
-        Some(id) => request(&id).await,
-        None => Ok(Found::Proposal(proposal)),
+    match &proposal.operation_id {
+        Some(id) => Ok(Found::Request(Box::new(look::request(client, id).await?))),
+        None => Ok(Found::Proposal(Box::new(proposal))),
     }
 }
 
 /// The proposal with this id, if `failure` says that no request has it. An older server has no proposals, and `failure` then stays.
-pub async fn instead_of_request(client: &Client, id: &str, failure: Failure) -> Result<Value, Failure> {
+pub async fn instead_of_request(client: &Client, id: &str, failure: Failure) -> Result<Answer<ProposalAnswer>, Failure> {
     if failure.kind() != Kind::NotFound {
         return Err(failure);
     }
-    client.call(Call::get(path(id))).await.map_err(|other| if other.kind() == Kind::Unavailable { other } else { failure })
+    client.read(Call::get(path(id))).await.map_err(|other| if other.kind() == Kind::Unavailable { other } else { failure })
 }
 
 /// Waits until the proposal has ended, and returns it.
-pub async fn wait(client: &Client, id: &str, until: Option<Instant>, screen: &Screen) -> Result<Value, Failure> {
+pub async fn wait(client: &Client, id: &str, until: Option<Instant>, screen: &Screen) -> Result<Answer<ProposalAnswer>, Failure> {
     let (mut shown, mut pause) = (String::new(), LOOK_EVERY);
     loop {
-        let proposal = super::outage::read_again(client, id, until, screen, || client.call(Call::get(path(id)))).await?;
-        if proposal["status"] != "OPEN" {
+        let read = || client.read::<ProposalAnswer>(Call::get(path(id)));
+        let proposal = super::outage::read_again(client, id, until, screen, read).await?;
+        if proposal.status != ProposalStatus::Open {
             return Ok(proposal);
         }
-        let now = format!("Proposal {id} has {} approvals. {}", approvals(&proposal), who_must_approve(&proposal));
+        let id = screen.id(id);
+        let owners = who_must_approve(proposal.needed, &proposal.deadline, &proposal.approvers);
+        let now = format!("Proposal {id} has {} approvals. {owners}", approvals(&proposal));
         if now != shown {
             screen.progress(&now);
-            (shown, pause) = (now, LOOK_EVERY);
+            shown = now;
+            pause = LOOK_EVERY;
         }
         if until.is_some_and(|until| Instant::now() + pause > until) {
             let message = format!("the proposal is still OPEN, and the owners can still approve it. Watch it again: muster watch {id}");
-            return Err(Failure::new(Kind::TimeOver, message).with(proposal));
+            return Err(Failure::new(Kind::TimeOver, message).with(proposal.json));
         }
         sleep(pause).await;
         pause = (pause + LOOK_EVERY / 4).min(LOOK_EVERY_MAX);
@@ -104,26 +120,45 @@ pub async fn wait(client: &Client, id: &str, until: Option<Instant>, screen: &Sc
 }
 
 /// The id of the request that an ended proposal became. The error says why it became none.
-pub fn request_id(proposal: &Value) -> Result<String, Failure> {
-    given(&proposal["operation_id"]).ok_or_else(|| {
-        let denial = proposal["decisions"].as_array().into_iter().flatten().find(|one| one["verdict"] == "deny");
-        let why = match denial {
-            Some(denial) => Some(show::decision(denial)),
-            None => reason(proposal),
-        };
-        let message = format!("the proposal is {}{}", text(&proposal["status"]), why.map(|why| format!(": {why}")).unwrap_or_default());
-        let kind = if proposal["code"] == HELD { Kind::Held } else { Kind::No };
-        Failure::new(kind, message).with(proposal.clone())
+pub fn request_id(proposal: &Answer<ProposalAnswer>) -> Result<String, Failure> {
+    proposal.operation_id.clone().ok_or_else(|| {
+        let why = why_ended(proposal).map(|why| format!(": {why}")).unwrap_or_default();
+        let kind = if proposal.code.as_deref() == Some(HELD) { Kind::Held } else { Kind::No };
+        Failure::new(kind, format!("the proposal is {}{why}", proposal.status)).with(proposal.json.clone())
     })
 }
 
-/// A sentence about a proposal, or about the answer that opened it.
-pub fn who_must_approve(proposal: &Value) -> String {
-    let approvers = names(&proposal["approvers"]).unwrap_or_default();
-    let deadline = text(&proposal["deadline"]).chars().take(16).collect::<String>().replace('T', " ");
-    format!("{} of these owners must approve before {deadline} UTC: {approvers}", proposal["needed"])
+/// The denial, or the reason for which Muster has ended the proposal.
+pub fn why_ended(proposal: &ProposalAnswer) -> Option<String> {
+    let denial = proposal.decisions.iter().find(|one| one.verdict == OwnerVerdict::Deny);
+    denial.map(show::decision).or_else(|| reason(proposal))
 }
 
-fn approvals(proposal: &Value) -> String {
-    format!("{} of {}", proposal["given"], proposal["needed"])
+pub fn who_must_approve(needed: u8, deadline: &str, approvers: &[String]) -> String {
+    match approvers {
+        [owner] => format!("{owner} must approve it before {}.", at(deadline)),
+        _ => format!("{needed} of these owners must approve before {}: {}", at(deadline), approvers.join(", ")),
+    }
+}
+
+pub fn approvals(proposal: &ProposalAnswer) -> String {
+    format!("{} of {}", proposal.given, proposal.needed)
+}
+
+fn reason(proposal: &ProposalAnswer) -> Option<String> {
+    wording::cause(&proposal.action, proposal.code.as_deref(), proposal.message.as_deref())
+}
+
+/// The person who sent it, or else its caller.
+fn requester(proposal: &ProposalAnswer) -> &str {
+    proposal.requester.as_ref().unwrap_or(&proposal.requested_by)
+}
+
+/// The server calls a key a place. Only its own last line is reworded, because the others quote values.
+fn changes(proposal: &ProposalAnswer) -> Vec<String> {
+    let line = |line: &String| match line.strip_prefix("and a hold of these places") {
+        Some(rest) => format!("and a hold of these keys{rest}"),
+        None => line.clone(),
+    };
+    proposal.changes.iter().map(line).collect()
 }

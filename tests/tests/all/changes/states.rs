@@ -71,7 +71,7 @@ async fn a_change_that_is_withdrawn_too_late_expires_at_once() {
     let _ = world.run(&succeed(batch, "settler")).await;
     assert_eq!(stands(&world, &change).await, "2 expired changed at rest 1");
     let view = shared::read::requests::request(&world.store(), &change).await.expect("an answer").expect("a request");
-    assert!(view.withdrawal.expect("words").contains("restores the earlier state"));
+    assert!(view.withdrawal().expect("words").contains("restores the earlier state"));
 }
 
 #[tokio::test]

@@ -1,0 +1,63 @@
+//! Notices a target that is probably a typing error, and names the one that the user may have meant.
+
+use shared::answers::admissions::Admitted;
+
+use super::lists::{self, PAGE};
+use crate::client::Client;
+use crate::client::failure::Failure;
+use crate::near::nearest;
+use crate::screen::Screen;
+
+/// Most offered targets that are compared.
+const OFFERS_MAX: usize = 500;
+
+/// A warning about the target of an admitted grant, if it is new or resembles an earlier one.
+pub async fn doubt(client: &Client, typed: &str, admitted: &Admitted, screen: &Screen) -> Option<String> {
+    let is_new = matches!(admitted, Admitted::Request(request) if request.target_is_new);
+    let withdraw = format!("withdraw the request: muster withdraw {}", screen.id(admitted.id()));
+    let earlier = requested_targets(client, Some(admitted.id())).await;
+    let new = if is_new { "a new target, which no earlier request names" } else { "a target that you have not requested before" };
+    match meant(typed, &earlier) {
+        Some(meant) => Some(format!("{typed} is {new}. If you meant {meant}, {withdraw}")),
+        None if is_new => Some(format!("{typed} is {new}. If it is a typing error, {withdraw}")),
+        None => None,
+    }
+}
+
+/// Adds a similar target to a refusal. To the rules, a mistyped target is one that only the operators' rule for all targets covers.
+pub async fn refused(client: &Client, failure: Failure, typed: &str) -> Failure {
+    let is_unknown = failure.name() == "unknown-target";
+    let mut reasons = failure.message().split("; ");
+    let first = reasons.next().unwrap_or_default().to_owned();
+    let has_no_rule = first.contains("no rule allows") && reasons.all(|reason| reason.ends_with(" is for operators"));
+    if !is_unknown && !has_no_rule {
+        return failure;
+    }
+    let mut known = lists::offered_targets(client, OFFERS_MAX).await.unwrap_or_default();
+    known.extend(requested_targets(client, None).await);
+    match meant(typed, &known) {
+        Some(meant) if is_unknown => failure.then(&format!("Did you mean {meant}?")),
+        Some(meant) => failure.reworded(first).then(&format!("Did you mean {meant}?")),
+        None if is_unknown || is_among(typed, &known) => failure,
+        None => failure.reworded(first).then(&format!("Check the spelling of {typed}. If it is right, ask an operator.")),
+    }
+}
+
+/// The targets of the caller's newest requests, without that of one request.
+async fn requested_targets(client: &Client, without: Option<&str>) -> Vec<String> {
+    let requests = lists::requests(client, &[], PAGE).await.unwrap_or_default();
+    requests.into_iter().filter(|one| Some(one.operation_id.as_str()) != without).map(|one| one.typed.target_key).collect()
+}
+
+fn is_among(typed: &str, targets: &[String]) -> bool {
+    targets.iter().any(|one| one.to_lowercase() == typed.to_lowercase())
+}
+
+fn meant<'t>(typed: &str, targets: &'t [String]) -> Option<&'t str> {
+    if is_among(typed, targets) {
+        return None;
+    }
+    // Names that differ only in their numbers, such as db-1 and db-2, are not typing errors.
+    let without_digits = |name: &str| name.chars().filter(|one| !one.is_ascii_digit()).collect::<String>();
+    nearest(typed, targets.iter().map(String::as_str).filter(|one| without_digits(one) != without_digits(typed)))
+}

@@ -1,0 +1,160 @@
+//! The sentences about requests and batches that several commands print.
+
+use serde_json::{Map, Value};
+use shared::answers::Waits;
+use shared::answers::batches::BatchAnswer;
+use shared::answers::named::Named;
+use shared::answers::requests::RequestAnswer;
+use shared::codes;
+use shared::decide::route::NO_TARGET;
+use shared::decide::settlement::{TARGET_RED, VALUE_REPLACED};
+use shared::forge_words::ForgeWords;
+use shared::state::{Action, OperationStatus};
+
+use super::options;
+use crate::moment::{ago, at, plain_times};
+use crate::screen::Screen;
+
+/// Codes with which Muster itself withdraws a request of a batch.
+const WITHDRAWN_BY_MUSTER: [&str; 4] = ["revoked", "superseded", TARGET_RED, VALUE_REPLACED];
+
+/// `grant ann billing`, or `change apps/shop.yaml:image.tag`.
+pub fn what(action: &Named<Action>, subject: &str, target: &str) -> String {
+    match action.known() {
+        Some(Action::Change) if target == NO_TARGET => format!("{action} {subject}"),
+        Some(Action::Change) => format!("{action} {subject} in {target}"),
+        _ => format!("{action} {subject} {target}"),
+    }
+}
+
+/// `level: 3, role: reader`; `None` if there are none.
+pub fn attributes(attributes: &Map<String, Value>) -> Option<String> {
+    (!attributes.is_empty()).then(|| admit::csv::words(&Value::Object(attributes.clone())))
+}
+
+/// `None` for an empty list.
+pub fn joined(texts: &[String], between: &str) -> Option<String> {
+    (!texts.is_empty()).then(|| texts.join(between))
+}
+
+/// `1 row`, `2 rows`.
+pub fn counted(count: usize, thing: &str) -> String {
+    if count == 1 { format!("1 {thing}") } else { format!("{count} {thing}s") }
+}
+
+/// A code and its message, in the words and with the options of the command.
+pub fn cause(action: &Named<Action>, code: Option<&str>, message: Option<&str>) -> Option<String> {
+    let cause = plain_times(&codes::explained(code, message)?);
+    Some(if *action == Action::Change { options::of_edits(&cause) } else { options::replaced(&cause, options::OF_ACCESS) })
+}
+
+/// Why a request is in its state.
+pub fn reason(request: &RequestAnswer) -> Option<String> {
+    let code = request.code.as_deref();
+    match request.status.known() {
+        // Its message is only the address of its merge request.
+        Some(OperationStatus::Merged) if code.is_none() => None,
+        // Code and message are those of its batch, which may have failed because of another request.
+        Some(OperationStatus::Withdrawn) if request.batch_id.is_some() => {
+            if WITHDRAWN_BY_MUSTER.contains(&code?) {
+                cause(&request.action, code, None)
+            } else {
+                None
+            }
+        }
+        _ => cause(&request.action, code, request.message.as_deref()),
+    }
+}
+
+/// Why a batch is in its state.
+pub fn reason_of_batch(batch: &BatchAnswer) -> Option<String> {
+    codes::explained(Some(batch.cause()?), batch.message.as_deref())
+}
+
+/// What a requester can do after a request has ended without a merge.
+pub fn next_step(request: &RequestAnswer, screen: &Screen) -> Option<String> {
+    let withdraw = format!("muster withdraw {}", screen.id(&request.operation_id));
+    Some(match (request.status.known()?, request.action.known()?) {
+        (OperationStatus::Failed, _) if request.withdraw_requested => {
+            "Muster closes it when Git confirms that its change is not on the target branch.".to_owned()
+        }
+        (OperationStatus::Failed, Action::Grant) => {
+            format!("Correct the problem, and run `muster grant` again. To give it up: {withdraw}")
+        }
+        (OperationStatus::Failed, Action::Change) => format!("Correct the problem, and send the change again. To give it up: {withdraw}"),
+        (OperationStatus::Failed, Action::Revoke) => {
+            format!("The access still exists, and Muster tries the revoke again. To keep the access: {withdraw}")
+        }
+        (OperationStatus::Closed, _) if request.may_return => {
+            format!("If the newer request does not land, Muster sends this value again. To prevent that: {withdraw}")
+        }
+        (OperationStatus::Rejected, _) => "If you still need it, correct the problem and ask again.".to_owned(),
+        _ => return None,
+    })
+}
+
+/// Who has paused the partition, and why.
+pub fn pause(waits: &Waits, partition: &str) -> Option<String> {
+    let (by, reason) = (waits.paused_by.as_ref()?, waits.pause_reason.as_ref()?);
+    let end = waits.paused_until.as_deref().map_or_else(|| "an operator resumes it".to_owned(), at);
+    Some(format!("{by} has paused `{partition}` until {end}: {reason}"))
+}
+
+/// What a request waits for.
+pub fn waiting_for(waits: &Waits, partition: &str) -> String {
+    pause(waits, partition).unwrap_or_else(|| waits.reason.clone())
+}
+
+/// The position and the server's estimate, to follow a sentence; empty if there is neither.
+pub fn outlook(waits: &Waits) -> String {
+    let position = waits.position.map(|position| format!("number {position} in the queue"));
+    let time = waits.about_s.map(|seconds| format!("merged in about {}", ago(seconds)));
+    let parts: Vec<String> = position.into_iter().chain(time).collect();
+    joined(&parts, ", ").map(|parts| format!(" ({parts})")).unwrap_or_default()
+}
+
+/// The words of the forge that has this merge request.
+pub fn forge(url: Option<&str>) -> ForgeWords {
+    ForgeWords::of_url(url.unwrap_or_default())
+}
+
+/// Explains the step of a batch, in the words of the page.
+pub fn step(step: &str, forge: ForgeWords) -> String {
+    let words = match step {
+        "claimed" => "its changes are being prepared",
+        "rendered" => "its commit is being made",
+        "merge_request_opened" => &format!("its {} is open", forge.merge_request),
+        "armed" => "it merges when its pipeline passes",
+        "branch_outdated" | "updating_branch" => "its branch is being brought up to date",
+        "head_accepted" => "its branch has a new commit, which needs a pipeline",
+        "failing" => "it is being withdrawn",
+        "unblocked" => "an operator has unblocked it",
+        "merging" => &format!("Muster waits for the result of a merge on {}", forge.name),
+        "held_by_forge" => "its checks have passed, but the forge does not allow the merge",
+        "conflict_suspected" => "it may conflict with the target branch",
+        "merged" => "it is merged",
+        "closed" => &format!("its {} is closed", forge.merge_request),
+        "pipeline_absent" => "its pipeline has not started",
+        "pipeline_underway" => "its pipeline is running",
+        "pipeline_passed" => "its pipeline passed",
+        "pipeline_failed" => "its pipeline failed",
+        "pipeline_canceled" => "its pipeline was cancelled",
+        "pipeline_skipped" => "its pipeline was skipped",
+        "pipeline_manual" => "its pipeline waits for a manual job",
+        other => return other.replace('_', " "),
+    };
+    words.to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_step_is_explained_in_the_words_of_its_forge() {
+        let said = |name: &str, url: &str| step(name, forge(Some(url)));
+        assert_eq!(said("closed", "http://forge/a/b/-/merge_requests/1"), "its merge request is closed");
+        assert_eq!(said("closed", "http://forge/a/b/pulls/1"), "its pull request is closed");
+        assert_eq!(said("merging", "http://forge/a/b/pulls/1"), "Muster waits for the result of a merge on Gitea");
+    }
+}

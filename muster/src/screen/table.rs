@@ -1,0 +1,96 @@
+//! Fits a table into the width of a terminal.
+//!
+//! Long cells continue on the next line. If that is not enough, long words lose their middle, but never an id or an address of the web.
+
+use shared::ids::OperationId;
+
+use super::{GAP, width};
+
+/// A column keeps this width as long as another one can give way. So `3 min ago` stays on one line.
+const COMFORTABLE: usize = 24;
+/// No word becomes shorter than this.
+const NARROWEST: usize = 14;
+
+/// The width of each column, and 0 for a column without any text. `None`: the table cannot fit.
+pub fn widths(headings: &[&str], rows: &[Vec<String>], available: usize) -> Option<Vec<usize>> {
+    let widest = |column: usize, measure: &dyn Fn(&str) -> usize| {
+        let cells = rows.iter().filter_map(|row| row.get(column));
+        match cells.map(|cell| measure(cell)).max() {
+            Some(0) | None => 0,
+            Some(wide) => wide.max(width(headings[column])),
+        }
+    };
+    let longest_word = |cell: &str| cell.split(' ').map(width).max().unwrap_or(0);
+    let longest_kept = |cell: &str| cell.split(' ').filter(|word| must_stay_whole(word)).map(width).max().unwrap_or(0);
+    let limits: [&dyn Fn(&str) -> usize; 3] = [
+        &|cell| longest_word(cell).max(width(cell).min(COMFORTABLE)),
+        &|cell| longest_word(cell).max(width(cell).min(NARROWEST)),
+        &|cell| longest_kept(cell).max(width(cell).min(NARROWEST)),
+    ];
+    let mut widths: Vec<usize> = (0..headings.len()).map(|column| widest(column, &width)).collect();
+    for limit in limits {
+        let least: Vec<usize> = (0..headings.len()).map(|column| widest(column, limit)).collect();
+        while total(&widths) > available {
+            let shrinkable = (0..widths.len()).filter(|column| widths[*column] > least[*column]);
+            let Some(column) = shrinkable.max_by_key(|column| widths[*column]) else { break };
+            widths[column] -= 1;
+        }
+    }
+    (total(&widths) <= available).then_some(widths)
+}
+
+/// The lines of a cell in a column of this width.
+pub fn lines(cell: &str, wide: usize) -> Vec<String> {
+    if width(cell) <= wide {
+        return vec![cell.to_owned()];
+    }
+    let mut lines: Vec<String> = Vec::new();
+    for word in cell.split(' ').map(|word| shortened(word, wide)) {
+        match lines.last_mut() {
+            Some(line) if width(line) + 1 + width(&word) <= wide => *line = format!("{line} {word}"),
+            _ => lines.push(word),
+        }
+    }
+    lines
+}
+
+fn total(widths: &[usize]) -> usize {
+    widths.iter().filter(|wide| **wide > 0).map(|wide| wide + GAP).sum::<usize>().saturating_sub(GAP)
+}
+
+fn must_stay_whole(word: &str) -> bool {
+    word.contains("://") || OperationId::parse(word.trim_matches(|one: char| !one.is_ascii_alphanumeric())).is_ok()
+}
+
+fn shortened(word: &str, wide: usize) -> String {
+    let letters: Vec<char> = word.chars().collect();
+    if letters.len() <= wide {
+        return word.to_owned();
+    }
+    let start = wide / 2;
+    let end = letters.len() - wide.saturating_sub(start + 1);
+    letters[..start].iter().chain(&['…']).chain(&letters[end..]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ID: &str = "01890000-0000-7000-8000-000000000000";
+
+    fn fitted(available: usize) -> Option<Vec<Vec<String>>> {
+        let row = [ID, "", "apps/production/shop.yaml", "the pipeline of the batch has failed"].map(str::to_owned).to_vec();
+        let widths = widths(&["REQUEST", "EMPTY", "FILE", "WHY"], std::slice::from_ref(&row), available)?;
+        assert!(total(&widths) <= available && widths[1] == 0, "{widths:?}");
+        Some(row.iter().zip(widths).map(|(cell, wide)| lines(cell, wide)).collect())
+    }
+
+    #[test]
+    fn a_narrow_table_wraps_sentences_first_and_never_cuts_an_id() {
+        let cells = |available| fitted(available).expect("it fits");
+        assert_eq!(cells(120)[3], ["the pipeline of the batch has failed"]);
+        assert_eq!(cells(90)[2..], [vec!["apps/production/shop.yaml"], vec!["the pipeline of the batch", "has failed"]]);
+        assert_eq!(cells(68)[..3], [[ID], [""], ["apps/pr…p.yaml"]]);
+        assert_eq!(fitted(67), None);
+    }
+}

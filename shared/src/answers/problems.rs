@@ -1,0 +1,60 @@
+//! The body of a refusal, in the format of RFC 9457.
+
+use serde::{Deserialize, Serialize};
+
+use super::named::Named;
+use crate::state::{AccessStatus, ProposalStatus};
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct ProblemAnswer {
+    /// `/problems/NAME`.
+    #[serde(rename = "type")]
+    pub uri: String,
+    pub detail: Option<String>,
+    /// API Gateway's own errors have only this member.
+    pub message: Option<String>,
+    #[serde(flatten)]
+    pub facts: Facts,
+}
+
+impl ProblemAnswer {
+    pub fn name(&self) -> &str {
+        self.uri.rsplit('/').next().unwrap_or_default()
+    }
+}
+
+/// The state that has caused a refusal. The type of the problem decides which members it has. `Some(None)` is written as `null`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Facts {
+    /// The request that is in the way.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub operation_id: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proposal_id: Option<Option<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proposal_status: Option<Named<ProposalStatus>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub binding: Option<Option<HeldAccess>>,
+    /// The build number of the later change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sequence: Option<u64>,
+    /// Whether the later change has landed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub merged: Option<bool>,
+    /// The keys that get the value of neither change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub without_value: Option<Vec<String>>,
+    /// The limit is that of open proposals, so no round makes room.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub needs_decisions: bool,
+}
+
+/// The access whose state does not allow a request.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct HeldAccess {
+    pub status: Named<AccessStatus>,
+    /// Its last request, if the caller may see it.
+    pub operation_id: Option<String>,
+}

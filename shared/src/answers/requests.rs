@@ -1,0 +1,181 @@
+//! Answers of `GET /requests`, and of `GET` and `DELETE /requests/{id}`.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use super::named::Named;
+use super::{FailedJob, Waits};
+use crate::codes;
+use crate::read::origin::Origin;
+use crate::read::requests::{BindingView, RequestView};
+use crate::read::view::{Listed, MergeRequestView};
+use crate::state::{AccessStatus, Action, OperationStatus};
+
+/// A request as one caller sees it. [`RequestView`] describes the members that are stored.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RequestAnswer {
+    pub operation_id: String,
+    pub status: Named<OperationStatus>,
+    pub action: Named<Action>,
+    pub subject_id: String,
+    pub target_key: String,
+    pub partition: String,
+    pub requested_by: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub requester: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rule: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub approvers: Vec<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub break_glass: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proposal_id: Option<String>,
+    pub approval_ref: Option<String>,
+    pub priority: u8,
+    pub expires_at: Option<String>,
+    pub batch_id: Option<String>,
+    pub code: Option<String>,
+    /// What `code` means.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub explanation: Option<String>,
+    pub message: Option<String>,
+    pub withdraw_requested: bool,
+    pub withdraw_requested_at: Option<String>,
+    /// Result of the wish to withdraw it, if its batch decides or has decided about that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub withdrawal: Option<String>,
+    /// What a caller of the API can do after it failed or was rejected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+    pub created_at: String,
+    pub updated_at: String,
+    pub settled_at: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub changes_access: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sequence: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub superseded_by: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub may_return: bool,
+    pub merge_request: Option<MergeRequestView>,
+    pub binding: Option<Binding>,
+    pub may_withdraw: bool,
+    #[serde(flatten)]
+    pub details: Details,
+}
+
+/// The members of a request that no list has.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Details {
+    /// Its changes in words, one line for each file; empty after the content was purged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changes: Option<Vec<String>>,
+    /// The keys that a change has added because they were missing, each with its file.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub added: Vec<String>,
+    /// The keys that a change has left as they were, because they had later values.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub skipped: Vec<String>,
+    /// The role and the other attributes that a grant asks for, while its content is stored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attributes: Option<Map<String, Value>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waits: Option<Waits>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed_job: Option<FailedJob>,
+}
+
+/// The present access of a request's subject and target.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Binding {
+    pub status: Named<AccessStatus>,
+    /// The last request for it.
+    pub operation_id: String,
+    pub expires_at: Option<String>,
+}
+
+/// Answer to a withdrawal if the new state of the request cannot be read. It is a part of [`RequestAnswer`].
+#[derive(Debug, Serialize)]
+pub struct Withdrawn {
+    pub operation_id: String,
+    pub status: OperationStatus,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct RequestPage<T = RequestAnswer> {
+    pub requests: Vec<T>,
+    pub next_cursor: Option<String>,
+}
+
+impl<T> From<RequestPage<T>> for Listed<T> {
+    fn from(page: RequestPage<T>) -> Self {
+        Self { items: page.requests, next_cursor: page.next_cursor }
+    }
+}
+
+impl RequestAnswer {
+    pub fn of(view: RequestView, details: Details, may_withdraw: bool) -> Self {
+        let withdrawal = view.withdrawal().map(str::to_owned);
+        let next = view.next().map(str::to_owned);
+        let Origin { requester, reason, rule, approvers, break_glass, proposal_id } = view.origin;
+        Self {
+            operation_id: view.operation_id.to_string(),
+            status: view.status.into(),
+            action: view.action.into(),
+            subject_id: view.subject_id.to_string(),
+            target_key: view.target_key.to_string(),
+            partition: view.partition,
+            requested_by: view.requested_by,
+            requester,
+            reason,
+            rule,
+            approvers,
+            break_glass,
+            proposal_id: proposal_id.map(|id| id.to_string()),
+            approval_ref: view.approval_ref,
+            priority: view.priority,
+            expires_at: view.expires_at,
+            batch_id: view.batch_id.map(|id| id.to_string()),
+            explanation: codes::sentence(view.code.as_deref()).map(str::to_owned),
+            code: view.code,
+            message: view.message,
+            withdraw_requested: view.withdraw_requested,
+            withdraw_requested_at: view.withdraw_requested_at,
+            withdrawal,
+            next,
+            created_at: view.created_at,
+            updated_at: view.updated_at,
+            settled_at: view.settled_at,
+            changes_access: view.changes_access,
+            sequence: view.sequence,
+            superseded_by: view.superseded_by.map(|id| id.to_string()),
+            may_return: view.may_return,
+            merge_request: view.merge_request,
+            binding: view.binding.map(Binding::from),
+            may_withdraw,
+            details,
+        }
+    }
+
+    /// FAILED counts as ended, because the request then waits for a person.
+    pub fn has_ended(&self) -> bool {
+        !matches!(self.status.known(), Some(OperationStatus::Waiting | OperationStatus::InBatch))
+    }
+
+    pub fn merge_request_url(&self) -> Option<&str> {
+        self.merge_request.as_ref()?.url.as_deref()
+    }
+}
+
+impl From<BindingView> for Binding {
+    fn from(view: BindingView) -> Self {
+        Self { status: view.status.into(), operation_id: view.operation_id.to_string(), expires_at: view.expires_at }
+    }
+}
