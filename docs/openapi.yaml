@@ -158,7 +158,7 @@ paths:
     get:
       operationId: listRequests
       summary: Requests, newest first
-      description: Only those that the caller may see. An owner gets the requests of other persons with `target`.
+      description: Only those that the caller may see. An owner gets the requests of other persons with `target` or `search`.
       parameters:
         - name: id
           in: query
@@ -166,6 +166,16 @@ paths:
             The beginning or the end of an id; ends are compared for the newest 50,000. It can be combined only with `limit`, and
             the list has one page. The answer is 400 if 1,000 ids or more match.
           schema: { type: string, pattern: "^[0-9a-f-]{4,36}$" }
+        - name: view
+          in: query
+          description: "`mine`: only the requests that the caller sent, and those whose subject the caller is."
+          schema: { type: string, enum: [mine, all], default: all }
+        - name: search
+          in: query
+          description: >-
+            A part of the subject or the target. Letter case does not count. One call searches 5,000 requests, so a page may be short or
+            empty although `next_cursor` is set.
+          schema: { type: string, maxLength: 128 }
         - name: subject
           in: query
           schema: { $ref: "#/components/schemas/RelationshipId" }
@@ -555,6 +565,10 @@ paths:
         The open targets that the caller may ask for, owns or reads, sorted by name. The list includes targets that a rule names
         exactly and that no request has used yet.
       parameters:
+        - name: view
+          in: query
+          description: "`review`: only the targets that the caller owns or reads, each with `owners` and `access_count`."
+          schema: { type: string, enum: [all, review], default: all }
         - name: search
           in: query
           description: A part of the target's name. Letter case does not count.
@@ -610,7 +624,7 @@ paths:
       summary: Who has access to what, now or at an earlier time
       description: |
         Sorted by person, then by target. The list has only those that the caller may see. An owner gets the accesses of other
-        persons with `target`. An access is listed until its revoke is merged.
+        persons with `target` or `subject`. An access is listed until its revoke is merged.
 
         With `Accept: text/csv` or `format=csv` the answer is a table for spreadsheets, with up to 10,000 accesses. If there are
         more, the last line says so and contains the `cursor` of the rest. `muster accesses --csv` gets all.
@@ -1594,6 +1608,8 @@ components:
         is_owner: { type: boolean }
         may_revoke: { type: boolean, description: The caller may revoke an access of `subject`. It does not say whether there is one. }
         may_revoke_others: { type: boolean, description: A rule lets the caller revoke the accesses of some other persons. }
+        owners: { $ref: "#/components/schemas/Names", description: The approvers of all rules for the target. Only with `view=review`. }
+        access_count: { type: integer, description: Number of accesses in force. Only with `view=review`. }
         rules:
           description: The rules by which the caller may ask for a grant, in their order. A rule with too few other approvers is left out.
           type: array

@@ -58,8 +58,25 @@ CUT_OFF = """() => [...document.querySelectorAll("body *")]
   .filter((one) => one.getBoundingClientRect().right > document.documentElement.clientWidth + 1
     || (one.scrollWidth > one.clientWidth + 1 && one.clientWidth > 0 && !one.matches("input, select")))
   .map((one) => `${one.localName}: ${one.textContent.trim().slice(0, 60)}`)"""
+# Finds addresses and paths with a line break inside, although they are short enough for a line of a telephone.
+BROKEN_NAMES = """() => {
+  const found = [];
+  const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+  while (texts.nextNode()) {
+    const node = texts.currentNode;
+    if (node.parentElement.closest("script, style, svg, pre, textarea")) continue;
+    for (const word of node.data.matchAll(/\\S+[@/]\\S+/g)) {
+      const range = new Range();
+      range.setStart(node, word.index);
+      range.setEnd(node, word.index + word[0].length);
+      if (word[0].length <= 24 && new Set([...range.getClientRects()].map((line) => line.top)).size > 1) found.push(word[0]);
+    }
+  }
+  return found;
+}"""
 UNLABELLED = """() => [...document.querySelectorAll("input, select, textarea")]
   .filter((one) => one.labels.length === 0).map((one) => one.outerHTML)"""
+FAULTS = {"is cut off": CUT_OFF, "has too little contrast": CONTRAST, "has no label": UNLABELLED, "has a line break": BROKEN_NAMES}
 
 
 def program() -> str:
@@ -108,7 +125,7 @@ def look(page: Page, name: str) -> None:
     for size, scheme in ((TELEPHONE, "dark"), (SCREEN, "light")):
         page.set_viewport_size(size)
         page.emulate_media(color_scheme=scheme)
-        for fault, script in (("is cut off", CUT_OFF), ("has too little contrast", CONTRAST), ("has no label", UNLABELLED)):
+        for fault, script in FAULTS.items():
             if found := page.evaluate(script):
                 sys.exit(f"FAILED: in the view '{name}' ({size['width']} pixels, {scheme}), this {fault}: {found}")
         if folder := os.environ.get("MUSTER_SCREENSHOTS"):

@@ -88,6 +88,42 @@ class Story:
         expect(page.get_by_role("region", name="Waiting for approval")).to_contain_text("which shortens the access")
         look(page, "overview with open proposals")
 
+    def a_problem_is_said_once_in_the_words_of_the_form(self) -> None:
+        page = self.open("ann", "ask/prod-db")
+        page.get_by_label("How long").select_option(label="1 hour")
+        page.get_by_label("Reason").fill("Once more.")
+        page.get_by_role("button", name="Send request").click()
+        alert = page.locator("form").get_by_role("alert")
+        expect(alert).to_have_text("Another request for this access waits for approval. Wait for the decision, or withdraw that request.")
+        page.get_by_label("How long").select_option("day")
+        page.get_by_label("Last day").fill("2001-01-01")
+        page.get_by_role("button", name="Send request").click()
+        expect(alert).to_have_text("The end has passed already.")
+        # The browser reports each refusal as an error.
+        self.errors[-1][:] = [error for error in self.errors[-1] if not re.search("status of (400|409) ", error)]
+
+    def tabs_share_the_sign_in(self) -> None:
+        first = self.open("ann", "accesses")
+        expect(first.get_by_role("banner")).to_contain_text("ann@example.com")
+        second = first.context.new_page()
+        second.goto(f"{self.url}/#/accesses")
+        expect(second.get_by_role("heading", level=1)).to_have_text("My accesses")
+        third = first.context.new_page()
+        third.goto(f"{self.url}/#/accesses")
+        expect(third.get_by_role("heading", level=1)).to_have_text("My accesses")
+        # The first tab would get its token again at each load.
+        first.close()
+        second.get_by_role("button", name="Sign out").click()
+        for page in (second, third):
+            expect(page.get_by_role("heading", level=1)).to_have_text("Sign in")
+
+    def the_owner_sees_only_a_persons_accesses_to_own_targets(self) -> None:
+        page = self.open("bob", "targets/prod-db")
+        expect(page.locator("main")).to_contain_text("3 persons · owners: bob@example.com, dee@example.com")
+        page.get_by_role("link", name="ann@example.com").click()
+        expect(page.get_by_role("region", name="Accesses").get_by_role("listitem")).to_have_text([re.compile("^prod-db.*Remove")])
+        expect(page.get_by_role("region", name="Requests").get_by_role("listitem")).to_have_count(2)
+
     def the_owner_reviews_and_removes(self) -> None:
         page = self.open("bob", "ask/payroll")
         expect(page.locator("main")).to_contain_text("cannot approve your own request")
@@ -122,6 +158,9 @@ def main(arguments: list[str]) -> None:
             story.accesses_are_granted_and_adopted,
             story.an_extension_does_not_shorten_unless_the_person_chooses_so,
             story.open_proposals_come_first_and_adoptions_are_no_requests,
+            story.a_problem_is_said_once_in_the_words_of_the_form,
+            story.tabs_share_the_sign_in,
+            story.the_owner_sees_only_a_persons_accesses_to_own_targets,
             story.the_owner_reviews_and_removes,
         ):
             step()

@@ -146,5 +146,8 @@ fn failed(failure: &Failure) -> Response<Body> {
         Kind::NotFound => StatusCode::NOT_FOUND,
         Kind::Unavailable | Kind::TimeOver | Kind::Interrupted => StatusCode::SERVICE_UNAVAILABLE,
     };
-    answer(status, "application/problem+json", json!({ "status": status.as_u16(), "detail": failure.message() }).to_string())
+    // The page words a problem of the server by its type. Only the command knows how to get other credentials.
+    let is_of_server = !failure.name().is_empty() && !failure.is_about_credentials();
+    let problem = if is_of_server { failure.to_json() } else { json!({ "status": status.as_u16(), "detail": failure.message() }) };
+    answer(status, "application/problem+json", problem.to_string())
 }

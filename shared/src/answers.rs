@@ -12,6 +12,9 @@ pub mod problems;
 pub mod proposals;
 pub mod requests;
 pub mod values;
+pub mod accesses;
+pub mod caller;
+pub mod offers;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -6,7 +6,7 @@ import { element, link } from "muster/elements.js";
 let nextMessage = "";
 
 /** The parts of the address `#/KIND/ID?QUERY`. */
-export function place() {
+export function shownView() {
   const [path = "", query = ""] = location.hash.replace(/^#\/?/, "").split("?");
   const [kind = "", id = ""] = path.split("/");
   return { path, kind, id, query: new URLSearchParams(query) };
@@ -46,7 +46,7 @@ export function withQuery(path, query) {
  * @param {Record<string, string | null> | false | null | ""} cursors
  */
 export function nextPage(text, cursors) {
-  const { path, query } = place();
+  const { path, query } = shownView();
   if (!cursors) return null;
   return element("p", {}, link(withQuery(`#/${path}`, { ...Object.fromEntries(query), ...cursors }), text));
 }

@@ -31,6 +31,16 @@ export interface Me {
   invokes_functions?: boolean;
 }
 
+export interface Waits {
+  reason: string;
+  about_s: number | null;
+  paused_by?: string;
+  pause_reason?: string;
+  paused_until?: string;
+  /** 1: the request is the next one. */
+  position?: number;
+}
+
 export interface Request extends Intent, Reasons {
   operation_id: string;
   status: "WAITING" | "IN_BATCH" | "MERGED" | "REJECTED" | "FAILED" | "WITHDRAWN" | "CLOSED";
@@ -52,9 +62,9 @@ export interface Request extends Intent, Reasons {
   batch_id: string | null;
   merge_request: MergeRequest | null;
   binding: { status: string } | null;
-  waits?: { reason: string; about_s: number | null };
+  waits?: Waits;
   failed_job?: { name: string; url: string | null; lines: string[] };
-  next?: string;
+  may_return?: true;
   may_withdraw?: boolean;
   withdraw_requested: boolean;
   withdraw_requested_at: string | null;
@@ -62,9 +72,15 @@ export interface Request extends Intent, Reasons {
   settled_at: string | null;
 }
 
+export interface Edit {
+  path: string;
+  at?: (string | object)[];
+  [member: string]: unknown;
+}
+
 export interface Change {
   files?: { path: string; content?: string }[];
-  edits?: { path: string }[];
+  edits?: Edit[];
 }
 
 export interface Proposal extends Intent, Reasons {
@@ -83,6 +99,7 @@ export interface Proposal extends Intent, Reasons {
   changes: string[];
   change: Change | null;
   current: { attributes: Attributes | null; expires_at: string | null } | null;
+  waits?: Waits;
   hash: string;
   approvers: string[];
   needed: number;
@@ -138,6 +155,9 @@ export interface Offer {
   may_revoke: boolean;
   may_revoke_others: boolean;
   rules: Rule[];
+  /** Only with `view=review`. */
+  owners?: string[];
+  access_count?: number;
 }
 
 interface BatchState extends Reasons {
@@ -234,7 +254,9 @@ export interface Writes {
 
 /** A refusal of Muster has `detail`, and one of API Gateway has `message`. */
 export interface Problem {
+  type?: string;
   detail?: string;
   message?: string;
   errors?: string[];
+  binding?: { status: string } | null;
 }

@@ -1,6 +1,7 @@
 // Calls of the API that this page is served with.
 
 import { withQuery } from "muster/address.js";
+import { problemInWords } from "muster/problems.js";
 import { sentence } from "muster/words.js";
 
 /** @import { Problem, Reads, Writes } from "muster/answers.js" */
@@ -44,9 +45,7 @@ export async function call(path, options = {}) {
   if (answer.ok) return answer;
   /** @type {Problem | null} */
   const body = await answer.json().catch(() => null);
-  const errors = Array.isArray(body?.errors) ? body.errors : [];
-  throw new Refusal(answer.status,
-    [body?.detail ?? body?.message ?? `Muster answers ${answer.status}.`, ...errors].map(sentence).join(" "));
+  throw new Refusal(answer.status, problemInWords(answer.status, body));
 }
 
 /**
@@ -58,6 +57,22 @@ export async function call(path, options = {}) {
  */
 export async function read(path, query = {}) {
   return (await call(withQuery(path, query))).json();
+}
+
+/**
+ * As `read`, with a query that the last release refuses. `muster page` may call such a server.
+ * @template {keyof Reads} Path
+ * @param {Path} path
+ * @param {Record<string, string | null | undefined>} query
+ * @param {Record<string, string | null | undefined>} olderQuery
+ */
+export async function readOrOlder(path, query, olderQuery) {
+  try {
+    return await read(path, query);
+  } catch (error) {
+    if (error instanceof Refusal && error.status === 400) return read(path, olderQuery);
+    throw error;
+  }
 }
 
 export const KEPT_MS = 60_000;

@@ -6,7 +6,8 @@ import { postRequest, read } from "muster/api.js";
 import { element, empty, link, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { commentInput, field, textInput, writingForm } from "muster/forms.js";
 import { isMe, me } from "muster/header.js";
-import { askAddress, findOffers, mayAsk, rulesOf, targetSearch } from "muster/offers.js";
+import { askAddress, findOffers, mayAsk, nameSearch, rulesOf } from "muster/offers.js";
+import { withFields } from "muster/problems.js";
 import { approversInWords, attributesInWords, period, sentence } from "muster/words.js";
 
 /** @import { Access, Offer, Rule } from "muster/answers.js" */
@@ -50,7 +51,7 @@ export async function offersView(query) {
   const none = query.get("search")
     ? "You may ask for no known target with this text in its name."
     : "There is no known target that you may ask for. Search for a name, or ask an operator.";
-  return screenOf("Ask for access", null, targetSearch("#/ask", query), rows(offers.map(offerRow), none), more,
+  return screenOf("Ask for access", null, nameSearch("#/ask", "Target", query), rows(offers.map(offerRow), none), more,
     named && mayAsk(named)
       && element("p", {}, link(askAddress(named.target_key), `Ask for a new target with the exact name ${named.target_key}`)));
 }
@@ -223,7 +224,7 @@ function askForm(offer, current) {
       action: "grant", subject_id: subject.value.trim(), target_key: offer.target_key, attributes, ...end(),
       reason: reason.value.trim() || undefined, temporary: returnsAfterwards() || undefined, break_glass: emergency.checked || undefined,
     });
-    const done = ["Muster has your request.", answer.notice && sentence(answer.notice)].filter(Boolean).join(" ");
+    const done = ["Muster has your request.", answer.notice && sentence(withFields(answer.notice))].filter(Boolean).join(" ");
     go(answer.operation_id ? `#/request/${answer.operation_id}` : `#/proposals/${answer.proposal_id}`, done);
   });
   length.addEventListener("input", () => (length.dataset.chosen = ""));

@@ -1,6 +1,6 @@
 // Pictures of the last days: small SVG charts, each with its numbers in words for those who cannot see it.
 
-import { duration, element } from "muster/elements.js";
+import { duration, element, panel } from "muster/elements.js";
 
 /** @import { History } from "muster/answers.js" */
 
@@ -58,11 +58,25 @@ function barChart(title, days, series, inWords) {
   return element("figure", { class: "card" }, element("figcaption", {}, title), picture, legend);
 }
 
+/** The numbers of one day. @param {History["days"][number]} day */
+function figures(day) {
+  const all = [
+    ["open", day.open], ["merged", day.merged], ["rejected or failed", day.rejected + day.failed],
+    ["median time to merge", duration(day.median_merge_s) || "none"],
+  ];
+  return element("ul", { class: "figures" }, all.map(([name, value]) =>
+    element("li", { class: "card" }, element("strong", {}, value), " ", element("span", { class: "quiet" }, name))));
+}
+
 /**
+ * Charts of the last days. A chart of one day would have one bar, so that day is shown as numbers.
  * @param {History} history
  * @returns {HTMLElement}
  */
 export function historyCharts(history) {
+  const today = history.days.at(-1);
+  const hasEarlierDays = history.days.slice(0, -1).some((day) => day.open + day.merged + day.rejected + day.failed + day.withdrawn > 0);
+  if (today && !hasEarlierDays) return panel("Requests today", null, figures(today));
   const names = history.days.map((day) => day.day);
   const count = (/** @type {number} */ value) => String(value);
   /** @param {"open" | "median_merge_s" | "merged" | "rejected" | "failed" | "withdrawn"} member */

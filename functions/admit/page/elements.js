@@ -13,9 +13,38 @@ export function element(name, attributes, ...parts) {
   const made = document.createElement(name);
   for (const [key, value] of Object.entries(attributes)) made.setAttribute(key, value);
   for (const part of parts.flat()) {
-    if (part !== null && part !== undefined && part !== false) made.append(part instanceof Node ? part : escaped(String(part), REORDERING));
+    if (part === null || part === undefined || part === false) continue;
+    if (part instanceof Node) {
+      made.append(part);
+    } else {
+      const text = escaped(String(part), REORDERING);
+      made.append(ONLY_TEXT.includes(name) ? text : withWholeNames(text));
+    }
   }
   return made;
+}
+
+/** So many characters fit a line on a telephone. */
+const SHORT_NAME = 24;
+const ONLY_TEXT = ["option", "pre", "code", "button"];
+/** Marks an address, a path, or a name with a hyphen. A browser may break a line inside such a word. */
+const IN_NAME = /\S[@/-]\S/;
+
+/** A line breaks inside a name only if the name is longer than a line. @param {string} text @returns {Node | string} */
+function withWholeNames(text) {
+  if (!IN_NAME.test(text)) return text;
+  const whole = document.createElement("span");
+  whole.append(...text.split(/(\s+)/).map((word) => (IN_NAME.test(word) ? wholeName(word) : word)));
+  return whole;
+}
+
+/** A name that is longer than a line breaks behind a slash or before its domain. @param {string} word */
+function wholeName(word) {
+  const name = document.createElement("span");
+  name.className = "name";
+  const [first, ...others] = word.length > SHORT_NAME ? word.split(/(?<=\/)(?!\/)|(?=@)/) : [word];
+  name.append(first, ...others.flatMap((part) => [document.createElement("wbr"), part]));
+  return name;
 }
 
 /** Characters that change the order in which a text is shown. With them, an approver would read another text than Muster writes. */

@@ -42,7 +42,7 @@ export function button(text, attributes, pressed) {
 }
 
 /**
- * A form that opens a view, with its fields as the query.
+ * A form that opens a view, with its fields added to the query.
  * @param {string} address
  * @param {string} verb
  * @param {...HTMLElement} fields
@@ -51,7 +51,9 @@ export function searchForm(address, verb, ...fields) {
   const form = /** @type {HTMLFormElement} */ (element("form", { class: "search", role: "search" }, fields, element("button", {}, verb)));
   form.addEventListener("submit", (event) => {
     event.preventDefault();
-    go(withQuery(address, Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value).trim()]))));
+    const [path, kept] = address.split("?");
+    const typed = [...new FormData(form)].map(([name, value]) => [name, String(value).trim()]);
+    go(withQuery(path, Object.fromEntries([...new URLSearchParams(kept), ...typed])));
   });
   return form;
 }
@@ -64,7 +66,8 @@ export function searchForm(address, verb, ...fields) {
  */
 export function writingForm(fields, buttons, send) {
   const refused = element("div", { role: "alert" });
-  const form = element("form", { class: "fields" }, fields, refused, element("div", { class: "buttons" }, buttons));
+  const form = element("form", { class: "fields" }, fields,
+    element("div", { class: "actions" }, refused, element("div", { class: "buttons" }, buttons)));
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     // A disabled button would lose the keyboard's focus.

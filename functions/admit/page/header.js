@@ -1,10 +1,11 @@
 // The caller, and the header that shows the caller's name and views.
 
-import { place } from "muster/address.js";
+import { shownView } from "muster/address.js";
 import { signedInToken, TOKEN } from "muster/api.js";
 import { element, linked } from "muster/elements.js";
 import { button } from "muster/forms.js";
-import { SETTINGS, signOut } from "muster/sign_in.js";
+import { SETTINGS } from "muster/sign_in.js";
+import { signOut } from "muster/tabs.js";
 import { sentence } from "muster/words.js";
 
 /** @import { Me } from "muster/answers.js" */
@@ -15,6 +16,9 @@ export const SIGNED_OUT = {
   name: "", person: null, is_operator: false, is_reader: false, is_owner: false, warnings: [], waiting_for_me: 0,
 };
 export let me = SIGNED_OUT;
+
+const MENU = /** @type {HTMLElement} */ (document.getElementById("menu"));
+MENU.addEventListener("click", () => openMenu(MENU.getAttribute("aria-expanded") === "false"));
 
 /** @param {Me} caller */
 export function setMe(caller) {
@@ -68,11 +72,22 @@ export function showPersons() {
   document.querySelector("header")?.before(element("aside", { class: "persons buttons", "aria-label": "Demo" }, "View as", buttons));
 }
 
+/** A narrow screen shows the views and the account only while the menu is open. @param {boolean} isOpen */
+export function openMenu(isOpen) {
+  MENU.setAttribute("aria-expanded", String(isOpen));
+}
+
+/** @param {number | undefined} count */
+function badge(count) {
+  return count ? [" ", element("span", { class: "count" }, count)] : null;
+}
+
 export function showHeader() {
-  const { kind } = place();
+  const { kind } = shownView();
+  MENU.hidden = me === SIGNED_OUT;
+  fill("#menu", "Menu", badge(me.waiting_for_me));
   fill("nav", me !== SIGNED_OUT && ownViews().map(([address, name, count]) =>
-    element("a", { href: `#/${address}`, ...(address === kind ? { "aria-current": "page" } : {}) },
-      name, count ? [" ", element("span", { class: "count" }, count)] : null)));
+    element("a", { href: `#/${address}`, ...(address === kind ? { "aria-current": "page" } : {}) }, name, badge(count))));
   fill("#account", me !== SIGNED_OUT && [
     element("span", {}, me.person ?? me.name, me.is_operator && element("span", { class: "quiet" }, " (operator)")),
     signedInToken() !== null && !SETTINGS.persons?.length && button("Sign out", {}, signOut),

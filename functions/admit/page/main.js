@@ -1,18 +1,21 @@
 // Which view is shown, and when it is read again.
 
 import { myAccessesView } from "muster/accesses.js";
-import { place, takeMessage } from "muster/address.js";
+import { shownView, takeMessage } from "muster/address.js";
 import { kept, read, Refusal, signedInToken } from "muster/api.js";
 import { askView, offersView } from "muster/ask.js";
 import { element, link, screenOf } from "muster/elements.js";
 import { problem } from "muster/forms.js";
-import { fill, setMe, showHeader, showPersons, SIGNED_OUT } from "muster/header.js";
+import { fill, openMenu, setMe, showHeader, showPersons, SIGNED_OUT } from "muster/header.js";
 import { myRequestsView } from "muster/my_requests.js";
 import { overview } from "muster/overview.js";
 import { partitionView } from "muster/partitions.js";
+import { personView } from "muster/persons.js";
 import { decisionsView, openProposalsView, proposalView } from "muster/proposals.js";
-import { batchView, findView, requestView } from "muster/requests.js";
-import { comeBackFromSignIn, signInView } from "muster/sign_in.js";
+import { batchView, requestView } from "muster/requests.js";
+import { findView } from "muster/search.js";
+import { comeBackFromSignIn, SETTINGS, signInView } from "muster/sign_in.js";
+import { askOtherTabs } from "muster/tabs.js";
 import { holdersView, targetsView } from "muster/targets.js";
 
 const AGAIN_MS = 5_000;
@@ -31,7 +34,7 @@ let shownAddress = null;
 /** @returns {Promise<HTMLElement>} */
 async function view() {
   setMe(await read("me"));
-  const { kind, id: encoded, query } = place();
+  const { kind, id: encoded, query } = shownView();
   const id = decodeURIComponent(encoded);
   if (kind === "decisions") return decisionsView(query);
   if (kind === "proposals") return id ? proposalView(id) : openProposalsView(query);
@@ -39,6 +42,7 @@ async function view() {
   if (kind === "accesses") return myAccessesView(query);
   if (kind === "requests") return myRequestsView(query);
   if (kind === "targets") return id ? holdersView(id, query) : targetsView(query);
+  if (kind === "persons" && id) return personView(id, query);
   if (kind === "partition") return partitionView(id);
   if (kind === "batch") return batchView(id);
   if (kind === "request") return requestView(id);
@@ -47,7 +51,7 @@ async function view() {
 }
 
 /** Finds what has the focus again after the next read. @param {Element | null} focused @returns {string | null} a selector */
-function placeOf(focused) {
+function selectorOf(focused) {
   if (!focused || !main.contains(focused)) return null;
   const name = ["id", "aria-label", "href"].find((one) => focused.hasAttribute(one));
   return name ? `[${name}="${CSS.escape(focused.getAttribute(name) ?? "")}"]` : null;
@@ -55,7 +59,7 @@ function placeOf(focused) {
 
 /** Replaces what is shown. The reader keeps the focus. @param {HTMLElement} made */
 function show(made) {
-  const focused = placeOf(document.activeElement);
+  const focused = selectorOf(document.activeElement);
   main.replaceChildren(made);
   showHeader();
   document.title = `${made.querySelector("h1")?.textContent ?? ""} · Muster`;
@@ -130,6 +134,7 @@ addEventListener("hashchange", () => {
   const message = takeMessage();
   fill("#done", message && element("p", { class: "notice good" }, message));
   document.querySelector("dialog")?.close();
+  openMenu(false);
   main.focus({ preventScroll: true });
   scrollTo(0, 0);
   shownAddress = null;
@@ -138,4 +143,7 @@ addEventListener("hashchange", () => {
 main.addEventListener("input", (event) => /** @type {Element} */ (event.target).closest("form")?.setAttribute("data-edited", ""));
 document.addEventListener("visibilitychange", () => !document.hidden && refresh());
 showPersons();
-comeBackFromSignIn().then(refresh, showSignIn);
+comeBackFromSignIn().then(() => {
+  if (!signedInToken() && !SETTINGS.persons?.length) askOtherTabs(refresh);
+  refresh();
+}, showSignIn);

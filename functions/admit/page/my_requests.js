@@ -1,14 +1,15 @@
 // The caller's own requests: proposals and admitted requests in one list.
 
 import { nextPage } from "muster/address.js";
-import { read } from "muster/api.js";
-import { ago, element, link, row, rows, screenOf } from "muster/elements.js";
+import { read, readOrOlder } from "muster/api.js";
+import { ago, link, row, rows, screenOf } from "muster/elements.js";
 import { me, seesAll } from "muster/header.js";
 import { askButton } from "muster/offers.js";
 import { askedTerms, quoted } from "muster/proposals.js";
+import { reasonOf } from "muster/reasons.js";
 import { requestState } from "muster/requests.js";
 import { ownTitle, withdrawProposal, withdrawRequest } from "muster/withdraw.js";
-import { approversInWords, label, mergeRequestLink, PROPOSAL_STATES, reasonOf } from "muster/words.js";
+import { approversInWords, label, mergeRequestLink, PROPOSAL_STATES } from "muster/words.js";
 
 /** @import { Proposal, Request } from "muster/answers.js" */
 
@@ -42,10 +43,11 @@ function isProposal(one) {
  * @param {URLSearchParams} query has one cursor for each list
  */
 export async function ownRequests(limit, query) {
+  const page = { adopted: "false", limit: String(limit), cursor: query.get("request") };
   const [open, asked, admitted] = await Promise.all([
     query.size === 0 ? read("proposals", { view: "mine", status: "OPEN", limit: "100" }) : null,
     read("proposals", { view: "mine", limit: String(limit), cursor: query.get("proposal") }),
-    read("requests", { subject: seesAll() ? me.person : null, adopted: "false", limit: String(limit), cursor: query.get("request") }),
+    readOrOlder("requests", { ...page, view: "mine" }, { ...page, subject: seesAll() ? me.person : null }),
   ]);
   const all = [...asked.proposals, ...admitted.requests].sort((one, other) => other.created_at.localeCompare(one.created_at));
   const shown = all.slice(0, limit);
@@ -65,6 +67,5 @@ export async function ownRequests(limit, query) {
 /** @param {URLSearchParams} query */
 export async function myRequestsView(query) {
   const { list, older } = await ownRequests(50, query);
-  return screenOf("My requests", askButton(), list, nextPage("Older requests", older),
-    seesAll() && element("p", { class: "quiet" }, "Admitted requests for other persons are under ", link("#/find", "Find requests"), "."));
+  return screenOf("My requests", askButton(), list, nextPage("Older requests", older));
 }

@@ -1,7 +1,7 @@
 // Offers: the targets that the caller may ask for, and the search for them.
 
 import { nextPage } from "muster/address.js";
-import { read } from "muster/api.js";
+import { read, readOrOlder } from "muster/api.js";
 import { link } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
 
@@ -40,15 +40,19 @@ export function askButton() {
  * The offers for a search. A rule can also allow a target that is not stored yet, so the text is also tried as a name.
  * @param {URLSearchParams} query
  * @param {(offer: Offer) => boolean} isWanted
+ * @param {"review"} [view]
  * @returns {Promise<{offers: Offer[], named: Offer | null, more: HTMLElement | null}>}
  *   `named`: the offer for that name, unless the list has it
  */
-export async function findOffers(query, isWanted) {
-  const [search, cursor] = [query.get("search"), query.get("cursor")];
-  let { offers, next_cursor } = await read("offers", { search, cursor });
+export async function findOffers(query, isWanted, view) {
+  const search = query.get("search");
+  const cursor = query.get("cursor");
+  const readPage = (/** @type {string | null} */ cursor) => readOrOlder("offers", { view, search, cursor }, { search, cursor });
+  let { offers, next_cursor } = await readPage(cursor);
   for (let reads = 1; next_cursor && offers.filter(isWanted).length < OFFERS_MIN && reads < READS_MAX; reads++) {
-    const next = await read("offers", { search, cursor: next_cursor });
-    [offers, next_cursor] = [[...offers, ...next.offers], next.next_cursor];
+    const next = await readPage(next_cursor);
+    offers = [...offers, ...next.offers];
+    next_cursor = next.next_cursor;
   }
   const isListed = offers.some((offer) => offer.target_key.toLowerCase() === search?.toLowerCase());
   const named = search && !cursor && !isListed ? (await read("offers", { target: search })).offers[0] : null;
@@ -57,9 +61,10 @@ export async function findOffers(query, isWanted) {
 
 /**
  * @param {string} address
+ * @param {string} name of the field
  * @param {URLSearchParams} query
  */
-export function targetSearch(address, query) {
+export function nameSearch(address, name, query) {
   return searchForm(address, "Search",
-    field("Target", textInput("search", query.get("search"), { type: "search", maxlength: "128", placeholder: "A part of its name" })));
+    field(name, textInput("search", query.get("search"), { type: "search", maxlength: "128", placeholder: "A part of its name" })));
 }

@@ -12,12 +12,12 @@ import { SETTINGS } from "muster/sign_in.js";
 export function pauseOrResume(partition) {
   if (!SETTINGS.orders || !(me.is_operator || me.invokes_functions) || partition.closed_at) return null;
   const verb = partition.paused ? "Resume" : "Pause";
-  return element("p", {}, button(`${verb} rounds…`, { id: "order" }, () => {
+  return button(`${verb} rounds…`, { id: "order" }, () => {
     const reason = textInput("reason", "", { required: "", maxlength: "255" });
     const effect = !partition.paused && element("p", {}, "Requests wait until the rounds are resumed. The active batch continues.");
     confirmThen(`${verb} the rounds of ${partition.partition}`, [effect, field("Reason", reason, "(for the audit)")], verb, async () => {
       await order({ action: verb.toLowerCase(), partition: partition.partition, reason: reason.value.trim() });
       return `The rounds of ${partition.partition} are ${verb.toLowerCase()}d.`;
     });
-  }));
+  });
 }

@@ -9,7 +9,8 @@ import { ownRequests } from "muster/my_requests.js";
 import { askButton, mayAsk } from "muster/offers.js";
 import { installation } from "muster/partitions.js";
 import { inbox, inboxRow, quoted } from "muster/proposals.js";
-import { change, requestState } from "muster/requests.js";
+import { requestState } from "muster/requests.js";
+import { requestLink } from "muster/titles.js";
 
 /** Entries of each list in the first view. */
 const FEW = 6;
@@ -18,7 +19,7 @@ const REVIEW_MS = 14 * 86_400_000;
 
 async function ownLists() {
   const [accesses, requests, offered] = await Promise.all([
-    ownAccesses(FEW, null), ownRequests(2 * FEW, new URLSearchParams()), seesAll() ? null : readSeldom("offers", { limit: String(FEW) }),
+    ownAccesses(FEW, null), ownRequests(FEW, new URLSearchParams()), seesAll() ? null : readSeldom("offers", { limit: String(FEW) }),
   ]);
   const offers = offered?.offers.filter(mayAsk) ?? [];
   return element("div", { class: "columns" },
@@ -31,7 +32,7 @@ async function ownLists() {
 async function emergencies() {
   const { requests } = await read("requests", { break_glass: "true", limit: "100" });
   const entries = requests.filter((one) => Date.now() - Date.parse(one.created_at) < REVIEW_MS).slice(0, FEW)
-    .map((one) => row(change(one), [ago(one.created_at), one.reason && quoted(one.reason)], requestState(one)));
+    .map((one) => row(requestLink(one), [ago(one.created_at), one.reason && quoted(one.reason)], requestState(one)));
   return entries.length > 0 && panel("Break-glass to review", link("#/find?break_glass=true", "All break-glass requests"), rows(entries));
 }
 

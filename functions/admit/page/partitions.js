@@ -2,13 +2,17 @@
 
 import { read, readSeldom, Refusal } from "muster/api.js";
 import { historyCharts } from "muster/charts.js";
-import { ago, duration, element, empty, link, linked, panel, row, rows, time } from "muster/elements.js";
+import { ago, duration, element, empty, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { pauseOrResume } from "muster/orders.js";
 import { quoted } from "muster/proposals.js";
-import { batchTable, change, requestState } from "muster/requests.js";
-import { BATCH_STATES, mergeRequestLink, reasonOf, stepInWords } from "muster/words.js";
+import { reasonOf } from "muster/reasons.js";
+import { batchTable, requestRow } from "muster/requests.js";
+import { BATCH_STATES, counted, mergeRequestLink, stepInWords } from "muster/words.js";
 
 /** @import { ActiveBatch, Batch, Hold, Partition, Status } from "muster/answers.js" */
+
+/** Who paused, for a caller who may read neither the name nor the reason. */
+const HIDDEN_OPERATOR = "an operator";
 
 /** @param {Partition} partition @returns {[string, string]} */
 function stateOf(partition) {
@@ -31,7 +35,7 @@ function activeBatch(batch) {
     : stepInWords(batch.step, batch.merge_request);
   return [
     element("p", {}, name, !isBlocked && `: ${step}`, merge && ", ", merge),
-    element("p", { class: "quiet" }, `Claimed ${duration(batch.age_s)} ago, last progress ${duration(batch.progress_age_s)} ago`),
+    element("p", { class: "quiet" }, `Started ${duration(batch.age_s)} ago, last progress ${duration(batch.progress_age_s)} ago`),
     isBlocked && element("p", { class: "bad" }, "It is blocked, and waits for an operator. ", reasonOf(batch)),
     !isBlocked && batch.cannot_open
       && element("p", { class: "bad" }, "The forge refuses the batch or does not answer. Muster tries again."),
@@ -54,8 +58,8 @@ function partitionCard(partition, recent) {
     element("p", { class: "quiet" }, `${partition.project}, branch ${partition.target_branch}`),
     activeBatch(partition.active_batch),
     element("p", {}, waits),
-    paused && element("p", { class: "wait" }, `Paused by ${paused.by}`, paused.until && [" until ", time(paused.until)], ": ",
-      linked(paused.reason)),
+    paused && element("p", { class: "wait" }, `Paused by ${paused.by}`, paused.until && [" until ", time(paused.until)],
+      paused.by === HIDDEN_OPERATOR ? "." : [": ", linked(paused.reason)]),
     partition.frozen && element("p", { class: "wait" }, `Frozen until ${partition.frozen.until_local}. Only revokes are merged.`),
     partition.revokes.failed > 0
       && element("p", { class: "bad" }, `Failed revokes: ${partition.revokes.failed}. Their accesses still exist.`),
@@ -65,7 +69,7 @@ function partitionCard(partition, recent) {
 /** @param {Batch} batch */
 function batchMark(batch) {
   const [text, colour] = BATCH_STATES[batch.status] ?? [batch.status, "none"];
-  const says = `Batch ${batch.batch_id}: ${text}, ${batch.member_count} requests`;
+  const says = `Batch ${batch.batch_id}: ${text}, ${counted(batch.member_count, "request")}`;
   const mark = { RUNNING: "…", SUCCEEDED: "✓", FAILED: "✕", BLOCKED: "!" }[batch.status] ?? "…";
   return element("li", {}, link(`#/batch/${batch.batch_id}`, mark, { class: colour, title: says, "aria-label": says }));
 }
@@ -76,8 +80,9 @@ function command(text) {
 }
 
 /** @param {Hold[]} holds */
-function heldPlaces(holds) {
-  const entries = holds.map((hold) => row(link(`#/request/${hold.operation_id}`, `${hold.path} ${hold.keys.join(", ")}`.trim()),
+function holdList(holds) {
+  const title = (/** @type {Hold} */ { keys, path }) => (keys.length > 0 ? `${keys.join(", ")} in ${path}` : path);
+  const entries = holds.map((hold) => row(link(`#/request/${hold.operation_id}`, title(hold)),
     [`held by ${hold.holder}`, ago(hold.created_at), hold.reason && quoted(hold.reason)]));
   return entries.length > 0
     && panel("Holds", element("span", { class: "quiet" }, "To end one: ", command("muster release")), rows(entries));
@@ -107,7 +112,6 @@ export async function installation(few) {
   ]);
   const cards = status.partitions.map((partition) =>
     partitionCard(partition, batches.filter((batch) => batch.partition === partition.partition).slice(0, 12)));
-  const newest = requests.map((one) => row(change(one), [ago(one.created_at), mergeRequestLink(one.merge_request)], requestState(one)));
   const noPartition = ["There is no partition yet, so Muster knows no repository. An operator creates one:",
     command('muster partition set default --project GROUP/NAME --branch main --allow FOLDER/ --reason "first partition"')];
   const noRequest = cards.length === 0 ? "There are no requests yet. They need a partition." : [
@@ -116,8 +120,8 @@ export async function installation(few) {
   const now = element("div", {}, troubles(status),
     element("div", { class: "columns" },
       element("div", {},
-        panel("Partitions", null, cards.length > 0 ? element("div", { class: "cards" }, cards) : empty(noPartition)), heldPlaces(holds)),
-      panel("Newest requests", link("#/find", "Find requests"), rows(newest, noRequest))));
+        panel("Partitions", null, cards.length > 0 ? element("div", { class: "cards" }, cards) : empty(noPartition)), holdList(holds)),
+      panel("Newest requests", link("#/find", "Find requests"), rows(requests.map(requestRow), noRequest))));
   return { now, lastDays: requests.length > 0 && historyCharts(history) };
 }
 
@@ -128,9 +132,8 @@ export async function partitionView(key) {
   ]);
   const partition = status.partitions.find((one) => one.partition === key);
   if (!partition) throw new Refusal(404, `There is no partition ${key}.`);
-  return element("section", {}, element("h1", {}, `Partition ${key}`), troubles(status), partitionCard(partition, []),
-    pauseOrResume(partition),
-    element("p", {}, element("a", { href: "#/find?status=WAITING" }, "Requests that wait")),
-    heldPlaces(holds.filter((hold) => hold.partition === key)),
+  const buttons = [link("#/find?status=WAITING", "Requests that wait", { class: "button" }), pauseOrResume(partition)];
+  return screenOf(`Partition ${key}`, buttons, troubles(status), partitionCard(partition, []),
+    holdList(holds.filter((hold) => hold.partition === key)),
     historyCharts(history), element("h2", {}, "Last batches"), batchTable(batches));
 }

@@ -2,14 +2,17 @@
 
 import { go, nextPage } from "muster/address.js";
 import { post, read, Refusal } from "muster/api.js";
-import { ago, element, escaped, factList, HIDDEN, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
+import { changeList, ownChanges, wholeChange } from "muster/changes.js";
+import { ago, element, factList, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { commentInput, confirmThen, field, writingForm } from "muster/forms.js";
 import { isMe, seesAll } from "muster/header.js";
-import { changeList, requestState, timeline } from "muster/requests.js";
+import { pauseInWords, reasonOf } from "muster/reasons.js";
+import { requestState, timeline } from "muster/requests.js";
+import { personLink, targetLink, titleOf } from "muster/titles.js";
 import { withdrawProposal } from "muster/withdraw.js";
-import { approversInWords, attributesInWords, label, mergeRequestLink, period, PROPOSAL_STATES, reasonOf } from "muster/words.js";
+import { approversInWords, attributesInWords, label, mergeRequestLink, period, PROPOSAL_STATES } from "muster/words.js";
 
-/** @import { Change, Proposal } from "muster/answers.js" */
+/** @import { Proposal } from "muster/answers.js" */
 /** @import { Moment } from "muster/requests.js" */
 
 /** @param {Proposal} proposal @returns {string} */
@@ -21,21 +24,15 @@ function askedEnd(proposal) {
 
 /** @param {Proposal} proposal @returns {string} such as "as reader for 8 hours" */
 export function askedTerms(proposal) {
-  if (proposal.action !== "grant") return "";
+  if (proposal.action !== "grant") return proposal.changes.length === 1 ? proposal.changes[0].replace(/^\S+: \S+ = /, "to ") : "";
   const role = attributesInWords(proposal.attributes);
   return `${role && `as ${role} `}${askedEnd(proposal)}${proposal.shortens ? ", which shortens the access" : ""}`;
-}
-
-/** @param {Proposal} proposal @returns {string} */
-function proposalTitle(proposal) {
-  const { subject_id, target_key } = proposal;
-  return proposal.action === "grant" ? `Access to ${target_key} for ${subject_id}` : `Change of ${subject_id} in ${target_key}`;
 }
 
 /** @param {Proposal} proposal an open one */
 export function inboxRow(proposal) {
   const address = `#/proposals/${proposal.proposal_id}`;
-  const title = proposalTitle(proposal);
+  const title = titleOf(proposal);
   return row(link(address, title), [askedTerms(proposal), ["asked ", ago(proposal.created_at)], proposal.reason && quoted(proposal.reason)],
     proposal.may_decide && link(address, "Review", { class: "button", "aria-label": `Review: ${title}` }));
 }
@@ -77,6 +74,7 @@ function comparison(proposal) {
     element("div", { class: `side ${colour}`, role: "group", "aria-label": title }, element("h3", {}, title), content);
   const end = proposal.duration_s ? `${period(proposal.duration_s)} after the last approval` : time(proposal.expires_at);
   const endIfNow = isOpen && proposal.duration_s ? time(new Date(Date.now() + proposal.duration_s * 1000).toISOString()) : null;
+  const ifNow = endIfNow && element("div", { class: "quiet if-now" }, "If approved now: ", endIfNow);
   const now = current
     && factList([["Role", attributesInWords(current.attributes) || "none"], ["Ends", time(current.expires_at) ?? "never"]]);
   const unknown = seesAccess ? "Muster knows no access of this person to this target." : "You may not see this person's access.";
@@ -84,20 +82,9 @@ function comparison(proposal) {
     isOpen && side("Now", "before", now ?? element("p", {}, unknown)),
     side(isOpen ? "After the approval" : "Requested", "after", factList([
       ["Role", attributesInWords(proposal.attributes) || "none"],
-      ["Ends", [end ?? element("strong", {}, "never"), endIfNow && element("div", { class: "quiet" }, "If approved now: ", endIfNow)]],
+      ["Ends", [end ?? element("strong", {}, "never"), ifNow]],
       ["Then", end && (proposal.temporary ? "the earlier access returns" : "all access to the target ends")],
     ])));
-}
-
-/** @param {Change} change the request's own change, whole @returns {HTMLElement[]} */
-function ownChange(change) {
-  const block = (/** @type {string} */ title, /** @type {string | false} */ text) =>
-    element("figure", {}, element("figcaption", {}, title), text !== false && element("pre", {}, escaped(text, HIDDEN)));
-  return [
-    ...(change.edits ?? []).map(({ path, ...edit }) => block(`Edit of ${path}`, JSON.stringify(edit, null, 2))),
-    ...(change.files ?? []).map((file) =>
-      (typeof file.content === "string" ? block(`New content of ${file.path}`, file.content) : block(`Deletes ${file.path}`, false))),
-  ];
 }
 
 /** The decision names the hash of the content that this view shows. @param {Proposal} proposal */
@@ -108,8 +95,8 @@ function decisionForm(proposal) {
     element("button", { class: "danger", value: "deny" }, "Deny"),
   ];
   const onlyDenial = !proposal.may_approve
-    && element("p", { class: "notice" }, "Muster cannot confirm the rules of this partition now, so you can only deny. Tell an operator.");
-  return writingForm([onlyDenial, field("Comment", comment, "(optional; the requester sees it)")], buttons, async (verdict) => {
+    && element("p", { class: "notice" }, "Muster cannot confirm the rules now, so you can only deny. Tell an operator.");
+  const form = writingForm([onlyDenial, field("Comment", comment, "(optional; the requester sees it)")], buttons, async (verdict) => {
     const decide = async () => {
       await post(`proposals/${proposal.proposal_id}/decisions`, { verdict, hash: proposal.hash, comment: comment.value.trim() });
       return `Muster has recorded your ${verdict === "approve" ? "approval" : "denial"}.`;
@@ -118,6 +105,8 @@ function decisionForm(proposal) {
     const effect = element("p", {}, "A denial ends the request. The requester does not learn why.");
     confirmThen("Deny without a comment?", [effect], "Deny", decide);
   });
+  form.classList.add("decision");
+  return form;
 }
 
 /** @param {Proposal} proposal an open one that the caller cannot decide @returns {string} */
@@ -152,25 +141,29 @@ export async function proposalView(id) {
   const isOpen = proposal.status === "OPEN";
   const request = proposal.operation_id && await read(`requests/${proposal.operation_id}`).catch(nullIfMissing);
   const reason = ["REFUSED", "EXPIRED"].includes(proposal.status) && reasonOf(proposal);
+  const pause = proposal.waits && pauseInWords(proposal.waits);
+  const isGrant = proposal.action === "grant";
+  const requester = proposal.requester ?? proposal.requested_by;
   const asked = element("div", { class: "card fields" },
-    factList([
-      [proposal.action === "grant" ? "Person" : "Subject", proposal.subject_id], ["Target", proposal.target_key],
-      ["Requested by", proposal.requester ?? proposal.requested_by], ["Reason", linked(proposal.reason) ?? "none given"],
-      ["Rule", `${proposal.rule}, in the partition ${proposal.partition}`],
-    ]),
     proposal.shortens && element("p", { class: "notice" }, "An approval shortens the access: it then ends earlier than it does now."),
-    proposal.action === "grant" && comparison(proposal),
-    proposal.changes.length > 0 && element("div", {}, element("h3", {}, "Change in the repository"), changeList(proposal.changes)),
-    proposal.change && ownChange(proposal.change));
+    isGrant && comparison(proposal),
+    proposal.change ? wholeChange(proposal.change, proposal.changes) : changeList(ownChanges(proposal.changes)),
+    factList([
+      ["Reason", linked(proposal.reason) ?? "none given"],
+      ["Requested by", requester !== proposal.subject_id && requester],
+      ["Person", isGrant && personLink(proposal.subject_id)], ["Target", isGrant && targetLink(proposal.target_key)],
+      ["Rule", proposal.rule],
+    ]));
   const decision = element("div", { class: "card fields" },
     isOpen && element("p", {}, approversInWords(proposal.needed, proposal.approvers),
       proposal.needed > 1 && ` It has ${proposal.given} of ${proposal.needed} approvals.`,
       " Without a decision, the request ends ", ago(proposal.deadline), "."),
+    pause && element("p", { class: "notice" }, pause, " After its approval, the request waits until the pause ends."),
     proposalTimeline(proposal),
     request && element("p", {}, link(`#/request/${request.operation_id}`, "The approved request"), " ", requestState(request), " ",
       mergeRequestLink(request.merge_request)),
     isOpen && (proposal.may_decide ? decisionForm(proposal) : element("p", { class: "quiet" }, whyNoDecision(proposal))));
-  return screenOf([`${proposalTitle(proposal)} `, label(PROPOSAL_STATES, proposal.status)], withdrawProposal(proposal),
+  return screenOf([`${titleOf(proposal)} `, label(PROPOSAL_STATES, proposal.status)], withdrawProposal(proposal),
     reason && element("p", { class: "notice" }, reason),
     element("div", { class: "columns uneven" }, panel("Request", null, asked), panel("Decision", null, decision)));
 }

@@ -1,5 +1,4 @@
 // Signing in: by OpenID Connect with PKCE where the installation names an issuer, else by an API token.
-// The token is kept for this tab only.
 
 import { Refusal, ROOT, TOKEN } from "muster/api.js";
 import { element } from "muster/elements.js";
@@ -15,13 +14,6 @@ const PENDING = "muster-sign-in";
 export const SETTINGS = JSON.parse(document.querySelector('meta[name="muster-settings"]')?.getAttribute("content") || "{}");
 /** Google exchanges a code only with a client secret, which a page cannot keep. It returns the ID token in the address instead. */
 const SKIPS_CODE = SETTINGS.issuer === "https://accounts.google.com";
-
-/** Forgets the token, and loads the page again. The session at the sign-in service continues. */
-export function signOut() {
-  sessionStorage.removeItem(TOKEN);
-  history.replaceState(null, "", ROOT);
-  location.reload();
-}
 
 /** @param {Uint8Array} bytes */
 function base64url(bytes) {

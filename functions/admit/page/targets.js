@@ -2,28 +2,57 @@
 
 import { accessEnd, accessState, revokeButton } from "muster/accesses.js";
 import { nextPage, withQuery } from "muster/address.js";
-import { call, KEPT_MS, read, readSeldom } from "muster/api.js";
-import { element, empty, link, row, rows, screenOf, table, time } from "muster/elements.js";
+import { call, KEPT_MS, read, readOrOlder, Refusal } from "muster/api.js";
+import { element, empty, link, panel, row, rows, screenOf, table } from "muster/elements.js";
 import { button, problem } from "muster/forms.js";
 import { fill, isMe, seesAll } from "muster/header.js";
-import { findOffers, targetSearch } from "muster/offers.js";
+import { findOffers, nameSearch } from "muster/offers.js";
 import { quoted } from "muster/proposals.js";
-import { attributesInWords, breakGlass, mergeRequestLink } from "muster/words.js";
+import { findRequests, personsIn } from "muster/search.js";
+import { personLink, targetLink } from "muster/titles.js";
+import { attributesInWords, breakGlass, counted, mergeRequestLink } from "muster/words.js";
 
-/** @import { Access } from "muster/answers.js" */
+/** @import { Access, Offer } from "muster/answers.js" */
 /** @import { Part } from "muster/elements.js" */
+
+/** A change without a target has the target `default`. No person has access to it. @param {Offer} offer */
+function isListed(offer) {
+  return (offer.is_owner || seesAll()) && (offer.target_key !== "default" || Boolean(offer.access_count));
+}
+
+/** @param {Offer} offer */
+function ownersInWords({ owners }) {
+  if (!owners) return null;
+  return owners.length > 0 ? `${owners.length === 1 ? "owner" : "owners"}: ${owners.join(", ")}` : "no owner";
+}
+
+/** @param {Offer} offer */
+function targetRow(offer) {
+  const count = offer.access_count;
+  return row(targetLink(offer.target_key), [count !== undefined && counted(count, "person"), ownersInWords(offer)]);
+}
+
+/** Each access has a request, also an adopted one. A server of the last release cannot search. @param {string} search */
+async function findPersons(search) {
+  try {
+    return personsIn((await findRequests({ search, limit: "100" })).requests, search);
+  } catch (error) {
+    if (error instanceof Refusal && error.status === 400) return [];
+    throw error;
+  }
+}
 
 /** @param {URLSearchParams} query */
 export async function targetsView(query) {
-  const { offers, named, more } = await findOffers(query, (offer) => offer.is_owner || seesAll());
-  const entries = offers.map((offer) =>
-    row(link(`#/targets/${encodeURIComponent(offer.target_key)}`, offer.target_key),
-      [`partition ${offer.partition}`, offer.is_owner && "you are an approver"]));
   const search = query.get("search");
-  const byName = search && (named || entries.length === 0)
-    && element("p", {}, link(`#/targets/${encodeURIComponent(search)}`, `Who has a target with the exact name ${search}?`));
-  return screenOf("Who has access", seesAll() && csvButton(null), targetSearch("#/targets", query),
-    rows(entries, search ? "No target has this text in its name." : "There is no target to show here."), more, byName);
+  const [{ offers, more }, persons] = await Promise.all([findOffers(query, isListed, "review"), search ? findPersons(search) : []]);
+  const exactly = (/** @type {string} */ kind) => link(`#/${kind}/${encodeURIComponent(search ?? "")}`, "Try it as the whole name");
+  const found = search
+    ? element("div", { class: "columns" },
+      panel("Targets", null, rows(offers.map(targetRow), "No target found. ", exactly("targets"))),
+      panel("Persons", null, rows(persons.map((person) => row(personLink(person), [])), "No person found. ", exactly("persons"))))
+    : rows(offers.map(targetRow), "There is no target to show here.");
+  return screenOf("Who has access", seesAll() && csvButton(null), nameSearch("#/targets", "Target or person", query), found, more);
 }
 
 /** A link cannot carry the token, so the page fetches the file and gives it to the browser. @param {string | null} target */
@@ -55,6 +84,12 @@ function approval(access) {
   ].filter(Boolean);
 }
 
+/** The day on which the access began, as a link to its present grant. @param {Access} access */
+function since(access) {
+  const day = new Date(access.first_since).toLocaleDateString(undefined, { dateStyle: "medium" });
+  return link(`#/request/${access.operation_id}`, `${access.adopted ? "before " : ""}${day}`, { class: "unbroken" });
+}
+
 /** @param {Access} access */
 function reasons(access) {
   const earlier = (access.earlier_reasons ?? []).filter((text) => text !== access.reason);
@@ -66,19 +101,22 @@ function reasons(access) {
  * @param {URLSearchParams} query
  */
 export async function holdersView(target, query) {
-  const [{ accesses, next_cursor }, { offers }] = await Promise.all([
-    read("accesses", { target, limit: "100", cursor: query.get("cursor") }), readSeldom("offers", { target }),
+  const [{ accesses, next_cursor }, { offers: [offer] }] = await Promise.all([
+    read("accesses", { target, limit: "100", cursor: query.get("cursor") }),
+    readOrOlder("offers", { target, view: "review" }, { target }),
   ]);
   const mayRemove = (/** @type {Access} */ access) =>
-    access.status === "ACTIVE" && (isMe(access.subject_id) ? offers[0]?.may_revoke : offers[0]?.may_revoke_others);
+    access.status === "ACTIVE" && (isMe(access.subject_id) ? offer?.may_revoke : offer?.may_revoke_others);
   const lines = accesses.map((access) => [
-    [link(`#/request/${access.operation_id}`, access.subject_id), " ", accessState(access), below(mergeRequestLink(access.merge_request))],
-    attributesInWords(access.attributes), [access.adopted && "before ", time(access.first_since)], accessEnd(access), approval(access),
-    reasons(access), mayRemove(access) && revokeButton(access),
+    [personLink(access.subject_id), " ", accessState(access)], attributesInWords(access.attributes),
+    [since(access), below(mergeRequestLink(access.merge_request))], accessEnd(access), approval(access), reasons(access),
+    mayRemove(access) && revokeButton(access),
   ]);
   return screenOf(`Who has ${target}`, lines.length > 0 && csvButton(target),
-    !seesAll() && !offers[0]?.is_owner && element("p", { class: "notice" },
-      "You are not an approver of this target. The list has only your own access, and those that you requested."),
+    offer?.access_count !== undefined
+      && element("p", { class: "quiet" }, counted(offer.access_count, "person"), " · ", ownersInWords(offer)),
+    !seesAll() && !offer?.is_owner && element("p", { class: "notice" },
+      "You are not an owner of this target. The list has only your own access, and those that you requested."),
     lines.length > 0
       ? element("div", { class: "holders" },
         table(["Person", "Role", "Since", "End", "Approved by", "Reason", ""], lines, `Accesses to ${target}`))

@@ -4,14 +4,13 @@ import { call } from "muster/api.js";
 import { element } from "muster/elements.js";
 import { button, confirmThen } from "muster/forms.js";
 import { isMe } from "muster/header.js";
+import { titleOf } from "muster/titles.js";
 
 /** @import { Intent, Proposal, Request } from "muster/answers.js" */
 
-/** @param {Intent} one a request or a proposal @returns {string} */
+/** @param {Intent} one a request or a proposal */
 export function ownTitle(one) {
-  if (one.action === "change") return `Change of ${one.subject_id}${one.target_key === "default" ? "" : ` in ${one.target_key}`}`;
-  const forWhom = isMe(one.subject_id) ? "" : ` for ${one.subject_id}`;
-  return `${one.action === "grant" ? "Access" : "End of access"} to ${one.target_key}${forWhom}`;
+  return titleOf(one, isMe(one.subject_id));
 }
 
 /**

@@ -1,8 +1,8 @@
 // States of the API in words, each with the colour that it is shown in.
 
-import { element, linked, outside } from "muster/elements.js";
+import { element, outside } from "muster/elements.js";
 
-/** @import { MergeRequest, Reasons } from "muster/answers.js" */
+/** @import { MergeRequest } from "muster/answers.js" */
 
 /** @type {Record<string, [string, string]>} */
 export const REQUEST_STATES = {
@@ -30,6 +30,17 @@ export const PROPOSAL_STATES = {
 export const ACCESS_STATES = {
   REVOKING: ["is being revoked", "run"],
   FAILED: ["revoke failed", "bad"],
+};
+
+/** @type {Record<string, string>} */
+export const ACCESS_NOW = {
+  APPLYING: "not granted yet",
+  ACTIVE: "active",
+  CHANGING: "active, and a change of it waits",
+  REVOKING: "is being removed",
+  REJECTED: "not granted",
+  FAILED: "its last request has failed",
+  CLOSED: "ended",
 };
 
 /** @type {Record<string, [string, string]>} */
@@ -91,6 +102,11 @@ export function breakGlass() {
   return element("span", { class: "state bad" }, "break-glass");
 }
 
+/** @param {string} text */
+export function capitalized(text) {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
 /**
  * Text of the server with a full stop, and with a capital letter unless it begins with a name or a path.
  * @param {string} text
@@ -99,23 +115,6 @@ export function breakGlass() {
 export function sentence(text) {
   const begun = text.replace(/^[a-z](?=[a-z]*[ ,])/, (letter) => letter.toUpperCase());
   return /[.!?]$/.test(begun) ? begun : `${begun}.`;
-}
-
-/**
- * Why a request, a proposal or a batch is in its state: the server's sentence for its code, and the details.
- * @param {Reasons} one
- * @returns {HTMLElement | null}
- */
-export function reasonOf(one) {
-  const code = one.code ?? one.fail_code;
-  // A message can begin with the code, and the addresses of the merge request and its pipeline. The merge request has its own link.
-  const [, address, pipeline, rest] = one.message?.match(/^(?:\w+: )?(\S+?)(?:, pipeline (\S+?))?(?:, (.*))?$/s) ?? [];
-  const isKnown = address && address === one.merge_request?.url && (one.explanation || address === one.message);
-  const texts = [one.explanation ?? "", (isKnown ? rest : one.message) ?? ""].filter(Boolean);
-  const told = [...new Set(texts.map(sentence))];
-  if (told.length === 0 && code && !one.message) told.push(`Muster gives the code ${code}.`);
-  if (told.length === 0) return null;
-  return element("span", {}, linked(told.join(" ")), isKnown && pipeline ? [" ", outside(pipeline, "Show the pipeline")] : null);
 }
 
 /**

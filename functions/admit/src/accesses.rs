@@ -6,16 +6,17 @@ use adapters::problem::Problem;
 use lambda_http::Request;
 use lambda_http::http::header::ACCEPT;
 use serde_json::json;
+use shared::answers::accesses::{Access, AccessPage};
 use shared::ids::{PartitionKey, SubjectId, TargetKey};
 use shared::moment::Moment;
-use shared::read::access_list::{self as read, AccessFilter, AccessView, Place};
+use shared::read::access_list::{self as read, AccessFilter, Place};
 use shared::read::view::{Listed, Page};
 use shared::state::AccessStatus;
 
 use crate::answer::{self, Answered};
 use crate::caller::Caller;
 use crate::query::Query;
-use crate::sight::Sight;
+use crate::sight::{About, Sight};
 use crate::{AdmitState, csv, problems, redact};
 
 const KNOWN: [&str; 11] =
@@ -53,7 +54,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         return table(state, &sight, &filter, after, limit).await;
     }
     let Listed { items, next_cursor } = page(state, &sight, &filter, after, limit).await?;
-    answer::ok(&json!({ "accesses": items, "next_cursor": next_cursor }))
+    answer::ok(&AccessPage { accesses: items, next_cursor })
 }
 
 async fn page(
@@ -62,9 +63,22 @@ async fn page(
     filter: &AccessFilter,
     after: Option<Place>,
     limit: u32,
-) -> Result<Listed<AccessView>, Problem> {
-    let listed = read::accesses(&state.store, filter, &Page { after, limit }).await.map_err(|error| problems::store(&error))?;
-    Ok(Listed { items: listed.items.into_iter().map(|access| redact::access(sight, access)).collect(), next_cursor: listed.next_cursor })
+) -> Result<Listed<Access>, Problem> {
+    let page = Page { after, limit };
+    let listed = if sight.is_owner() && is_about_another_person(filter) {
+        // A scope cannot name all targets of an owner.
+        let unscoped = AccessFilter { scope: None, ..filter.clone() };
+        read::wanted_of_person(&state.store, &unscoped, &page, |access| sight.sees(&About::access(access))).await
+    } else {
+        read::accesses(&state.store, filter, &page).await
+    };
+    let Listed { items, next_cursor } = listed.map_err(|error| problems::store(&error))?;
+    Ok(Listed { items: items.into_iter().map(|access| redact::access(sight, access).into()).collect(), next_cursor })
+}
+
+fn is_about_another_person(filter: &AccessFilter) -> bool {
+    let (Some(subject), Some(scope)) = (&filter.subject, &filter.scope) else { return false };
+    scope.subjects.iter().all(|own| own.folded() != subject.folded())
 }
 
 /// As many rows as fit into one answer. If there are more, the last line says so.

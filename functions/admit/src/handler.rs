@@ -24,6 +24,7 @@ mod problems;
 mod proposals;
 mod query;
 mod redact;
+mod request_list;
 mod requests;
 mod route;
 mod sight;

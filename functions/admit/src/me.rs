@@ -1,6 +1,6 @@
 //! `GET /me`: the caller, as Muster knows it.
 
-use serde_json::json;
+use shared::answers::caller::Me;
 use shared::ids::PartitionKey;
 use shared::read::partitions::partitions;
 use shared::read::proposal_list::count_to_decide;
@@ -21,11 +21,16 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Answered {
     let open = partitions.iter().filter(|partition| partition.closed_at.is_none());
     let of_rules = open.filter_map(|partition| warning(state, &sight, &partition.key));
     let warnings: Vec<String> = caller.warnings().iter().cloned().chain(of_rules).collect();
-    let me = json!({
-        "name": caller.principal, "person": caller.identity.person, "is_operator": caller.is_operator, "is_reader": sight.is_reader(),
-        "is_owner": sight.is_owner(), "has_sign_in": state.has_company_sign_in, "warnings": warnings, "waiting_for_me": waiting_for_me,
-    });
-    answer::ok(&me)
+    answer::ok(&Me {
+        name: caller.principal.to_string(),
+        person: caller.identity.person.as_ref().map(ToString::to_string),
+        is_operator: caller.is_operator,
+        is_reader: sight.is_reader(),
+        is_owner: sight.is_owner(),
+        has_sign_in: state.has_company_sign_in,
+        warnings,
+        waiting_for_me,
+    })
 }
 
 fn warning(state: &AdmitState, sight: &Sight<'_>, partition: &PartitionKey) -> Option<String> {

@@ -1,7 +1,7 @@
 //! `GET /offers`: the targets that a caller may ask for, and by which rules.
 
 use lambda_http::Request;
-use serde_json::{Value, json};
+use shared::answers::offers::{Offer, OfferPage, OfferedRule};
 use shared::ids::{PartitionKey, SubjectId, TargetKey};
 use shared::read::offers::{self as read, Candidate};
 use shared::read::partitions::partitions;
@@ -23,10 +23,13 @@ struct Asking<'c> {
     open_partitions: Vec<PartitionKey>,
     /// The query names one target, so the caller also gets an offer that allows only a revoke.
     is_for_one_target: bool,
+    /// The caller wants only the targets of which they may read all accesses, each with its owners and its number of accesses.
+    is_for_review: bool,
 }
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
-    let mut query = Query::of(request, &["search", "target", "subject", "cursor", "limit"]);
+    let mut query = Query::of(request, &["view", "search", "target", "subject", "cursor", "limit"]);
+    let is_for_review = query.one_of("view", &["all", "review"]) == Some("review");
     let search = query.optional("search", |text| Ok(text.trim().to_owned()));
     let target = query.optional("target", |text| match search {
         Some(_) => Err("send either target or search".to_owned()),
@@ -37,9 +40,10 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     query.end()?;
     let partitions = partitions(&state.store).await.map_err(|error| problems::store(&error))?;
     let open_partitions = partitions.into_iter().filter(|partition| partition.closed_at.is_none()).map(|partition| partition.key).collect();
-    let asking = Asking { sight: Sight::of(state, caller).await?, subject, open_partitions, is_for_one_target: target.is_some() };
+    let asking =
+        Asking { sight: Sight::of(state, caller).await?, subject, open_partitions, is_for_one_target: target.is_some(), is_for_review };
     let creates_targets = !state.admissions.terms().strict_targets;
-    let Listed { items, next_cursor } = if let Some(target) = target {
+    let Listed { mut items, next_cursor } = if let Some(target) = target {
         let stored = read::stored(&state.store, &target).await.map_err(|error| problems::store(&error))?;
         let candidate = stored.or_else(|| creates_targets.then(|| Candidate::unstored(target)));
         Listed { items: candidate.iter().filter_map(|candidate| asking.offer(candidate)).collect(), next_cursor: None }
@@ -48,26 +52,34 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         let listed = read::scan(&state.store, &search.unwrap_or_default(), named, &page, |candidate| asking.offer(candidate)).await;
         listed.map_err(|error| problems::store(&error))?
     };
-    answer::ok(&json!({ "offers": items, "next_cursor": next_cursor }))
+    if is_for_review {
+        let targets: Vec<&TargetKey> = items.iter().map(|offer| &offer.target_key).collect();
+        let counts = read::access_counts(&state.store, &targets).await.map_err(|error| problems::store(&error))?;
+        for offer in &mut items {
+            offer.access_count = counts.get(&offer.target_key).copied();
+        }
+    }
+    answer::ok(&OfferPage { offers: items, next_cursor })
 }
 
 impl Asking<'_> {
     /// The targets that rules name exactly. A request creates a target only in the default partition.
     fn named_targets(&self) -> Vec<TargetKey> {
         let rules = self.sight.rule_set(PartitionKey::default_partition().as_str()).into_iter().flat_map(|set| &set.rules.rules);
+        let rules = rules.filter(|rule| !self.is_for_review || rule.actions.contains(&Action::Grant));
         let names = rules.flat_map(|rule| &rule.targets).filter(|pattern| pattern.is_literal());
         names.filter_map(|name| TargetKey::parse(name.as_str()).ok()).collect()
     }
 
     /// `None`: the caller can do nothing with this target.
-    fn offer(&self, Candidate { target_key: target, partition_key: partition, is_closed, .. }: &Candidate) -> Option<Value> {
+    fn offer(&self, Candidate { target_key: target, partition_key: partition, is_closed, .. }: &Candidate) -> Option<Offer> {
         if !self.open_partitions.contains(partition) {
             return None;
         }
         let (caller, set) = (self.sight.identity, self.sight.rule_set(partition.as_str()));
         let open_to = |action| set.into_iter().flat_map(move |set| set.rules.open_to(caller, action, target));
         let takes_grants = !is_closed && !set.is_some_and(|set| set.lacks(target));
-        let rules: Vec<Value> = open_to(Action::Grant).filter(|_| takes_grants).filter_map(|rule| self.offered(rule)).collect();
+        let rules: Vec<OfferedRule> = open_to(Action::Grant).filter(|_| takes_grants).filter_map(|rule| self.offered(rule)).collect();
         let allows_anything = set.is_none() && caller.kind != Kind::Job;
         let revokes =
             |rule: &Rule| !rule.break_glass && self.for_whom().is_some_and(|subject| rule.has_subject(caller.person.as_ref(), subject));
@@ -75,11 +87,20 @@ impl Asking<'_> {
         let may_revoke_others = allows_anything || open_to(Action::Revoke).any(|rule| !rule.break_glass && self.is_for_others(rule));
         let is_owner = self.sight.owns(partition.as_str(), target);
         let may_ask = allows_anything || !rules.is_empty() || may_revoke && self.is_for_one_target;
-        (may_ask || is_owner || self.sight.reads_all_of(partition.as_str())).then(|| {
-            json!({
-                "target_key": target, "partition": partition, "has_rules": set.is_some(), "is_closed": is_closed, "is_owner": is_owner,
-                "may_revoke": may_revoke, "may_revoke_others": may_revoke_others, "rules": rules,
-            })
+        let sees_all = is_owner || self.sight.reads_all_of(partition.as_str());
+        let is_listed = sees_all || may_ask && !self.is_for_review;
+        let owners = || set.iter().flat_map(|set| set.rules.owners(target)).cloned().collect();
+        is_listed.then(|| Offer {
+            target_key: target.clone(),
+            partition: partition.clone(),
+            has_rules: set.is_some(),
+            is_closed: *is_closed,
+            is_owner,
+            may_revoke,
+            may_revoke_others,
+            rules,
+            owners: self.is_for_review.then(owners),
+            access_count: None,
         })
     }
 
@@ -92,19 +113,23 @@ impl Asking<'_> {
     }
 
     /// `None`: the rule is not for this subject, or has too few approvers who could decide.
-    fn offered(&self, rule: &Rule) -> Option<Value> {
+    fn offered(&self, rule: &Rule) -> Option<OfferedRule> {
         let (caller, person) = (self.sight.identity, self.sight.identity.person.as_ref());
         let for_self = person.is_some_and(|person| rule.has_subject(Some(person), person));
         let for_others = self.is_for_others(rule);
         let has_subject = self.subject.as_ref().map_or(for_self || for_others, |subject| rule.has_subject(person, subject));
         let approvers =
             self.for_whom().map_or_else(|| rule.approvers.iter().collect(), |subject| rule.approvers_of(caller.name(), subject));
-        (has_subject && approvers.len() >= usize::from(rule.needed())).then(|| {
-            json!({
-                "name": rule.name, "roles": rule.roles, "longest_s": rule.longest.map(|longest| longest.0), "approvals": rule.needed(),
-                "approvers": approvers, "break_glass": rule.break_glass, "for_self": for_self, "for_others": for_others,
-                "needs_reason": rule.needs_reason,
-            })
+        (has_subject && approvers.len() >= usize::from(rule.needed())).then(|| OfferedRule {
+            name: rule.name.clone(),
+            roles: rule.roles.clone(),
+            longest_s: rule.longest.map(|longest| longest.0),
+            approvals: rule.needed(),
+            approvers: approvers.into_iter().cloned().collect(),
+            break_glass: rule.break_glass,
+            for_self,
+            for_others,
+            needs_reason: rule.needs_reason,
         })
     }
 }

@@ -108,7 +108,7 @@ pub(crate) fn no_such_path(path: &str) -> Problem {
     NOT_FOUND.because(format!("the API has no path {path:?}; docs/openapi.yaml lists its paths"))
 }
 
-pub(crate) fn method_not_allowed(method: &Method, path: &str, allow: &'static str) -> Problem {
+pub(crate) fn method_not_allowed(method: &Method, path: &str, allow: &str) -> Problem {
     METHOD_NOT_ALLOWED.because(format!("{path} does not support {method}; use {allow}")).with("allow", allow)
 }
 

@@ -6,13 +6,13 @@ use lambda_http::http::StatusCode;
 use serde_json::json;
 use shared::answers::requests::{Details, RequestPage, Withdrawn};
 use shared::decide::words::asked;
-use shared::ids::{IdPart, OperationId, PartitionKey, SubjectId, TargetKey};
+use shared::ids::{IdPart, OperationId, PartitionKey};
 use shared::layout::attributes::attributes;
 use shared::read::changes::{changes, skipped};
 use shared::read::failed_job::failed_job;
 use shared::read::id_parts;
-use shared::read::requests::{self as read, RequestFilter, RequestView};
-use shared::read::view::{Listed, Page};
+use shared::read::requests::{self as read, RequestView};
+use shared::read::view::Listed;
 use shared::read::waits::waits_for;
 use shared::request::Change;
 use shared::state::{Action, OperationStatus};
@@ -20,40 +20,17 @@ use shared::transactions::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 
 use crate::answer::{self, Answered};
 use crate::caller::Caller;
-use crate::query::Query;
+use crate::request_list::ListQuery;
 use crate::sight::{About, Sight};
 use crate::{AdmitState, problems, redact};
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
-    let mut query = Query::of(request, &["id", "subject", "target", "status", "adopted", "break_glass", "cursor", "limit"]);
-    let only = |word: &'static str| move |text: &str| if text == word { Ok(()) } else { Err(format!("the only value is {word}")) };
-    let mut filter = RequestFilter {
-        without_adopted: query.optional("adopted", only("false")).is_some(),
-        only_break_glass: query.optional("break_glass", only("true")).is_some(),
-        scope: None,
-        subject: query.optional("subject", |text| SubjectId::parse(text).map_err(|why| why.to_string())),
-        target: query.optional("target", |text| TargetKey::parse(text).map_err(|why| why.to_string())),
-        status: query.one_of("status", OperationStatus::ALL),
-    };
-    let after = query.optional("cursor", |text| OperationId::parse(text).map_err(|why| why.to_string()));
-    let limit = query.limit();
-    let part = query.id_part();
-    query.end()?;
+    let query = ListQuery::of(request)?;
     let sight = Sight::of(state, caller).await?;
-    if let Some(part) = part {
-        return page_of(&sight, matching(state, &sight, &part, limit).await?, None);
+    if let Some(part) = &query.id_part {
+        return page_of(&sight, matching(state, &sight, part, query.limit()).await?, None);
     }
-    // A scope cannot name all targets of an owner. So all break-glass requests are read, and the page is cut from those that the caller sees.
-    filter.scope = sight.scope_of_requests(filter.target.as_ref()).filter(|_| !(filter.only_break_glass && sight.is_owner()));
-    let page = Page { after, limit: if filter.only_break_glass { read::BREAK_GLASS_MAX } else { limit } };
-    let Listed { mut items, mut next_cursor } =
-        read::requests(&state.store, &filter, &page).await.map_err(|error| problems::store(&error))?;
-    if filter.only_break_glass {
-        let is_of_subject = |one: &RequestView| filter.subject.as_ref().is_none_or(|subject| subject.folded() == one.subject_id.folded());
-        items.retain(|one| sight.sees(&About::request(one)) && is_of_subject(one));
-        next_cursor = (items.len() > limit as usize).then(|| items[limit as usize - 1].operation_id.to_string());
-        items.truncate(limit as usize);
-    }
+    let Listed { items, next_cursor } = query.find(&state.store, &sight).await.map_err(|error| problems::store(&error))?;
     page_of(&sight, items, next_cursor)
 }
 

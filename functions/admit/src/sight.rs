@@ -10,6 +10,7 @@ use shared::read::batches::{BatchView, MemberView};
 use shared::read::id_parts::RequestParties;
 use shared::read::proposal_list::Parties;
 use shared::read::proposal_view::ProposalRow;
+use shared::read::request_search::Scanned;
 use shared::read::requests::RequestView;
 use shared::read::rules::{RuleSet, rule_sets};
 use shared::read::scope::Scope;
@@ -45,6 +46,10 @@ impl<'r> About<'r> {
     }
 
     pub fn request_parties(one: &'r RequestParties) -> Self {
+        Self::new(&one.partition_key, &one.target_key, &one.subject_id, &one.requested_by)
+    }
+
+    pub fn scanned(one: &'r Scanned) -> Self {
         Self::new(&one.partition_key, &one.target_key, &one.subject_id, &one.requested_by)
     }
 
@@ -108,6 +113,11 @@ impl<'c> Sight<'c> {
         self.has_sent(about.requested_by) || self.is_concerned(about)
     }
 
+    /// Whether the caller has sent it, or is its subject.
+    pub fn is_own(&self, about: &About<'_>) -> bool {
+        self.has_sent(about.requested_by) || self.identity.is(about.subject.as_str())
+    }
+
     /// Whether the caller may also read the stored access behind something that it sees. With rules, it is not enough to have sent a request.
     pub fn sees_access(&self, about: &About<'_>) -> bool {
         let is_own = || self.principal_as_subject().is_some_and(|name| name.folded() == about.subject.folded());
@@ -134,10 +144,18 @@ impl<'c> Sight<'c> {
     pub fn scope_of_requests(&self, target: Option<&TargetKey>) -> Option<Scope> {
         let is_open = |partition: &str| self.reads_all_of(partition) || target.is_some_and(|target| self.owns(partition, target));
         (!self.identity.is_operator).then(|| Scope {
+            partitions: self.rule_sets.iter().map(|set| &set.partition).filter(|partition| is_open(partition.as_str())).cloned().collect(),
+            ..self.own_scope()
+        })
+    }
+
+    /// [`Self::is_own`] for a list.
+    pub fn own_scope(&self) -> Scope {
+        Scope {
             requested_by: self.identity.principal.clone(),
             subjects: self.identity.person.iter().cloned().collect(),
-            partitions: self.rule_sets.iter().map(|set| &set.partition).filter(|partition| is_open(partition.as_str())).cloned().collect(),
-        })
+            partitions: Vec::new(),
+        }
     }
 
     pub fn scope_of_accesses(&self, target: Option<&TargetKey>) -> Option<Scope> {

@@ -44,22 +44,38 @@ fn unavailable(partition: &PartitionKey, error: &StoreError) -> Round {
     Round { error: Some(error.to_string()), ..Round::new(partition, "unavailable") }
 }
 
-struct Order {
+/// Why rounds start, and in which partitions.
+pub struct Order {
     trigger: Trigger,
     manual: Manual,
     /// A request asked for this round. Other follow-up rounds start because a batch has ended.
     was_asked: bool,
 }
 
+impl Order {
+    pub fn scheduled() -> Self {
+        Self { trigger: Trigger::Scheduled, manual: Manual::default(), was_asked: false }
+    }
+
+    pub fn follow_up(partition: PartitionKey) -> Self {
+        Self { trigger: Trigger::FollowUp, manual: Manual { partition: Some(partition), ..Manual::default() }, was_asked: false }
+    }
+}
+
 /// Runs a round in the partitions that `event` names.
 pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<RoundsReport, lambda_runtime::Error>> {
     Box::pin(async move {
-        let order = match read(event) {
-            Ok(order) => order,
-            Err(problem) => return Ok(RoundsReport { rounds: Vec::new(), problems: vec![problem] }),
-        };
+        Ok(match read(event) {
+            Ok(order) => run_rounds(relay, order, stop_at).await,
+            Err(problem) => RoundsReport { rounds: Vec::new(), problems: vec![problem] },
+        })
+    })
+}
+
+pub fn run_rounds(relay: &Relay, order: Order, stop_at: Instant) -> BoxFuture<'_, RoundsReport> {
+    Box::pin(async move {
         let relay = &relay.until(stop_at);
-        Ok(relay.under_one_circuit(Box::pin(run_all(relay, &order, stop_at))).await)
+        relay.under_one_circuit(Box::pin(run_all(relay, &order, stop_at))).await
     })
 }
 
@@ -155,12 +171,11 @@ async fn perform_overdue(relay: &Relay, trigger: Trigger, stop_at: Instant) -> R
 fn read(event: Value) -> Result<Order, String> {
     if event.get("detail-type").is_some() {
         let Some(detail) = event.get("detail").filter(|_| event["source"] == "muster") else {
-            return Ok(Order { trigger: Trigger::Scheduled, manual: Manual::default(), was_asked: false });
+            return Ok(Order::scheduled());
         };
         let partition = serde_json::from_value(detail["partition"].clone())
             .map_err(|why| format!("the follow-up names no partition: {why}; no round was run"))?;
-        let manual = Manual { partition: Some(partition), ..Manual::default() };
-        return Ok(Order { trigger: Trigger::FollowUp, manual, was_asked: detail["asked"] == true });
+        return Ok(Order { was_asked: detail["asked"] == true, ..Order::follow_up(partition) });
     }
     let manual = if event.is_null() { Ok(Manual::default()) } else { serde_json::from_value::<Manual>(event) };
     let manual = manual.map_err(|why| {

@@ -16,6 +16,7 @@ use oauth2::{
 use reqwest::Url;
 use reqwest::header::CONTENT_TYPE;
 use serde::{Deserialize, Serialize};
+use shared::answers::caller::SignInSettings;
 
 use super::failure::{Failure, Kind};
 use super::{cause, http_client};
@@ -25,19 +26,6 @@ use crate::address::is_protected;
 const OFFLINE: &str = "offline_access";
 /// Assumed life of a token if the provider names none.
 const USUAL_LIFE: Duration = Duration::from_secs(3600);
-
-/// The answer of `GET /sign-in`.
-#[derive(Clone, Serialize, Deserialize)]
-pub struct Settings {
-    pub issuer: String,
-    client_id: String,
-    client_secret: Option<String>,
-    scope: String,
-    audience: Option<String>,
-    /// `access` or `id`.
-    token: String,
-    pub port: Option<u16>,
-}
 
 #[derive(Serialize, Deserialize)]
 pub struct Tokens {
@@ -82,7 +70,7 @@ type Client<Set = EndpointSet> = oauth2::Client<
 >;
 
 pub struct Provider {
-    settings: Settings,
+    settings: SignInSettings,
     found: Discovery,
     http: reqwest::Client,
 }
@@ -90,7 +78,7 @@ pub struct Provider {
 impl Provider {
     /// # Errors
     /// If the provider does not answer, has another name, or would get tokens without TLS.
-    pub async fn discover(settings: &Settings) -> Result<Self, Failure> {
+    pub async fn discover(settings: &SignInSettings) -> Result<Self, Failure> {
         let url = format!("{}/.well-known/openid-configuration", settings.issuer.trim_end_matches('/'));
         require_tls(&url)?;
         let http = http_client(&url, reqwest::redirect::Policy::none())?;

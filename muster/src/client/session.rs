@@ -6,16 +6,17 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use shared::answers::caller::SignInSettings;
 
 use super::credentials::is_valid;
 use super::failure::{Failure, Kind};
-use super::provider::{Provider, Settings, Tokens};
+use super::provider::{Provider, Tokens};
 use crate::home;
 
 #[derive(Serialize, Deserialize)]
 pub struct Session {
     /// As at the sign-in, so a server cannot direct the refresh token to another provider later.
-    pub settings: Settings,
+    pub settings: SignInSettings,
     pub tokens: Tokens,
 }
 

@@ -3,20 +3,23 @@
 use admit::csv;
 use clap::Args;
 use serde_json::Value;
+use shared::answers::accesses::{Access, AccessPage};
 
-use super::look::{given, names, pages, requester, text};
-use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Call, Client};
 use crate::moment::from_now;
 use crate::screen::{Screen, put};
 
-const HEADINGS: [&str; 11] =
+/// The API's largest page.
+const PAGE: &str = "100";
+const HEADINGS_FOR_PROGRAMS: [&str; 11] =
     ["SUBJECT", "TARGET", "STATUS", "ATTRIBUTES", "ASKED BY", "REFERENCE", "SINCE", "EXPIRES", "FIRST SINCE", "APPROVED BY", "REASON"];
+const HEADINGS: [&str; 7] = ["PERSON", "TARGET", "STATUS", "ROLE", "ENDS (UTC)", "APPROVED BY", "REASON"];
 
 #[derive(Debug, Args)]
 pub struct Accesses {
     /// Only accesses of this person
-    #[arg(long)]
+    #[arg(long, value_name = "PERSON")]
     subject: Option<String>,
     /// Only accesses to this target
     #[arg(long)]
@@ -53,14 +56,16 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
         put(&access_table(client, &filters).await?);
         return Ok(());
     }
-    let found = pages(client, "/accesses", "accesses", &filters, usize::MAX).await?;
-    screen.answer(&Value::Array(found.clone()), |screen| {
-        screen.table(&HEADINGS, found.iter().map(row));
-        if found.is_empty() && screen.is_terminal() {
-            screen.say("No accesses found. Unless you are an operator, you see only your own accesses and those that you requested.");
+    let found = Value::Array(all_pages(client, &filters).await?);
+    screen.typed_answer(&found, |found: Vec<Access>, screen| {
+        if !screen.is_terminal() {
+            screen.table(&HEADINGS_FOR_PROGRAMS, found.iter().map(row_for_programs));
+        } else if found.is_empty() {
+            screen.say("No accesses found. The list has only those that you may see.");
+        } else {
+            screen.table(&HEADINGS, found.iter().map(row_for_people));
         }
-    });
-    Ok(())
+    })
 }
 
 /// All accesses that fit the filters, as CSV.
@@ -68,26 +73,92 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
 /// # Errors
 /// If a call fails.
 pub async fn access_table(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<String, Failure> {
-    let found = pages(client, "/accesses", "accesses", filters, usize::MAX).await?;
-    Ok(found.iter().fold(csv::start(), |table, access| table + &csv::row(access)))
+    Ok(all_pages(client, filters).await?.iter().fold(csv::start(), |table, access| table + &csv::row(access)))
 }
 
-fn row(access: &Value) -> Vec<String> {
-    let minute = |time: &Value| text(time).chars().take(16).collect::<String>().replace('T', " ");
-    let mut row: Vec<String> = ["subject_id", "target_key", "status"].map(|name| text(&access[name])).into();
-    row.push(csv::words(&access["attributes"]));
-    row.extend([requester(access).unwrap_or_default(), text(&access["approval_ref"])]);
-    row.extend(["since", "expires_at"].map(|name| minute(&access[name])));
-    row.push(format!("{}{}", if access["adopted"] == true { "before " } else { "" }, minute(&access["first_since"])));
-    let mark = |name: &str| (access[name] == true).then(|| "BREAK-GLASS".to_owned());
-    let earlier = mark("earlier_break_glass").into_iter().chain(names(&access["earlier_approvers"])).reduce(|all, one| all + ", " + &one);
-    row.push(with_earlier(mark("break_glass").or_else(|| names(&access["approvers"])), earlier));
-    row.push(with_earlier(given(&access["reason"]), names(&access["earlier_reasons"])));
-    row
+/// The accesses as the server wrote them.
+async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<Vec<Value>, Failure> {
+    let mut found = Vec::new();
+    let mut cursor = None;
+    loop {
+        let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();
+        query.push(("limit", PAGE.to_owned()));
+        query.extend(cursor.map(|cursor| ("cursor", cursor)));
+        let answer = client.call(Call { query, ..Call::get("/accesses") }).await.map_err(with_options)?;
+        let page: AccessPage<Value> = serde_json::from_value(answer)
+            .map_err(|why| Failure::new(Kind::Usage, format!("this version of muster cannot read the list of accesses ({why})")))?;
+        found.extend(page.accesses);
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            return Ok(found);
+        }
+    }
+}
+
+/// Names the option where the server names its query parameter.
+fn with_options(failure: Failure) -> Failure {
+    if failure.name() != "invalid-request" {
+        return failure;
+    }
+    let message = failure.message().replace("the query parameter ", "--").replace("--expires_before", "--expires-before");
+    Failure::new(failure.kind(), message.replace("expires_before", "--expires-before")).with(failure.to_json())
+}
+
+fn row_for_people(access: &Access) -> [String; 7] {
+    let mut attributes = access.attributes.clone().unwrap_or_default();
+    let role = attributes.remove("role").map(|role| csv::words(&role));
+    let others = (!attributes.is_empty()).then(|| csv::words(&attributes.into()));
+    [
+        access.subject_id.clone(),
+        access.target_key.clone(),
+        access.status.clone(),
+        role.into_iter().chain(others).collect::<Vec<_>>().join(", "),
+        access.expires_at.as_deref().map_or_else(|| "never".to_owned(), minute),
+        approvers(access),
+        reasons(access),
+    ]
+}
+
+/// Scripts read these columns, so they keep their order.
+fn row_for_programs(access: &Access) -> [String; 11] {
+    [
+        access.subject_id.clone(),
+        access.target_key.clone(),
+        access.status.clone(),
+        csv::words(&access.attributes.clone().into()),
+        access.requester.as_ref().unwrap_or(&access.requested_by).clone(),
+        access.approval_ref.clone().unwrap_or_default(),
+        minute(&access.since),
+        access.expires_at.as_deref().map(minute).unwrap_or_default(),
+        format!("{}{}", if access.adopted { "before " } else { "" }, minute(&access.first_since)),
+        approvers(access),
+        reasons(access),
+    ]
+}
+
+/// `2027-01-31 09:00`
+fn minute(time: &str) -> String {
+    time.chars().take(16).collect::<String>().replace('T', " ")
+}
+
+fn approvers(access: &Access) -> String {
+    const BREAK_GLASS: &str = "BREAK-GLASS";
+    let present = if access.break_glass { BREAK_GLASS.to_owned() } else { access.approvers.join(", ") };
+    let mut earlier = access.earlier_approvers.clone();
+    if access.earlier_break_glass {
+        earlier.insert(0, BREAK_GLASS.to_owned());
+    }
+    with_earlier(&present, &earlier.join(", "))
+}
+
+fn reasons(access: &Access) -> String {
+    with_earlier(access.reason.as_deref().unwrap_or_default(), &access.earlier_reasons.join(", "))
 }
 
 /// Such as `cy@example.com (earlier: bob@example.com)`.
-fn with_earlier(present: Option<String>, earlier: Option<String>) -> String {
-    let earlier = earlier.filter(|earlier| Some(earlier) != present.as_ref()).map(|earlier| format!("(earlier: {earlier})"));
-    present.into_iter().chain(earlier).collect::<Vec<_>>().join(" ")
+fn with_earlier(present: &str, earlier: &str) -> String {
+    if earlier.is_empty() || earlier == present {
+        return present.to_owned();
+    }
+    format!("{present} (earlier: {earlier})").trim_start().to_owned()
 }

@@ -109,6 +109,11 @@ fn show_adopted(answer: &AdoptAnswer, screen: &Screen) {
         let missing = format!("{} {}", counted(found.vanished, "recorded access"), form(found.vanished, "is", "are"));
         screen.say(&format!("{missing} not on the branch as granted. `muster drift` shows more."));
     }
+    show_unadopted(answer, screen);
+}
+
+pub fn show_unadopted(answer: &AdoptAnswer, screen: &Screen) {
+    let found = &answer.more;
     sentences("not adopted", &found.refused, screen);
     sentences("not read", &found.unreadable, screen);
     sentences("no match", &found.unmatched, screen);

@@ -28,6 +28,7 @@ mod token;
 mod trial;
 mod watch;
 mod why;
+mod whoami;
 mod withdraw;
 mod wording;
 
@@ -148,6 +149,8 @@ pub enum ClientCommand {
     Status,
     /// List batches, newest first
     Batches(look::Batches),
+    /// Show who you are for the server, and which credentials your commands use
+    Whoami,
     /// Serve the web page on this machine; it calls Muster with your credentials
     Page(PageOptions),
     /// Operators: start a round now
@@ -239,6 +242,7 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Deny(decide) => proposals::deny(&client, decide, screen).await,
         ClientCommand::Status => status::status(&client, screen).await,
         ClientCommand::Batches(batches) => look::batches(&client, batches, screen).await,
+        ClientCommand::Whoami => whoami::whoami(&client, screen).await,
         ClientCommand::Page(options) => crate::page::serve(connection, client, &options).await,
         ClientCommand::Round(round) => operate::round(&client, round, screen).await,
         ClientCommand::Plan(plan) => operate::plan(&client, plan, screen).await,

@@ -24,9 +24,10 @@ use crate::client::failure::{Failure, Kind};
 use crate::moment::{ago, between, duration, seconds_since};
 use crate::screen::Screen;
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// With most pipelines a batch takes minutes, so later reads are less frequent.
-const LOOK_EVERY_MAX: Duration = Duration::from_secs(5);
+/// A batch without a pipeline takes seconds, and most others take minutes. So the pause between two reads is a part of the time so far.
+const PAUSE_MIN: Duration = Duration::from_millis(250);
+const PAUSE_MAX: Duration = Duration::from_secs(5);
+const PAUSES_IN_TIME_SO_FAR: u32 = 8;
 /// Number of earlier requests and batches for an estimate.
 const EARLIER: usize = 20;
 
@@ -64,7 +65,8 @@ pub async fn follow(client: &Client, id: &str, timeout: Option<Duration>, screen
 async fn to_its_end(client: &Client, first_id: &str, timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {
     let until = timeout.map(|limit| Instant::now() + limit);
     let (mut id, mut superseded) = (first_id.to_owned(), Vec::new());
-    let (mut shown, mut pause) = (String::new(), LOOK_EVERY);
+    let started = Instant::now();
+    let mut shown = String::new();
     let mut announced = BTreeSet::new();
     // Whether the value of a superseded request may return.
     let mut may_return = false;
@@ -115,8 +117,8 @@ async fn to_its_end(client: &Client, first_id: &str, timeout: Option<Duration>, 
             };
             screen.state(&format!("{now}{outlook}"));
             shown = now;
-            pause = LOOK_EVERY;
         }
+        let pause = pause_since(started);
         if until.is_some_and(|until| Instant::now() + pause > until) {
             let first = screen.id(superseded.first().unwrap_or(&id));
             let state = if returns { OperationStatus::Waiting.into() } else { request.status.clone() };
@@ -129,14 +131,19 @@ async fn to_its_end(client: &Client, first_id: &str, timeout: Option<Duration>, 
             may_return = false;
         }
         sleep(pause).await;
-        pause = (pause + LOOK_EVERY / 4).min(LOOK_EVERY_MAX);
     }
+}
+
+fn pause_since(started: Instant) -> Duration {
+    (started.elapsed() / PAUSES_IN_TIME_SO_FAR).clamp(PAUSE_MIN, PAUSE_MAX)
 }
 
 /// Waits until all these requests have ended, and returns their documents in the same order.
 pub async fn all(client: &Client, ids: &[String], timeout: Option<Duration>, screen: &Screen) -> Result<Vec<Value>, Failure> {
     let until = timeout.map(|limit| Instant::now() + limit);
-    let (mut ended, mut shown, mut pause) = (Vec::new(), String::new(), LOOK_EVERY);
+    let started = Instant::now();
+    let mut ended = Vec::new();
+    let mut shown = String::new();
     while let Some(id) = ids.get(ended.len()) {
         let request = read_again(client, id, until, screen, || look::request(client, id)).await?;
         if request.has_ended() {
@@ -152,15 +159,14 @@ pub async fn all(client: &Client, ids: &[String], timeout: Option<Duration>, scr
         if now != shown {
             screen.progress(&now);
             shown = now;
-            pause = LOOK_EVERY;
         }
+        let pause = pause_since(started);
         if until.is_some_and(|until| Instant::now() + pause > until) {
             let id = screen.id(id);
             let message = format!("request {id} has not ended, and Muster continues with it. Run the command again to see the result");
             return Err(Failure::new(Kind::TimeOver, message).with(request.json));
         }
         sleep(pause).await;
-        pause = (pause + LOOK_EVERY / 4).min(LOOK_EVERY_MAX);
     }
     Ok(ended)
 }

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 use adapters::config::Provider;
 use adapters::queue::{Queue, Received};
 use adapters::telemetry;
+use claim_round::Order;
 use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
-use pipeline::rounds::follow_up_event;
 use serde_json::{Value, json};
 use shared::ids::PartitionKey;
 use shared::store::Store;
@@ -72,7 +72,6 @@ pub fn start(
     follow_ups: Receiver<PartitionKey>,
     stop: &Stop,
 ) -> Vec<tokio::task::JoinHandle<()>> {
-    let scheduled = json!({ "source": "aws.scheduler", "detail-type": "Scheduled Event" });
     let audit = json!({ "action": "audit", "actor": "schedule", "reason": "the scheduled audit", "newest": true });
     let sweeps_for_each_full = (FULL_SWEEP_EVERY.as_secs() / rhythm.sweep_every.as_secs().max(1)).max(1);
     let extent = move |run: u64| if run.is_multiple_of(sweeps_for_each_full) { Extent::Full } else { Extent::Light };
@@ -80,7 +79,7 @@ pub fn start(
     let relay = background.relay();
     tokio::spawn(async move { pipeline::lost_batches::check_all(&relay.until(Instant::now() + INVOCATION)).await });
     vec![
-        tokio::spawn(every(Arc::clone(background), rhythm.round_every, stop.clone(), move |all, _| round(all, scheduled.clone()))),
+        tokio::spawn(every(Arc::clone(background), rhythm.round_every, stop.clone(), |all, _| round(all, Order::scheduled()))),
         tokio::spawn(every(Arc::clone(background), rhythm.sweep_every, stop.clone(), move |all, run| sweep(all, extent(run)))),
         tokio::spawn(every(Arc::clone(background), AUDIT_EVERY, stop.clone(), move |all, _| look(all, audit.clone()))),
         tokio::spawn(follow_up(Arc::clone(background), follow_ups, stop.clone())),
@@ -88,10 +87,8 @@ pub fn start(
     ]
 }
 
-async fn round(background: Arc<Background>, event: Value) {
-    if let Err(error) = claim_round::handle(&background.relay(), event, Instant::now() + INVOCATION).await {
-        tracing::error!(event = "round_failed", %error);
-    }
+async fn round(background: Arc<Background>, order: Order) {
+    claim_round::run_rounds(&background.relay(), order, Instant::now() + INVOCATION).await;
 }
 
 async fn sweep(background: Arc<Background>, extent: Extent) {
@@ -138,7 +135,7 @@ async fn follow_up(background: Arc<Background>, mut partitions: Receiver<Partiti
             partition = partitions.recv() => partition,
         };
         let Some(partition) = partition else { return };
-        tokio::spawn(round(Arc::clone(&background), follow_up_event(&partition)));
+        tokio::spawn(round(Arc::clone(&background), Order::follow_up(partition)));
     }
 }
 

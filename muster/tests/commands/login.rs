@@ -4,6 +4,7 @@ use std::process::Stdio;
 
 use muster_tests::deadline::within;
 use muster_tests::journey::Journey;
+use serde_json::json;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::Command;
@@ -50,6 +51,25 @@ impl User {
 async fn start(journey: &Journey, issuer: &Issuer, more: &[(&str, &str)]) -> Server {
     let settings = [("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PAGE_CLIENT_ID", "page"), ("PERSON_CLAIM", "email")];
     Server::start(journey, &[&settings, more].concat()).await
+}
+
+#[tokio::test]
+async fn whoami_names_the_person_the_server_and_the_credentials() {
+    let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
+    let server = start(&journey, &issuer, &[("PAGE_AUDIENCE", "muster"), ("OPERATOR_CLAIM", "sub"), ("OPERATOR_VALUE", "olga")]).await;
+    let user = User::of(&server);
+    let unknown = user.run(&["whoami"]).await;
+    assert!(unknown.code == Some(3) && unknown.err.contains("`muster login`"), "{unknown:?}");
+
+    user.log_in().await;
+    let said = format!("You are {PERSON} at {}.\nYou are not an operator.\nCommands use your session from `muster login`.\n", server.url);
+    assert_eq!(user.run(&["whoami"]).await.out, said);
+
+    let mut as_operator = user.command(&["whoami", "--json"]);
+    as_operator.env("MUSTER_TOKEN", issuer.sign(&json!({ "sub": "olga", "email": "olga@example.com" })));
+    let me = run(as_operator).await.json();
+    let expected = json!(["olga@example.com", true, server.url, "variable"]);
+    assert_eq!(json!([me["person"], me["is_operator"], me["url"], me["credentials"]]), expected);
 }
 
 #[tokio::test]

@@ -9,9 +9,10 @@ mod statements;
 use std::ops::Bound::{Excluded, Unbounded};
 
 use mysql_async::Value as Sql;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use crate::answers::accesses::Access;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::layout::attributes::attributes;
@@ -27,7 +28,7 @@ pub use grants::EarlierGrants;
 use statements::{AT_OF_ALL, AT_OF_KEYS, AT_OF_SUBJECT, AT_OF_TARGET, OF_ALL, OF_KEYS, OF_SUBJECT, OF_TARGET, READ_IS_TO_COME};
 
 /// An access that is, or was, in force. Times are RFC 3339, in UTC, with microseconds.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Deserialize)]
 pub struct AccessView {
     pub subject_id: SubjectId,
     pub target_key: TargetKey,
@@ -42,7 +43,7 @@ pub struct AccessView {
     #[serde(flatten)]
     pub origin: Origin,
     /// Whether its grant changed an existing access. It may then have attributes that the requester did not send.
-    #[serde(deserialize_with = "truth", skip_serializing)]
+    #[serde(deserialize_with = "truth")]
     pub changes_access: bool,
     pub approval_ref: Option<String>,
     /// When it was merged.
@@ -51,15 +52,44 @@ pub struct AccessView {
     #[serde(skip_deserializing)]
     pub first_since: String,
     /// The access was on the target branch before `first_since`.
-    #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_deserializing)]
     pub adopted: bool,
-    #[serde(flatten)]
+    #[serde(skip_deserializing)]
     pub earlier: EarlierGrants,
     pub expires_at: Option<String>,
     /// The request that granted it.
     pub operation_id: OperationId,
     #[serde(skip_deserializing)]
     pub merge_request: Option<MergeRequestView>,
+}
+
+impl From<AccessView> for Access {
+    fn from(view: AccessView) -> Self {
+        Self {
+            subject_id: view.subject_id.to_string(),
+            target_key: view.target_key.to_string(),
+            partition: view.partition,
+            status: view.status.name().to_owned(),
+            attributes: view.attributes,
+            requested_by: view.requested_by,
+            requester: view.origin.requester,
+            reason: view.origin.reason,
+            rule: view.origin.rule,
+            approvers: view.origin.approvers,
+            break_glass: view.origin.break_glass,
+            proposal_id: view.origin.proposal_id.map(|id| id.to_string()),
+            approval_ref: view.approval_ref,
+            since: view.since,
+            first_since: view.first_since,
+            adopted: view.adopted,
+            earlier_approvers: view.earlier.approvers,
+            earlier_reasons: view.earlier.reasons,
+            earlier_break_glass: view.earlier.break_glass,
+            expires_at: view.expires_at,
+            operation_id: view.operation_id.to_string(),
+            merge_request: view.merge_request,
+        }
+    }
 }
 
 /// Which accesses are wanted; `None` means any.
@@ -102,6 +132,9 @@ impl Place {
         hex::encode(format!("{}{BETWEEN}{}", access.subject_id, access.target_key))
     }
 }
+
+/// Accesses in one statement, if the caller filters them further.
+const READ_AT_ONCE: u32 = 500;
 
 type Columns = (String, Option<String>, Option<String>);
 
@@ -149,6 +182,25 @@ pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<Place>) 
     let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
     grants::complete(store, &mut items).await?;
     Ok(Listed::cut(items, page.limit, Place::cursor))
+}
+
+/// A page of the wanted ones among the accesses of one person. It may read all of them, so that its cursor names a wanted access.
+pub async fn wanted_of_person(
+    store: &Store,
+    filter: &AccessFilter,
+    page: &Page<Place>,
+    is_wanted: impl Fn(&AccessView) -> bool,
+) -> Result<Listed<AccessView>, StoreError> {
+    let mut next = Page { after: page.after.clone(), limit: READ_AT_ONCE };
+    let mut wanted = Vec::new();
+    loop {
+        let Listed { items, next_cursor } = accesses(store, filter, &next).await?;
+        next.after = items.last().map(|last| Place { subject: last.subject_id.to_string(), target: last.target_key.to_string() });
+        wanted.extend(items.into_iter().filter(&is_wanted));
+        if next_cursor.is_none() || wanted.len() > page.limit as usize {
+            return Ok(Listed::cut(wanted, page.limit, Place::cursor));
+        }
+    }
 }
 
 impl AccessFilter {

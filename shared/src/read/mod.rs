@@ -32,6 +32,7 @@ pub mod proposal_list;
 pub mod proposal_view;
 pub mod red_target;
 pub mod rejected;
+pub mod request_search;
 pub mod requesters;
 pub mod requests;
 pub mod rewritten;

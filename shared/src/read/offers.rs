@@ -1,5 +1,7 @@
 //! The targets that a caller might ask for: the stored ones, and those that only a rule names.
 
+use std::collections::BTreeMap;
+
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
@@ -28,6 +30,17 @@ const FIND_UNSTORED: &str = sql!(
         folded {FOLDED_NAME} PATH '$.f')) AS j \
     LEFT JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = ? AND spelling.folded = j.folded AND spelling.twin = 0 \
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = COALESCE(spelling.spelled, j.name) WHERE target.target_key IS NULL"
+);
+
+/// A FAILED relationship is an access only if its grant was merged, and its revoke failed.
+const COUNT_ACCESSES: &str = sql!(
+    "/* offers.count_accesses */ SELECT j.name, \
+        (SELECT COUNT(*) FROM binding FORCE INDEX (idx_target_status) \
+            WHERE binding.target_key = j.name AND binding.status IN ({AccessStatus::Active}, {AccessStatus::Revoking})), \
+        (SELECT COUNT(*) FROM binding failed FORCE INDEX (idx_target_status) \
+            STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = failed.granted_by_operation_id \
+            WHERE failed.target_key = j.name AND failed.status = {AccessStatus::Failed} AND granted.status = {OperationStatus::Merged}) \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$')) AS j"
 );
 
 #[derive(Debug, Clone, FromRow)]
@@ -61,6 +74,12 @@ pub async fn stored(store: &Store, name: &TargetKey) -> Result<Option<Candidate>
         is_closed: target.closed_at.is_some(),
         is_unused: false,
     }))
+}
+
+/// The number of accesses in force to each of these targets.
+pub async fn access_counts(store: &Store, targets: &[&TargetKey]) -> Result<BTreeMap<TargetKey, u64>, StoreError> {
+    let rows = store.rows::<(TargetKey, u64, u64)>(COUNT_ACCESSES, (json!(targets).to_string(),)).await?;
+    Ok(rows.into_iter().map(|(target, present, not_revoked)| (target, present + not_revoked)).collect())
 }
 
 /// The offers for the next [`SCAN_MAX`] open targets whose names contain `search`, by name. `named`: the targets that rules name.

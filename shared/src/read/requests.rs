@@ -213,6 +213,10 @@ const LIST_OF_BREAK_GLASS: &str = select_requests!(
     )
 );
 const LIST_OF_ALL: &str = select_requests!("requests.list_of_all", concat!("FORCE INDEX (PRIMARY) WHERE TRUE", a_page_of_requests!()));
+const LIST_OF_IDS: &str = select_requests!(
+    "requests.list_of_ids",
+    "FORCE INDEX (PRIMARY) JOIN JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j USING (operation_id)"
+);
 
 /// Most break-glass requests that a list has, as its statement says.
 pub const BREAK_GLASS_MAX: u32 = 1_000;
@@ -262,6 +266,12 @@ pub async fn requests(store: &Store, filter: &RequestFilter, page: &Page<Operati
     items.sort_by(|a, b| b.operation_id.cmp(&a.operation_id));
     items.dedup_by(|a, b| a.operation_id == b.operation_id);
     Ok(Listed::cut(items, page.limit, |one| one.operation_id.to_string()))
+}
+
+/// These requests, newest first.
+pub(super) async fn with_ids(store: &Store, ids: &[OperationId]) -> Result<Vec<RequestView>, StoreError> {
+    let rows = store.rows::<Columns>(LIST_OF_IDS, (serde_json::json!(ids).to_string(),)).await?;
+    rows.into_iter().map(view_from).collect()
 }
 
 fn view_from((request, merge_request, binding): Columns) -> Result<RequestView, StoreError> {

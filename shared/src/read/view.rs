@@ -36,7 +36,7 @@ pub struct Listed<View> {
 
 impl<View> Listed<View> {
     /// Cuts a page from up to `limit` + 1 rows: the additional row shows that there is a next page.
-    pub(super) fn cut(mut items: Vec<View>, limit: u32, id: impl Fn(&View) -> String) -> Self {
+    pub fn cut(mut items: Vec<View>, limit: u32, id: impl Fn(&View) -> String) -> Self {
         let has_more = items.len() > limit as usize;
         items.truncate(limit as usize);
         let next_cursor = items.last().filter(|_| has_more).map(id);

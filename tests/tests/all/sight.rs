@@ -2,6 +2,7 @@
 
 mod offers;
 mod proposals;
+mod search;
 mod table;
 
 use muster_tests::{World, succeed};

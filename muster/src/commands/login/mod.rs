@@ -4,10 +4,11 @@ mod browser;
 
 use adapters::config::Secret;
 use serde_json::json;
+use shared::answers::caller::{Me, SignInSettings};
 
 use crate::client::credentials::Credentials;
 use crate::client::failure::{Failure, Kind};
-use crate::client::provider::{Provider, Settings};
+use crate::client::provider::Provider;
 use crate::client::session::Session;
 use crate::client::{Call, Client, Connection};
 use crate::environment::variable;
@@ -37,13 +38,12 @@ pub async fn login(connection: &Connection, login: Login, screen: &Screen) -> Re
     let client = client.with(Credentials::Unstored(Secret::new(&tokens.bearer)));
     let me = client.call(Call::get("/me")).await?;
     file.store(&Session { settings, tokens }).await?;
-    screen.answer(&me, |screen| {
-        let name = me["person"].as_str().or(me["name"].as_str()).unwrap_or_default();
-        screen.say(&format!("You are signed in to {} as {name}.", client.profile().url));
-        for warning in me["warnings"].as_array().into_iter().flatten().filter_map(|warning| warning.as_str()) {
+    screen.typed_answer(&me, |me: Me, screen| {
+        screen.say(&format!("You are signed in to {} as {}.", client.profile().url, me.shown_name()));
+        for warning in &me.warnings {
             screen.progress(&format!("warning: {warning}"));
         }
-    });
+    })?;
     if variable("MUSTER_TOKEN").is_some() || client.profile().token_command.is_some() {
         screen.progress("warning: commands do not use this session while MUSTER_TOKEN or the profile's token_command is set");
     }
@@ -67,7 +67,7 @@ pub async fn logout(connection: &Connection, screen: &Screen) -> Result<(), Fail
     Ok(())
 }
 
-async fn settings(client: &Client) -> Result<Settings, Failure> {
+async fn settings(client: &Client) -> Result<SignInSettings, Failure> {
     let url = &client.profile().url;
     match client.call(Call::get("/sign-in")).await {
         Ok(answer) => serde_json::from_value(answer)

@@ -1,58 +1,68 @@
-//! The orders that `setup` sends to its server.
+//! The orders that `setup` sends to its server. It prints only their problems.
 
-use serde_json::json;
+use serde_json::{Map, Value, json};
+use shared::answers::ops::orders::{Adopt, ListPartitions, ListTargets, SetPartition};
+use shared::answers::ops::partitions::PartitionView;
 
 use super::partition::{Layout, Plan};
 use crate::client::Client;
-use crate::client::failure::Failure;
-use crate::commands::operate::event;
+use crate::client::failure::{Failure, Kind};
+use crate::commands::branch::{adopt_all, adoption_verdict, show_unadopted};
+use crate::commands::operate::checks;
+use crate::commands::operate::partitions::set_partition;
+use crate::commands::operate::send::ask;
+use crate::commands::operate::words::counted;
+use crate::commands::orders::Signed;
 use crate::screen::Screen;
 
-const REASON: &str = "muster setup";
+const PARTITION: &str = "default";
 
-#[derive(serde::Deserialize)]
-pub struct PartitionView {
-    pub partition: String,
-    pub project: String,
-    pub target_branch: String,
-    pub project_id: Option<String>,
-    pub required_checks: Option<Vec<String>>,
+fn signed() -> Signed {
+    Signed { reason: "muster setup".to_owned(), dry_run: false }
 }
 
 pub async fn default_partition(client: &Client) -> Result<Option<PartitionView>, Failure> {
-    let all: Vec<PartitionView> =
-        serde_json::from_value(client.order(event("list_partitions", &[])).await?["partitions"].take()).map_err(super::wrong)?;
-    Ok(all.into_iter().find(|one| one.partition == "default"))
+    Ok(ask(client, &ListPartitions {}).await?.answer.partitions.into_iter().find(|one| one.partition == PARTITION))
 }
 
+/// It also removes the settings that an earlier plan has set, and this one lacks.
 pub async fn apply(client: &Client, plan: &Plan) -> Result<(), Failure> {
-    let mut order = event(
-        "set_partition",
-        &[
-            ("partition", json!("default")),
-            ("reason", json!(REASON)),
-            ("project", json!(plan.project.path)),
-            ("target_branch", json!(plan.project.target_branch)),
-            ("allowed_prefixes", json!(plan.allowed)),
-        ],
-    );
-    order.insert("required_checks".into(), json!(plan.project.required_checks));
-    match &plan.layout {
-        Layout::Places(places) => order.insert("places".into(), json!(places)),
-        Layout::FileForEach(template) => order.insert("path_template".into(), json!(template)),
-        Layout::None => None,
+    let (places, path_template) = match &plan.layout {
+        Layout::Places(places) => (json!(places), Value::Null),
+        Layout::FileForEach(template) => (Value::Null, json!(template)),
+        Layout::None => (Value::Null, Value::Null),
     };
-    client.order(order).await.map(drop)
+    let settings = [("places", places), ("path_template", path_template), ("required_checks", json!(plan.project.required_checks))];
+    let wish = SetPartition {
+        partition: PARTITION.to_owned(),
+        project: Some(plan.project.path.clone()),
+        target_branch: Some(plan.project.target_branch.clone()),
+        allowed_prefixes: plan.allowed.clone(),
+        settings: Map::from_iter(settings.map(|(name, value)| (name.to_owned(), value))),
+        ..SetPartition::default()
+    };
+    set_partition(client, &wish, &signed()).await.map(drop)
 }
 
-pub async fn adopt(client: &Client, _screen: &Screen) -> Result<(), Failure> {
-    client.order(event("adopt", &[("partition", json!("default")), ("reason", json!(REASON))])).await.map(drop)
+pub async fn adopt(client: &Client, screen: &Screen) -> Result<(), Failure> {
+    let order = Adopt { partition: Some(PARTITION.to_owned()), ..Adopt::default() };
+    let answer = adopt_all(client, &order, &signed(), screen).await?.answer;
+    screen.say(&format!("Recorded {} of the branch.", counted(answer.adopted() + answer.more.held, "access")));
+    show_unadopted(&answer, screen);
+    adoption_verdict(&answer)
 }
 
-pub async fn first_target(_client: &Client) -> Result<Option<String>, Failure> {
-    Ok(None)
+/// A target for an example.
+pub async fn first_target(client: &Client) -> Result<Option<String>, Failure> {
+    let targets = ask(client, &ListTargets::default()).await?.answer.targets;
+    Ok(targets.into_iter().map(|one| one.target_key).find(|name| name != PARTITION))
 }
 
 pub async fn examine(client: &Client, screen: &Screen) -> Result<(), Failure> {
-    crate::commands::operate::doctor(client, screen).await
+    let found = checks::examine(client).await?.answer.doctor;
+    checks::show_problems(&found, screen);
+    if found.healthy {
+        return Ok(());
+    }
+    Err(Failure::new(Kind::No, format!("{} found a problem; `muster doctor` checks again", counted(found.wrong, "check"))))
 }

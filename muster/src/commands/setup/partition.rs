@@ -136,7 +136,7 @@ fn typed_prefixes(options: &Options, remote: &Remote) -> BTreeSet<String> {
 /// The layout with its description. It adds the folders of the accesses to `allowed`.
 fn layout(options: &Options, remote: &Remote, allowed: &mut BTreeSet<String>) -> Result<(Layout, String), Failure> {
     if let Some(file) = &options.places {
-        return Ok((Layout::Places(operate::places(file)?), format!("the places of {}", file.display())));
+        return Ok((Layout::Places(operate::partitions::places(file)?), format!("the places of {}", file.display())));
     }
     if let Some(proposal) = init::propose(&remote.root)? {
         allowed.extend(proposal.folders);

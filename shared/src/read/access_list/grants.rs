@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::AccessView;
@@ -35,15 +35,11 @@ const READ_GRANTS: &str = sql!(
     WHERE merged.action = {Action::Grant} AND merged.status = {OperationStatus::Merged} ORDER BY merged.operation_id"
 );
 
-/// What the grants before the present one say, the oldest first. An answer omits each member that does not apply.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
+/// What the grants before the present one say, the oldest first.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct EarlierGrants {
-    #[serde(rename = "earlier_approvers", skip_serializing_if = "Vec::is_empty")]
     pub approvers: Vec<String>,
-    #[serde(rename = "earlier_reasons", skip_serializing_if = "Vec::is_empty")]
     pub reasons: Vec<String>,
-    #[serde(rename = "earlier_break_glass", skip_serializing_if = "std::ops::Not::not")]
     pub break_glass: bool,
 }
 

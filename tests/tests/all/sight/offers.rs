@@ -4,7 +4,7 @@ use serde_json::json;
 use shared::read::view::SCAN_MAX;
 use shared::rules::Kind;
 
-use super::{Scene, caller, grant, person};
+use super::{Scene, caller, grant, person, portal};
 
 #[tokio::test]
 async fn the_offers_are_the_open_targets_that_a_caller_may_ask_for() {
@@ -45,6 +45,22 @@ async fn the_offers_are_the_open_targets_that_a_caller_may_ask_for() {
 
     let strict = Scene { api: scene.api.strict(), world: scene.world };
     assert_eq!(strict.listed(&sue, "offers", "search=", "target_key").await, ["DB-Ü", "db-other"]);
+}
+
+#[tokio::test]
+async fn a_review_has_the_owners_and_the_number_of_accesses_of_each_target() {
+    let scene = Scene::new().await;
+    for name in ["ann", "sue"] {
+        scene.asked(&portal(), &grant(name, "db")).await;
+    }
+    scene.merged().await;
+    scene.asked(&portal(), &grant("ned", "db")).await;
+    let offers = scene.get(&person("olivia"), "/offers?view=review").await.body["offers"].clone();
+    assert_eq!(offers.as_array().map(Vec::len), Some(1), "{offers}");
+    assert_eq!(offers[0]["owners"], json!(["Olivia@example.com", "oscar@example.com"]));
+    assert_eq!(offers[0]["access_count"], 2, "a grant that waits is no access");
+    assert_eq!(scene.listed(&person("rita"), "offers", "view=review", "target_key").await, ["db", "wiki"], "shop has only changes");
+    assert!(scene.listed(&person("sue"), "offers", "view=review", "target_key").await.is_empty());
 }
 
 #[tokio::test]

@@ -1,0 +1,77 @@
+// What a change does in the repository: files, keys and values.
+
+import { element, escaped, factList, HIDDEN } from "muster/elements.js";
+
+/** @import { Change, Edit } from "muster/answers.js" */
+
+/** A line of the server that describes one new value. A value with a comma is in quotes. */
+const ONE_VALUE = /^(\S+): (\S+) = ([^,"]*|"(?:[^"\\]|\\.)*")$/;
+/** The members of an edit that an approver reads first. The others follow under their own names. @type {Record<string, string>} */
+const EDIT_WORDS = {
+  set: "Value", unset: "Removes the key", add: "Adds", remove: "Removes", was: "Only if it is now", create: "Creates what is missing",
+};
+
+/** @param {string[]} lines @returns {HTMLElement | null} */
+export function changeList(lines) {
+  return lines.length > 0 ? element("ul", { class: "changes" }, lines.map((line) => element("li", {}, line))) : null;
+}
+
+/** The lines about an access without those that only repeat its person and target. @param {string[]} lines */
+export function ownChanges(lines) {
+  return lines.filter((line) => !line.startsWith("entries of "));
+}
+
+/** @param {string} text */
+function code(text) {
+  return element("code", { class: "value" }, escaped(text, HIDDEN));
+}
+
+/**
+ * @param {string[]} lines the server's description of a change, one line for each file
+ * @returns {[string, HTMLElement | null][]}
+ */
+export function changeFacts(lines) {
+  const [, file, key, value] = (lines.length === 1 && lines[0].match(ONE_VALUE)) || [];
+  return file ? [["File", code(file)], ["Key", code(key)], ["Value", code(value)]] : [["Changes", changeList(lines)]];
+}
+
+/** @param {Edit["at"]} steps @returns {string} such as `containers[name=shop].image` */
+function keyOf(steps = []) {
+  const item = (/** @type {object} */ step) => Object.entries(step).map(([name, value]) => `${name}=${valueOf(value)}`).join(", ");
+  const name = (/** @type {string} */ step) => (/^[^.[\] "]+$/.test(step) ? step : JSON.stringify(step));
+  return steps.map((step) => (typeof step === "string" ? `.${name(step)}` : `[${item(step)}]`)).join("").replace(/^\./, "");
+}
+
+/** A text has quotes if it could be taken for a number, a truth value or a list. @param {unknown} value */
+function valueOf(value) {
+  const isPlain = typeof value === "string" && /^\p{L}\S*$/u.test(value) && !["true", "false", "null"].includes(value);
+  return isPlain ? value : JSON.stringify(value, null, 2);
+}
+
+/** An approver sees every member of the edit. @param {Edit} edit */
+function editFacts({ path, at, ...others }) {
+  const isSwitch = (/** @type {string} */ name) => name === "unset" || name === "create";
+  /** @type {[string, string | HTMLElement][]} */
+  const facts = Object.entries(others).map(([name, value]) =>
+    [EDIT_WORDS[name] ?? name, isSwitch(name) && value === true ? "yes" : code(valueOf(value))]);
+  const key = Boolean(at?.length) && code(keyOf(at));
+  return element("div", { class: "side after" }, factList([["File", code(path)], ["Key", key], ...facts]));
+}
+
+/**
+ * The whole change of a proposal.
+ * @param {Change} change
+ * @param {string[]} lines the server's description
+ */
+export function wholeChange({ edits = [], files = [] }, lines) {
+  const block = (/** @type {string} */ title, /** @type {string | false} */ text) =>
+    element("figure", {}, element("figcaption", {}, title), text !== false && element("pre", {}, escaped(text, HIDDEN)));
+  // A browser reads the number 1.10 as 1.1. The server's description has it as it will be written.
+  const hasOnlyTexts = edits.every((edit) => typeof edit.set === "string");
+  return [
+    ...edits.map(editFacts),
+    ...files.map((file) =>
+      (typeof file.content === "string" ? block(`New content of ${file.path}`, file.content) : block(`Deletes ${file.path}`, false))),
+    !hasOnlyTexts && changeList(lines),
+  ];
+}

@@ -1,0 +1,52 @@
+// One person: accesses, open proposals and requests.
+
+import { accessEnd, accessState, revokeButton } from "muster/accesses.js";
+import { nextPage, withQuery } from "muster/address.js";
+import { read, readSeldom } from "muster/api.js";
+import { element, link, panel, row, rows, screenOf } from "muster/elements.js";
+import { isMe, me, seesAll } from "muster/header.js";
+import { inboxRow } from "muster/proposals.js";
+import { requestRow } from "muster/requests.js";
+import { findRequests } from "muster/search.js";
+import { targetLink } from "muster/titles.js";
+import { attributesInWords, breakGlass } from "muster/words.js";
+
+/** @import { Access } from "muster/answers.js" */
+
+/** Accesses on one page. Each one needs a call for what the caller may do with it. */
+const ACCESSES_A_PAGE = 25;
+const REQUESTS_SHOWN = 10;
+
+/** @param {Access} access */
+async function accessRow(access) {
+  const { subject_id: subject, target_key: target } = access;
+  const offer = access.status === "ACTIVE" ? (await readSeldom("offers", { target, subject })).offers[0] : null;
+  const approvers = access.approvers?.join(", ");
+  return row(targetLink(target), [attributesInWords(access.attributes), accessEnd(access), approvers && `approved by ${approvers}`],
+    access.break_glass && breakGlass(), accessState(access), offer?.may_revoke && revokeButton(access));
+}
+
+/**
+ * @param {string} person
+ * @param {URLSearchParams} query
+ */
+export async function personView(person, query) {
+  const seesWhole = seesAll() || isMe(person);
+  // Only a search finds the requests for all targets of an owner.
+  const filter = { subject: person, search: !seesWhole && me.is_owner ? person : null };
+  const [{ accesses, next_cursor }, { proposals }, found] = await Promise.all([
+    read("accesses", { subject: person, limit: String(ACCESSES_A_PAGE), cursor: query.get("cursor") }),
+    read("proposals", { status: "OPEN", limit: "100" }),
+    findRequests({ ...filter, adopted: "false" }),
+  ]);
+  const open = proposals.filter((one) => one.subject_id.toLowerCase() === person.toLowerCase());
+  const hasMore = found.next_cursor !== null || found.requests.length > REQUESTS_SHOWN;
+  return screenOf(person, null,
+    !seesWhole && element("p", { class: "quiet" }, "You see only what you have requested, and what concerns the targets that you own."),
+    open.length > 0 && panel("Waiting for approval", null, rows(open.map(inboxRow))),
+    element("div", { class: "columns" },
+      panel("Accesses", null, rows(await Promise.all(accesses.map(accessRow)), "No accesses found."),
+        nextPage("More accesses", next_cursor && { cursor: next_cursor })),
+      panel("Requests", hasMore && link(withQuery("#/find", filter), "All requests"),
+        rows(found.requests.slice(0, REQUESTS_SHOWN).map(requestRow), "No requests found."))));
+}

@@ -1,0 +1,83 @@
+// The server's problems and refusals in the words of the page. The server names members of the API; the page names its fields and buttons.
+
+import { sentence } from "muster/words.js";
+
+/** @import { Problem } from "muster/answers.js" */
+
+/** Members of a request, and what the form calls them. @type {[RegExp, string][]} */
+const FIELDS = [
+  [/^attributes\.role has no place .*/, "this target has no roles: send the request without one, or ask an operator to correct the rule"],
+  [/^attributes\.(\S+) has no place .*/, "this target cannot store $1: ask an operator"],
+  [/\battributes\.role\b/g, "the role"],
+  [/\bsubject_id\b/g, "the person"],
+  [/\btarget_key\b/g, "the target"],
+  [/\bexpires_at\b/g, "the end"],
+  [/\bduration_s\b/g, "the length of time"],
+  [/^the query parameter \w+: /, ""],
+  [/^nothing was done, because /, ""],
+];
+
+/** Why an access does not allow the request, by its state. @type {Record<string, string>} */
+const ACCESS_IS = {
+  ACTIVE: "This access exists already. To change it, choose another role or another length of time.",
+  REVOKING: "This access is being removed. Ask again when it has ended.",
+  FAILED: "The removal of this access has failed, and Muster tries it again. Ask again when the access has ended.",
+  APPLYING: "Another request for this access is not merged yet. Wait for it, or withdraw it.",
+  CHANGING: "Another request for this access is not merged yet. Wait for it, or withdraw it.",
+};
+
+/** What happened and what to do, by the problem's type. @type {Record<string, string>} */
+const PROBLEMS = {
+  "already-decided": "You have decided on this request already.",
+  "binding-held": "Muster knows no such access, so there is nothing to remove.",
+  "other-content": "The request differs from the one that you have read. Load the page again, and read it.",
+  "partition-closed": "This target takes no new requests. Ask an operator.",
+  "partition-not-configured": "This target has no repository yet. Ask an operator.",
+  "proposal-ended": "This request has ended already. Load the page again to see how.",
+  "proposal-open": "Another request for this access waits for approval. Wait for the decision, or withdraw that request.",
+  "request-ended": "This request has ended already, so it cannot be withdrawn.",
+  "rules-unconfirmed": "Muster cannot read the rules, so it only removes accesses now. Tell an operator.",
+  "seats-exhausted": "This target has as many accesses as it allows. Wait until one ends, or ask an operator.",
+  "target-closed": "An operator has closed this target for new requests.",
+  "too-many-waiting": "You have too many open requests. Withdraw one, or wait until one has ended.",
+  "try-again": "Another request came at the same time, so nothing was done. Try again.",
+  unavailable: "Muster cannot reach its database. Try again in a moment: it will not do the same thing twice.",
+  "unknown-target": "Muster does not know this target. Check its name, or ask an operator.",
+};
+
+/** The page cannot change a file, so it names the options of the command. @type {[string, string][]} */
+const OPTIONS = [
+  ['send "was": null', "add --was KEY:=null to muster set"],
+  ['send "create"', "add --create to muster set"],
+  ['send "format":', "add --format to muster set:"],
+  ['send "document"', "add --document to muster set,"],
+  ['send "anchors": "all"', "add --anchors to muster set"],
+  ['the same "format"', "the same --format"],
+  ['as "was" says', "as --was says"],
+  ['"set" replaces it only if "was" contains', "it is replaced only if --was gives"],
+  ['"at" selects', "the key selects"],
+];
+
+/** @param {string} text of the server about a request */
+export function withFields(text) {
+  return FIELDS.reduce((worded, [member, field]) => worded.replace(member, field), text);
+}
+
+/** @param {string} message why an edit of a file was refused */
+export function withOptions(message) {
+  return OPTIONS.reduce((worded, [member, option]) => worded.replace(member, option), message);
+}
+
+/**
+ * @param {number} status of the answer
+ * @param {Problem | null} problem
+ * @returns {string}
+ */
+export function problemInWords(status, problem) {
+  const name = problem?.type?.split("/").at(-1) ?? "";
+  const known = ACCESS_IS[problem?.binding?.status ?? ""] ?? PROBLEMS[name];
+  if (known) return known;
+  // `detail` repeats the errors.
+  const texts = problem?.errors?.length ? problem.errors : [problem?.detail ?? problem?.message ?? `Muster answers ${status}.`];
+  return texts.map((text) => sentence(withFields(text))).join(" ");
+}

@@ -1,0 +1,58 @@
+// Why a request, a proposal or a batch is in its state, and what its requester can do.
+
+import { duration, element, linked, outside, time } from "muster/elements.js";
+import { withFields, withOptions } from "muster/problems.js";
+import { sentence } from "muster/words.js";
+
+/** @import { Reasons, Request, Waits } from "muster/answers.js" */
+
+/** The message of these codes only repeats the explanation. */
+const WITHOUT_DETAILS = ["superseded", "adopted"];
+
+/**
+ * The server's sentence for the code, and the details.
+ * @param {Reasons} one
+ * @returns {HTMLElement | null}
+ */
+export function reasonOf(one) {
+  const code = one.code ?? one.fail_code;
+  const message = one.explanation && WITHOUT_DETAILS.includes(code ?? "") ? null : one.message;
+  // A message can begin with the code, and the addresses of the merge request and its pipeline. The merge request has its own link.
+  const [, address, pipeline, rest] = message?.match(/^(?:\w+: )?(\S+?)(?:, pipeline (\S+?))?(?:, (.*))?$/s) ?? [];
+  const isKnown = address && address === one.merge_request?.url && (one.explanation || address === message);
+  const details = (isKnown ? rest : message?.replace(`${code}: `, "")) ?? "";
+  const texts = [one.explanation?.replace(/\bplace(s?)\b/g, "key$1") ?? "", withFields(withOptions(details))].filter(Boolean);
+  const told = [...new Set(texts.map(sentence))];
+  if (told.length === 0 && code && !message) told.push(`Muster gives the code ${code}.`);
+  if (told.length === 0) return null;
+  return element("span", {}, linked(told.join(" ")), isKnown && pipeline ? [" ", outside(pipeline, "Show the pipeline")] : null);
+}
+
+/** @param {Request} request @returns {string | null} */
+export function nextStep({ status, action, withdraw_requested, may_return, may_withdraw }) {
+  const withdrawal = (/** @type {string} */ purpose) => (may_withdraw ? ` To ${purpose}, press Withdraw.` : "");
+  if (status === "REJECTED") return "Correct this, and send the request again.";
+  if (status === "CLOSED" && may_return) {
+    return `If the newer request does not land, Muster sends this value again.${withdrawal("prevent that")}`;
+  }
+  if (status !== "FAILED") return null;
+  if (withdraw_requested) return "Muster closes the request when it has confirmed that its change is not on the branch.";
+  if (action === "revoke") return `The access still exists, and Muster tries again to remove it.${withdrawal("keep the access")}`;
+  const remedy = action === "grant" ? "ask for the access again" : "send a new value";
+  return `Correct this and ${remedy}, which closes this request.${withdrawal("give it up")}`;
+}
+
+/** @param {Waits} waits @returns {HTMLElement | null} nothing if no pause stops the request */
+export function pauseInWords({ paused_by, pause_reason, paused_until }) {
+  if (!paused_by) return null;
+  return element("span", {}, `Paused by ${paused_by}`, paused_until && [" until ", time(paused_until)],
+    pause_reason && [": ", element("q", {}, linked(pause_reason))], ".");
+}
+
+/** @param {Waits} waits */
+export function waitingNotice(waits) {
+  const { position, about_s } = waits;
+  const queue = position && (position === 1 ? " It is next in the queue." : ` It is number ${position} in the queue.`);
+  return element("p", { class: "notice" }, pauseInWords(waits) ?? sentence(waits.reason), queue,
+    about_s !== null && ` It merges in about ${duration(about_s)}.`);
+}

@@ -1,0 +1,95 @@
+//! The query of `GET /requests`, and the requests that it finds for a caller.
+
+use adapters::problem::Problem;
+use lambda_http::Request;
+use shared::ids::{IdPart, OperationId, SubjectId, TargetKey};
+use shared::read::request_search::{self, Scanned};
+use shared::read::requests::{self as read, RequestFilter, RequestView};
+use shared::read::view::{Listed, Page};
+use shared::state::OperationStatus;
+use shared::{Store, StoreError};
+
+use crate::query::Query;
+use crate::sight::{About, Sight};
+
+const KNOWN: [&str; 10] = ["id", "view", "search", "subject", "target", "status", "adopted", "break_glass", "cursor", "limit"];
+
+pub(crate) struct ListQuery {
+    /// With it, the query has no other condition.
+    pub id_part: Option<IdPart>,
+    filter: RequestFilter,
+    /// Only what the caller has sent, and what has the caller as its subject.
+    only_own: bool,
+    /// A part of the subject or the target, folded.
+    search: Option<String>,
+    page: Page<OperationId>,
+}
+
+impl ListQuery {
+    pub fn of(request: &Request) -> Result<Self, Problem> {
+        let mut query = Query::of(request, &KNOWN);
+        let only = |word: &'static str| move |text: &str| if text == word { Ok(()) } else { Err(format!("the only value is {word}")) };
+        let filter = RequestFilter {
+            without_adopted: query.optional("adopted", only("false")).is_some(),
+            only_break_glass: query.optional("break_glass", only("true")).is_some(),
+            scope: None,
+            subject: query.optional("subject", |text| SubjectId::parse(text).map_err(|why| why.to_string())),
+            target: query.optional("target", |text| TargetKey::parse(text).map_err(|why| why.to_string())),
+            status: query.one_of("status", OperationStatus::ALL),
+        };
+        let only_own = query.one_of("view", &["mine", "all"]) == Some("mine");
+        let search = query.optional("search", |text| Ok(edits::folded(text.trim())));
+        let after = query.optional("cursor", |text| OperationId::parse(text).map_err(|why| why.to_string()));
+        let page = Page { after, limit: query.limit() };
+        let id_part = query.id_part();
+        query.end()?;
+        Ok(Self { id_part, filter, only_own, search, page })
+    }
+
+    pub fn limit(&self) -> u32 {
+        self.page.limit
+    }
+
+    pub async fn find(mut self, store: &Store, sight: &Sight<'_>) -> Result<Listed<RequestView>, StoreError> {
+        self.filter.scope = if self.only_own { Some(sight.own_scope()) } else { sight.scope_of_requests(self.filter.target.as_ref()) };
+        if self.filter.only_break_glass {
+            return self.find_break_glass(store, sight).await;
+        }
+        if self.search.is_some() {
+            return request_search::scan(store, &self.page, |one| self.wants_scanned(sight, one)).await;
+        }
+        read::requests(store, &self.filter, &self.page).await
+    }
+
+    /// A scope cannot name all targets of an owner. So all break-glass requests are read, and the page is cut from those that the caller sees.
+    async fn find_break_glass(mut self, store: &Store, sight: &Sight<'_>) -> Result<Listed<RequestView>, StoreError> {
+        if sight.is_owner() {
+            self.filter.scope = None;
+        }
+        let all = Page { after: self.page.after.clone(), limit: read::BREAK_GLASS_MAX };
+        let mut found = read::requests(store, &self.filter, &all).await?.items;
+        found.retain(|one| self.shows(sight, &About::request(one)) && self.has_names(&one.subject_id, &one.target_key));
+        Ok(Listed::cut(found, self.page.limit, |one| one.operation_id.to_string()))
+    }
+
+    fn wants_scanned(&self, sight: &Sight<'_>, one: &Scanned) -> bool {
+        if self.filter.without_adopted && one.is_adopted {
+            return false;
+        }
+        self.filter.status.is_none_or(|status| status == one.status)
+            && self.has_names(&one.subject_id, &one.target_key)
+            && self.shows(sight, &About::scanned(one))
+    }
+
+    fn shows(&self, sight: &Sight<'_>, about: &About<'_>) -> bool {
+        if self.only_own { sight.is_own(about) } else { sight.sees(about) }
+    }
+
+    fn has_names(&self, subject: &SubjectId, target: &TargetKey) -> bool {
+        let subject = subject.folded();
+        let target = target.folded();
+        self.filter.subject.as_ref().is_none_or(|wanted| wanted.folded() == subject)
+            && self.filter.target.as_ref().is_none_or(|wanted| wanted.folded() == target)
+            && self.search.as_deref().is_none_or(|part| subject.contains(part) || target.contains(part))
+    }
+}

@@ -1,0 +1,43 @@
+//! The answers of `GET /sign-in` and `GET /me`.
+
+use serde::{Deserialize, Serialize};
+
+/// The settings with which `muster login` gets a token. A stored session contains them, too.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct SignInSettings {
+    pub issuer: String,
+    pub client_id: String,
+    pub client_secret: Option<String>,
+    pub scope: String,
+    pub audience: Option<String>,
+    /// `access` or `id`.
+    pub token: String,
+    /// The port that the provider requires for the browser's answer.
+    pub port: Option<u16>,
+}
+
+/// The caller, as Muster knows it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Me {
+    /// The principal.
+    pub name: String,
+    pub person: Option<String>,
+    pub is_operator: bool,
+    /// The caller reads everything in at least one partition.
+    pub is_reader: bool,
+    /// At least one rule names the caller as an approver.
+    pub is_owner: bool,
+    pub has_sign_in: bool,
+    /// Sentences about the caller's token and about the rules.
+    pub warnings: Vec<String>,
+    /// Number of proposals that the caller may decide now.
+    pub waiting_for_me: u64,
+}
+
+impl Me {
+    /// The person, or else the principal.
+    pub fn shown_name(&self) -> &str {
+        self.person.as_deref().unwrap_or(&self.name)
+    }
+}
