@@ -52,7 +52,7 @@ proof: ## Run all long checks that have not passed on this code, and record thei
 accept: ## Write the reviewed output that tests compare with the code (plans, locks, tables in docs); ARGS=plans: only one
 	@$(MUSTER) tools nextest
 	@rm -f .muster/accepted.txt
-	@MUSTER_ACCEPT=1 $(MUSTER) with-mysql -- sh -c 'cargo nextest run --workspace --profile accept --no-tests=fail $(ARGS) && cargo nextest run --workspace --profile accept-guarantees'
+	@MUSTER_ACCEPT=1 INSTA_UPDATE=always $(MUSTER) with-mysql -- sh -c 'cargo nextest run --workspace --profile accept --no-tests=fail $(ARGS) && cargo nextest run --workspace --profile accept-guarantees'
 	@cat .muster/accepted.txt 2>/dev/null || echo 'nothing differs'
 
 accept-guarantees:

@@ -95,6 +95,8 @@ class Story:
         page.get_by_role("button", name="Send request").click()
         alert = page.locator("form").get_by_role("alert")
         expect(alert).to_have_text("Another request for this access waits for approval. Wait for the decision, or withdraw that request.")
+        page.goto(f"{self.url}/#/ask/payroll")
+        expect(page.get_by_role("heading", level=1)).to_have_text("Ask for payroll")
         page.get_by_label("How long").select_option("day")
         page.get_by_label("Last day").fill("2001-01-01")
         page.get_by_role("button", name="Send request").click()

@@ -25,13 +25,13 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use client::failure::Kind;
-use commands::{Cli, Command};
+use commands::Command;
 use screen::Screen;
 
 /// Runs one command line, and returns the exit code.
 #[tokio::main]
 pub async fn run(words: Vec<OsString>) -> ExitCode {
-    let cli = match typed::parse::<Cli>(words) {
+    let cli = match typed::parse(words) {
         Ok(cli) => cli,
         Err(error) => {
             let _ = error.print();

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
 use shared::moment::Span;
 use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
@@ -88,11 +87,6 @@ pub fn plain_times(sentence: &str) -> String {
 /// `3 min ago`, for lists; a time in the future by this clock counts as now.
 pub fn since(time: &str) -> String {
     format!("{} ago", ago(seconds_since(time).unwrap_or(0)))
-}
-
-/// As [`since`]; empty for `null`.
-pub fn age(value: &Value) -> String {
-    value.as_str().map(since).unwrap_or_default()
 }
 
 /// Seconds in the largest unit that is precise enough.

@@ -4,19 +4,21 @@ use std::ffi::OsString;
 
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
-use clap::{ArgMatches, Command, CommandFactory, FromArgMatches};
+use clap::{ArgMatches, Command, FromArgMatches};
 use serde_json::{Map, Value};
+
+use crate::commands::{Cli, help};
 
 /// Arguments that may have several lines: a reason, a comment, and settings such as a template or a JSON value.
 const WITH_LINES: [&str; 3] = ["reason", "comment", "settings"];
 
 /// Parses a command line without the white space around its values. A control character inside a value is an error.
-pub fn parse<T: CommandFactory + FromArgMatches>(words: impl IntoIterator<Item = OsString>) -> Result<T, clap::Error> {
-    let mut command = T::command();
+pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<Cli, clap::Error> {
+    let mut command = help::command();
     let matches = command.try_get_matches_from_mut(words.into_iter().map(trimmed_word))?;
     match problem(&command, &matches) {
         Some(problem) => Err(clap::Error::raw(ErrorKind::InvalidValue, format!("{problem}\n"))),
-        None => T::from_arg_matches(&matches),
+        None => Cli::from_arg_matches(&matches),
     }
 }
 
@@ -71,11 +73,9 @@ fn problem(command: &Command, matches: &ArgMatches) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use crate::commands::Cli;
-
     fn parsed(words: &[&str]) -> Result<String, String> {
         let words = std::iter::once(&"muster").chain(words).map(Into::into);
-        super::parse::<Cli>(words).map(|cli| format!("{cli:?}")).map_err(|error| error.to_string())
+        super::parse(words).map(|cli| format!("{cli:?}")).map_err(|error| error.to_string())
     }
 
     #[test]

@@ -3,18 +3,18 @@
 //! The command also calls older and newer servers. So a member that a release lacks has a default, unknown members are ignored, and
 //! states and codes are texts. Times are RFC 3339, in UTC.
 
-pub mod ops;
+pub mod accesses;
 pub mod admissions;
 pub mod batches;
+pub mod caller;
 pub mod holds;
 pub mod named;
+pub mod offers;
+pub mod ops;
 pub mod problems;
 pub mod proposals;
 pub mod requests;
 pub mod values;
-pub mod accesses;
-pub mod caller;
-pub mod offers;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -7,9 +7,9 @@ import { element, escaped, factList, HIDDEN } from "muster/elements.js";
 /** A line of the server that describes one new value. A value with a comma is in quotes. */
 const ONE_VALUE = /^(\S+): (\S+) = ([^,"]*|"(?:[^"\\]|\\.)*")$/;
 /** The members of an edit that an approver reads first. The others follow under their own names. @type {Record<string, string>} */
-const EDIT_WORDS = {
-  set: "Value", unset: "Removes the key", add: "Adds", remove: "Removes", was: "Only if it is now", create: "Creates what is missing",
-};
+const EDIT_WORDS = { set: "Value", unset: "Delete", add: "Add", remove: "Remove", was: "Only if", create: "Create" };
+/** @type {Record<string, string>} */
+const SWITCH_WORDS = { unset: "the key", create: "what is missing" };
 
 /** @param {string[]} lines @returns {HTMLElement | null} */
 export function changeList(lines) {
@@ -28,11 +28,11 @@ function code(text) {
 
 /**
  * @param {string[]} lines the server's description of a change, one line for each file
- * @returns {[string, HTMLElement | null][]}
+ * @returns {[string, string | HTMLElement | null][]}
  */
 export function changeFacts(lines) {
   const [, file, key, value] = (lines.length === 1 && lines[0].match(ONE_VALUE)) || [];
-  return file ? [["File", code(file)], ["Key", code(key)], ["Value", code(value)]] : [["Changes", changeList(lines)]];
+  return file ? [["File", file], ["Key", code(key)], ["Value", code(value)]] : [["Changes", changeList(lines)]];
 }
 
 /** @param {Edit["at"]} steps @returns {string} such as `containers[name=shop].image` */
@@ -50,12 +50,11 @@ function valueOf(value) {
 
 /** An approver sees every member of the edit. @param {Edit} edit */
 function editFacts({ path, at, ...others }) {
-  const isSwitch = (/** @type {string} */ name) => name === "unset" || name === "create";
   /** @type {[string, string | HTMLElement][]} */
   const facts = Object.entries(others).map(([name, value]) =>
-    [EDIT_WORDS[name] ?? name, isSwitch(name) && value === true ? "yes" : code(valueOf(value))]);
+    [EDIT_WORDS[name] ?? name, (value === true && SWITCH_WORDS[name]) || code(valueOf(value))]);
   const key = Boolean(at?.length) && code(keyOf(at));
-  return element("div", { class: "side after" }, factList([["File", code(path)], ["Key", key], ...facts]));
+  return element("div", { class: "side after" }, factList([["File", escaped(path, HIDDEN)], ["Key", key], ...facts]));
 }
 
 /**

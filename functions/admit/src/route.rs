@@ -10,53 +10,82 @@ use crate::caller::Caller;
 use crate::{AdmitState, accesses, batches, decisions, history, holds, me, offers, page};
 use crate::{post_batch, post_request, problems, proposals, requests, sign_in};
 
+/// Makes the list of routes and the function that calls their handlers from the same lines. `{id}` stands for any part of a path.
+macro_rules! routes {
+    (|$state:ident, $caller:ident, $id:ident, $request:ident| $($method:literal $path:literal => $call:expr,)+) => {
+        /// The first route that fits a path counts.
+        const ROUTES: &[(&str, &str)] = &[("GET", PAGE), ("GET", SIGN_IN), $(($method, $path)),+];
+
+        async fn call(route: (&str, &str), $state: &AdmitState, $caller: &Caller, $id: &str, $request: &Request) -> Answered {
+            match route {
+                $(($method, $path) => $call.await,)+
+                (_, path) => Err(problems::no_such_path(path)),
+            }
+        }
+    };
+}
+
+const PAGE: &str = "/";
+const SIGN_IN: &str = "/sign-in";
+
+routes! { |state, caller, id, request|
+    "GET" "/requests" => requests::list(state, caller, request),
+    "POST" "/requests" => post_request::admit(state, caller, request),
+    "POST" "/requests/batch" => post_batch::admit(state, caller, request),
+    "GET" "/requests/{id}" => requests::show(state, caller, id),
+    "DELETE" "/requests/{id}" => requests::withdraw(state, caller, id),
+    "GET" "/proposals" => proposals::list(state, caller, request),
+    "GET" "/proposals/{id}" => proposals::show(state, caller, id),
+    "DELETE" "/proposals/{id}" => proposals::withdraw(state, caller, id),
+    "POST" "/proposals/{id}/decisions" => decisions::decide(state, caller, id, request),
+    "GET" "/holds" => holds::list(state, caller),
+    "DELETE" "/holds/{id}" => holds::release(state, caller, id, request),
+    "GET" "/offers" => offers::list(state, caller, request),
+    "GET" "/me" => me::show(state, caller),
+    "GET" "/accesses" => accesses::list(state, caller, request),
+    "GET" "/batches" => batches::list(state, caller, request),
+    "GET" "/batches/{id}" => batches::show(state, caller, id),
+    "GET" "/status" => batches::status(state, caller),
+    "GET" "/history" => history::show(state, request),
+}
+
 pub(crate) async fn answer_to(state: &AdmitState, request: &Request) -> Answered {
     let path = Some(request.raw_http_path()).filter(|raw| !raw.is_empty()).unwrap_or_else(|| request.uri().path());
-    let parts = checked_parts(request.method(), path)?;
-    let route = (request.method().as_str(), parts.as_slice());
-    let caller = &match route {
+    let method = request.method();
+    match find(method, path)? {
         // These contain no data, so every caller may read them.
-        (_, []) => return Ok(page::page(state.sign_in.as_ref(), false)),
-        (_, ["sign-in"]) => return sign_in::show(state.sign_in.as_ref()),
-        _ => Caller::checked(state, request, matches!(route, ("POST", ["requests", ..]))).await?,
-    };
-    match route {
-        ("POST", ["requests"]) => post_request::admit(state, caller, request).await,
-        ("POST", ["requests", "batch"]) => post_batch::admit(state, caller, request).await,
-        ("GET", ["requests"]) => requests::list(state, caller, request).await,
-        ("GET", ["requests", id]) => requests::show(state, caller, &decoded(id)).await,
-        ("DELETE", ["requests", id]) => requests::withdraw(state, caller, &decoded(id)).await,
-        ("GET", ["proposals"]) => proposals::list(state, caller, request).await,
-        ("GET", ["proposals", id]) => proposals::show(state, caller, &decoded(id)).await,
-        ("DELETE", ["proposals", id]) => proposals::withdraw(state, caller, &decoded(id)).await,
-        ("POST", ["proposals", id, "decisions"]) => decisions::decide(state, caller, &decoded(id), request).await,
-        ("GET", ["holds"]) => holds::list(state, caller).await,
-        ("DELETE", ["holds", id]) => holds::release(state, caller, &decoded(id), request).await,
-        ("GET", ["offers"]) => offers::list(state, caller, request).await,
-        ("GET", ["me"]) => me::show(state, caller).await,
-        ("GET", ["accesses"]) => accesses::list(state, caller, request).await,
-        ("GET", ["batches"]) => batches::list(state, caller, request).await,
-        ("GET", ["batches", id]) => batches::show(state, caller, &decoded(id)).await,
-        ("GET", ["status"]) => batches::status(state, caller).await,
-        ("GET", ["history"]) => history::show(state, request).await,
-        _ => Err(problems::no_such_path(path)),
+        (PAGE, _) => Ok(page::page(state.sign_in.as_ref(), false)),
+        (SIGN_IN, _) => sign_in::show(state.sign_in.as_ref()),
+        (pattern, id) => {
+            let caller = Caller::checked(state, request, method == Method::POST && pattern.starts_with("/requests")).await?;
+            call((method.as_str(), pattern), state, &caller, &id, request).await
+        }
     }
 }
 
-/// The parts of the path, if the API has this path with this method. Every caller may learn that.
-fn checked_parts<'p>(method: &Method, path: &'p str) -> Result<Vec<&'p str>, Problem> {
-    let parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
-    let allowed = match parts[..] {
-        ["requests"] => "GET, POST",
-        ["requests", "batch"] | ["proposals", _, "decisions"] => "POST",
-        ["requests" | "proposals", _] => "GET, DELETE",
-        ["holds", _] => "DELETE",
-        [] | ["proposals" | "holds" | "offers" | "me" | "accesses" | "batches" | "status" | "history" | "sign-in"] | ["batches", _] => {
-            "GET"
+/// The pattern of the path and its id, if the API has this path with this method. Every caller may learn that.
+fn find(method: &Method, path: &str) -> Result<(&'static str, String), Problem> {
+    let fitting = ROUTES.iter().find_map(|(_, pattern)| Some((*pattern, id_in(path, pattern)?)));
+    let (pattern, id) = fitting.ok_or_else(|| problems::no_such_path(path))?;
+    let allowed: Vec<&str> = ROUTES.iter().filter(|(_, other)| *other == pattern).map(|(method, _)| *method).collect();
+    if !allowed.contains(&method.as_str()) {
+        return Err(problems::method_not_allowed(method, path, &allowed.join(", ")));
+    }
+    Ok((pattern, id))
+}
+
+/// `None`: the path does not fit the pattern. The id is empty if the pattern has none.
+fn id_in(path: &str, pattern: &str) -> Option<String> {
+    let [mut given, mut wanted] = [path, pattern].map(|text| text.split('/').filter(|part| !part.is_empty()));
+    let mut id = String::new();
+    loop {
+        match (given.next(), wanted.next()) {
+            (None, None) => return Some(id),
+            (Some(part), Some("{id}")) => id = decoded(part),
+            (part, expected) if part == expected => {}
+            _ => return None,
         }
-        _ => return Err(problems::no_such_path(path)),
-    };
-    if allowed.split(", ").any(|one| one == method.as_str()) { Ok(parts) } else { Err(problems::method_not_allowed(method, path, allowed)) }
+    }
 }
 
 fn decoded(id: &str) -> String {
@@ -71,10 +100,10 @@ mod tests {
 
     #[test]
     fn extra_slashes_do_not_count_and_an_id_is_decoded() {
-        for (path, parts) in
-            [("", vec![]), ("/", vec![]), ("/requests/", vec!["requests"]), ("//requests/a%2Fb", vec!["requests", "a%2Fb"])]
+        for (path, pattern, id) in
+            [("", "/", ""), ("/", "/", ""), ("/requests/", "/requests", ""), ("//requests/a%2Fb", "/requests/{id}", "a/b")]
         {
-            assert_eq!(checked_parts(&Method::GET, path).unwrap(), parts, "{path}");
+            assert_eq!(find(&Method::GET, path).unwrap(), (pattern, id.to_owned()), "{path}");
         }
         assert_eq!(decoded("a%2Fb%20c"), "a/b c");
     }
@@ -91,11 +120,11 @@ mod tests {
             (Method::POST, "/status", "GET"),
             (Method::POST, "/accesses", "GET"),
         ] {
-            let problem = checked_parts(&method, path).unwrap_err();
+            let problem = find(&method, path).unwrap_err();
             assert_eq!((problem.kind.status, problem.to_json()["allow"].as_str()), (405, Some(allow)), "{method} {path}");
         }
         for path in ["/nothing", "/index.html", "/requests/a/b", "/webhooks/gitlab"] {
-            assert_eq!(checked_parts(&Method::GET, path).unwrap_err().kind.status, 404, "{path}");
+            assert_eq!(find(&Method::GET, path).unwrap_err().kind.status, 404, "{path}");
         }
     }
 }

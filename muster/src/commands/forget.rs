@@ -8,7 +8,7 @@ use shared::answers::ops::{Outcome, orders};
 
 use super::operate::agreed;
 use super::operate::send::{Answered, order};
-use super::operate::words::{counted, named_in_rules, result, short};
+use super::operate::words::{counted, named_in_rules, result};
 use super::orders::Signed;
 use crate::client::Client;
 use crate::client::failure::Failure;
@@ -51,7 +51,7 @@ pub async fn forget(client: &Client, forget: Forget, screen: &Screen) -> Result<
         }
         named_in_rules(&found.named_in_rules, screen);
         if !found.kept.is_empty() {
-            let ids: Vec<&str> = found.kept.iter().map(|id| short(id, screen)).collect();
+            let ids: Vec<&str> = found.kept.iter().map(|id| screen.id(id)).collect();
             screen.say(&format!("These grants of other people keep the name until their accesses end: {}", ids.join(", ")));
         }
     });

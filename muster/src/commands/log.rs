@@ -12,7 +12,7 @@ use shared::read::audit_log::PAGE_MAX;
 use shared::state::Action;
 
 use super::operate::send::{Answered, ask};
-use super::operate::words::{counted, short};
+use super::operate::words::counted;
 use crate::client::Client;
 use crate::client::failure::Failure;
 use crate::moment::{past_end, past_start};
@@ -90,6 +90,10 @@ struct Documents {
 }
 
 pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Failure> {
+    let operation_id = match &wanted.request {
+        Some(typed) => Some(super::ids::whole_id(client, typed).await?),
+        None => None,
+    };
     let (of_action, of_request) = match wanted.action {
         Some(asked) if Action::from_name(&asked).is_some() => (Some(ADMIT.to_owned()), Some(asked)),
         other => (other, None),
@@ -103,7 +107,7 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
         of_action,
         of_request,
         partition: wanted.partition,
-        operation_id: wanted.request,
+        operation_id,
         batch_id: wanted.batch,
         limit: None,
         after: None,
@@ -180,7 +184,7 @@ fn row(record: &Record, screen: &Screen) -> [String; 6] {
         None => (record.action.clone(), what),
     };
     let id = match (record.operation_id.as_ref().or(asked.proposal_id.as_ref()), &record.batch_id) {
-        (Some(id), _) => short(id, screen).to_owned(),
+        (Some(id), _) => screen.id(id).to_owned(),
         (None, Some(batch)) => format!("batch {batch}"),
         (None, None) => String::new(),
     };

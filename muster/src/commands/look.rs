@@ -2,8 +2,6 @@
 
 use clap::Args;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use serde_json::Value;
-use shared::answers::Reasons;
 use shared::answers::batches::{BatchAnswer, Member};
 use shared::answers::named::Named;
 use shared::answers::requests::RequestAnswer;
@@ -11,12 +9,12 @@ use shared::decide::route::NO_TARGET;
 use shared::state::{Action, OperationStatus};
 
 use super::ids::{Id, id_or_batch};
-use super::lists::{self, PAGE};
+use super::lists;
 use super::proposals::{self, Found};
 use super::wording::{self, joined};
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
-use crate::moment::{age, at, since};
+use crate::moment::{at, since};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
@@ -228,69 +226,7 @@ fn member_row(one: &Member, batch: &BatchAnswer, screen: &Screen) -> Vec<String>
     ]
 }
 
-/// The person who sent a request or a proposal, or else its caller.
-pub fn requester(one: &Value) -> Option<String> {
-    given(&one["requester"]).or_else(|| given(&one["requested_by"]))
-}
-
-/// The names of a list, separated by commas.
-pub fn names(list: &Value) -> Option<String> {
-    list.as_array()?.iter().map(text).reduce(|all, one| format!("{all}, {one}"))
-}
-
-/// Why a request, a proposal or a batch is in its state.
-pub fn reason(one: &Value) -> Option<String> {
-    Reasons::of(one).explained().map(|reason| if one["action"] == "change" { super::options::of_edits(&reason) } else { reason })
-}
-
-/// Joins several texts to one, such as the changes of a request in each file.
-pub fn lines(texts: &Value) -> Option<String> {
-    let texts: Vec<&str> = texts.as_array()?.iter().filter_map(Value::as_str).collect();
-    (!texts.is_empty()).then(|| texts.join("; "))
-}
-
-/// Entries from as many pages as `limit` needs.
-pub async fn pages(
-    client: &Client,
-    path: &str,
-    list: &str,
-    filters: &[(&'static str, Option<String>)],
-    limit: usize,
-) -> Result<Vec<Value>, Failure> {
-    let mut found = Vec::new();
-    let mut cursor: Option<String> = None;
-    while found.len() < limit {
-        let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();
-        query.push(("limit", (limit - found.len()).min(PAGE).to_string()));
-        query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
-        let page = client.call(Call { query, ..Call::get(path) }).await?;
-        found.extend(page[list].as_array().cloned().unwrap_or_default());
-        match page["next_cursor"].as_str() {
-            Some(next) => cursor = Some(next.to_owned()),
-            None => break,
-        }
-    }
-    Ok(found)
-}
-
 /// One part of a path.
 pub fn encoded(part: &str) -> String {
     utf8_percent_encode(part, NON_ALPHANUMERIC).to_string()
-}
-
-pub fn cells(one: &Value, names: &[&str]) -> Vec<String> {
-    let cell = |name: &str| if name.ends_with("_at") { age(&one[name]) } else { text(&one[name]) };
-    names.iter().map(|name| cell(name)).collect()
-}
-
-pub fn text(value: &Value) -> String {
-    given(value).unwrap_or_default()
-}
-
-pub fn given(value: &Value) -> Option<String> {
-    match value {
-        Value::Null => None,
-        Value::String(text) => Some(text.clone()),
-        other => Some(other.to_string()),
-    }
 }

@@ -6,6 +6,7 @@ mod backup;
 mod branch;
 mod change;
 mod forget;
+pub mod help;
 mod ids;
 mod import;
 mod init;
@@ -27,8 +28,8 @@ mod status;
 mod token;
 mod trial;
 mod watch;
-mod why;
 mod whoami;
+mod why;
 mod withdraw;
 mod wording;
 
@@ -36,7 +37,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
-use clap::{Args, CommandFactory, Parser, Subcommand};
+use clap::{Args, Parser, Subcommand};
 use migrations::{Fence, MigrationError};
 use serde_json::json;
 
@@ -63,12 +64,13 @@ Exit codes:
   4  not found
   5  Muster cannot be reached, or cannot answer now
   6  --timeout has passed
-  7  the job is late: a higher --sequence, or a later change, has its place
-  8  the place is held";
+  7  the job is late: a higher --sequence, or a later change, has set its key
+  8  the key is held
+130  Ctrl-C has ended a wait; the request goes on";
 
 /// Request accesses and changes, operate Muster, and run its server
 #[derive(Debug, Parser)]
-#[command(name = "muster", version = env!("BUILT_VERSION"), after_help = EXIT_CODES, max_term_width = 100)]
+#[command(name = "muster", version = env!("BUILT_VERSION"), after_long_help = EXIT_CODES, max_term_width = 100)]
 pub struct Cli {
     #[command(flatten)]
     pub connection: Connection,
@@ -83,15 +85,15 @@ pub struct Cli {
 pub enum Command {
     /// Prepare Muster for the repository of this checkout
     Setup(setup::Setup),
-    /// Run Muster: the API, rounds, sweeps and settlements in one process
+    /// Run the server, or a demo
     Serve(ServeOptions),
-    /// Find the accesses in a checkout of your repository, and propose places and first rules
+    /// Find the lists of people in this checkout, and propose first rules
     Init(init::Init),
     /// Copy the data and the settings of `muster setup`, also while the server runs
     Backup(backup::Backup),
     /// Update a database to the schema of this version
     Migrate(MigrateOptions),
-    /// Make an API token, and its entry for the configuration of `muster serve`
+    /// Make an API token for a job or a program
     Token(token::TokenOptions),
     /// Print the completion script for a shell
     Completions { shell: clap_complete::Shell },
@@ -110,7 +112,7 @@ pub enum Command {
     Get(change::Get),
     /// Ask for the changes of the files in your Git working tree
     Submit(change::Submit),
-    /// Check, show and switch the rules that say who may ask for what, and who approves
+    /// Check, show and switch the rules: who may ask for what, and who approves
     #[command(subcommand)]
     Rules(rules::Rules),
     #[command(flatten)]
@@ -135,9 +137,9 @@ pub enum ClientCommand {
     Watch(watch::Watch),
     /// Withdraw a request or a proposal
     Withdraw(withdraw::Withdraw),
-    /// List the places that `set --hold` holds against jobs
+    /// List the keys that `set --hold` holds against jobs
     Holds,
-    /// End a hold, so that jobs can change its places again
+    /// End a hold, so that jobs can change its keys again
     Release(change::Release),
     /// List the proposals that wait for your decision
     Inbox(proposals::Inbox),
@@ -159,9 +161,9 @@ pub enum ClientCommand {
     Plan(orders::Plan),
     /// Explain why a request, a proposal or a batch waits, and what happens next
     Why(why::Why),
-    /// Operators: stop the rounds of a partition; its active batch is still settled
+    /// Operators: open no new merge requests; a running one can still merge
     Pause(orders::Pause),
-    /// Operators: end the pause of a partition
+    /// Operators: end a pause
     Resume(orders::Resume),
     /// Operators: continue a BLOCKED batch
     Unblock(orders::OnBatch),
@@ -179,13 +181,13 @@ pub enum ClientCommand {
     Adopt(branch::Adopt),
     /// Operators: compare the accesses with the target branch
     Drift(branch::Place),
-    /// Operators: lock a person out, end all their accesses, and confirm it on the target branches
+    /// Operators: lock a person out, and remove all their accesses
     Offboard(offboard::Offboard),
     /// Operators: let a person use Muster again after offboard
     Unlock(orders::Unlock),
-    /// Operators: give a person another account of the sign-in service, or an account another person
+    /// Operators: change the sign-in account of a person
     Bind(orders::Bind),
-    /// Operators: replace the name of a person who has left by a pseudonym, in all tables
+    /// Operators: replace the name of a person who has left by a pseudonym
     Forget(forget::Forget),
     /// Operators: check the database, the queues and the forge, and find stalled work
     Doctor(trial::Trial),
@@ -271,14 +273,14 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
 
 pub fn completions(shell: clap_complete::Shell) -> Result<ExitCode> {
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), "muster", &mut script);
+    clap_complete::generate(shell, &mut help::command(), "muster", &mut script);
     put(&String::from_utf8_lossy(&script));
     Ok(ExitCode::SUCCESS)
 }
 
 pub fn manual(folder: &Path) -> Result<ExitCode> {
     std::fs::create_dir_all(folder).with_context(|| format!("cannot create the folder {}", folder.display()))?;
-    clap_mangen::generate_to(Cli::command(), folder).with_context(|| format!("cannot write into {}", folder.display()))?;
+    clap_mangen::generate_to(help::command(), folder).with_context(|| format!("cannot write into {}", folder.display()))?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -306,7 +308,7 @@ pub async fn migrate(options: MigrateOptions, screen: &Screen) -> Result<ExitCod
         migrations::grant_to_server(&options.database, &authorities, user).await?;
         screen.say(&format!("{user} has the rights that `muster serve` needs"));
     }
-    let mut answer = json!({ "applied": applied });
+    let mut fence = None;
     if options.fence || options.fence_all || options.no_fence {
         let wanted = if options.no_fence { Fence::Off } else { Fence::On };
         migrations::set_fence(&options.database, &authorities, wanted).await?;
@@ -314,8 +316,12 @@ pub async fn migrate(options: MigrateOptions, screen: &Screen) -> Result<ExitCod
             Fence::On => "the database has the fence: it refuses the requests, approvals and rounds of releases before 2a794981",
             Fence::Off => "the database has no fence: an older Muster can admit requests, and it ignores all rules",
         });
-        answer["fence"] = (wanted == Fence::On).into();
+        fence = Some(wanted == Fence::On);
     }
+    let answer = match fence {
+        Some(fence) => json!({ "applied": applied, "fence": fence }),
+        None => json!({ "applied": applied }),
+    };
     screen.answer(&answer, |_| {});
     Ok(ExitCode::SUCCESS)
 }

@@ -9,7 +9,7 @@ use shared::answers::ops::persons::{Entry, Lockout, Mention, OffboardAnswer, Off
 use shared::answers::ops::{Outcome, orders};
 
 use super::operate::send::Answered;
-use super::operate::words::{counted, ended_proposals, form, named_in_rules, sentences, short};
+use super::operate::words::{counted, ended_proposals, form, named_in_rules, sentences};
 use super::orders::Signed;
 use super::paged::{InParts, Retries, all_parts, join};
 use super::watch;
@@ -160,7 +160,7 @@ fn show_ended(ended: &[Value], screen: &Screen) {
     let row = |request: &Value| {
         let Ended { operation_id, status, target_key, code, message } = Ended::deserialize(request).unwrap_or_default();
         let reason = shared::codes::explained(code.as_deref(), message.as_deref()).unwrap_or_default();
-        [short(&operation_id, screen).to_owned(), status, target_key, reason]
+        [screen.id(&operation_id).to_owned(), status, target_key, reason]
     };
     if !ended.is_empty() {
         screen.table(&["REQUEST", "STATUS", "TARGET", ""], ended.iter().map(row));
@@ -170,7 +170,7 @@ fn show_ended(ended: &[Value], screen: &Screen) {
 fn show(answer: &OffboardAnswer, screen: &Screen) {
     let found = &answer.more;
     let row = |revoke: &Revoke| {
-        let id = short(revoke.operation_id.as_deref().unwrap_or_default(), screen);
+        let id = screen.id(revoke.operation_id.as_deref().unwrap_or_default());
         [revoke.partition.clone(), revoke.target_key.clone(), id.to_owned()]
     };
     if !found.requests.is_empty() {

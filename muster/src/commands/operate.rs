@@ -13,10 +13,7 @@ pub mod words;
 
 use std::io::{BufRead, IsTerminal, Write};
 
-use serde_json::{Map, Value, json};
-
 use crate::client::failure::{Failure, Kind};
-use crate::screen::Screen;
 pub use batches::{accept, end, recover, reopen, unblock};
 pub use checks::{audit, doctor};
 pub use partitions::partition;
@@ -26,21 +23,6 @@ pub use rounds::{plan, round};
 pub use targets::target;
 
 type Done = Result<(), Failure>;
-
-/// An event for the function `ops`.
-pub(super) fn event(action: &str, members: &[(&str, Value)]) -> Map<String, Value> {
-    object(&[&[("action", json!(action))][..], members].concat())
-}
-
-/// Leaves out the members that have no value.
-pub(super) fn object(members: &[(&str, Value)]) -> Map<String, Value> {
-    members.iter().filter(|(_, value)| !value.is_null()).map(|(name, value)| ((*name).to_owned(), value.clone())).collect()
-}
-
-/// A member that is sent only if it is true.
-pub(super) fn flag(is_set: bool) -> Value {
-    json!(is_set.then_some(true))
-}
 
 /// Asks the person at the terminal, and waits for a yes.
 pub(super) async fn agreed(what: &str, question: impl AsyncFnOnce() -> Result<String, Failure>) -> Done {

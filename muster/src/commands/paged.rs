@@ -5,7 +5,6 @@ use std::hash::Hash;
 use std::time::Duration;
 
 use serde::Deserialize;
-use serde_json::Value;
 use shared::answers::ops::Refusal;
 use shared::answers::ops::orders::Order;
 
@@ -107,8 +106,4 @@ pub fn join<T: Eq + Hash>(earlier: Vec<T>, list: &mut Vec<T>) {
     let seen: HashSet<&T> = earlier.iter().collect();
     list.retain(|item| !seen.contains(item));
     list.splice(..0, earlier);
-}
-
-pub fn items(list: &Value) -> &[Value] {
-    list.as_array().map_or(&[], Vec::as_slice)
 }

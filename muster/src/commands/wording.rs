@@ -37,10 +37,7 @@ pub fn joined(texts: &[String], between: &str) -> Option<String> {
     (!texts.is_empty()).then(|| texts.join(between))
 }
 
-/// `1 row`, `2 rows`.
-pub fn counted(count: usize, thing: &str) -> String {
-    if count == 1 { format!("1 {thing}") } else { format!("{count} {thing}s") }
-}
+pub use super::operate::words::counted;
 
 /// A code and its message, in the words and with the options of the command.
 pub fn cause(action: &Named<Action>, code: Option<&str>, message: Option<&str>) -> Option<String> {

@@ -5,12 +5,15 @@ use std::time::{Duration, Instant};
 
 use adapters::forge::ForgeKind;
 use anyhow::{Context, Result, ensure};
+use serde::Deserialize;
 use serde_json::json;
 use servers::gitea::{FORBIDDEN_ROLE, User};
 use servers::mysql;
 use servers::places;
 use servers::sample::{self, PROJECT, SampleForge, TARGET_BRANCH};
 use servers::samples::Story;
+use shared::answers::ops::Outcome;
+use shared::answers::ops::partitions::SetPartitionAnswer;
 
 use super::Server;
 use super::sign_in::{Claims, LOCAL_CALLER};
@@ -120,7 +123,8 @@ impl Demo {
         });
         let answer = ops::handle(&server.background.relay(), partition, Instant::now() + super::background::INVOCATION).await;
         let answer = answer.map_err(|error| anyhow::anyhow!("cannot create the demo's partition: {error}"))?;
-        ensure!(answer["outcome"] == "done" || answer["outcome"] == "already", "the demo's partition was refused: {answer}");
+        let outcome = SetPartitionAnswer::deserialize(&answer).map(|typed| typed.outcome);
+        ensure!(matches!(outcome, Ok(Outcome::Done | Outcome::Already)), "the demo's partition was refused: {answer}");
         Ok(())
     }
 

@@ -1,5 +1,6 @@
 //! Holds every command to what docs/reference/CLI.md says about all commands.
 
+use crate::examples::listed;
 use crate::running::{muster, run};
 
 /// Commands that call no server.
@@ -16,14 +17,6 @@ fn options(text: &str) -> impl Iterator<Item = &str> {
     words.filter(|word| word.strip_prefix("--").is_some_and(|name| name.starts_with(|one: char| one.is_ascii_lowercase())))
 }
 
-/// The names and descriptions of the commands in a help text.
-fn listed(help: &str) -> Vec<(&str, &str)> {
-    let list = help.split("Commands:\n").nth(1).and_then(|rest| rest.split("\n\n").next()).unwrap_or_default();
-    // The second line of a long description is indented deeper.
-    let lines = list.lines().filter_map(|line| line.strip_prefix("  ")).filter(|line| !line.starts_with(' '));
-    lines.filter_map(|line| line.split_once(' ')).filter(|(name, _)| *name != "help").collect()
-}
-
 #[tokio::test]
 async fn every_command_keeps_the_promises_of_the_manual() {
     let manual = std::fs::read_to_string(local::places::checkout().join("docs/reference/CLI.md")).expect("the manual");
@@ -32,8 +25,7 @@ async fn every_command_keeps_the_promises_of_the_manual() {
     held.bind(([127, 0, 0, 1], 0).into()).expect("a port");
     let url = format!("http://{}", held.local_addr().expect("its address"));
     let help = run(muster(&["--help"])).await.out;
-    let mut open: Vec<(String, bool)> =
-        listed(&help).iter().map(|(name, about)| ((*name).to_owned(), about.contains("Operators:"))).collect();
+    let mut open: Vec<(String, bool)> = listed(&help).iter().map(|name| ((*name).to_owned(), false)).collect();
     assert!(open.len() > 20, "{help}");
     let folder = tempfile::tempdir().expect("a folder");
     let sheet = folder.path().join("changes.csv");
@@ -46,9 +38,8 @@ async fn every_command_keeps_the_promises_of_the_manual() {
         );
         let mut words: Vec<&str> = name.split(' ').collect();
         let help = run(muster(&[&words[..], &["--help"]].concat())).await.out;
-        open.extend(
-            listed(&help).iter().map(|(below, about)| (format!("{name} {below}"), is_for_operators || about.contains("Operators:"))),
-        );
+        let is_for_operators = is_for_operators || help.starts_with("Operators:");
+        open.extend(listed(&help).iter().map(|below| (format!("{name} {below}"), is_for_operators)));
         all_help += &help;
         // A row of the manual that describes only this command names only options of this command.
         let row = manual.lines().find(|line| [format!("| `{name} "), format!("| `{name}`")].iter().any(|start| line.starts_with(start)));

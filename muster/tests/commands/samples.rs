@@ -6,8 +6,9 @@ use muster_tests::World;
 use muster_tests::deadline::until;
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use tokio::process::Command;
 
-use crate::running::{Server, muster, run};
+use crate::running::{Server, command_of, muster, run};
 
 /// The samples take several seconds, and each look costs a call.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
@@ -16,7 +17,8 @@ pub struct Demo {
     pub server: Server,
     /// What the demo has printed after its address.
     printed: Vec<String>,
-    _cache: TempDir,
+    /// It has the demo's files, and a checkout of its repository.
+    cache: TempDir,
 }
 
 impl Demo {
@@ -33,19 +35,48 @@ impl Demo {
         while printed.last().is_none_or(|line| !line.starts_with("Press Ctrl-C")) {
             printed.push(server.next_line().await);
         }
-        Self { server, printed, _cache: cache }
+        let demo = Self { server, printed, cache };
+        let mut clone = Command::new("git");
+        clone.args(["clone", "--quiet", demo.repository()]).arg(demo.cache.path().join("checkout"));
+        assert_eq!(run(clone).await.code, Some(0));
+        demo
     }
 
-    async fn get(&self, person: &str, path: &str) -> Value {
+    /// A script in the checkout, whose `muster` calls this demo.
+    pub fn shell(&self, script: &str) -> Command {
+        let programs = std::path::Path::new(env!("CARGO_BIN_EXE_muster")).parent().expect("a folder");
+        let mut shell = command_of("/bin/sh", &["-ec", script]);
+        shell.env("PATH", format!("{}:{}", programs.display(), local::environment::variable("PATH").unwrap_or_default()));
+        shell.env("MUSTER_URL", &self.server.url).current_dir(self.cache.path().join("checkout"));
+        shell
+    }
+
+    /// Waits until all requests have ended, and returns them.
+    pub async fn until_idle(&self) -> Vec<Value> {
+        until("the end of all requests", async || {
+            let all = self.get("olga", "requests?adopted=false").await["requests"].as_array().expect("a list").clone();
+            if all.iter().all(|one| one["status"] != "WAITING" && one["status"] != "IN_BATCH") {
+                return Some(all);
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+            None
+        })
+        .await
+    }
+
+    fn repository(&self) -> &str {
+        self.printed.iter().find_map(|line| line.strip_prefix("  Muster merges requests into ")).expect("a folder")
+    }
+
+    pub async fn get(&self, person: &str, path: &str) -> Value {
         let asked = reqwest::Client::new().get(format!("{}/{path}", self.server.url)).bearer_auth(format!("{person}@example.com"));
         asked.send().await.expect("an answer").json().await.expect("JSON")
     }
 
     /// A file on the target branch.
     async fn file(&self, path: &str) -> String {
-        let repository = self.printed.iter().find_map(|line| line.strip_prefix("  Muster merges requests into ")).expect("a folder");
-        let mut git = tokio::process::Command::new("git");
-        git.args(["--git-dir", repository, "show", &format!("main:{path}")]);
+        let mut git = Command::new("git");
+        git.args(["--git-dir", self.repository(), "show", &format!("main:{path}")]);
         run(git).await.out
     }
 }
@@ -54,12 +85,7 @@ impl Demo {
 async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
     let world = World::empty().await;
     let demo = Demo::start(&world).await;
-    let requests = until("the end of all sample requests", async || {
-        tokio::time::sleep(LOOK_EVERY).await;
-        let all = demo.get("olga", "requests?adopted=false").await["requests"].as_array().expect("a list").clone();
-        all.iter().all(|one| one["status"] != "WAITING" && one["status"] != "IN_BATCH").then_some(all)
-    })
-    .await;
+    let requests = demo.until_idle().await;
     let (merged, others): (Vec<_>, Vec<_>) = requests.iter().partition(|one| one["status"] == "MERGED");
     assert_eq!((merged.len(), others.len()), (9, 1), "{others:#?}");
 

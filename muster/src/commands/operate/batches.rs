@@ -7,7 +7,7 @@ use shared::answers::ops::{Outcome, orders};
 use shared::state::{BatchStatus, OperationStatus};
 
 use super::send::order;
-use super::words::{beside_list, counted, form, result, short};
+use super::words::{beside_list, counted, form, result};
 use super::{Done, agreed};
 use crate::client::{Call, Client};
 use crate::commands::ids::whole_id;
@@ -116,8 +116,8 @@ fn show_reopened(Reopened { outcome, requests }: &Reopened, batch: &str, screen:
     beside_list(&result(*outcome, done, format!("try to reopen {which}."), format!("No request of batch {batch} was reopened.")), screen);
     if screen.is_terminal() {
         let row = |one: &ReopenedRequest| match one {
-            ReopenedRequest::Tried { rejected, outcome, .. } => [short(rejected, screen).to_owned(), outcome.clone()],
-            ReopenedRequest::Listed(request) => [short(&request.operation_id, screen).to_owned(), request.status.clone()],
+            ReopenedRequest::Tried { rejected, outcome, .. } => [screen.id(rejected).to_owned(), outcome.clone()],
+            ReopenedRequest::Listed(request) => [screen.id(&request.operation_id).to_owned(), request.status.clone()],
         };
         return screen.table(&["REQUEST", "STATE"], requests.iter().map(row));
     }
@@ -132,9 +132,10 @@ fn show_reopened(Reopened { outcome, requests }: &Reopened, batch: &str, screen:
 
 pub async fn recover(client: &Client, recover: Recover, screen: &Screen) -> Done {
     let to = recover.to.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default();
-    let answered = order(client, &orders::Recover { operation_id: whole_id(client, &recover.operation_id).await?, to }, &recover.signed).await?;
+    let answered =
+        order(client, &orders::Recover { operation_id: whole_id(client, &recover.operation_id).await?, to }, &recover.signed).await?;
     answered.print(screen, |answer, screen| {
-        let id = short(answer.after.as_ref().map_or(&recover.operation_id, |after| &after.operation_id), screen);
+        let id = screen.id(answer.after.as_ref().map_or(&recover.operation_id, |after| &after.operation_id));
         let (state, would) = match recover.to {
             To::Waiting => ("waits for the next round", format!("let request {id} wait again.")),
             To::Closed => ("is closed", format!("close request {id}.")),

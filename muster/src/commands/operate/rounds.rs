@@ -6,7 +6,7 @@ use shared::ids::PartitionKey;
 
 use super::Done;
 use super::send::ask;
-use super::words::{counted, form, partition_option, short};
+use super::words::{counted, form, partition_option};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::orders::{Plan, Round};
@@ -76,7 +76,7 @@ fn show_plan(plan: &PlanView, screen: &Screen) {
         screen.table(&["REQUEST", "FILES", "BYTES", "WAITED (S)"], plan.members.iter().map(row));
     } else if !plan.members.is_empty() {
         let row = |one: &PlannedRequest| {
-            [short(&one.operation_id, screen).to_owned(), ago(one.waited_s.max(0).unsigned_abs()), one.changes.join("; ")]
+            [screen.id(&one.operation_id).to_owned(), ago(one.waited_s.max(0).unsigned_abs()), one.changes.join("; ")]
         };
         screen.table(&["REQUEST", "WAITED", "ASKS FOR"], plan.members.iter().map(row));
     }
@@ -118,6 +118,6 @@ fn show_files(files: &PlannedFiles, screen: &Screen) {
         }
     }
     for one in &files.rejected {
-        screen.say(&format!("The round would reject {}: {}", short(&one.operation_id, screen), one.reason));
+        screen.say(&format!("The round would reject {}: {}", screen.id(&one.operation_id), one.reason));
     }
 }

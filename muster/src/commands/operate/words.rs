@@ -4,9 +4,6 @@ use shared::answers::ops::Outcome;
 
 use crate::screen::Screen;
 
-/// Characters of an id that a terminal shows.
-const SHORT_ID: usize = 8;
-
 /// `1 request`, `2 accesses`
 pub fn counted(count: usize, noun: &str) -> String {
     match noun.strip_suffix('y') {
@@ -30,11 +27,6 @@ pub fn quoted(names: &[String]) -> String {
 /// The option that names this partition, with a blank before it. The partition `default` needs none.
 pub fn partition_option(partition: &str) -> String {
     if partition == "default" { String::new() } else { format!(" --partition {partition}") }
-}
-
-/// The end of an id on a terminal, and all of it elsewhere.
-pub fn short<'i>(id: &'i str, screen: &Screen) -> &'i str {
-    if screen.is_terminal() { id.get(id.len().saturating_sub(SHORT_ID)..).unwrap_or(id) } else { id }
 }
 
 /// `2027-01-31 18:00 UTC`, from a time of the API.
@@ -62,7 +54,7 @@ pub fn beside_list(sentence: &str, screen: &Screen) {
 }
 
 pub fn ended_proposals(ids: &[String], screen: &Screen) {
-    ids.iter().for_each(|id| screen.say(&format!("The open proposal {} has ended.", short(id, screen))));
+    ids.iter().for_each(|id| screen.say(&format!("The open proposal {} has ended.", screen.id(id))));
 }
 
 /// Warns that the rules of these partitions still name a person.

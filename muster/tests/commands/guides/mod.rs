@@ -1,5 +1,6 @@
 //! Runs the commands of the guides in docs/guides as they are written.
 
+mod on_demo;
 mod reader;
 
 use std::time::Duration;
@@ -35,7 +36,7 @@ impl Reader {
 async fn the_guide_to_access_works() {
     let mut reader = Reader::of("ACCESS.md", World::empty().await).await;
     reader.follow_up_to("Forget a person").await;
-    assert_eq!(reader.journey.file_on_main("teams/billing.yaml").as_deref(), Some("members:\n  - ben@example.com"));
+    assert_eq!(reader.journey.file_on_main("teams/billing-db.yaml").as_deref(), Some("members:\n  ben@example.com: reader"));
     // The six minutes after the merge pass.
     let world = &reader.journey.world;
     until("the last effect", async || {
@@ -49,30 +50,27 @@ async fn the_guide_to_access_works() {
 
 #[tokio::test]
 async fn the_guide_to_deploy_jobs_works_and_a_late_job_changes_nothing() {
-    let mut reader = Reader::of("DEPLOY_JOBS.md", World::new().await).await;
-    let build = |number| {
-        vec![("CI_COMMIT_SHORT_SHA", "12345e67"), ("CI_PIPELINE_IID", number), ("GITHUB_SHA", "abc"), ("GITHUB_RUN_NUMBER", number)]
-    };
+    let world = World::new().await;
+    world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["apps/"]'"#, ()).await;
+    let mut reader = Reader::of("DEPLOY_JOBS.md", world).await;
+    let build = |number| vec![("COMMIT", "abc"), ("BUILD_NUMBER", number)];
     reader.variables = build("8");
     let ran = reader.follow_up_to("In an incident").await;
-    let file = |reader: &Reader| reader.journey.file_on_main("apps/production/shop.yaml").expect("the file").replace('"', "");
-    let jobs = ["$CI_PIPELINE_IID", "$GITHUB_RUN_NUMBER"].map(|name| &ran.iter().find(|(job, _)| job.contains(name)).expect("the job").0);
+    let file = |reader: &Reader| reader.journey.file_on_main("apps/shop.yaml").expect("the file").replace('"', "");
+    let (job, _) = ran.iter().find(|(job, _)| job.contains("$BUILD_NUMBER")).expect("the job");
     // The workflow was renamed.
     reader.variables = build("1");
-    for job in jobs {
-        let late = reader.shell(job).await;
-        assert!(late.code == Some(7) && late.err.contains("this job is late") && late.err.contains("already has 8"), "{late:?}");
-    }
+    assert_eq!(reader.shell(job).await.code, Some(7));
     assert!(file(&reader).contains("tag: abc "));
     reader.follow_up_to("After the incident").await;
     reader.variables = build("9");
-    assert_eq!(reader.shell(jobs[1]).await.code, Some(8));
+    assert_eq!(reader.shell(job).await.code, Some(8));
     reader.follow_to_the_end().await;
     reader.variables = build("8");
-    assert_eq!(reader.shell(jobs[1]).await.code, Some(7));
+    assert_eq!(reader.shell(job).await.code, Some(7));
     assert!(file(&reader).contains("tag: v41 "));
     reader.variables = build("9");
-    assert_eq!(reader.shell(jobs[1]).await.code, Some(0));
+    assert_eq!(reader.shell(job).await.code, Some(0));
 }
 
 #[tokio::test]

@@ -15,8 +15,8 @@ use tokio::process::Command;
 
 use crate::running::{Done, Server, run};
 
-struct Block {
-    heading: String,
+pub struct Block {
+    pub heading: String,
     language: String,
     text: String,
 }
@@ -30,7 +30,15 @@ pub struct Reader {
     blocks: VecDeque<Block>,
 }
 
-fn blocks(guide: &str) -> VecDeque<Block> {
+impl Block {
+    pub fn commands(&self) -> Vec<String> {
+        let text = self.text.replace("\\\n", " ");
+        text.lines().filter(|line| self.language == "sh" || line.starts_with("muster ")).map(str::to_owned).collect()
+    }
+}
+
+pub fn blocks_of(guide: &str) -> VecDeque<Block> {
+    let guide = std::fs::read_to_string(local::places::checkout().join("docs/guides").join(guide)).expect("the guide");
     let (mut blocks, mut heading) = (VecDeque::new(), "");
     let parts: Vec<&str> = guide.split("```").collect();
     for pair in parts.chunks_exact(2) {
@@ -42,7 +50,7 @@ fn blocks(guide: &str) -> VecDeque<Block> {
 }
 
 /// The database of the tests does not flush its log, which `doctor` reports.
-fn has_succeeded(done: &Done) -> bool {
+pub fn has_succeeded(done: &Done) -> bool {
     let wrong: Vec<&str> = done.out.lines().filter_map(|line| line.strip_prefix("wrong\t")?.split('\t').next()).collect();
     done.code == Some(0) || (done.code == Some(1) && wrong == ["server.durable"])
 }
@@ -50,8 +58,7 @@ fn has_succeeded(done: &Done) -> bool {
 impl Reader {
     /// Starts a server on this database, with a repository that has the guide's files.
     pub async fn of(guide: &str, world: World) -> Self {
-        let guide = std::fs::read_to_string(local::places::checkout().join("docs/guides").join(guide)).expect("the guide");
-        let blocks = blocks(&guide);
+        let blocks = blocks_of(guide);
         let journey = Journey::with_world(world).await;
         for block in blocks.iter().filter(|block| block.language != "sh") {
             if let Some((path, content)) = block.text.strip_prefix("# ").and_then(|rest| rest.split_once('\n')) {
@@ -79,22 +86,19 @@ impl Reader {
     /// Returns each script that ran, with its result.
     async fn follow(&mut self, count: usize) -> Vec<(String, Done)> {
         let mut results = Vec::new();
-        for Block { heading, language, text } in self.blocks.drain(..count).collect::<Vec<_>>() {
+        for block in self.blocks.drain(..count).collect::<Vec<_>>() {
+            let Block { heading, language, text } = &block;
             if language == "yaml" {
-                serde_yaml_ng::from_str::<serde_json::Value>(&text).unwrap_or_else(|why| panic!("{heading}: {why}"));
+                serde_yaml_ng::from_str::<serde_json::Value>(text).unwrap_or_else(|why| panic!("{heading}: {why}"));
             } else if language == "diff" {
                 let landed = self.journey.forge.git(&["diff", "main~", "main"]).expect("a diff");
                 assert!(text.lines().all(|line| landed.lines().any(|one| one == line)), "{heading}: {text} is not in {landed}");
             }
-            let of_jobs = text.lines().map(|line| line.trim_start_matches([' ', '-'])).filter(|line| line.starts_with("muster "));
-            let scripts: Vec<&str> = if language == "sh" { vec![&text] } else { of_jobs.collect() };
-            for script in scripts {
-                // One command at a time, because it may name the request of the command before it.
-                for command in script.replace("\\\n", " ").lines() {
-                    let done = self.shell(command).await;
-                    assert!(has_succeeded(&done), "{heading}: {command}: {done:?}");
-                    results.push((command.to_owned(), done));
-                }
+            // One command at a time, because it may name the request of the command before it.
+            for command in block.commands() {
+                let done = self.shell(&command).await;
+                assert!(has_succeeded(&done), "{heading}: {command}: {done:?}");
+                results.push((command, done));
             }
         }
         results

@@ -44,7 +44,7 @@ fn variables(template: &Value) -> BTreeSet<String> {
 }
 
 pub fn of_a_deployment(template: &Value) -> Vec<String> {
-    let rows = rows("## Settings of a deployment");
+    let rows = ["## Settings of a deployment", "## Settings of AWS", "## Settings of popular targets"].map(rows).concat();
     let parameters = template["Parameters"].as_object().expect("there are parameters");
     let mut breaches = documents::differences(DOCUMENT, "variable", &column(&rows, 0), &variables(template));
     breaches.extend(documents::differences(DOCUMENT, "parameter", &column(&rows, 1), &parameters.keys().cloned().collect()));
