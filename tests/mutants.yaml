@@ -1036,8 +1036,8 @@
 
 - id: R-who-break-glass-sight
   what: "an owner lists only the emergencies of their targets"
-  file: functions/admit/src/requests.rs
-  text: "sight.sees(&About::request(one))"
+  file: functions/admit/src/request_list.rs
+  text: "self.shows(sight, &About::request(one))"
   replacement: "true"
   killers: [who::grants::the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_anew]
 

@@ -54,8 +54,8 @@ def main(muster: str) -> None:
         # The new system needs this machine's way to the network.
         for path in ("etc/hosts", "etc/resolv.conf", "etc/ssl/certs/ca-certificates.crt"):
             shutil.copy(f"/{path}", system / path)
-        proxies = [line for line in output("apt-config", "dump").splitlines() if "::proxy" in line.lower()]
-        (system / "etc/apt/apt.conf.d/proxy").write_text("\n".join(proxies) + "\n")
+        settings = output("apt-config", "dump", "--no-empty", "Acquire::http", "Acquire::https", "Acquire::Check-Valid-Until")
+        (system / "etc/apt/apt.conf.d/network").write_text(settings)
         shutil.copy(muster, system / "usr/local/bin/muster")
         run_demo(system, "debian")
 

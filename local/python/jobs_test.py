@@ -18,7 +18,7 @@ import urllib.request
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-FILE = "apps/production/shop.yaml"
+FILE = "apps/shop.yaml"
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 # A shell would run a part of this text, if an input became a part of the script.
 ODD_VALUE = "v1 ' \" ; touch {} #"

@@ -54,7 +54,9 @@ def main(arguments: list[str]) -> int:
     archive = folder.parent / f"{name}.tar.gz"
     with tarfile.open(archive, "w:gz") as packed:
         packed.add(folder, name)
-    sums = [f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.relative_to(folder.parent)}\n" for path in (archive, folder / "bin/muster")]
+    sums = [
+        f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.relative_to(folder.parent)}\n" for path in (archive, folder / "bin/muster")
+    ]
     (folder.parent / "SHA256SUMS").write_text("".join(sums))
     print(f"{archive.relative_to(CHECKOUT)}: {archive.stat().st_size / 1e6:.1f} MB")
     return 0

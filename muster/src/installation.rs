@@ -34,8 +34,8 @@ impl Installation {
 
     /// The complete installations for repositories on the host of this remote.
     pub fn on_host_of(remote: &Remote) -> Vec<Self> {
-        let host = folder_name(&remote.site, "");
-        Self::all().filter(|one| one.name().starts_with(&host) && one.configuration().exists()).collect()
+        let hosts: Vec<String> = [&remote.site].into_iter().chain(&remote.alias_site).map(|site| folder_name(site, "")).collect();
+        Self::all().filter(|one| hosts.iter().any(|host| one.name().starts_with(host)) && one.configuration().exists()).collect()
     }
 
     fn name(&self) -> String {

@@ -6,14 +6,13 @@ use std::io::{IsTerminal, Write};
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+pub use shared::read::id_parts::SHORT_ID;
 
 use crate::client::failure::{Failure, Kind};
 use crate::environment::variable;
 
 /// Blanks between two columns on a terminal.
 const GAP: usize = 2;
-/// Characters of a short id. It is the end of the id, because ids of the same time begin alike.
-pub const SHORT_ID: usize = 8;
 
 pub struct Screen {
     json: bool,

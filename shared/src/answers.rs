@@ -19,7 +19,6 @@ pub mod values;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::codes;
 use crate::freeze::Frozen;
 use crate::ids::BatchId;
 use crate::read::forge::Budget;
@@ -197,29 +196,6 @@ impl FailedJob {
     }
 }
 
-/// The members of a request, a proposal or a batch that explain its state.
-#[derive(Debug, Default, Deserialize)]
-pub struct Reasons {
-    pub code: Option<String>,
-    pub fail_code: Option<String>,
-    pub message: Option<String>,
-    pub settled_at: Option<String>,
-    /// `None`: it does not wait, or the server is too old to say why.
-    pub waits: Option<Waits>,
-    pub failed_job: Option<FailedJob>,
-}
-
-impl Reasons {
-    pub fn of(answer: &Value) -> Self {
-        Self::deserialize(answer).unwrap_or_default()
-    }
-
-    pub fn explained(&self) -> Option<String> {
-        let failing = self.fail_code.as_deref().filter(|_| self.settled_at.is_none());
-        codes::explained(failing.or(self.code.as_deref()), self.message.as_deref())
-    }
-}
-
 /// Input of the action `why`.
 #[derive(Debug, Serialize)]
 #[serde(tag = "action", rename = "why")]
@@ -299,7 +275,6 @@ mod tests {
         assert!(partition.active_batch.is_some_and(|batch| batch.is_blocked() && !batch.cannot_open));
         let why = json!({ "status": "MERGED", "code": "ended", "holder": null, "since": null, "reason": "a", "next": "b", "pending": [] });
         assert!(WhyAnswer::deserialize(json!({ "outcome": "done", "why": why })).is_ok_and(|answer| answer.why.changes.is_empty()));
-        assert_eq!(Reasons::of(&json!({ "status": "WAITING", "code": null, "message": null })).waits, None);
     }
 
     #[test]
@@ -307,7 +282,7 @@ mod tests {
         let frozen = json!({ "since": "", "until": "", "until_local": "Monday", "window": "weekend" });
         let read = status(json!({ "frozen": frozen, "owner": "olga" }), "QUEUED", "SLOW");
         assert!(read.partitions[0].frozen.as_ref().is_some_and(|frozen| frozen.until_local == "Monday") && read.forges[0].state == "SLOW");
-        let request = json!({ "waits": { "for": "a_queue", "reason": "a queue is full", "about_s": null, "place": 3 } });
-        assert!(Reasons::of(&request).waits.is_some_and(|waits| waits.reason == "a queue is full"));
+        let waits = json!({ "for": "a_queue", "reason": "a queue is full", "about_s": null, "place": 3 });
+        assert!(Waits::deserialize(waits).is_ok_and(|waits| waits.reason == "a queue is full"));
     }
 }

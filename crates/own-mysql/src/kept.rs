@@ -128,7 +128,13 @@ async fn launch_again(folder: &Path, socket: &Path, upgrade: Upgrade) -> Result<
     stop_earlier(&data).await?;
     if program.version == version {
         upgrade::record(&data, &program)?;
-        return launch(&program, folder, socket).await;
+        let launched = launch(&program, folder, socket).await;
+        return launched.with_context(|| {
+            format!(
+                "MySQL {version} does not start. After a failed upgrade, replace {} by the copy mysql-VERSION beside it",
+                data.display()
+            )
+        });
     }
     let copy = upgrade::keep_copy(&data, version)?;
     // The record changes first. So a second try after a failure does not replace the copy by data that are half upgraded.

@@ -15,9 +15,10 @@ use crate::forge::trailer::token_of;
 use crate::forge::{Commit, ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
-/// Name of the alarm, and code of a batch that was claimed before the pause.
+/// Code of a batch that was claimed before the pause.
 pub const LOST_BATCHES: &str = "lost_batches";
-const PAUSE_REASON: &str = "the target branch has batches that the database has lost, as after a restore; `muster doctor` lists them";
+/// How the reason of the pause begins.
+pub const PAUSE_REASON: &str = "the target branch has batches that the database has lost, as after a restore; `muster doctor` lists them";
 
 pub struct LostBatch {
     pub token: ClaimToken,
@@ -50,7 +51,7 @@ pub async fn check(relay: &Relay, partition: &PartitionKey, project: &ProjectRef
         let command = pause_command(partition, newest);
         if !command.is_recorded(&relay.store).await? {
             // The log does not contain the messages, because they contain names of people.
-            tracing::error!(event = "alarm", alarm = LOST_BATCHES, %partition, batches = lost.len(), newest = newest.commit.id);
+            tracing::error!(event = "alarm", alarm = "lost_batches", %partition, batches = lost.len(), newest = newest.commit.id);
             let rounds = Rounds::Paused { until: None, spares_revokes: false };
             let _ = relay.store.run(&Pause { partition: partition.clone(), rounds, command }).await?;
         }
@@ -97,8 +98,10 @@ async fn find(
     let commits = match relay.forge.commits_since(project, &start).await {
         Ok(commits) => commits,
         // The partition has moved, or a force-push has removed the start. Some forges answer that with a server error.
-        Err(ForgeError::NotFound { .. }) => Vec::new(),
-        Err(_) if !relay.forge.is_on_target(project, &start).await? => Vec::new(),
+        Err(error) if matches!(error, ForgeError::NotFound { .. }) || !relay.forge.is_on_target(project, &start).await? => {
+            tracing::warn!(event = "branch_not_checked", %partition, %error);
+            Vec::new()
+        }
         Err(error) => return Err(error.into()),
     };
     let suffix = token_suffix(&relay.store).await?;

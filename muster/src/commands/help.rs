@@ -33,7 +33,7 @@ login --url https://muster.example.com
 whoami
 logout
 page
-init
+init --yes
 set apps/shop.yaml image.tag=v42 --sequence 42 --wait
 set apps/shop.yaml replicas:=3 --dry-run
 set apps/shop.yaml image.tag=v41 --hold -m 'INCIDENT-8: checkout fails'
@@ -79,8 +79,8 @@ rules show
 rules on --partition default -m 'the rules are reviewed'
 rules off --partition default -m 'the rules are wrong' --dry-run
 partition list
-partition set apps --freeze Sat-Sun --time-zone Europe/Berlin -m 'no deploys at weekends' --dry-run
-partition split production --from apps --folder apps/production/ -m 'production needs a review' --dry-run
+partition set apps --freeze Sat-Sun --time-zone Europe/Berlin -m weekends --dry-run
+partition split production --from apps --folder apps/production/ -m reviews --dry-run
 target list
 target set warehouse --capacity 20 -m '20 licences'
 backup /backups/muster-monday

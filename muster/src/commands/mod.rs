@@ -87,9 +87,9 @@ pub enum Command {
     Setup(setup::Setup),
     /// Run the server, or a demo
     Serve(ServeOptions),
-    /// Find the lists of people in this checkout, and propose first rules
+    /// Find the lists of people in this checkout
     Init(init::Init),
-    /// Copy the data and the settings of `muster setup`, also while the server runs
+    /// Copy the data of `muster setup`, also while the server runs
     Backup(backup::Backup),
     /// Update a database to the schema of this version
     Migrate(MigrateOptions),
@@ -102,17 +102,17 @@ pub enum Command {
         /// Folder for the pages
         folder: PathBuf,
     },
-    /// Sign in with your browser, and store the session for later commands
+    /// Sign in with your browser
     Login(login::Login),
     /// Delete the stored session
     Logout,
-    /// Ask for new values of keys in files, such as the tag of an image
+    /// Ask for new values in files, such as the tag of an image
     Set(change::Set),
     /// Print the value that a key has on the target branch
     Get(change::Get),
     /// Ask for the changes of the files in your Git working tree
     Submit(change::Submit),
-    /// Check, show and switch the rules: who may ask for what, and who approves
+    /// Check, show and switch the rules for requests and approvals
     #[command(subcommand)]
     Rules(rules::Rules),
     #[command(flatten)]
@@ -121,7 +121,7 @@ pub enum Command {
 
 #[derive(Debug, Subcommand)]
 pub enum ClientCommand {
-    /// Ask for an access, or for another role or end of an existing access
+    /// Ask for an access, or for another role or end
     Grant(ask::Grant),
     /// Ask for the removal of an access
     Revoke(ask::Revoke),
@@ -151,15 +151,15 @@ pub enum ClientCommand {
     Status,
     /// List batches, newest first
     Batches(look::Batches),
-    /// Show who you are for the server, and which credentials your commands use
+    /// Show who you are for the server
     Whoami,
-    /// Serve the web page on this machine; it calls Muster with your credentials
+    /// Open the web page, with your credentials
     Page(PageOptions),
     /// Operators: start a round now
     Round(orders::Round),
-    /// Operators: show the requests that the next round would claim, and their changes
+    /// Operators: show what the next round would change
     Plan(orders::Plan),
-    /// Explain why a request, a proposal or a batch waits, and what happens next
+    /// Explain why a request waits, and what happens next
     Why(why::Why),
     /// Operators: open no new merge requests; a running one can still merge
     Pause(orders::Pause),
@@ -173,7 +173,7 @@ pub enum ClientCommand {
     Abort(orders::Ending),
     /// Operators: end a batch and let its requests wait again
     Requeue(orders::Ending),
-    /// Operators: let the requests of a batch wait again after a mistaken rejection
+    /// Operators: let the requests of a batch wait again after a rejection
     Reopen(orders::OnBatch),
     /// Operators: give a FAILED request a new state
     Recover(orders::Recover),
@@ -189,7 +189,7 @@ pub enum ClientCommand {
     Bind(orders::Bind),
     /// Operators: replace the name of a person who has left by a pseudonym
     Forget(forget::Forget),
-    /// Operators: check the database, the queues and the forge, and find stalled work
+    /// Operators: check the installation, and find stalled work
     Doctor(trial::Trial),
     /// Operators: check the invariants in the database, on the forge and in Git
     Audit(orders::Audit),

@@ -128,6 +128,7 @@ async fn every_route_responds_as_the_api_description_says() {
     }
     contract.call(&server, get.clone(), "/status", "/status", None, 200).await;
     contract.call(&server, get.clone(), "/health", "/health", None, 200).await;
+    contract.call(&server, get.clone(), "/download/{name}", "/download/muster-plan9-mips", None, 404).await;
     contract.call(&server, get.clone(), "/metrics", "/metrics", None, 200).await;
     let page = contract.call(&server, get.clone(), "/", "/", None, 200).await;
     assert!(page.as_str().is_some_and(|text| text.starts_with("<!doctype html>")), "{page}");

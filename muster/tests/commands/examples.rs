@@ -12,14 +12,14 @@ use muster_tests::World;
 const NOT_ON_THE_DEMO: [&str; 9] = ["setup", "serve", "login", "logout", "page", "backup", "migrate", "completions", "man"];
 const REQUEST: &str = "4acf1b2e";
 const BATCH: &str = " 17 ";
-const ON_TERMINAL: &str = "import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(['sh', '-c', sys.argv[1]])))";
+const ON_TERMINAL: &str = "import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(['sh', '-c', sys.argv[1] + ' </dev/null'])))";
 
 /// What differs between two runs.
 const CHANGING: [(&str, &str); 16] = [
     (r"\r", ""),
     // The steps of a batch that a waiting command happens to see.
     (r"(?m)^(WAITING|IN_BATCH)[: ].*\n", ""),
-    (r"(?m)^\d+ of \d+ requests have ended.*\n", ""),
+    (r"(?m)^Ended: \d+ of .*\n", ""),
     (r"127\.0\.0\.1:\d+", "HOST"),
     (r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", "WHOLE_ID"),
     (r"\b[0-9a-f]{32,64}\b", "HASH"),
@@ -28,7 +28,7 @@ const CHANGING: [(&str, &str); 16] = [
     (r"\b\d+ (s|min|h|d)( \d+ (s|min|h))?\b", "DURATION"),
     (r"merge_requests/\d+", "merge_requests/N"),
     (r"([Bb]atch:?) +\d+", "$1 N"),
-    (r"(?m)^\d+  ", "N  "),
+    (r"(?m)^\d{1,2}  ", "N  "),
     (r"(unblock|accept|abort|requeue|reopen|show|why) \d+\b", "$1 N"),
     (r"(?m)^(muster_)?[A-Za-z0-9_-]{40,}$", "SECRET"),
     (r"(\S) {2,}", "$1  "),

@@ -9,6 +9,8 @@ use crate::store::Store;
 
 /// No index finds the end of an id, so only this number of the newest ids is compared.
 const ENDS_COMPARED: u32 = 50_000;
+/// Characters of a short id. It is the end of the id, because ids of the same time begin alike.
+pub const SHORT_ID: usize = 8;
 /// Most matches that one statement reads.
 const MATCHES_MAX: usize = 1_000;
 
@@ -60,6 +62,10 @@ async fn matching<Row: FromRow + Send + 'static>(
 ) -> Result<Option<Vec<Row>>, StoreError> {
     let mut rows: Vec<Row> = store.rows(by_beginning, (format!("{part}%"), MATCHES_MAX)).await?;
     rows.extend(store.rows::<Row>(by_end, (ENDS_COMPARED, format!("%{part}"), MATCHES_MAX)).await?);
+    // The beginning of the short form, which is what a terminal shows.
+    if let Some(missing @ 1..) = SHORT_ID.checked_sub(part.as_str().len()) {
+        rows.extend(store.rows::<Row>(by_end, (ENDS_COMPARED, format!("%{part}{}", "_".repeat(missing)), MATCHES_MAX)).await?);
+    }
     if rows.len() >= MATCHES_MAX {
         return Ok(None);
     }

@@ -32,8 +32,8 @@ const READ_FIRST_TIME: &str = "/* installation.read_first_time */ SELECT CAST(MI
 const READ_CHECKED_HEAD: &str = "/* installation.read_checked_head */ SELECT checked_head FROM merge_partition WHERE partition_key = ?";
 
 const READ_LAST_MERGE: &str = sql!(
-    "/* installation.read_last_merge */ SELECT merge_sha FROM merge_batch \
-    WHERE partition_key = ? AND status = {BatchStatus::Succeeded} AND merge_sha IS NOT NULL ORDER BY id DESC LIMIT 1"
+    "/* installation.read_last_merge */ SELECT merge_sha FROM merge_batch FORCE INDEX (idx_partition_created) \
+    WHERE partition_key = ? AND status = {BatchStatus::Succeeded} AND merge_sha IS NOT NULL ORDER BY created_at DESC LIMIT 1"
 );
 
 pub async fn token_suffix(store: &Store) -> Result<TokenSuffix, StoreError> {

@@ -15,7 +15,7 @@ use crate::values::{SHOP, job};
 async fn backup(world: &World) -> World {
     let (copy, source) = (World::empty().await, world.scalar::<String>("SELECT DATABASE()", ()).await);
     let listed = "SELECT table_name, column_name FROM information_schema.columns \
-        WHERE table_schema = DATABASE() AND COALESCE(generation_expression, '') = '' AND table_name <> 'refinery_schema_history'";
+        WHERE table_schema = DATABASE() AND COALESCE(generation_expression, '') = '' AND table_name NOT IN ('refinery_schema_history', 'hot_row_stats')";
     let mut tables = std::collections::BTreeMap::<String, Vec<String>>::new();
     for (table, column) in world.rows::<(String, String)>(listed, ()).await {
         tables.entry(table).or_default().push(format!("`{column}`"));

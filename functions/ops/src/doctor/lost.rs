@@ -13,14 +13,23 @@ use shared::read::partitions::Partition;
 const BATCHES_MAX: usize = 100;
 const LINES_MAX: usize = 20;
 
-/// One failed check for each lost batch, the oldest first. If the forge does not answer, its own check reports that.
+/// One failed check for each lost batch, the oldest first.
 pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Instant) -> Result<Vec<Check>, StoreError> {
+    let name = format!("restore.{}", partition.key);
+    let is_paused_for_them = partition.pause.as_ref().is_some_and(|pause| pause.reason.starts_with(lost_batches::PAUSE_REASON));
     let lost = match lost_batches::list(&relay.until(stop_at), &partition.key, &ProjectRef::of(&partition.settings)).await {
         Ok(lost) => lost,
+        Err(EffectError::Forge(error)) if is_paused_for_them => {
+            return Ok(vec![Check::failed(
+                name,
+                format!("the lost batches could not be listed: {error}"),
+                "run `muster doctor` again before you resume",
+            )]);
+        }
         Err(EffectError::Forge(_)) => Vec::new(),
         Err(EffectError::Store(error)) => return Err(error),
     };
-    let (name, mut checks) = (format!("restore.{}", partition.key), Vec::new());
+    let mut checks = Vec::new();
     let todo = format!("follow docs/guides/INSTALL.md#restore, and then run `muster resume {}`", partition.key);
     if lost.len() > BATCHES_MAX {
         let problem = format!("{} older batches are lost too; `git log` shows them", lost.len() - BATCHES_MAX);

@@ -37,8 +37,7 @@ pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Op
     let (kind, url) = match (kind, given) {
         (Some(kind), Some(url)) => (kind, url),
         (kind, given) => {
-            let addresses =
-                given.map_or_else(|| [&remote.site].into_iter().chain(&remote.alias_site).flat_map(below).collect(), |url| vec![url]);
+            let addresses = given.map_or_else(|| below(&remote.site), |url| vec![url]);
             match (recognize(&addresses).await, kind) {
                 (Ok((found, url)), kind) => (kind.unwrap_or(found), url),
                 // The site of an SSH remote is only a guess, so it gets no token unless it answers like a forge.

@@ -73,9 +73,11 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
 
     let plan = if is_first { Some(partition::plan(&options.partition, &remote, &forge, screen).await?) } else { None };
     // The partition of a given database may serve a team already. In the own MySQL, it is left from an interrupted run.
-    let replaces_partition = options.database.is_none() || options.partition.are_given();
+    let replaces_partition = options.database.is_none();
     if is_first && !replaces_partition {
         screen.say("If the database has a partition default already, it stays as it is, and this plan is not applied.");
+    } else if is_first && installation.folder.join("mysql").exists() {
+        screen.say("An earlier run has left a database. This plan replaces the settings of its partition default.");
     }
     if !changes.is_empty() {
         screen.say(&format!("Settings for {}", path.display()));
@@ -124,7 +126,7 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
         }
         // `doctor` would still report the calls that the old token has failed.
         if plan.is_none() && !changes.is_empty() && is_only_token {
-            screen.say("The new token works, and is stored. A running server uses it at once, and goes on with the waiting requests.");
+            screen.say("The new token works, and is stored. A running server of this version takes it from the file at once.");
             return Ok(());
         }
         let examined = calls::examine(&client, screen).await;

@@ -48,10 +48,6 @@ impl Options {
         let branch = branch.ok_or_else(|| wrong("the checkout does not show the target branch; name it with --branch"))?;
         Ok(ProjectRef::new(self.project.as_ref().unwrap_or(&forge.project), None, branch))
     }
-
-    pub fn are_given(&self) -> bool {
-        self.project.is_some() || self.branch.is_some() || !self.allowed.is_empty() || !self.checks.is_empty() || self.no_checks
-    }
 }
 
 /// Where the partition keeps accesses.
