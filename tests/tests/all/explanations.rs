@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{begin_fail, fail, grant, revoke, succeed};
 use serde_json::{Value, json};
-use shared::answers::Reasons;
 use shared::codes::sentence;
 use shared::state::FailCause;
 use shared::transactions::begin_fail::BeginFail;
@@ -156,11 +155,17 @@ async fn a_blocked_batch_and_a_failed_revoke_are_explained_everywhere() {
         assert!(answer.to_string().contains(sentence(Some(code)).expect("a sentence")), "{code}: {answer}");
     }
     // The command reads these answers with the same type.
-    let explained = async |path: String| Reasons::of(&get(path).await).explained();
+    let explained = async |path: String| explained(&get(path).await);
     let blocked = shared::codes::explained(Some("foreign_head"), Some("foreign_head: http://forge/1"));
     assert_eq!(explained(format!("/batches/{batch}")).await, blocked);
     assert!(explained(format!("/requests/{leaver}")).await.is_some_and(|text| text.contains("pipeline_failed")));
-    assert!(Reasons::of(&get(format!("/requests/{ann}")).await).waits.is_some_and(|waits| waits.code == "operator"));
+    assert!(get(format!("/requests/{ann}")).await["waits"]["for"] == "operator");
     let _ = world.run(&BeginFail { code: "aborted".into(), ..begin_fail(batch, FailCause::Rejected) }).await;
     assert!(explained(format!("/batches/{batch}")).await.is_some_and(|text| text.contains("(aborted")));
+}
+
+/// The sentence for the code of a request or a batch.
+fn explained(answer: &Value) -> Option<String> {
+    let failing = if answer["settled_at"].is_null() { answer["fail_code"].as_str() } else { None };
+    shared::codes::explained(failing.or(answer["code"].as_str()), answer["message"].as_str())
 }
