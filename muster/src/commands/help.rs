@@ -50,7 +50,7 @@ deny 4acf1b2e -m 'use the dashboard' --yes
 import changes.csv --dry-run
 offboard dana@example.com -m 'ticket 4711'
 unlock dana@example.com -m 'she is back'
-bind ann@example.com --issuer https://id.example.com --sub 1042 -m 'new account'
+bind chen@example.com --issuer https://id.example.com --sub 1042 -m 'new account'
 forget emil@example.com -m 'ticket 4712' --dry-run
 adopt -m 'people have edited the files'
 drift

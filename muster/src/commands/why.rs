@@ -61,6 +61,7 @@ async fn of_request(client: &Client, id: &str, screen: &Screen) -> Result<(), Fa
             let waits = request.ok().and_then(|request| request.typed.details.waits);
             screen.answer(&answer.json, |screen| tell_operator(&answer, waits.as_ref(), screen));
         }
+        (Err(failure), Ok(_)) if failure.kind() == Kind::Unavailable => return Err(failure),
         (Err(_), Ok(request)) => screen.answer(&request.json, |screen| tell_request(&request, screen)),
         (Err(of_action), Err(of_api)) => return Err(if of_action.kind() == Kind::SignIn { of_api } else { of_action }),
     }

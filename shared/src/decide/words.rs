@@ -55,18 +55,26 @@ pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
 }
 
 /// The role of a grant, or the first values of a change. A long text is left out and not cut, because `forget` finds only whole names.
+/// The log is never purged, so it gets no value of a change that may contain a secret.
 pub fn recorded(request: &Request) -> Content {
-    let is_whole = |text: &String| text.len() <= RECORDED_BYTES && !text.contains('…');
+    let is_whole = |text: &String| text.len() <= RECORDED_BYTES && !text.contains(['…', '\\']);
     match request.action {
         Action::Grant => {
             let role = request.attributes.get("role").filter(|role| !role.is_null());
             Content { role: role.map(edits::in_words).filter(is_whole), changes: Vec::new() }
         }
         Action::Revoke => Content::default(),
+        Action::Change if request.change.iter().flat_map(|change| change.edits()).any(|file| is_secret_data(&file.edit)) => {
+            Content::default()
+        }
         Action::Change => {
             Content { role: None, changes: asked(&request.change).into_iter().filter(is_whole).take(RECORDED_FILES).collect() }
         }
     }
+}
+
+fn is_secret_data(edit: &edits::Edit) -> bool {
+    matches!(edit.at.first(), Some(edits::Step::Key(key)) if key == "data" || key == "stringData")
 }
 
 /// The keys that a change has added, such as `apps/shop.yaml: image.tag`.
