@@ -3688,8 +3688,8 @@
 
 - id: R-sight-request-list
   what: "nor in a list"
-  file: functions/admit/src/requests.rs
-  text: "sight.scope_of_requests(filter.target.as_ref())"
+  file: functions/admit/src/request_list.rs
+  text: "sight.scope_of_requests(self.filter.target.as_ref())"
   replacement: "None"
   killers: [sight::table::each_caller_reads_only_what_concerns_them]
 
