@@ -20,12 +20,13 @@ const VERSIONED: [(&str, &str); 11] = [
     ("rule_set", "partition_key"),
 ];
 
-/// For every row: its version, and its other columns.
+/// For every row: its version, and its other columns. `checked_head` is its own guard, and no other guard rests on it.
 async fn rows(world: &World) -> BTreeMap<String, (u64, String)> {
     let mut all = BTreeMap::new();
     for (table, key) in VERSIONED {
         let names = "SELECT CONCAT(column_name) FROM information_schema.columns \
-                     WHERE table_schema = DATABASE() AND table_name = ? AND column_name <> 'version' ORDER BY ordinal_position";
+                     WHERE table_schema = DATABASE() AND table_name = ? AND column_name NOT IN ('version', 'checked_head') \
+                     ORDER BY ordinal_position";
         let names: Vec<String> = world.rows(names, (table,)).await;
         let columns = names.iter().map(|name| format!("IFNULL(HEX({name}), '-')")).collect::<Vec<_>>().join(", ");
         let sql = format!("SELECT CONCAT('{table} ', {key}), version, CONCAT_WS(' ', {columns}) FROM {table}");
