@@ -225,11 +225,20 @@ impl Client {
 
 /// A client for calls to this address. It uses no proxy for this machine.
 pub fn http_client(address: &str, redirects: Policy) -> Result<reqwest::Client, Failure> {
-    let mut builder = reqwest::Client::builder().connect_timeout(CONNECT_LIMIT).timeout(CALL_LIMIT).redirect(redirects);
-    if is_here(address) {
-        builder = builder.no_proxy();
+    let builder = || {
+        let builder = reqwest::Client::builder().connect_timeout(CONNECT_LIMIT).timeout(CALL_LIMIT);
+        if is_here(address) { builder.no_proxy() } else { builder }
+    };
+    let mut built = builder().redirect(redirects).build();
+    // An empty container has no root certificates, and plain HTTP needs none.
+    if built.is_err() && address.starts_with("http://") {
+        built = builder().redirect(Policy::none()).tls_certs_only([]).build();
     }
-    builder.build().map_err(|why| Failure::new(Kind::Usage, format!("cannot create an HTTP client: {why}")))
+    built.map_err(|why| {
+        let message =
+            format!("cannot create an HTTP client ({}); install the root certificates, or name them in SSL_CERT_FILE", cause(&why));
+        Failure::new(Kind::Usage, message)
+    })
 }
 
 /// The first cause of a failed call.

@@ -44,7 +44,9 @@ async fn seconds_of_a_set_without_ci_and_webhook() {
         land_directly(&site, run).await;
         direct.push(start.elapsed());
         let start = Instant::now();
-        let done = muster(&["--url", &url, "set", FILE, &format!("tag=v{run}"), "--wait"]).output().await.expect("it starts");
+        // Outside a checkout, the path starts at the root of the repository.
+        let done =
+            muster(&["--url", &url, "set", FILE, &format!("tag=v{run}"), "--wait"]).current_dir("/").output().await.expect("it starts");
         assert!(done.status.success(), "{done:?}");
         through_muster.push(start.elapsed());
     }
