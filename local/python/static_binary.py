@@ -1,4 +1,4 @@
-"""Builds `muster` as one static binary for Linux, and runs it in a root folder that contains nothing else.
+"""Builds `muster` as one static binary for Linux, and runs it in a root folder that has only the two devices for random numbers.
 
 usage: static_binary.py    prints the path of the binary
 """
@@ -30,18 +30,23 @@ def check(program: pathlib.Path) -> None:
         root = pathlib.Path(folder, "root")
         root.mkdir()
         shutil.copy2(program, root / "muster")
-        as_root = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
-        alone = [*as_root, shutil.which("chroot") or "/usr/sbin/chroot", str(root), "/muster"]
+        as_root = [] if os.geteuid() == 0 else ["--map-root-user"]
+        (root / "dev").mkdir()
+        for device in ("random", "urandom"):
+            (root / "dev" / device).touch()
+        chroot = shutil.which("chroot") or "/usr/sbin/chroot"
+        enter = 'for name in random urandom; do mount --bind "/dev/$name" "$2/dev/$name" || exit; done; exec env -i "$@"'
+        alone = ["unshare", *as_root, "--mount", "sh", "-c", enter, "sh", chroot, str(root), "/muster"]
         variables = {"PATH": os.environ["PATH"], "MUSTER_CACHE": str(CHECKOUT / ".muster")}
         log = pathlib.Path(folder, "log")
         with log.open("w") as written, subprocess.Popen([program, "serve", "--demo"], env=variables, stdout=written) as server:
             try:
                 port = port_of(server, log)
                 grant = ["grant", "ann@example.com", "billing", "--wait", "--url", f"http://127.0.0.1:{port}"]
-                subprocess.run([*alone, *grant], env={}, stdout=sys.stderr, check=True)
+                subprocess.run([*alone, *grant], stdout=sys.stderr, check=True)
                 (root / "etc").mkdir()
                 (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
-                subprocess.run([*alone, "list", "--url", f"http://localhost:{port}"], env={}, stdout=sys.stderr, check=True)
+                subprocess.run([*alone, "list", "--url", f"http://localhost:{port}"], stdout=sys.stderr, check=True)
             finally:
                 server.terminate()
 
