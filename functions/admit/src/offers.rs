@@ -79,7 +79,8 @@ impl Asking<'_> {
         let (caller, set) = (self.sight.identity, self.sight.rule_set(partition.as_str()));
         let open_to = |action| set.into_iter().flat_map(move |set| set.rules.open_to(caller, action, target));
         let takes_grants = !is_closed && !set.is_some_and(|set| set.lacks(target));
-        let rules: Vec<OfferedRule> = open_to(Action::Grant).filter(|_| takes_grants).filter_map(|rule| self.offered(rule)).collect();
+        let rules: Vec<OfferedRule> =
+            if takes_grants { open_to(Action::Grant).filter_map(|rule| self.offered(rule)).collect() } else { Vec::new() };
         let allows_anything = set.is_none() && caller.kind != Kind::Job;
         let revokes =
             |rule: &Rule| !rule.break_glass && self.for_whom().is_some_and(|subject| rule.has_subject(caller.person.as_ref(), subject));

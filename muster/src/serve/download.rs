@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{Read, Seek};
 use std::sync::Arc;
 
-use adapters::problem::{Problem, ProblemType};
+use adapters::problem::Problem;
 use axum::body::{Body, Bytes};
 use axum::http::Response;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
@@ -13,7 +13,7 @@ use axum::response::IntoResponse;
 use sha2::{Digest, Sha256};
 use tokio::sync::OnceCell;
 
-const NOT_FOUND: ProblemType = ProblemType { status: 404, name: "not-found", title: "Not found" };
+use super::pages::NOT_FOUND;
 
 pub struct OwnProgram {
     /// It is opened at the start, because an update may replace the file while the server runs.

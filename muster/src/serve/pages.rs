@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 
 use super::http::refusal;
 
-const NOT_FOUND: ProblemType = ProblemType { status: 404, name: "not-found", title: "Not found" };
+pub(super) const NOT_FOUND: ProblemType = ProblemType { status: 404, name: "not-found", title: "Not found" };
 
 /// The description is written in YAML for people; programs need JSON.
 static OPENAPI: LazyLock<String> = LazyLock::new(|| {

@@ -85,7 +85,7 @@ async fn no_older_build_lands_after_a_restore_until_an_operator_resumes() {
 }
 
 #[tokio::test]
-async fn the_audit_finds_lost_batches_without_a_request_also_in_a_copy_of_the_last_release() {
+async fn the_audit_finds_lost_batches_in_a_copy_without_a_checked_head() {
     let journey = restored(true).await;
     order(&journey, "audit", json!({ "dry_run": true })).await;
     assert_eq!(pauses(&journey).await, 0);
