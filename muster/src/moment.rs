@@ -12,6 +12,14 @@ pub fn duration(text: &str) -> Result<Duration, String> {
     Span::parse(text).map(|Span(seconds)| Duration::from_secs(seconds))
 }
 
+/// The value of `--timeout`: a duration, or 0 to read the state once.
+pub fn timeout(text: &str) -> Result<Duration, String> {
+    if matches!(text.trim(), "0" | "0s") {
+        return Ok(Duration::ZERO);
+    }
+    duration(text)
+}
+
 /// Converts a duration from now, a day (its end, in UTC) or a full time to the format of the API.
 pub fn until(text: &str) -> Result<String, String> {
     if text == "never" {

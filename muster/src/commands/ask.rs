@@ -81,7 +81,7 @@ pub struct Sending {
     #[arg(long)]
     pub wait: bool,
     /// Stop waiting after this time: 90s, 30m or 8h
-    #[arg(long, value_parser = duration, value_name = "DURATION", requires = "wait")]
+    #[arg(long, value_parser = crate::moment::timeout, value_name = "DURATION", requires = "wait")]
     timeout: Option<Duration>,
 }
 

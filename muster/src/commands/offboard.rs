@@ -15,7 +15,6 @@ use super::paged::{InParts, Retries, all_parts, join};
 use super::watch;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::moment::duration;
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
@@ -29,7 +28,7 @@ pub struct Offboard {
     #[arg(long)]
     no_wait: bool,
     /// Stop waiting after this time: 90s, 30m or 8h
-    #[arg(long, value_parser = duration, value_name = "DURATION", conflicts_with = "no_wait")]
+    #[arg(long, value_parser = crate::moment::timeout, value_name = "DURATION", conflicts_with = "no_wait")]
     timeout: Option<Duration>,
 }
 

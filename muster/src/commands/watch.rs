@@ -21,7 +21,7 @@ use super::proposals::{self, Found};
 use super::{lists, look, wording};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::moment::{ago, between, duration, seconds_since};
+use crate::moment::{ago, between, seconds_since};
 use crate::screen::Screen;
 
 /// A batch without a pipeline takes seconds, and most others take minutes. So the pause between two reads is a part of the time so far.
@@ -36,7 +36,7 @@ pub struct Watch {
     /// Id of the request or the proposal; its beginning or end is enough
     id: String,
     /// Stop watching after this time: 90s, 30m or 8h
-    #[arg(long, value_parser = duration, value_name = "DURATION")]
+    #[arg(long, value_parser = crate::moment::timeout, value_name = "DURATION")]
     timeout: Option<Duration>,
 }
 

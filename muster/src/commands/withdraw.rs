@@ -15,7 +15,6 @@ use super::outage::{read_again, until_ctrl_c};
 use super::{look, proposals};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
-use crate::moment::duration;
 use crate::screen::Screen;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -25,7 +24,7 @@ pub struct Withdraw {
     /// Id of the request or the proposal; its beginning or end is enough
     id: String,
     /// For a request in a batch: stop waiting for the result after this time
-    #[arg(long, value_parser = duration, value_name = "DURATION", default_value = "5m")]
+    #[arg(long, value_parser = crate::moment::timeout, value_name = "DURATION", default_value = "5m")]
     timeout: Duration,
 }
 

@@ -22,7 +22,7 @@ use super::{proposals, watch, wording};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::input::{self, Text};
-use crate::moment::{at, duration};
+use crate::moment::at;
 use crate::screen::Screen;
 use headings::{Chosen, Column};
 use rows::{Action, Outcome, Row};
@@ -51,7 +51,7 @@ pub struct Import {
     #[arg(long, conflicts_with = "dry_run")]
     wait: bool,
     /// Stop waiting after this time: 90s, 30m or 8h
-    #[arg(long, value_parser = duration, value_name = "DURATION", requires = "wait")]
+    #[arg(long, value_parser = crate::moment::timeout, value_name = "DURATION", requires = "wait")]
     timeout: Option<Duration>,
 }
 

@@ -8,8 +8,8 @@ use super::steps::FILES;
 
 /// The exit code of a command that would have waited longer.
 const STILL_WAITS: i32 = 6;
-/// The command pauses for at least this time between two reads. So it reads once, and never sleeps.
-const TIMEOUT: &str = "--timeout 1s";
+/// The command reads once, and never sleeps.
+const TIMEOUT: &str = "--timeout 0";
 
 impl Player {
     pub fn look_at_branch(&mut self) -> Verdict {
