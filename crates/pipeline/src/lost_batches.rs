@@ -32,7 +32,12 @@ pub struct LostBatch {
 /// If the database or the forge does not answer.
 pub async fn list(relay: &Relay, partition: &PartitionKey, project: &ProjectRef) -> Result<Vec<LostBatch>, EffectError> {
     let lost = find(relay, partition, project, checked_head(&relay.store, partition).await?).await?;
-    Ok(if is_accepted(relay, partition, &lost).await? { Vec::new() } else { lost })
+    if let Some(newest) = lost.first()
+        && let PauseState::Lifted = pause_state(relay, partition, &pause_command(partition, newest)).await?
+    {
+        return Ok(Vec::new());
+    }
+    Ok(lost)
 }
 
 /// Pauses the partition if its branch has lost batches up to `head`. Returns whether the partition must wait for an operator.
@@ -45,17 +50,19 @@ pub async fn check(relay: &Relay, partition: &PartitionKey, project: &ProjectRef
         return Ok(false);
     }
     let lost = find(relay, partition, project, read_head.clone()).await?;
-    if let Some(newest) = lost.first()
-        && !is_accepted(relay, partition, &lost).await?
-    {
+    if let Some(newest) = lost.first() {
         let command = pause_command(partition, newest);
-        if !command.is_recorded(&relay.store).await? {
-            // The log does not contain the messages, because they contain names of people.
-            tracing::error!(event = "alarm", alarm = "lost_batches", %partition, batches = lost.len(), newest = newest.commit.id);
-            let rounds = Rounds::Paused { until: None, spares_revokes: false };
-            let _ = relay.store.run(&Pause { partition: partition.clone(), rounds, command }).await?;
+        match pause_state(relay, partition, &command).await? {
+            PauseState::Missing => {
+                // The log does not contain the messages, because they contain names of people.
+                tracing::error!(event = "alarm", alarm = "lost_batches", %partition, batches = lost.len(), newest = newest.commit.id);
+                let rounds = Rounds::Paused { until: None, spares_revokes: false };
+                let _ = relay.store.run(&Pause { partition: partition.clone(), rounds, command }).await?;
+                return Ok(true);
+            }
+            PauseState::InForce => return Ok(true),
+            PauseState::Lifted => {}
         }
-        return Ok(true);
     }
     relay.store.run(&NoteCheckedHead { partition: partition.clone(), read_head, head_sha: head.to_owned() }).await?;
     Ok(false)
@@ -119,13 +126,20 @@ async fn find(
     Ok(lost)
 }
 
-/// Whether the partition was paused for these batches, and runs again.
-async fn is_accepted(relay: &Relay, partition: &PartitionKey, lost: &[LostBatch]) -> Result<bool, StoreError> {
-    let Some(newest) = lost.first() else { return Ok(true) };
-    if !pause_command(partition, newest).is_recorded(&relay.store).await? {
-        return Ok(false);
+/// The state of the pause for some lost batches.
+enum PauseState {
+    Missing,
+    InForce,
+    /// An operator has resumed the partition.
+    Lifted,
+}
+
+async fn pause_state(relay: &Relay, partition: &PartitionKey, pause: &Command) -> Result<PauseState, StoreError> {
+    if !pause.is_recorded(&relay.store).await? {
+        return Ok(PauseState::Missing);
     }
-    Ok(partitions::partition(&relay.store, partition).await?.is_none_or(|now| now.pause.is_none_or(|pause| !pause.holds)))
+    let is_paused = partitions::partition(&relay.store, partition).await?.and_then(|now| now.pause).is_some_and(|pause| pause.holds);
+    Ok(if is_paused { PauseState::InForce } else { PauseState::Lifted })
 }
 
 /// All processes derive the same token, so the audit has one record for the pause.
