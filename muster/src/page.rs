@@ -17,7 +17,7 @@ use crate::client::{Call, Client, Connection};
 use crate::commands::access_table;
 use crate::interrupt::Interrupts;
 use crate::screen::tell;
-use crate::serve::http::{from_lambda, json as answer, refusal};
+use crate::serve::http::{json as answer, refusal};
 use crate::serve::listen;
 use crate::serve::sign_in::SignIn;
 use crate::serve::sign_in::tokens::new_secret;
@@ -52,7 +52,7 @@ pub async fn serve(connection: &Connection, client: Client, options: &PageOption
     tell(&format!("Open http://{address}{root}/\nThe page calls Muster with your credentials. Press Ctrl-C to stop it."));
     let page = Page { connection: connection.clone(), client: RwLock::new(Arc::new(client)), guard: SignIn::default(), root: root.clone() };
     let router = Router::new()
-        .route(&format!("{root}/"), get(async || from_lambda(admit::page::page(None, true))))
+        .route(&format!("{root}/"), get(async || admit::page::page(None, true)))
         .route(&format!("{root}/ops"), post(order))
         .route(&format!("{root}/{{*path}}"), get(forward).post(forward).delete(forward))
         .with_state(Arc::new(page));

@@ -2,9 +2,9 @@
 
 use std::time::Instant;
 
+use adapters::Request;
 use adapters::problem::Problem;
-use lambda_http::Request;
-use lambda_http::http::header::ACCEPT;
+use http::header::ACCEPT;
 use serde_json::json;
 use shared::answers::accesses::{Access, AccessPage};
 use shared::ids::{PartitionKey, SubjectId, TargetKey};

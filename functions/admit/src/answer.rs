@@ -1,16 +1,15 @@
 //! HTTP responses.
 
 use adapters::problem::{PROBLEM_JSON, Problem};
-use lambda_http::Body;
-use lambda_http::http::header::{
+use http::header::{
     ALLOW, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE, HeaderName, HeaderValue, LOCATION, RETRY_AFTER, WWW_AUTHENTICATE,
 };
-use lambda_http::http::{Response, StatusCode};
+use http::{Response, StatusCode};
 use serde::Serialize;
 
 use crate::problems;
 
-pub(crate) type Answered = Result<Response<Body>, Problem>;
+pub(crate) type Answered = Result<Response<String>, Problem>;
 
 pub(crate) fn ok(body: &impl Serialize) -> Answered {
     json(StatusCode::OK, body)
@@ -29,7 +28,7 @@ pub(crate) fn json_at(status: StatusCode, location: &str, body: &impl Serialize)
     Ok(answer)
 }
 
-pub(crate) fn problem(problem: &Problem) -> Response<Body> {
+pub(crate) fn problem(problem: &Problem) -> Response<String> {
     let status = StatusCode::from_u16(problem.kind.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let body = problem.to_json();
     let mut answer = response(status, PROBLEM_JSON, body.to_string());
@@ -46,14 +45,14 @@ pub(crate) fn problem(problem: &Problem) -> Response<Body> {
 }
 
 /// A table that a browser saves as a file of this name.
-pub(crate) fn table(name: &str, csv: String) -> Response<Body> {
+pub(crate) fn table(name: &str, csv: String) -> Response<String> {
     let mut answer = response(StatusCode::OK, "text/csv; charset=utf-8", csv);
     set(&mut answer, CONTENT_DISPOSITION, &format!("attachment; filename=\"{name}\""));
     answer
 }
 
-fn response(status: StatusCode, content_type: &'static str, body: String) -> Response<Body> {
-    let mut answer = Response::new(Body::Text(body));
+fn response(status: StatusCode, content_type: &'static str, body: String) -> Response<String> {
+    let mut answer = Response::new(body);
     *answer.status_mut() = status;
     answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
     // Answers show the present state, so they must not be cached.
@@ -61,7 +60,7 @@ fn response(status: StatusCode, content_type: &'static str, body: String) -> Res
     answer
 }
 
-fn set(answer: &mut Response<Body>, name: HeaderName, value: &str) {
+fn set(answer: &mut Response<String>, name: HeaderName, value: &str) {
     if let Ok(value) = HeaderValue::from_str(value) {
         answer.headers_mut().insert(name, value);
     }

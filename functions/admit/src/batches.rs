@@ -1,6 +1,6 @@
 //! `GET /batches`, `GET /batches/{id}` and `GET /status`.
 
-use lambda_http::Request;
+use adapters::Request;
 use shared::answers::batches::{BatchAnswer, BatchPage, Member};
 use shared::ids::{BatchId, PartitionKey};
 use shared::read::batches as read;

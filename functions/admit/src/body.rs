@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 use std::io::Read;
 
+use adapters::Request;
 use adapters::problem::Problem;
 use flate2::read::{MultiGzDecoder, ZlibDecoder};
-use lambda_http::Request;
-use lambda_http::http::header::CONTENT_ENCODING;
+use http::header::CONTENT_ENCODING;
 
 use crate::problems;
 
@@ -15,7 +15,7 @@ const GZIP: [u8; 2] = [0x1f, 0x8b];
 
 /// The decompressed body. The limit applies before and after the decompression.
 pub(crate) fn unpacked(request: &Request, bytes_max: usize) -> Result<Cow<'_, [u8]>, Problem> {
-    let packed = request.body().as_ref();
+    let packed = request.body().as_slice();
     if packed.len() > bytes_max {
         return Err(problems::too_large(packed.len(), bytes_max));
     }

@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
+use adapters::Request;
 use adapters::config::{ClaimNames, OperatorRule};
 use adapters::problem::Problem;
-use lambda_http::aws_lambda_events::apigw::ApiGatewayRequestAuthorizer;
-use lambda_http::http::HeaderMap;
-use lambda_http::request::RequestContext;
-use lambda_http::{Request, RequestExt};
+use http::HeaderMap;
 use shared::Guarded;
 use shared::ids::{OperationId, Principal, RequestKey};
 use shared::read::standing::LOCKED_OUT;
@@ -15,6 +13,7 @@ use shared::rules::Identity;
 use shared::transactions::admit::Member;
 use shared::transactions::called::Called;
 
+use crate::gateway::{self, Authorized};
 use crate::{AdmitState, gateway_claims, identity, problems, standing};
 
 /// An authenticated caller.
@@ -41,10 +40,7 @@ impl Caller {
         if let Some(identity) = request.extensions().get::<Arc<Identity>>() {
             return Self::new(Arc::clone(identity), &state.claim_names);
         }
-        let authorizer = match request.request_context_ref() {
-            Some(RequestContext::ApiGatewayV2(context)) => context.authorizer.as_ref(),
-            _ => None,
-        };
+        let authorizer = gateway::of(request).and_then(|gateway| gateway.authorized.as_ref());
         let identity = identify(authorizer, request.headers(), state.dev_principal.as_ref(), state.operators.as_ref(), &state.claim_names)?;
         Self::new(Arc::new(identity), &state.claim_names)
     }
@@ -76,13 +72,13 @@ impl Caller {
 }
 
 fn identify(
-    authorizer: Option<&ApiGatewayRequestAuthorizer>,
+    authorizer: Option<&Authorized>,
     headers: &HeaderMap,
     dev_principal: Option<&Principal>,
     operators: Option<&OperatorRule>,
     names: &ClaimNames,
 ) -> Result<Identity, Problem> {
-    if let Some(passed) = authorizer.and_then(|one| one.jwt.as_ref()).map(|jwt| &jwt.claims) {
+    if let Some(Authorized::Token { claims: passed }) = authorizer {
         let claims = gateway_claims::restore(passed, headers);
         // Behind API Gateway, a text such as `dev,ops` also counts as a list.
         let is_listed = operators
@@ -90,7 +86,7 @@ fn identify(
         let identity = identity::signed_in(claims, names, operators).map_err(|why| problems::no_principal(&why))?;
         return Ok(Identity { is_operator: identity.is_operator || is_listed, ..identity });
     }
-    if let Some(iam) = authorizer.and_then(|one| one.iam.as_ref()) {
+    if let Some(Authorized::Signature(iam)) = authorizer {
         let arn = iam.user_arn.as_deref().ok_or_else(|| problems::no_principal("the signature names no user ARN"))?;
         // If the caller signs requests for AWS, the data of IAM replace the claims. Each is one value, never a list, because the user who
         // assumes a role chooses the session's name, which may contain commas.
@@ -134,22 +130,18 @@ mod tests {
 
     use base64::Engine;
     use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-    use lambda_http::http::header::AUTHORIZATION;
+    use http::header::AUTHORIZATION;
     use serde_json::json;
 
     use super::*;
 
-    fn identify(
-        authorizer: Option<&ApiGatewayRequestAuthorizer>,
-        dev: Option<&Principal>,
-        rule: Option<&OperatorRule>,
-    ) -> Result<Caller, Problem> {
+    fn identify(authorizer: Option<&Authorized>, dev: Option<&Principal>, rule: Option<&OperatorRule>) -> Result<Caller, Problem> {
         let names = ClaimNames::default();
         Caller::new(Arc::new(super::identify(authorizer, &HeaderMap::new(), dev, rule, &names)?), &names)
     }
 
-    fn authorizer(context: serde_json::Value) -> ApiGatewayRequestAuthorizer {
-        serde_json::from_value(context).unwrap()
+    fn authorizer(context: serde_json::Value) -> Authorized {
+        crate::lambda::authorized(serde_json::from_value(context).unwrap()).unwrap()
     }
 
     fn rule(claim: &str, value: &str) -> OperatorRule {

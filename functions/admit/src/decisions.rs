@@ -1,6 +1,6 @@
 //! `POST /proposals/{proposal_id}/decisions`.
 
-use lambda_http::Request;
+use adapters::Request;
 use shared::answers::proposals::NewDecision;
 use shared::ids::OperationId;
 use shared::request::{BODY_BYTES_MAX, check_reason, text_of};

@@ -5,8 +5,8 @@
 
 use std::collections::HashMap;
 
-use lambda_http::http::HeaderMap;
-use lambda_http::http::header::AUTHORIZATION;
+use http::HeaderMap;
+use http::header::AUTHORIZATION;
 use serde_json::{Map, Value};
 
 use crate::identity::unverified_claims;

@@ -10,10 +10,12 @@ mod bounded;
 mod caller;
 pub mod csv;
 mod decisions;
+mod gateway;
 mod gateway_claims;
 mod history;
 mod holds;
 pub mod identity;
+mod lambda;
 mod me;
 mod offers;
 mod outcomes;
@@ -34,10 +36,10 @@ pub mod standing;
 use std::sync::Arc;
 use std::time::Duration;
 
+use adapters::Request;
 use adapters::config::{AdmitConfig, ClaimNames, ConfigError, OperatorRule, SignIn};
 use adapters::rounds::Rounds;
-use lambda_http::http::Response;
-use lambda_http::{Body, Request};
+use http::Response;
 use shared::BoxFuture;
 use shared::Store;
 use shared::hot_row::{Limits, Mode};
@@ -45,6 +47,7 @@ use shared::ids::Principal;
 use shared::transactions::admit::{Admission, Admissions, AdmitOutcome, Proposed, Terms};
 
 use caller::Caller;
+pub use lambda::handle;
 
 /// State that all calls share.
 #[derive(Clone)]
@@ -124,19 +127,15 @@ impl AdmitState {
     }
 }
 
-/// Answers one request.
-///
-/// # Errors
-/// Never: each problem is an answer of type `application/problem+json`.
-pub fn handle(state: &AdmitState, request: Request) -> BoxFuture<'_, Result<Response<Body>, lambda_http::Error>> {
+/// Answers one request. Each problem is an answer of type `application/problem+json`.
+pub fn respond(state: &AdmitState, request: Request) -> BoxFuture<'_, Response<String>> {
     Box::pin(async move {
-        let answer = route::answer_to(state, &request).await.unwrap_or_else(|problem| {
+        route::answer_to(state, &request).await.unwrap_or_else(|problem| {
             problems::note(&problem);
             match Caller::of(state, &request) {
                 Ok(caller) => answer::problem(&identity::explained(problem, caller.warnings())),
                 Err(_) => answer::problem(&problem),
             }
-        });
-        Ok(answer)
+        })
     })
 }

@@ -1,6 +1,6 @@
 //! `GET /history`.
 
-use lambda_http::Request;
+use adapters::Request;
 use shared::ids::PartitionKey;
 use shared::read::history::{self as read, DAYS_MAX};
 

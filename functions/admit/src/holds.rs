@@ -1,8 +1,8 @@
 //! `GET /holds` and `DELETE /holds/{operation_id}`.
 
+use adapters::Request;
 use adapters::problem::Problem;
-use lambda_http::http::{Response, StatusCode};
-use lambda_http::{Body, Request};
+use http::{Response, StatusCode};
 use shared::answers::holds::{Hold, Holds};
 use shared::decide::order::Mark;
 use shared::read::marks;
@@ -26,7 +26,7 @@ fn is_seen(sight: &Sight<'_>, hold: &Mark) -> bool {
     sight.reads_all_of(hold.partition_key.as_str()) || may_change(sight, hold, |_| true)
 }
 
-fn listed(holds: &[Mark]) -> Result<Response<Body>, Problem> {
+fn listed(holds: &[Mark]) -> Result<Response<String>, Problem> {
     let shown = |hold: &Mark| Hold {
         operation_id: hold.operation_id.to_string(),
         partition: hold.partition_key.to_string(),
@@ -39,7 +39,7 @@ fn listed(holds: &[Mark]) -> Result<Response<Body>, Problem> {
     answer::json(StatusCode::OK, &Holds::<Hold> { holds: holds.iter().map(shown).collect() })
 }
 
-pub(crate) async fn list(state: &AdmitState, caller: &Caller) -> Result<Response<Body>, Problem> {
+pub(crate) async fn list(state: &AdmitState, caller: &Caller) -> Result<Response<String>, Problem> {
     let sight = Sight::of(state, caller).await?;
     let mut holds = marks::holds(&state.store).await.map_err(|error| problems::store(&error))?;
     holds.retain(|hold| is_seen(&sight, hold));
@@ -47,7 +47,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller) -> Result<Response
 }
 
 /// Operators may release a hold, and so may a caller who may hold all its places.
-pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Result<Response<Body>, Problem> {
+pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Result<Response<String>, Problem> {
     let mut query = Query::of(request, &["reason"]);
     let reason = query.optional("reason", |text| check_reason("it", text).map(|()| text.to_owned()));
     query.end()?;

@@ -1,6 +1,6 @@
 //! `GET /offers`: the targets that a caller may ask for, and by which rules.
 
-use lambda_http::Request;
+use adapters::Request;
 use shared::answers::offers::{Offer, OfferPage, OfferedRule};
 use shared::ids::{PartitionKey, SubjectId, TargetKey};
 use shared::read::offers::{self as read, Candidate};

@@ -1,7 +1,7 @@
 //! The answer to each outcome of an admission.
 
 use adapters::problem::Problem;
-use lambda_http::http::StatusCode;
+use http::StatusCode;
 use shared::answers::admissions::{Admitted, AdmittedRequest, OpenedProposal};
 use shared::answers::problems::{Facts, HeldAccess};
 use shared::ids::{OperationId, ProposalId};

@@ -8,9 +8,8 @@ use std::sync::LazyLock;
 use adapters::config::SignIn;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use lambda_http::Body;
-use lambda_http::http::Response;
-use lambda_http::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue, REFERRER_POLICY};
+use http::Response;
+use http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue, REFERRER_POLICY};
 use rand::distr::{Alphanumeric, SampleString};
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
@@ -44,12 +43,12 @@ static PAGE: LazyLock<String> = LazyLock::new(|| {
 static STYLE_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(STYLE)));
 
 /// The page with its content security policy. `takes_orders`: the server also has `POST /ops`.
-pub fn page(sign_in: Option<&SignIn>, takes_orders: bool) -> Response<Body> {
+pub fn page(sign_in: Option<&SignIn>, takes_orders: bool) -> Response<String> {
     with_persons(sign_in, takes_orders, &[])
 }
 
 /// As [`page`], with a switch between the persons who have these claims.
-pub fn with_persons(sign_in: Option<&SignIn>, takes_orders: bool, persons: &[Map<String, Value>]) -> Response<Body> {
+pub fn with_persons(sign_in: Option<&SignIn>, takes_orders: bool, persons: &[Map<String, Value>]) -> Response<String> {
     let mut settings = json!({ "orders": takes_orders, "persons": persons });
     if let Some(one) = sign_in {
         settings["issuer"] = json!(one.issuer);
@@ -60,7 +59,7 @@ pub fn with_persons(sign_in: Option<&SignIn>, takes_orders: bool, persons: &[Map
     }
     let nonce = Alphanumeric.sample_string(&mut rand::rng(), NONCE_LENGTH);
     let body = PAGE.replace("{{nonce}}", &nonce).replace("{{settings}}", &attribute(&settings.to_string()));
-    let mut answer = Response::new(Body::Text(body));
+    let mut answer = Response::new(body);
     let policy = format!(
         "default-src 'none'; script-src 'nonce-{nonce}'; style-src 'sha256-{}'; connect-src 'self'{}; img-src data:; \
          base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -112,14 +111,14 @@ mod tests {
         SignIn { issuer: issuer.into(), client_id: "a\"b<c".into(), token_origin: token_origin.map(str::to_owned), ..SignIn::default() }
     }
 
-    fn policy(answer: &Response<Body>) -> String {
+    fn policy(answer: &Response<String>) -> String {
         answer.headers()[CONTENT_SECURITY_POLICY].to_str().unwrap().to_owned()
     }
 
     #[test]
     fn only_the_script_of_the_page_can_run() {
         let answer = page(None, false);
-        let Body::Text(text) = answer.body() else { panic!("no text") };
+        let text = answer.body();
         let nonce = text.split("nonce=\"").nth(1).unwrap().split('"').next().unwrap();
         assert!(nonce.len() == NONCE_LENGTH && policy(&answer).contains(&format!("script-src 'nonce-{nonce}';")));
         assert_eq!((text.matches("<script").count(), text.matches(nonce).count()), (2, 2));
@@ -151,7 +150,7 @@ mod tests {
     #[test]
     fn settings_in_the_page_are_escaped() {
         let answer = page(Some(&sign_in("https://issuer.example.com", None)), true);
-        let Body::Text(text) = answer.body() else { panic!("no text") };
+        let text = answer.body();
         assert!(text.contains(r"&quot;client_id&quot;:&quot;a\&quot;b&lt;c&quot;"));
     }
 }

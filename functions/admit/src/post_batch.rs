@@ -2,8 +2,8 @@
 
 use std::time::Instant;
 
+use adapters::Request;
 use adapters::problem::Problem;
-use lambda_http::Request;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};

@@ -2,11 +2,10 @@
 
 use std::time::{Duration, Instant};
 
+use adapters::Request;
 use adapters::problem::Problem;
-use lambda_http::http::header::HeaderName;
-use lambda_http::http::{HeaderMap, HeaderValue};
-use lambda_http::request::RequestContext;
-use lambda_http::{Request, RequestExt};
+use http::header::HeaderName;
+use http::{HeaderMap, HeaderValue};
 use shared::StoreError;
 use shared::hot_row::Unanswered;
 use shared::ids::RequestKey;
@@ -80,10 +79,7 @@ pub(crate) fn note(outcome: &AdmitOutcome, api_request: Option<&str>) {
 }
 
 pub(crate) fn api_request_of(request: &Request) -> Option<String> {
-    match request.request_context_ref() {
-        Some(RequestContext::ApiGatewayV2(context)) => context.request_id.clone(),
-        _ => None,
-    }
+    crate::gateway::of(request)?.request_id.clone()
 }
 
 fn key_of(headers: &HeaderMap) -> Result<RequestKey, String> {

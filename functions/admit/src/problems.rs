@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use adapters::problem::{Problem, ProblemType};
-use lambda_http::http::Method;
+use http::Method;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::answers::problems::Facts;

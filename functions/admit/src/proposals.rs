@@ -2,8 +2,8 @@
 
 mod shown;
 
+use adapters::Request;
 use adapters::problem::Problem;
-use lambda_http::Request;
 use shared::StoreError;
 use shared::answers::proposals::ProposalPage;
 use shared::ids::{IdPart, ProposalId};

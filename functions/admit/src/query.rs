@@ -2,8 +2,8 @@
 
 use std::fmt::Display;
 
+use adapters::Request;
 use adapters::problem::Problem;
-use lambda_http::{Request, RequestExt};
 use shared::ids::IdPart;
 
 use crate::problems;
@@ -21,11 +21,10 @@ pub(crate) struct Query {
 impl Query {
     /// An unknown parameter is an error, because a misspelt filter would otherwise be ignored.
     pub fn of(request: &Request, known: &[&str]) -> Self {
-        let parameters = request.query_string_parameters();
-        // An event without API Gateway's list of parameters still has the URI.
-        let parameters =
-            if parameters.is_empty() { request.uri().query().unwrap_or_default().parse().unwrap_or(parameters) } else { parameters };
-        let pairs = parameters.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        let pairs = match crate::gateway::of(request) {
+            Some(gateway) if !gateway.query.is_empty() => gateway.query.clone(),
+            _ => form_urlencoded::parse(request.uri().query().unwrap_or_default().as_bytes()).into_owned().collect(),
+        };
         Self::from_pairs(pairs, known)
     }
 

@@ -1,7 +1,7 @@
 //! The query of `GET /requests`, and the requests that it finds for a caller.
 
+use adapters::Request;
 use adapters::problem::Problem;
-use lambda_http::Request;
 use shared::ids::{IdPart, OperationId, SubjectId, TargetKey};
 use shared::read::request_search::{self, Scanned};
 use shared::read::requests::{self as read, RequestFilter, RequestView};

@@ -1,8 +1,8 @@
 //! `GET /requests`, `GET` and `DELETE /requests/{operation_id}`.
 
+use adapters::Request;
 use adapters::problem::Problem;
-use lambda_http::Request;
-use lambda_http::http::StatusCode;
+use http::StatusCode;
 use serde_json::json;
 use shared::answers::requests::{Details, RequestPage, Withdrawn};
 use shared::decide::words::asked;

@@ -1,8 +1,8 @@
 //! Finds the API route of a request, and calls its handler.
 
+use adapters::Request;
 use adapters::problem::Problem;
-use lambda_http::http::Method;
-use lambda_http::{Request, RequestExt};
+use http::Method;
 use percent_encoding::percent_decode_str;
 
 use crate::answer::Answered;
@@ -50,7 +50,7 @@ routes! { |state, caller, id, request|
 }
 
 pub(crate) async fn answer_to(state: &AdmitState, request: &Request) -> Answered {
-    let path = Some(request.raw_http_path()).filter(|raw| !raw.is_empty()).unwrap_or_else(|| request.uri().path());
+    let path = crate::gateway::of(request).and_then(|gateway| gateway.path.as_deref()).unwrap_or(request.uri().path());
     let method = request.method();
     match find(method, path)? {
         // These contain no data, so every caller may read them.

@@ -4,6 +4,7 @@
 //! `muster serve` posts the events itself.
 
 mod approvals;
+mod lambda;
 mod message;
 mod pace;
 mod summary;
@@ -12,12 +13,12 @@ use std::time::{Duration, Instant};
 
 use adapters::config::{Form, NotifyConfig};
 use adapters::forge::retry_after_s;
-use aws_lambda_events::sqs::{SqsBatchResponse, SqsEvent};
 use reqwest::header::RETRY_AFTER;
 use reqwest::redirect::Policy;
 use reqwest::{Client, StatusCode};
 use serde_json::Value;
 
+pub use lambda::handle;
 use pace::Pace;
 pub use pace::{Clock, SystemClock};
 
@@ -135,30 +136,4 @@ impl<C: Clock> Notifier<C> {
             _ => Err(Refused::All(why())),
         }
     }
-}
-
-/// Posts the events of the queue `notices`, and returns those that must be delivered again.
-///
-/// # Errors
-/// If this is not an SQS event: nothing is posted.
-pub async fn handle<C: Clock>(notifier: &Notifier<C>, event: Value, stop_at: Instant) -> Result<SqsBatchResponse, lambda_runtime::Error> {
-    let event: SqsEvent =
-        serde_json::from_value(event).map_err(|why| format!("the event is not an SQS event ({why}); no message was sent"))?;
-    let id_of = |body: &str| serde_json::from_str::<Value>(body).ok().and_then(|event| event["id"].as_str().map(str::to_owned));
-    let events: Vec<(String, String)> = event
-        .records
-        .iter()
-        .map(|record| {
-            let body = record.body.clone().unwrap_or_default();
-            (id_of(&body).unwrap_or_default(), body)
-        })
-        .collect();
-    let mut response = SqsBatchResponse::default();
-    for (record, result) in event.records.iter().zip(notifier.post(&events, stop_at).await) {
-        if let Err(why) = result {
-            tracing::warn!(event = "notice_postponed", message_id = ?record.message_id, why);
-            response.add_failure(record.message_id.clone().unwrap_or_default());
-        }
-    }
-    Ok(response)
 }

@@ -4,24 +4,25 @@
 //! batch in one event cause one look, and a repeated hint finds the batch settled. So no ids of deliveries are stored. A
 //! record that may succeed later is reported as failed. An unreadable record is acknowledged and does not affect the others.
 
+mod lambda;
 mod rules;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use adapters::forge::webhook::PUSH;
-use aws_lambda_events::sqs::{SqsBatchResponse, SqsEvent};
 use pipeline::outbound::REMINDER;
 use pipeline::relay::Relay;
 use pipeline::settlement::{PATIENCE, Progress, settle};
 use pipeline::side_by_side::{FutureExt, side_by_side};
 use serde::Deserialize;
-use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
 use shared::ids::{BRANCH_ROOT, BatchId, ClaimToken, parse_branch};
 use shared::read::batch;
 use shared::read::installation::token_suffix;
+
+pub use lambda::handle;
 
 /// The message of `webhook`. Unknown members are ignored, so that a later version may add some.
 #[derive(Debug, Deserialize)]
@@ -59,27 +60,6 @@ impl Asked {
 
 /// Most time for a backlog of events; the next round or sweep continues.
 const EVENTS_LIMIT: Duration = Duration::from_secs(2);
-
-/// Returns the records that must be delivered again.
-pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<SqsBatchResponse, lambda_runtime::Error>> {
-    Box::pin(async move {
-        // Without an SQS event there is no record to report.
-        let event: SqsEvent =
-            serde_json::from_value(event).map_err(|why| format!("the event is not an SQS event ({why}); nothing was settled"))?;
-        let hints =
-            event.records.iter().map(|record| Hint { body: record.body.as_deref().unwrap_or_default(), id: record.message_id.as_deref() });
-        let are_done = settle_hints(relay, hints.collect(), stop_at).await;
-        let mut response = SqsBatchResponse::default();
-        for (record, _) in event.records.iter().zip(are_done).filter(|(_, is_done)| !is_done) {
-            match record.message_id.as_deref() {
-                Some(id) if !id.is_empty() => response.add_failure(id),
-                // An empty identifier in the response would make all records fail. So the record is left out, and the sweep settles its batch.
-                _ => tracing::error!(event = "alarm", alarm = "record_without_id"),
-            }
-        }
-        Ok(response)
-    })
-}
 
 /// A message of `webhook`, or a reminder.
 #[derive(Debug, Clone, Copy)]

@@ -4,20 +4,22 @@
 //! and a lost hint only costs time, because the sweep asks the forge itself.
 
 mod hint;
+mod lambda;
 
+use adapters::Request;
 use adapters::config::WebhookConfig;
 use adapters::forge::webhook::{Delivery, Ignored};
 use adapters::problem::{PROBLEM_JSON, Problem, ProblemType};
 use adapters::queue::Queue;
-use lambda_http::http::header::{ALLOW, CONTENT_TYPE, HeaderValue};
-use lambda_http::http::{Method, Response, StatusCode};
-use lambda_http::{Body, Request};
+use http::header::{ALLOW, CONTENT_TYPE, HeaderValue};
+use http::{Method, Response, StatusCode};
 use serde_json::json;
 use shared::BoxFuture;
 use time::OffsetDateTime;
 
 pub use adapters::forge::webhook::Secrets;
 use hint::Hint;
+pub use lambda::handle;
 
 const NOT_AUTHENTIC: ProblemType = ProblemType { status: 401, name: "not-authentic", title: "The delivery is not authentic" };
 const METHOD_NOT_ALLOWED: ProblemType =
@@ -39,31 +41,27 @@ impl WebhookState {
     }
 }
 
-/// Answers one delivery.
-///
-/// # Errors
-/// Never: every problem is an answer of type `application/problem+json`.
-pub fn handle(state: &WebhookState, request: Request) -> BoxFuture<'_, Result<Response<Body>, lambda_http::Error>> {
+/// Answers one delivery. Every problem is an answer of type `application/problem+json`.
+pub fn respond(state: &WebhookState, request: Request) -> BoxFuture<'_, Response<String>> {
     Box::pin(async move {
-        let answer = receive(state, &request).await.unwrap_or_else(|problem| {
+        receive(state, &request).await.unwrap_or_else(|problem| {
             tracing::warn!(event = "problem", problem = problem.kind.name, status = problem.kind.status, detail = problem.detail);
             refusal(&problem)
-        });
-        Ok(answer)
+        })
     })
 }
 
-async fn receive(state: &WebhookState, request: &Request) -> Result<Response<Body>, Problem> {
+async fn receive(state: &WebhookState, request: &Request) -> Result<Response<String>, Problem> {
     if request.method() != Method::POST {
         return Err(METHOD_NOT_ALLOWED.because("the webhook accepts only POST, as the forge sends it").with("allow", "POST"));
     }
     let now = OffsetDateTime::now_utc().unix_timestamp();
-    let event = match state.secrets.read(request.headers(), request.body().as_ref(), now) {
+    let event = match state.secrets.read(request.headers(), request.body(), now) {
         Delivery::Event(event) => event,
         Delivery::Ignored(ignored) => return Ok(accepted(&ignored)),
         Delivery::NotAuthentic(why) => return Err(NOT_AUTHENTIC.because(format!("nothing was done, because {why}"))),
     };
-    let hint = Hint::of(&event, request.headers(), request.body().as_ref());
+    let hint = Hint::of(&event, request.headers(), request.body());
     let outcome = match state.queue.send(hint.to_json()).await {
         Ok(()) => {
             tracing::info!(
@@ -84,12 +82,12 @@ async fn receive(state: &WebhookState, request: &Request) -> Result<Response<Bod
     Ok(answer(StatusCode::ACCEPTED, "application/json", json!({ "outcome": outcome }).to_string()))
 }
 
-fn accepted(ignored: &Ignored) -> Response<Body> {
+fn accepted(ignored: &Ignored) -> Response<String> {
     tracing::info!(event = "delivery_ignored", reason = ignored.reason());
     answer(StatusCode::OK, "application/json", json!({ "outcome": "ignored", "reason": ignored.reason() }).to_string())
 }
 
-fn refusal(problem: &Problem) -> Response<Body> {
+fn refusal(problem: &Problem) -> Response<String> {
     let status = StatusCode::from_u16(problem.kind.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let mut answer = answer(status, PROBLEM_JSON, problem.to_json().to_string());
     if status == StatusCode::METHOD_NOT_ALLOWED {
@@ -98,8 +96,8 @@ fn refusal(problem: &Problem) -> Response<Body> {
     answer
 }
 
-fn answer(status: StatusCode, content_type: &'static str, body: String) -> Response<Body> {
-    let mut answer = Response::new(Body::Text(body));
+fn answer(status: StatusCode, content_type: &'static str, body: String) -> Response<String> {
+    let mut answer = Response::new(body);
     *answer.status_mut() = status;
     answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
     answer
@@ -111,6 +109,8 @@ mod tests {
 
     use aws_sdk_sqs::config::retry::RetryConfig;
     use aws_sdk_sqs::config::{BehaviorVersion, Credentials, Region, SharedCredentialsProvider};
+
+    use lambda_http::{Body, Request};
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! The message to `settle`: it says where to look, and nothing else.
 
 use adapters::forge::webhook::{BatchName, Event};
-use lambda_http::http::HeaderMap;
+use http::HeaderMap;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use time::OffsetDateTime;
@@ -69,7 +69,7 @@ fn rfc3339(moment: OffsetDateTime) -> String {
 
 #[cfg(test)]
 mod tests {
-    use lambda_http::http::HeaderValue;
+    use http::HeaderValue;
     use serde_json::{Value, json};
 
     use super::*;

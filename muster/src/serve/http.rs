@@ -1,4 +1,4 @@
-//! HTTP: turns every call into the request that API Gateway would send to the function, and returns the answer.
+//! HTTP: identifies the caller, reads the body, and passes each call to its handler.
 
 use std::sync::Arc;
 
@@ -8,11 +8,10 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Path, Request, State};
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
-use axum::http::{HeaderMap, HeaderValue, Response, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, Response, StatusCode, Uri};
 use axum::middleware::map_response_with_state;
 use axum::response::IntoResponse;
 use axum::routing::{any, get, post};
-use lambda_http::RequestExt;
 use shared::request::{BATCH_BYTES_MAX, BODY_BYTES_MAX};
 use webhook::WebhookState;
 
@@ -88,13 +87,13 @@ async fn ask(handlers: State<Arc<Handlers>>, mut request: Request) -> Answered {
 }
 
 async fn to_admit(State(handlers): State<Arc<Handlers>>, request: Request) -> Answered {
-    let request = as_lambda(request).await?;
-    Ok(carried_through(async move { admit::handle(&handlers.admit, request).await }).await)
+    let request = with_whole_body(request).await?;
+    Ok(carried_through(async move { admit::respond(&handlers.admit, request).await }).await)
 }
 
 /// The page for people. It contains no data, so it needs no sign-in.
 async fn page(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
-    from_lambda(admit::page::with_persons(handlers.admit.sign_in.as_ref(), true, handlers.sign_in.persons()))
+    admit::page::with_persons(handlers.admit.sign_in.as_ref(), true, handlers.sign_in.persons()).map(Body::from)
 }
 
 /// The program contains no data, so it needs no sign-in.
@@ -103,26 +102,27 @@ async fn download(State(handlers): State<Arc<Handlers>>, Path(name): Path<String
 }
 
 async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> Answered {
-    let request = as_lambda(request).await?;
-    Ok(carried_through(async move { webhook::handle(&handlers.webhook, request).await }).await)
+    let request = with_whole_body(request).await?;
+    Ok(carried_through(async move { webhook::respond(&handlers.webhook, request).await }).await)
 }
 
 async fn order(State(handlers): State<Arc<Handlers>>, request: Request) -> Answered {
     let mut caller = handlers.sign_in.caller(request.headers()).await?;
     admit::standing::check(&handlers.admit.store, &mut caller).await?;
-    let body = as_lambda(request).await?.into_body();
+    let body = with_whole_body(request).await?.into_body();
     let warnings = admit::identity::warnings(&caller, &handlers.admit.claim_names);
-    let ordered = tokio::spawn(async move { operate::order(&handlers.background, &caller, &warnings, body.as_ref()).await }).await;
+    let ordered = tokio::spawn(async move { operate::order(&handlers.background, &caller, &warnings, &body).await }).await;
     Ok(json(StatusCode::OK, "application/json", ordered.map_err(|_| panicked())??.to_string()))
 }
 
 /// For load balancers and supervisors: whether the API can answer.
 async fn health(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
-    let mut question = lambda_http::http::Request::new(lambda_http::Body::Empty).with_raw_http_path("/status");
+    let mut question = adapters::Request::default();
+    *question.uri_mut() = Uri::from_static("/status");
     if let Ok(caller) = named(LOCAL_CALLER, false) {
         question.extensions_mut().insert(Arc::new(caller));
     }
-    let status = carried_through(async move { admit::handle(&handlers.admit, question).await }).await.status();
+    let status = carried_through(async move { admit::respond(&handlers.admit, question).await }).await.status();
     let commit = Some(env!("BUILT_COMMIT")).filter(|commit| !commit.is_empty());
     let health = serde_json::json!({ "healthy": status.is_success(), "version": env!("CARGO_PKG_VERSION"), "commit": commit });
     json(status, "application/json", health.to_string())
@@ -140,20 +140,11 @@ async fn counted(State(handlers): State<Arc<Handlers>>, answer: HttpAnswer) -> H
 }
 
 /// Completes the work even if the caller has closed the connection, because the same transaction may admit requests of other callers.
-async fn carried_through(
-    work: impl Future<Output = Result<Response<lambda_http::Body>, lambda_http::Error>> + Send + 'static,
-) -> HttpAnswer {
+async fn carried_through(work: impl Future<Output = Response<String>> + Send + 'static) -> HttpAnswer {
     match tokio::spawn(work).await {
-        Ok(Ok(answer)) => from_lambda(answer),
-        Ok(Err(_)) | Err(_) => refusal(&panicked()),
+        Ok(answer) => answer.map(Body::from),
+        Err(_) => refusal(&panicked()),
     }
-}
-
-pub fn from_lambda(answer: Response<lambda_http::Body>) -> HttpAnswer {
-    answer.map(|body| match body {
-        lambda_http::Body::Text(text) => Body::from(text),
-        other => Body::from(other.as_ref().to_vec()),
-    })
 }
 
 fn panicked() -> Problem {
@@ -162,10 +153,9 @@ fn panicked() -> Problem {
     )
 }
 
-async fn as_lambda(request: Request) -> Result<lambda_http::Request, Problem> {
+async fn with_whole_body(request: Request) -> Result<adapters::Request, Problem> {
     let (parts, body) = request.into_parts();
-    let path = parts.uri.path().to_owned();
-    let bytes_max = match path.as_str() {
+    let bytes_max = match parts.uri.path() {
         "/requests" => BODY_BYTES_MAX,
         "/requests/batch" => BATCH_BYTES_MAX,
         _ => BODY_BYTES_READ,
@@ -176,7 +166,7 @@ async fn as_lambda(request: Request) -> Result<lambda_http::Request, Problem> {
             .with("bytes", BODY_BYTES_READ + 1)
             .with("bytes_max", bytes_max)
     })?;
-    Ok(lambda_http::Request::from_parts(parts, Vec::from(bytes).into()).with_raw_http_path(path))
+    Ok(adapters::Request::from_parts(parts, Vec::from(bytes)))
 }
 
 pub fn refusal(problem: &Problem) -> HttpAnswer {

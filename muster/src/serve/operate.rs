@@ -39,7 +39,7 @@ pub async fn order(background: &Background, caller: &Identity, warnings: &[Strin
     let mut parsed = if let Value::Object(event) = document { Some(event) } else { None };
     let is_allowed = match &mut parsed {
         Some(event) if !caller.is_operator && action == Log::ACTION => {
-            limit_to_reader(&background.store, caller, event).await.map_err(|error| unavailable(error.into()))?
+            limit_to_reader(&background.store, caller, event).await.map_err(unavailable)?
         }
         _ => caller.is_operator,
     };
@@ -47,7 +47,7 @@ pub async fn order(background: &Background, caller: &Identity, warnings: &[Strin
         if action == "get"
             && let Some(event) = parsed
         {
-            return checked(ops::get_for(&background.relay(), caller, event).await.map_err(|error| unavailable(error.into()))?);
+            return checked(ops::get_for(&background.relay(), caller, event).await.map_err(unavailable)?);
         }
         let refusal = NOT_AN_OPERATOR.because(format!(
             "nothing was done, because {} is not an operator; ask an operator, or let the settings OPERATOR_CLAIM and OPERATOR_VALUE match your token",
@@ -107,6 +107,6 @@ fn invalid(errors: Vec<String>) -> Problem {
     INVALID_REQUEST.because(format!("nothing was done, because {}", errors.join("; "))).with("errors", errors)
 }
 
-fn unavailable(error: lambda_http::Error) -> Problem {
+fn unavailable(error: impl std::fmt::Display) -> Problem {
     UNAVAILABLE.because(format!("{error}; check the state, then try again")).retry_after(RETRY_S)
 }

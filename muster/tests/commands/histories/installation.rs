@@ -9,7 +9,6 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
 use axum::response::Response;
-use lambda_http::RequestExt;
 use local::gitlab::{MrState, PipelinePlan, PipelineStatus};
 use muster_tests::journey::{Journey, order, stop_at};
 use muster_tests::partition_key;
@@ -70,10 +69,8 @@ async fn answer(State(state): State<AdmitState>, request: Request) -> Response {
     let (mut parts, body) = request.into_parts();
     let caller = person(parts.headers["authorization"].to_str().expect("a token").trim_start_matches("Bearer "));
     parts.extensions.insert(Arc::new(caller));
-    let path = parts.uri.path().to_owned();
     let body = Vec::from(to_bytes(body, usize::MAX).await.expect("a body"));
-    let request = lambda_http::Request::from_parts(parts, body.into()).with_raw_http_path(path);
-    admit::handle(&state, request).await.expect("every request is answered").map(|body| Body::from(body.to_vec()))
+    admit::respond(&state, Request::from_parts(parts, body)).await.map(Body::from)
 }
 
 pub struct Installation {
