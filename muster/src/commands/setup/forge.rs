@@ -1,7 +1,7 @@
 //! Finds the forge of a remote, and gets a token for it.
 
 use std::collections::BTreeMap;
-use std::process::{Command, Stdio};
+use std::io::IsTerminal;
 use std::sync::Arc;
 
 use adapters::forge::github::GitHub;
@@ -9,7 +9,7 @@ use adapters::forge::{CiSigns, Forge, ForgeError, ForgeKind, ForgeOptions, Prefl
 use reqwest::redirect::Policy;
 use serde::Deserialize;
 
-use super::{Setup, answer, wrong};
+use super::{Setup, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{cause, http_client};
 use crate::environment::variable;
@@ -148,9 +148,14 @@ fn token_kind(kind: ForgeKind) -> &'static str {
 }
 
 fn ask_for_token(kind: ForgeKind, url: &str) -> Option<String> {
-    let echo = |setting| Command::new("stty").arg(setting).stderr(Stdio::null()).status();
-    let _ = echo("-echo");
-    let token = answer(&format!("Muster needs its own user on {url}, and a token: {}.\nToken: ", token_kind(kind)));
-    let _ = echo("echo");
-    token.inspect(|_| eprintln!())
+    if !std::io::stdin().is_terminal() {
+        return None;
+    }
+    eprintln!("Muster needs its own user on {url}, and a token: {}.", token_kind(kind));
+    loop {
+        let token = rpassword::prompt_password("Token: ").ok()?;
+        if !trimmed(&token).is_empty() {
+            return Some(token);
+        }
+    }
 }
