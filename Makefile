@@ -12,8 +12,10 @@ ARGS ?=
 .PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races storm sweeps crowd soak histories plans mutants forge-clients crash-matrix close-races bench-admission bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo deploy-guide sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-fresh-system
 .DEFAULT_GOAL := help
 
-help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+DAILY := run demo watch test test-one test-e2e test-slow test-gitea accept proof package clean
+help:
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / && index(" $(DAILY) ", " " $$1 " ") { printf "  make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@echo 'The Makefile describes the other targets: the benchmarks (bench-*), and the parts of .ci/run and of `make proof`.'
 
 run: ## Start everything, land sample requests in a real repository, run until Ctrl-C; FORGE=gitea: on a real Gitea
 	@$(MUSTER) run
@@ -167,7 +169,7 @@ bench-landing: ## Measure the time from a POST to MERGED in an idle partition, w
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=landing::seconds_from_post_to_merged)'
 	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture landing::seconds_of_a_set_without_ci_and_webhook
 
-bench-kernel: ## Compare admissions and claims with the least work of the database; writes docs/benchmarks/kernel.md
+bench-kernel: ## Compare admissions and claims with the least work of the database, and print the table
 	@cargo build --quiet --profile bench-run --package muster-bench
 	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin kernel -- $(ARGS)
 

@@ -14,7 +14,7 @@ use anyhow::{Context, Result};
 use held_claim::HeldClaim;
 use muster_bench::machine;
 use muster_bench::numbers::{Spread, count, short};
-use muster_bench::report::{self, Table};
+use muster_bench::report::Table;
 use muster_bench::server::Servers;
 use muster_bench::settings::{Addresses, Flags};
 use mysql_async::prelude::Queryable;
@@ -23,7 +23,7 @@ use shared::Store;
 const INTRODUCTION: &str = "\
 # The guarded transactions
 
-Written by `make bench-kernel`. Each figure is a ratio of two things that were measured in turn, in one run on one machine; medians, with the range of the rounds.
+Each figure is a ratio of two things that were measured in turn, in one run on one machine; medians, with the range of the rounds.
 ";
 
 #[tokio::main]
@@ -67,9 +67,6 @@ async fn main() -> Result<()> {
         table.text()
     );
     println!("{page}");
-    if !is_quick {
-        report::write("kernel.md", &page)?;
-    }
     Ok(())
 }
 
