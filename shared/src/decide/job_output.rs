@@ -16,6 +16,8 @@ use secrets::without_secrets;
 
 /// A line that names a file is the heading of the next errors, until this many other lines have followed it.
 const HEADING_LINES: usize = 3;
+/// Later errors of a text are not read. Each error lists its members, and one name can fit all of them.
+const ERRORS_MAX: usize = 2_000;
 const URL_BYTES_MAX: usize = 1_000;
 
 /// A failed job, check or status, as the forge reports it.
@@ -51,6 +53,8 @@ struct Heading {
     owners: Owners,
     /// The line, if it is only a path. Then its errors are indented. Otherwise it is part of a list.
     path: Option<String>,
+    /// The path is already in the list of errors.
+    is_listed: bool,
     lines_since: usize,
 }
 
@@ -115,6 +119,9 @@ fn general_errors(files: &Files<'_>, job: &JobOutput) -> Vec<String> {
 fn errors(files: &Files<'_>, text: &str, is_each_line_an_error: bool) -> Vec<Error> {
     let (mut found, mut heading, mut follows_colon) = (Vec::new(), Heading::default(), false);
     for line in text.lines().map(cleaned).filter(|line| !line.is_empty()) {
+        if found.len() >= ERRORS_MAX {
+            break;
+        }
         let owners = files.named_in(&line, &heading.owners);
         let is_command = line.starts_with(['$', '+']);
         let tone = if is_each_line_an_error { Some(Tone::Error) } else { tone(&line).filter(|_| !is_command) };
@@ -135,12 +142,15 @@ fn errors(files: &Files<'_>, text: &str, is_each_line_an_error: bool) -> Vec<Err
                 found.push(Error { owners, is_explicit: is_error, text: line });
             }
             _ if owners.is_empty() && !heading.owners.is_empty() && !ends_heading && (is_error || is_detail) => {
-                (heading.lines_since, follows_colon) = (0, line.ends_with(':'));
-                let lines = heading.path.clone().into_iter().chain([line]);
+                heading.lines_since = 0;
+                follows_colon = line.ends_with(':');
+                let path = if heading.is_listed { None } else { heading.path.clone() };
+                heading.is_listed = true;
+                let lines = path.into_iter().chain([line]);
                 found.extend(lines.map(|text| Error { owners: heading.owners.clone(), is_explicit: false, text }));
             }
             _ if !owners.is_empty() || ends_heading || is_one_word || line.contains('/') || heading.lines_since == HEADING_LINES => {
-                heading = Heading { owners, path: is_one_word.then_some(line), lines_since: 0 };
+                heading = Heading { owners, path: is_one_word.then_some(line), ..Heading::default() };
             }
             _ => heading.lines_since += 1,
         }
@@ -148,5 +158,7 @@ fn errors(files: &Files<'_>, text: &str, is_each_line_an_error: bool) -> Vec<Err
     found
 }
 
+#[cfg(test)]
+mod any_bytes;
 #[cfg(test)]
 mod tests;

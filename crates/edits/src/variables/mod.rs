@@ -6,6 +6,9 @@ use crate::source::{Comments, Source};
 use crate::tree::{Id, Kind, Pair, Place, Shape, Tree};
 use crate::{Cause, Format, lines};
 
+/// Most names in one `ARG`. For each name the reader searches the rest of its line, which would take minutes for a line of megabytes.
+const NAMES_MAX: usize = 200;
+
 pub(crate) struct Variables(pub Format);
 
 pub(crate) fn is_in_name(c: char) -> bool {
@@ -21,7 +24,12 @@ pub(crate) fn read(text: &str, is_dockerfile: bool) -> Result<Tree, String> {
         let word = text[mark..source.line_stop(mark)].split_once([' ', '\t']).map_or("", |(word, _)| word);
         let has_keyword = word.eq_ignore_ascii_case(if is_dockerfile { "arg" } else { "export" });
         let mut at = if has_keyword { mark + word.len() } else { mark };
+        let mut names = 0;
         while (has_keyword || !is_dockerfile) && !source.ends_line(at) {
+            names += 1;
+            if names > NAMES_MAX {
+                return Err(format!("an instruction has more than {NAMES_MAX} parts; split it"));
+            }
             let start = source.skip(at);
             let end = behind(start, &is_in_name);
             let sign = behind(end, &|c| !is_dockerfile && c == ' ');

@@ -1,5 +1,6 @@
 //! Tests the editor through its public functions.
 
+mod any_bytes;
 mod blocks;
 mod cases;
 mod chains;

@@ -134,6 +134,9 @@ fn as_written(json: &str) -> serde_json::Result<Value> {
 }
 
 #[cfg(test)]
+mod any_bytes;
+
+#[cfg(test)]
 mod tests {
     use serde_json::json;
 

@@ -18,6 +18,8 @@ const BYTES_MAX: usize = 32 * 1024 * 1024;
 const ID_BYTES: usize = 20;
 /// A few trees that repeat one another can have any number of entries.
 const ENTRIES_MAX: usize = 1_000_000;
+/// Each entry repeats the names of its folders, so a small pack can have very long paths.
+const PATH_BYTES_MAX: usize = 128 * 1024 * 1024;
 
 /// Kind and content, by id. Each id is computed from the content, so an object can be missing, but never wrong.
 #[derive(Default)]
@@ -72,7 +74,10 @@ impl Objects {
             _ => return None,
         };
         let mut content = Vec::new();
-        ZlibDecoder::new(pack).take(most as u64 + 1).read_to_end(&mut content).ok().filter(|bytes| *bytes <= most)?;
+        ZlibDecoder::new(pack).take(most as u64 + 1).read_to_end(&mut content).ok()?;
+        if content.len() > most {
+            return None;
+        }
         Some((kind, if let Some(base) = base { patched(base, &content, most)? } else { content }))
     }
 
@@ -82,24 +87,35 @@ impl Objects {
 
     /// The entries of a tree or a commit, with `prefix` before their paths. `None`: a tree is missing, or the list is too long.
     pub fn list(&self, id: &str, prefix: &str, is_deep: bool) -> Option<Vec<FolderEntry>> {
-        let (mut all, mut unread) = (Vec::new(), vec![(id.to_owned(), prefix.to_owned())]);
+        let mut all = Vec::new();
+        let mut path_bytes = 0;
+        let mut unread = vec![(self.root_tree(id)?, prefix.to_owned())];
         while let Some((id, prefix)) = unread.pop() {
-            let (kind, content) = self.0.get(&id).filter(|_| all.len() <= ENTRIES_MAX)?;
+            let ("tree", content) = self.0.get(&id)? else { return None };
             let mut rest = content.as_slice();
-            if *kind == "commit" {
-                unread.push((str::from_utf8(rest.strip_prefix(b"tree ")?.get(..2 * ID_BYTES)?).ok()?.to_owned(), prefix));
-                continue;
-            }
             while let Some(end) = rest.iter().position(|byte| *byte == 0) {
                 let (head, id) = rest.split_off(..=end + ID_BYTES)?.split_at(end);
                 let head = String::from_utf8_lossy(head);
                 let (mode, name) = head.split_once(' ')?;
+                path_bytes += prefix.len() + name.len();
+                if all.len() == ENTRIES_MAX || path_bytes > PATH_BYTES_MAX {
+                    return None;
+                }
                 let entry = FolderEntry::new(format!("{prefix}{name}"), mode, hex::encode(&id[1..]));
-                unread.extend((is_deep && entry.kind == Kind::Folder).then(|| (entry.blob_id.clone(), format!("{}/", entry.path))));
+                if is_deep && entry.kind == Kind::Folder {
+                    unread.push((entry.blob_id.clone(), format!("{}/", entry.path)));
+                }
                 all.push(entry);
             }
         }
         Some(all)
+    }
+
+    /// The id of a commit's tree. Any other id stays as it is.
+    fn root_tree(&self, id: &str) -> Option<String> {
+        let ("commit", content) = self.0.get(id)? else { return Some(id.to_owned()) };
+        let tree = content.strip_prefix(b"tree ")?.get(..2 * ID_BYTES)?;
+        Some(str::from_utf8(tree).ok()?.to_owned())
     }
 }
 
@@ -123,50 +139,13 @@ fn patched(base: &[u8], mut delta: &[u8], most: usize) -> Option<Vec<u8>> {
             }
             base.get(range[0]..)?.get(..if range[1] == 0 { 0x10000 } else { range[1] })?
         };
-        content.extend_from_slice(Some(piece).filter(|_| content.len() + piece.len() <= most)?);
+        if content.len() + piece.len() > most {
+            return None;
+        }
+        content.extend_from_slice(piece);
     }
     Some(content)
 }
 
 #[cfg(test)]
-mod tests {
-    use std::io::Write;
-
-    use super::*;
-
-    /// The answer with these objects, each given by its header and its content.
-    fn answer(objects: &[(&[u8], &[u8])]) -> Vec<u8> {
-        let mut pack = b"PACK\0\0\0\x02\0\0\0\0".to_vec();
-        for (header, content) in objects {
-            let mut encoder = flate2::write::ZlibEncoder::new(header.to_vec(), flate2::Compression::fast());
-            encoder.write_all(content).expect("it is in memory");
-            pack.extend(encoder.finish().expect("it is in memory"));
-        }
-        pack.extend([0; ID_BYTES]);
-        let lines = pack.chunks(7).flat_map(|line| [format!("{:04x}\x01", line.len() + 5).as_bytes(), line].concat());
-        b"000dpackfile\n".iter().copied().chain(lines).chain(*b"0000").collect()
-    }
-
-    fn delta_of(base: &[u8]) -> Vec<u8> {
-        [vec![0x70], hex::decode(object_id("blob", base)).expect("an id")].concat()
-    }
-
-    #[test]
-    fn a_cut_answer_gives_only_whole_objects() {
-        let whole = answer(&[(&[0x30], b"members: [ann]"), (&delta_of(b"members: [ann]"), b"\x0e\x0e\x90\x0a\x03ben\x91\x0d\x01")]);
-        let all = BTreeSet::from(["members: [ann]".to_owned(), "members: [ben]".to_owned()]);
-        assert_eq!(BTreeSet::from_iter(Objects::of(&whole).into_texts()), all);
-        for end in 0..whole.len() {
-            assert!(Objects::of(&whole[..end]).into_texts().iter().all(|text| all.contains(text)), "{end}");
-        }
-        assert!(Objects::of(b"<html>Sign in</html>").0.is_empty());
-    }
-
-    #[test]
-    fn a_small_pack_cannot_fill_the_memory() {
-        let base = vec![b'a'; 0x10000];
-        let copies = [vec![0, 0], vec![0x80; BYTES_MAX / base.len()]].concat();
-        assert_eq!(Objects::of(&answer(&[(&[0x30], &base), (&delta_of(&base), &copies)])).0.len(), 1);
-        assert_eq!(patched(&base, &[0, 0, 0x80], base.len()), Some(base));
-    }
-}
+mod tests;
