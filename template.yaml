@@ -758,6 +758,33 @@ Resources:
       AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
       AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
       AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+  ListValuesRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties:
+      ApiId: !Ref HttpApi
+      RouteKey: GET /values
+      Target: !Sub integrations/${AdmitIntegration}
+      AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
+      AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
+      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+  GetValueHistoryRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties:
+      ApiId: !Ref HttpApi
+      RouteKey: GET /values/history
+      Target: !Sub integrations/${AdmitIntegration}
+      AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
+      AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
+      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+  PlanRollbackRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties:
+      ApiId: !Ref HttpApi
+      RouteKey: GET /values/rollback
+      Target: !Sub integrations/${AdmitIntegration}
+      AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
+      AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
+      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
   GetHistoryRoute:
     Type: AWS::ApiGatewayV2::Route
     Properties:
@@ -1569,6 +1596,8 @@ Resources:
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/*/proposals/*
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/holds
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/DELETE/holds/*
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/values
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/values/*
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/offers
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/me
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/accesses

@@ -557,6 +557,73 @@ paths:
         "404": { $ref: "#/components/responses/NotFound" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /values:
+    get:
+      operationId: listValues
+      summary: The present value of each key that Muster has changed
+      description: With rules, a caller sees the files whose changes it may ask for or approve. Readers and operators see all.
+      parameters:
+        - { name: search, in: query, description: A part of the file or the key., schema: { type: string } }
+        - { name: cursor, in: query, description: "`next_cursor` of the page before.", schema: { type: integer, minimum: 1, maximum: 4294967295 } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 100, default: 50 } }
+      responses:
+        "200":
+          description: One page of rows.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ValuePage" }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /values/history:
+    get:
+      operationId: getValueHistory
+      summary: The newest 1,000 merged changes of a file
+      parameters:
+        - { name: path, in: query, required: true, schema: { type: string, minLength: 1 } }
+        - { name: key, in: query, description: "Such as `image.tag`. Without it: all keys.", schema: { type: string } }
+        - { name: document, in: query, description: Of a YAML file with several., schema: { type: string } }
+        - { name: target, in: query, description: Selects the repository and the branch., schema: { $ref: "#/components/schemas/TargetKey" } }
+        - { name: cursor, in: query, description: "`next_cursor` of the page before.", schema: { type: integer, minimum: 1, maximum: 4294967295 } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 100, default: 50 } }
+      responses:
+        "200":
+          description: One page of changes.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/HistoryPage" }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /values/rollback:
+    get:
+      operationId: planRollback
+      summary: The change that undoes the newest change of a file, or one request
+      description: It changes nothing. Send the change by `POST /requests` with `hold`. The query has either `path` or `request`.
+      parameters:
+        - { name: path, in: query, schema: { type: string, minLength: 1 } }
+        - { name: key, in: query, description: "Such as `image.tag`. Without it: all keys.", schema: { type: string } }
+        - { name: document, in: query, description: Of a YAML file with several., schema: { type: string } }
+        - { name: target, in: query, description: Selects the repository and the branch., schema: { $ref: "#/components/schemas/TargetKey" } }
+        - { name: to, in: query, description: "With `path`: a value of the history.", schema: { type: string } }
+        - { name: request, in: query, schema: { $ref: "#/components/schemas/OperationId" } }
+      responses:
+        "200":
+          description: The change.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Rollback" }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /offers:
     get:
       operationId: listOffers
@@ -1517,6 +1584,8 @@ components:
         expires_at: { $ref: "#/components/schemas/TimeOrNull" }
         duration_s: { type: [integer, "null"] }
         temporary: { type: boolean }
+        values: { $ref: "#/components/schemas/ChangedValues" }
+        sequence: { type: integer }
         shortens: { type: boolean, description: An approval now would end the access earlier than it ends without one. }
         waits:
           description: Only if one OPEN proposal is read. It names a pause that would stop the request after its approval.
@@ -1579,6 +1648,98 @@ components:
         may_decide: { type: boolean, description: Muster would accept a decision of this caller now. }
         may_approve: { type: boolean, description: "As `may_decide`, but false while the rules are unconfirmed." }
         may_withdraw: { type: boolean, description: Muster would accept a withdrawal by this caller now. }
+    ChangedValues:
+      description: The keys of a change. Each value is a text for people, `(none)` for a missing key, or null if Muster does not know or keep it.
+      type: array
+      items:
+        type: object
+        required: [path, key, old, new]
+        properties:
+          path: { type: string }
+          key: { type: string }
+          old: { $ref: "#/components/schemas/TextOrNull" }
+          new: { $ref: "#/components/schemas/TextOrNull" }
+          old_since: { type: string, format: date-time, description: Before the change is in a merge request. When Muster merged the old value. }
+    PresentValue:
+      type: object
+      required: [path, key, target_key, value, operation_id, since, by, waiting, holds, may_hold]
+      properties:
+        path: { type: string }
+        key: { type: string }
+        target_key: { type: string }
+        value: { $ref: "#/components/schemas/TextOrNull" }
+        operation_id: { $ref: "#/components/schemas/OperationId" }
+        since: { type: string, format: date-time }
+        by: { type: [string, "null"], description: Null if the request has found the value on the branch. }
+        waiting:
+          type: array
+          items:
+            type: object
+            required: [id, is_proposal, value, by]
+            properties:
+              id: { type: string }
+              is_proposal: { type: boolean }
+              value: { $ref: "#/components/schemas/TextOrNull" }
+              by: { type: string }
+        holds:
+          type: array
+          items:
+            type: object
+            required: [operation_id, holder, reason, also_holds]
+            properties:
+              operation_id: { $ref: "#/components/schemas/OperationId" }
+              holder: { type: string }
+              reason: { $ref: "#/components/schemas/TextOrNull" }
+              also_holds: { type: array, items: { type: string } }
+        may_hold: { type: boolean }
+    ValuePage:
+      type: object
+      required: [rows, next_cursor]
+      properties:
+        rows:
+          description: One key in files that differ only by one folder. `path` has `*` for it.
+          type: array
+          items:
+            type: object
+            required: [path, key, folders, values]
+            properties:
+              path: { type: string }
+              key: { type: string }
+              folders: { type: array, items: { type: string }, description: Empty for a file that stands alone. }
+              values: { type: array, items: { oneOf: [{ $ref: "#/components/schemas/PresentValue" }, { type: "null" }] } }
+        next_cursor: { $ref: "#/components/schemas/TextOrNull" }
+    HistoryPage:
+      type: object
+      required: [present, changes, next_cursor]
+      properties:
+        present: { type: array, items: { $ref: "#/components/schemas/PresentValue" } }
+        changes:
+          description: The newest first. An entry without `operation_id` stands for another commit, which Muster has found at `at`.
+          type: array
+          items:
+            type: object
+            required: [path, key, old, new, operation_id, at, by, reason, sequence, merge_sha, is_hold]
+            properties:
+              path: { type: string }
+              key: { type: string }
+              old: { $ref: "#/components/schemas/TextOrNull" }
+              new: { $ref: "#/components/schemas/TextOrNull" }
+              operation_id: { $ref: "#/components/schemas/TextOrNull" }
+              at: { type: string, format: date-time }
+              by: { $ref: "#/components/schemas/TextOrNull" }
+              reason: { $ref: "#/components/schemas/TextOrNull" }
+              sequence: { type: [integer, "null"] }
+              merge_sha: { $ref: "#/components/schemas/TextOrNull" }
+              is_hold: { type: boolean }
+        next_cursor: { $ref: "#/components/schemas/TextOrNull" }
+    Rollback:
+      type: object
+      required: [values, subject_id, target_key, change]
+      properties:
+        values: { $ref: "#/components/schemas/ChangedValues" }
+        subject_id: { type: string }
+        target_key: { type: string }
+        change: { type: string, description: "The member `change` as a JSON text, so that `1.10` keeps its digits." }
     Holds:
       type: object
       required: [holds]
@@ -1694,6 +1855,7 @@ components:
           description: "The missing keys that a merged change has added, such as `apps/shop.yaml: image.tag`. Not in lists."
           type: array
           items: { type: string }
+        values: { $ref: "#/components/schemas/ChangedValues" }
         skipped:
           description: "The places that a merged change has left as they were, because they had later values. Not in lists."
           type: array

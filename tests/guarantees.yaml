@@ -399,6 +399,11 @@
       by: [admit, note_head]
       tests: ["values::incidents::a_job_that_runs_again_does_not_replace_a_fix_by_a_person", "values::proposing::an_approved_change_is_as_old_as_its_proposal", "values::holding::a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job"]
       mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round]
+    - says: "The history has only merged values and no secrets, and a second rollback goes further back."
+      how: "a row of `value_change` counts only if its batch has merged its request"
+      by: [record_render]
+      tests: ["values::recording::only_a_merge_that_brings_news_joins_the_history", "values::recording::secrets_and_forgotten_names_are_not_kept_and_not_rolled_back", "values::recording::a_history_follows_a_split_and_a_rollback_counts_after_an_early_release"]
+      mutants: [S-values-merged-only, S-values-own-batch, S-values-released-hold, R-values-secret, R-values-further-back]
     - says: "A restore undoes no batch silently."
       how: "each token ends with bytes of its installation; a round reads the commits since the checked head, and pauses for an unknown token"
       by: [note_checked_head, pause]

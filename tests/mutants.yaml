@@ -1314,6 +1314,41 @@
   replacement: ""
   killers: [values::holding::the_first_noted_head_stays]
 
+- id: S-values-merged-only
+  what: "a value counts only when its batch has merged it"
+  statement: values.read_newest
+  text: " AND merged.status = {OperationStatus::Merged}"
+  replacement: ""
+  killers: [values::recording::only_a_merge_that_brings_news_joins_the_history]
+
+- id: S-values-own-batch
+  what: "the values of a failed batch do not count after a later merge"
+  statement: values.read_history
+  text: "AND request.batch_id = changed.batch_id "
+  replacement: ""
+  killers: [values::recording::only_a_merge_that_brings_news_joins_the_history]
+
+- id: S-values-released-hold
+  what: "a rollback counts as one after its release"
+  statement: record_render.insert_values
+  text: "mark.began_as_hold OR "
+  replacement: ""
+  killers: [values::recording::a_history_follows_a_split_and_a_rollback_counts_after_an_early_release]
+
+- id: R-values-secret
+  what: "the data of a Secret is not kept"
+  file: shared/src/decide/values/mod.rs
+  text: "(is_secret && may_be_secret(edit))"
+  replacement: "(is_secret && false)"
+  killers: [values::recording::secrets_and_forgotten_names_are_not_kept_and_not_rolled_back]
+
+- id: R-values-further-back
+  what: "a second rollback goes further back"
+  file: shared/src/decide/values/rollback.rs
+  text: "change.is_hold"
+  replacement: "false"
+  killers: [values::recording::a_history_follows_a_split_and_a_rollback_counts_after_an_early_release]
+
 - id: S-order-release-once
   what: "a release ends only the hold of its request"
   statement: release_hold.release_held_marks

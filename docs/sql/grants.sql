@@ -57,6 +57,7 @@ GRANT UPDATE ON muster.operation TO 'muster_claim_round'@'%', 'muster_settle'@'%
 GRANT UPDATE ON muster.binding TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE ON muster.target TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE ON muster.place_mark TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.value_change TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 -- Muster stores what an edit found in its file together with the edit.
 GRANT UPDATE ON muster.operation_content TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, UPDATE ON muster.forge_circuit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
@@ -84,6 +85,7 @@ GRANT UPDATE (status, code, message, ended_at, version) ON muster.proposal TO 'm
 -- ops replaces a person's name by a pseudonym.
 GRANT UPDATE (actor, person, reason, before_state, after_state) ON muster.audit_record TO 'muster_ops'@'%';
 GRANT UPDATE (subject_id, actor) ON muster.binding_history TO 'muster_ops'@'%';
+GRANT UPDATE (path, key_name, place, old_value, new_value) ON muster.value_change TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.spelling TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.change_pair TO 'muster_ops'@'%';
 
@@ -108,4 +110,5 @@ GRANT INSERT ON muster.merge_partition TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.idempotency_record TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.operation_content TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.request_path TO 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT DELETE ON muster.value_change TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT DELETE ON muster.outbox TO 'muster_sweep'@'%', 'muster_ops'@'%';

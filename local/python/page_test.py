@@ -181,6 +181,36 @@ def switches_between_persons(page: Page) -> None:
     expect(page.locator("ol.timeline")).to_contain_text("bob@example.com approved")
 
 
+def rolls_back_releases_and_holds(page: Page) -> None:
+    """Staging and production stand side by side. The operator rolls production back, and the requester can only read that."""
+    page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
+    cart = page.get_by_role("table", name="Values: staging, production").get_by_role("row").filter(has_text="apps/*/cart.yaml")
+    expect(cart.get_by_role("link")).to_have_text(["v13", "v12"])
+    look(page, "deploys")
+    cart.get_by_role("link", name="v12").click()
+    now, history, dialog = page.get_by_role("region", name="Now"), page.get_by_role("region", name="History"), page.get_by_role("dialog")
+    expect(history.get_by_role("link")).to_have_text(["v11 → v12", "v10 → v11"])
+    now.get_by_role("button", name="Roll back").click()
+    expect(dialog).to_contain_text("v12 → v11")
+    dialog.get_by_label("Reason").fill("the cart is empty")
+    look(page, "rollback")
+    dialog.get_by_role("button", name="Roll back").click()
+    expect(now).to_contain_text("held by olga@example.com: the cart is empty")
+    expect(history.get_by_role("link").first).to_have_text("v12 → v11")
+    look(page, "history of a value")
+    now.get_by_role("button", name="Release").click()
+    dialog.get_by_role("button", name="Release").click()
+    now.get_by_role("button", name="Hold").click()
+    expect(dialog).to_contain_text("stays v11")
+    dialog.get_by_label("Reason").fill("the audit")
+    dialog.get_by_role("button", name="Hold").click()
+    expect(now).to_contain_text("held by olga@example.com: the audit")
+    page.get_by_role("button", name="requester").click()
+    expect(page.locator("#account")).to_have_text("ann@example.com")
+    expect(now).to_contain_text("v11")
+    expect(page.locator("main").get_by_role("button")).to_have_count(0)
+
+
 def finds_a_person(page: Page) -> None:
     """Ann's access to the wiki is adopted. It is among her accesses, and is no request."""
     navigation, main = page.get_by_role("navigation"), page.locator("main")
@@ -260,7 +290,13 @@ STEPS = (
     pauses_and_resumes,
     asks_without_rules_and_withdraws,
 )
-SAMPLE_STEPS = (finds_a_person, opens_the_menu_on_a_telephone, reads_problems_in_the_words_of_the_page, switches_between_persons)
+SAMPLE_STEPS = (
+    finds_a_person,
+    opens_the_menu_on_a_telephone,
+    reads_problems_in_the_words_of_the_page,
+    switches_between_persons,
+    rolls_back_releases_and_holds,
+)
 
 if __name__ == "__main__":
     sys.exit(main(sys.argv[1:]))

@@ -7,6 +7,7 @@ pub mod accesses;
 pub mod admissions;
 pub mod batches;
 pub mod caller;
+pub mod deploys;
 pub mod holds;
 pub mod named;
 pub mod offers;

@@ -177,6 +177,7 @@ pub fn record_render(batch: BatchId) -> RecordRender {
         idle: Vec::new(),
         learnt: Vec::new(),
         skipping: Vec::new(),
+        values: Vec::new(),
     }
 }
 

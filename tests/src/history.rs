@@ -22,7 +22,7 @@ const OPERATION: &str = "CONCAT('01880000-0000-7000-8000-', LPAD(LOWER(HEX(n)), 
 const AT: &str = "TIMESTAMP'2025-01-01 00:00:00' + INTERVAL n SECOND";
 
 /// Half of the accesses were revoked since; the last state of their bindings is CLOSED.
-const PARTS: [Part; 20] = [
+const PARTS: [Part; 21] = [
     Part {
         table: "merge_batch",
         columns: "id, partition_key, status, claim_token, trigger_kind, requested_by, mr_iid, mr_url, start_sha, head_sha, merge_sha, code, \
@@ -67,6 +67,12 @@ const PARTS: [Part; 20] = [
         columns: "operation_id, path, partition_key, position, places, sequence, is_inherited, is_of_place, holds, overwrites, head_sha",
         values: "@operation, CONCAT('apps/old-', n, '.yaml'), 'default', 0, 'null', 1, 0, 1, 0, 0, REPEAT('a', 40)",
         per_batch: true,
+    },
+    Part {
+        table: "value_change",
+        columns: "batch_id, operation_id, number, path, partition_key, target_key, key_name, place, old_value, new_value, is_hold",
+        values: "@batch + n DIV 20, @operation, 0, CONCAT('apps/old-', n % 100, '.yaml'), 'default', 'default', 'tag', 'null', '[1]', '[2]', 0",
+        per_batch: false,
     },
     Part {
         table: "binding",

@@ -58,6 +58,17 @@ fn right_row(table: &str) -> Vec<(&'static str, String)> {
             ("holds", "0"),
             ("overwrites", "0"),
         ],
+        "value_change" => &[
+            ("batch_id", "1"),
+            ("operation_id", ID),
+            ("number", "0"),
+            ("path", "'a'"),
+            ("partition_key", "'p'"),
+            ("target_key", "'t'"),
+            ("key_name", "'tag'"),
+            ("place", "'null'"),
+            ("is_hold", "0"),
+        ],
         "spelling" => &[("kind", "1"), ("folded", "'s'"), ("spelled", "'S'")],
         "proposal" => &[
             ("proposal_id", ID),

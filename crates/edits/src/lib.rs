@@ -65,7 +65,7 @@ pub use mistakes::mistakes;
 pub use names::{distance, folded, is_same_entry};
 pub use number::{AsWritten, number, rounded, written};
 pub use plan::{Applied, MemberResult, apply, holds, inverse};
-pub use read::{documents, documents_as_written, is_alias, value_at};
+pub use read::{documents, documents_as_written, is_alias, value_at, values_at};
 pub use refusal::{Cause, Refusal};
 
 /// A longer file is refused: it takes too much time and memory to read.

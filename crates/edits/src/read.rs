@@ -32,12 +32,27 @@ pub fn documents_as_written(path: &str, text: &str, format: Option<Format>) -> R
 /// # Errors
 /// If the file cannot be read, or the edit does not select one document or one item.
 pub fn value_at(path: &str, text: &str, edit: &Edit) -> Result<Option<Value>, Refusal> {
-    let read = || {
-        let mut tree = syntax::read(edit.format.or_else(|| Format::of(path)).ok_or(Cause::UnknownFormat)?, text)?;
+    value_in(&mut None, path, text, edit)
+}
+
+/// As [`value_at`] for many edits. It reads the file once, unless the edits name different formats.
+pub fn values_at(path: &str, text: &str, edits: &[&Edit]) -> Vec<Result<Option<Value>, Refusal>> {
+    let mut parsed = None;
+    edits.iter().map(|edit| value_in(&mut parsed, path, text, edit)).collect()
+}
+
+fn value_in(parsed: &mut Option<(Format, Tree)>, path: &str, text: &str, edit: &Edit) -> Result<Option<Value>, Refusal> {
+    let mut read = || {
+        let format = edit.format.or_else(|| Format::of(path)).ok_or(Cause::UnknownFormat)?;
+        let tree = match parsed.take() {
+            Some((known, tree)) if known == format => tree,
+            _ => syntax::read(format, text)?,
+        };
+        let (_, tree) = parsed.insert((format, tree));
         let (at, part) = parts::split(&edit.at);
-        let Some(document) = crate::documents::choose(&mut tree, edit)? else { return Ok(None) };
-        let (id, []) = follow(&mut tree, document, at)? else { return Ok(None) };
-        let Some(part) = part else { return expand::expanded(&tree, id).map(Some) };
+        let Some(document) = crate::documents::choose(tree, edit)? else { return Ok(None) };
+        let (id, []) = follow(tree, document, at)? else { return Ok(None) };
+        let Some(part) = part else { return expand::expanded(tree, id).map(Some) };
         Ok(tree.text(id).and_then(|text| Some(text[parts::range(text, part)?].into())))
     };
     read().map_err(|cause| Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause })

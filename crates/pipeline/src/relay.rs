@@ -19,6 +19,7 @@ mod own_merge;
 mod publish;
 mod record;
 mod requirements;
+mod values;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

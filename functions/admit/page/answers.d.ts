@@ -42,6 +42,7 @@ export interface Waits {
 }
 
 export interface Request extends Intent, Reasons {
+  values?: ChangedValue[];
   operation_id: string;
   status: "WAITING" | "IN_BATCH" | "MERGED" | "REJECTED" | "FAILED" | "WITHDRAWN" | "CLOSED";
   partition: string;
@@ -84,6 +85,8 @@ export interface Change {
 }
 
 export interface Proposal extends Intent, Reasons {
+  values?: ChangedValue[];
+  sequence?: number;
   proposal_id: string;
   status: "OPEN" | "APPROVED" | "DENIED" | "WITHDRAWN" | "EXPIRED" | "REFUSED";
   partition: string;
@@ -206,6 +209,51 @@ export interface Partition {
   closed_at: string | null;
 }
 
+export interface ChangedValue {
+  path: string;
+  key: string;
+  old: string | null;
+  new: string | null;
+  old_since?: string;
+}
+
+export interface WaitingValue {
+  id: string;
+  is_proposal: boolean;
+  value: string | null;
+  by: string;
+}
+
+export interface PresentValue {
+  path: string;
+  key: string;
+  target_key: string;
+  value: string | null;
+  operation_id: string;
+  since: string;
+  by: string | null;
+  waiting: WaitingValue[];
+  holds: { operation_id: string; holder: string; reason: string | null; also_holds: string[] }[];
+  may_hold: boolean;
+}
+
+export interface ValueRow {
+  path: string;
+  key: string;
+  folders: string[];
+  values: (PresentValue | null)[];
+}
+
+export interface HistoryEntry extends ChangedValue {
+  operation_id: string | null;
+  at: string;
+  by: string | null;
+  reason: string | null;
+  sequence: number | null;
+  merge_sha: string | null;
+  is_hold: boolean;
+}
+
 export interface Hold {
   operation_id: string;
   partition: string;
@@ -235,6 +283,9 @@ export interface Reads {
   status: Status;
   history: History;
   holds: { holds: Hold[] };
+  values: Listed<"rows", ValueRow>;
+  "values/history": Listed<"changes", HistoryEntry> & { present: PresentValue[] };
+  "values/rollback": { values: ChangedValue[]; subject_id: string; target_key: string; change: string };
   accesses: Listed<"accesses", Access>;
   batches: Listed<"batches", Batch>;
   offers: Listed<"offers", Offer>;

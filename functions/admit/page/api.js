@@ -98,12 +98,13 @@ export function readSeldom(path, query) {
 /**
  * @template {keyof Writes} Path
  * @param {Path} path
- * @param {object} body
+ * @param {object | string} body a text is sent as it is
  * @param {Record<string, string>} [headers]
  * @returns {Promise<Writes[Path]>}
  */
 export async function post(path, body, headers = {}) {
-  const options = { method: "POST", body: JSON.stringify(body), headers: { "content-type": "application/json", ...headers } };
+  const text = typeof body === "string" ? body : JSON.stringify(body);
+  const options = { method: "POST", body: text, headers: { "content-type": "application/json", ...headers } };
   return (await call(path, options)).json();
 }
 
@@ -111,14 +112,16 @@ export async function post(path, body, headers = {}) {
 let unanswered = { body: "", key: "" };
 
 /**
- * Sends a grant or a revoke.
+ * Sends a request.
  * @param {object} request
+ * @param {string} [change] its member `change` as a JSON text, because a browser reads the number 1.10 as 1.1
  */
-export async function postRequest(request) {
-  const body = JSON.stringify(request);
+export async function postRequest(request, change) {
+  const members = JSON.stringify(request);
+  const body = change ? `${members.slice(0, -1)},"change":${change}}` : members;
   if (body !== unanswered.body) unanswered = { body, key: `page-${crypto.getRandomValues(new Uint32Array(4)).join("-")}` };
   try {
-    const answer = await post("requests", request, { "idempotency-key": unanswered.key });
+    const answer = await post("requests", body, { "idempotency-key": unanswered.key });
     unanswered.body = "";
     return answer;
   } catch (error) {

@@ -1,8 +1,8 @@
 // What a change does in the repository: files, keys and values.
 
-import { element, escaped, factList, HIDDEN } from "muster/elements.js";
+import { ago, element, escaped, factList, HIDDEN } from "muster/elements.js";
 
-/** @import { Change, Edit } from "muster/answers.js" */
+/** @import { Change, ChangedValue, Edit } from "muster/answers.js" */
 
 /** A line of the server that describes one new value. A value with a comma is in quotes. */
 const ONE_VALUE = /^(\S+): (\S+) = ([^,"]*|"(?:[^"\\]|\\.)*")$/;
@@ -22,8 +22,28 @@ export function ownChanges(lines) {
 }
 
 /** @param {string} text */
-function code(text) {
+export function code(text) {
   return element("code", { class: "value" }, escaped(text, HIDDEN));
+}
+
+/** `v41 → v42` @param {ChangedValue} value */
+export function arrow({ old, new: wanted }) {
+  if (wanted === null) return element("span", {}, "not shown");
+  if (old === wanted) return element("span", {}, "stays ", code(wanted));
+  return element("span", {}, old !== null && [code(old), " "], "→ ", code(wanted));
+}
+
+/** Each key with its old and new value, and the age of the old one. @param {ChangedValue[]} values */
+export function valueList(values) {
+  return element("ul", { class: "value-list" }, values.map((value) => element("li", {},
+    element("div", { class: "quiet" }, escaped(`${value.path} ${value.key}`, HIDDEN)), element("strong", {}, arrow(value)),
+    value.old_since && element("span", { class: "quiet" }, " The old value was merged ", ago(value.old_since), "."))));
+}
+
+/** The first new value of a request or a proposal, for a list. @param {ChangedValue[] | undefined} values */
+export function firstArrow(values = []) {
+  const first = values.find((value) => value.new !== null);
+  return first && element("span", {}, arrow(first), values.length > 1 && ", …");
 }
 
 /**

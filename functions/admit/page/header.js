@@ -39,6 +39,7 @@ function ownViews() {
   /** @type {[boolean, string, string, number?][]} */
   const views = [
     [true, "", "Overview"],
+    [true, "deploys", "Deploys"],
     [me.is_owner, "decisions", "Decisions", me.waiting_for_me],
     [true, "ask", "Ask for access"],
     [me.person !== null, "accesses", "My accesses"],

@@ -4,6 +4,7 @@ import { myAccessesView } from "muster/accesses.js";
 import { shownView, takeMessage } from "muster/address.js";
 import { kept, read, Refusal, signedInToken } from "muster/api.js";
 import { askView, offersView } from "muster/ask.js";
+import { deploysView } from "muster/deploys.js";
 import { element, link, screenOf } from "muster/elements.js";
 import { problem } from "muster/forms.js";
 import { fill, openMenu, setMe, showHeader, showPersons, SIGNED_OUT } from "muster/header.js";
@@ -38,6 +39,7 @@ async function view() {
   const id = decodeURIComponent(encoded);
   if (kind === "decisions") return decisionsView(query);
   if (kind === "proposals") return id ? proposalView(id) : openProposalsView(query);
+  if (kind === "deploys") return deploysView(query);
   if (kind === "ask") return id ? askView(id) : offersView(query);
   if (kind === "accesses") return myAccessesView(query);
   if (kind === "requests") return myRequestsView(query);

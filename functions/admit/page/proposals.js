@@ -2,7 +2,7 @@
 
 import { go, nextPage } from "muster/address.js";
 import { post, read, Refusal } from "muster/api.js";
-import { changeList, ownChanges, wholeChange } from "muster/changes.js";
+import { changeList, firstArrow, ownChanges, valueList, wholeChange } from "muster/changes.js";
 import { ago, element, factList, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { commentInput, confirmThen, field, writingForm } from "muster/forms.js";
 import { isMe, seesAll } from "muster/header.js";
@@ -22,8 +22,9 @@ function askedEnd(proposal) {
   return `until ${new Date(proposal.expires_at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" })}`;
 }
 
-/** @param {Proposal} proposal @returns {string} such as "as reader for 8 hours" */
+/** Such as "as reader for 8 hours". @param {Proposal} proposal */
 export function askedTerms(proposal) {
+  if (proposal.values) return firstArrow(proposal.values);
   if (proposal.action !== "grant") return proposal.changes.length === 1 ? proposal.changes[0].replace(/^\S+: \S+ = /, "to ") : "";
   const role = attributesInWords(proposal.attributes);
   return `${role && `as ${role} `}${askedEnd(proposal)}${proposal.shortens ? ", which shortens the access" : ""}`;
@@ -146,13 +147,13 @@ export async function proposalView(id) {
   const requester = proposal.requester ?? proposal.requested_by;
   const asked = element("div", { class: "card fields" },
     proposal.shortens && element("p", { class: "notice" }, "An approval shortens the access: it then ends earlier than it does now."),
-    isGrant && comparison(proposal),
+    isGrant && comparison(proposal), proposal.values && valueList(proposal.values),
     proposal.change ? wholeChange(proposal.change, proposal.changes) : changeList(ownChanges(proposal.changes)),
     factList([
       ["Reason", linked(proposal.reason) ?? "none given"],
       ["Requested by", requester !== proposal.subject_id && requester],
       ["Person", isGrant && personLink(proposal.subject_id)], ["Target", isGrant && targetLink(proposal.target_key)],
-      ["Rule", proposal.rule],
+      ["Sequence", proposal.sequence], ["Rule", proposal.rule],
     ]));
   const decision = element("div", { class: "card fields" },
     isOpen && element("p", {}, approversInWords(proposal.needed, proposal.approvers),

@@ -1,10 +1,12 @@
 // Requests and batches, each with its own page.
 
 import { read } from "muster/api.js";
-import { changeFacts, changeList, ownChanges } from "muster/changes.js";
+import { arrow, changeFacts, changeList, code, firstArrow, ownChanges, valueList } from "muster/changes.js";
+import { historyAddress } from "muster/deploys.js";
 import { ago, between, duration, element, empty, factList, link, linked, outside, panel, row, rows, screenOf, table,
   time } from "muster/elements.js";
 import { nextStep, reasonOf, waitingNotice } from "muster/reasons.js";
+import { undoButton } from "muster/rollback.js";
 import { personLink, requestLink, targetLink, titleOf } from "muster/titles.js";
 import { withdrawRequest } from "muster/withdraw.js";
 import { ACCESS_NOW, attributesInWords, BATCH_STATES, breakGlass, capitalized, counted, forgeWords, label, mergeRequestLink, OUTCOMES,
@@ -38,7 +40,7 @@ export function requestState(request) {
 export function requestRow(request) {
   const requester = request.requester ?? request.requested_by;
   return row(requestLink(request), [
-    ago(request.created_at), requester === "muster:expiry" ? "its time was over" : `by ${requester}`,
+    firstArrow(request.values), ago(request.created_at), requester === "muster:expiry" ? "its time was over" : `by ${requester}`,
     mergeRequestLink(request.merge_request) ?? successorLink(request),
     request.status !== "MERGED" && !request.superseded_by && reasonOf(request),
   ], requestState(request));
@@ -101,8 +103,19 @@ function factsAndMoments(facts, moments) {
 }
 
 /** @param {Request} request @returns {[string, Part | Part[]][]} */
+function valueFacts({ values = [], changes = [], status, target_key }) {
+  if (values.length === 0) return changeFacts(changes);
+  if (values.length > 1) return [["Values", valueList(values)], ["Changes", changeList(changes)]];
+  const [value] = values;
+  return [
+    ["File", status === "MERGED" ? link(historyAddress({ ...value, target_key }), value.path) : value.path],
+    ["Key", value.key && code(value.key)], ["Value", arrow(value)], ["Old value merged", value.old_since && ago(value.old_since)],
+  ];
+}
+
+/** @param {Request} request @returns {[string, Part | Part[]][]} */
 function askedFacts(request) {
-  if (request.action === "change") return changeFacts(request.changes ?? []);
+  if (request.action === "change") return valueFacts(request);
   return [
     ["Person", personLink(request.subject_id)], ["Target", targetLink(request.target_key)],
     ["Role", attributesInWords(request.attributes)], ["Ends", time(request.expires_at)],
@@ -132,8 +145,9 @@ export async function requestView(id) {
   const batch = request.batch_id ? await read(`batches/${request.batch_id}`) : null;
   const [text, colour] = REQUEST_STATES[request.superseded_by ? "superseded" : request.status] ?? [request.status, "none"];
   const approvers = request.approvers?.join(", ");
+  const hold = request.action === "change" && (await read("holds")).holds.find((one) => one.operation_id === request.operation_id);
   const facts = factList([
-    ...askedFacts(request),
+    ...askedFacts(request), ["Hold", hold && "in force: it stops other changes of these keys"],
     ["Kept a later value", changeList(request.skipped ?? [])], ["Sequence", request.sequence], ["Superseded by", successorLink(request)],
     ["Requested by", request.requester ?? request.requested_by], ["Reason", linked(request.reason)],
     ["Rule", request.rule && `${request.rule}${request.break_glass ? ", as an emergency without approval" : ""}`],
@@ -151,6 +165,6 @@ export async function requestView(id) {
     [request.status === "FAILED" && !request.settled_at && batch?.settled_at, "Failed", colour],
     [request.settled_at, capitalized(text), colour],
   ]);
-  return screenOf([`${titleOf(request)} `, requestState(request)], withdrawRequest(request),
+  return screenOf([`${titleOf(request)} `, requestState(request)], [undoButton(request), withdrawRequest(request)],
     request.waits && waitingNotice(request.waits), outcomeNotice(request, colour), factsAndMoments(facts, moments));
 }

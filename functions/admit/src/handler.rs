@@ -30,6 +30,7 @@ mod route;
 mod sight;
 mod sign_in;
 pub mod standing;
+mod values;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -7,7 +7,7 @@ use shared::answers::holds::{Hold, Holds};
 use shared::decide::order::Mark;
 use shared::read::marks;
 use shared::request::check_reason;
-use shared::rules::{Kind, Rule};
+use shared::rules::Rule;
 use shared::transactions::release_hold::ReleaseHold;
 
 use crate::caller::Caller;
@@ -17,8 +17,7 @@ use crate::{AdmitState, answer, problems};
 
 /// Whether the caller may change the file of a hold, by a rule that is `wanted`.
 fn may_change(sight: &Sight<'_>, hold: &Mark, wanted: impl Fn(&Rule) -> bool) -> bool {
-    let Some(set) = sight.rule_set(hold.partition_key.as_str()) else { return sight.identity.kind != Kind::Job };
-    set.rules.open_to_path(sight.identity, &hold.target_key, &hold.path).any(wanted)
+    sight.may_change(&hold.partition_key, &hold.target_key, &hold.path, wanted)
 }
 
 /// A caller may read the holds that can stop its changes.

@@ -5,14 +5,15 @@ mod shown;
 use adapters::problem::Problem;
 use lambda_http::Request;
 use shared::StoreError;
-use shared::answers::proposals::ProposalPage;
+use shared::answers::proposals::{ProposalAnswer, ProposalPage};
 use shared::ids::{IdPart, ProposalId};
 use shared::read::id_parts;
 use shared::read::proposal_list;
 use shared::read::proposal_view::{self, ProposalView};
+use shared::read::values;
 use shared::read::view::{Listed, Page};
 use shared::read::waits::proposal_waits_for;
-use shared::state::ProposalStatus;
+use shared::state::{Action, ProposalStatus};
 use shared::transactions::proposals::{EndOutcome, EndProposal, Ending};
 
 use crate::answer::{self, Answered};
@@ -36,8 +37,22 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         None => find(state, &sight, view, status, &page).await.map_err(|error| problems::store(&error))?,
     };
     let Listed { items, next_cursor } = proposal_view::page(&state.store, ids).await.map_err(|error| problems::store(&error))?;
-    let proposals: Vec<_> = items.into_iter().map(|proposal| shown(&sight, proposal)).collect();
+    let mut proposals: Vec<_> = items.into_iter().map(|proposal| shown(&sight, proposal)).collect();
+    add_values(state, &mut proposals).await?;
     answer::ok(&ProposalPage { proposals, next_cursor })
+}
+
+/// An approved proposal has the values of its request.
+async fn add_values(state: &AdmitState, proposals: &mut [ProposalAnswer]) -> Result<(), Problem> {
+    fn id(proposal: &ProposalAnswer) -> &str {
+        proposal.operation_id.as_deref().unwrap_or(&proposal.proposal_id)
+    }
+    let changes = proposals.iter().filter(|one| one.action == Action::Change).map(id).collect();
+    let mut found = values::of_requests(&state.store, &changes).await.map_err(|error| problems::store(&error))?;
+    for proposal in proposals {
+        proposal.values = found.remove(id(proposal)).unwrap_or_default();
+    }
+    Ok(())
 }
 
 /// The newest proposals that the caller may see, and whose ids begin or end with `part`.
@@ -71,6 +86,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     let sight = Sight::of(state, caller).await?;
     let mut proposal = shown(&sight, seen(state, &sight, id).await?);
     proposal.waits = proposal_waits_for(&state.store, &proposal).await.map_err(|error| problems::store(&error))?;
+    add_values(state, std::slice::from_mut(&mut proposal)).await?;
     answer::ok(&proposal)
 }
 

@@ -4,7 +4,7 @@ use adapters::problem::Problem;
 use lambda_http::Request;
 use lambda_http::http::StatusCode;
 use serde_json::json;
-use shared::answers::requests::{Details, RequestPage, Withdrawn};
+use shared::answers::requests::{Details, RequestAnswer, RequestPage, Withdrawn};
 use shared::decide::words::asked;
 use shared::ids::{IdPart, OperationId, PartitionKey};
 use shared::layout::attributes::attributes;
@@ -12,6 +12,7 @@ use shared::read::changes::{changes, skipped};
 use shared::read::failed_job::failed_job;
 use shared::read::id_parts;
 use shared::read::requests::{self as read, RequestView};
+use shared::read::values;
 use shared::read::view::Listed;
 use shared::read::waits::waits_for;
 use shared::request::Change;
@@ -28,15 +29,25 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let query = ListQuery::of(request)?;
     let sight = Sight::of(state, caller).await?;
     if let Some(part) = &query.id_part {
-        return page_of(&sight, matching(state, &sight, part, query.limit()).await?, None);
+        return page_of(state, &sight, matching(state, &sight, part, query.limit()).await?, None).await;
     }
     let Listed { items, next_cursor } = query.find(&state.store, &sight).await.map_err(|error| problems::store(&error))?;
-    page_of(&sight, items, next_cursor)
+    page_of(state, &sight, items, next_cursor).await
 }
 
-fn page_of(sight: &Sight<'_>, items: Vec<RequestView>, next_cursor: Option<String>) -> Answered {
-    let requests: Vec<_> = items.into_iter().map(|request| redact::request(sight, request, Details::default())).collect();
+async fn page_of(state: &AdmitState, sight: &Sight<'_>, items: Vec<RequestView>, next_cursor: Option<String>) -> Answered {
+    let mut requests: Vec<_> = items.into_iter().map(|request| redact::request(sight, request, Details::default())).collect();
+    add_values(state, &mut requests).await?;
     answer::ok(&RequestPage { requests, next_cursor })
+}
+
+async fn add_values(state: &AdmitState, requests: &mut [RequestAnswer]) -> Result<(), Problem> {
+    let changes = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
+    let mut found = values::of_requests(&state.store, &changes).await.map_err(|error| problems::store(&error))?;
+    for request in requests {
+        request.values = found.remove(&request.operation_id).unwrap_or_default();
+    }
+    Ok(())
 }
 
 /// The newest requests that the caller may see, and whose ids begin or end with `part`.
@@ -59,7 +70,9 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
         return Err(missing(id));
     }
     let details = details(state, &request).await?;
-    answer::ok(&redact::request(&sight, request, details))
+    let mut shown = redact::request(&sight, request, details);
+    add_values(state, std::slice::from_mut(&mut shown)).await?;
+    answer::ok(&shown)
 }
 
 /// Withdraws a request: at once if it waits, otherwise when its batch has given way or its failure is closed.

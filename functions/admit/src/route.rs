@@ -8,7 +8,7 @@ use percent_encoding::percent_decode_str;
 use crate::answer::Answered;
 use crate::caller::Caller;
 use crate::{AdmitState, accesses, batches, decisions, history, holds, me, offers, page};
-use crate::{post_batch, post_request, problems, proposals, requests, sign_in};
+use crate::{post_batch, post_request, problems, proposals, requests, sign_in, values};
 
 /// Makes the list of routes and the function that calls their handlers from the same lines. `{id}` stands for any part of a path.
 macro_rules! routes {
@@ -40,6 +40,9 @@ routes! { |state, caller, id, request|
     "POST" "/proposals/{id}/decisions" => decisions::decide(state, caller, id, request),
     "GET" "/holds" => holds::list(state, caller),
     "DELETE" "/holds/{id}" => holds::release(state, caller, id, request),
+    "GET" "/values" => values::list(state, caller, request),
+    "GET" "/values/history" => values::history::show(state, caller, request),
+    "GET" "/values/rollback" => values::rollback::plan(state, caller, request),
     "GET" "/offers" => offers::list(state, caller, request),
     "GET" "/me" => me::show(state, caller),
     "GET" "/accesses" => accesses::list(state, caller, request),

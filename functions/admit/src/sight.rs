@@ -4,7 +4,7 @@
 //! whole partition, and an operator everything.
 
 use adapters::problem::Problem;
-use shared::ids::{SubjectId, TargetKey};
+use shared::ids::{PartitionKey, SubjectId, TargetKey};
 use shared::read::access_list::AccessView;
 use shared::read::batches::{BatchView, MemberView};
 use shared::read::id_parts::RequestParties;
@@ -107,6 +107,23 @@ impl<'c> Sight<'c> {
 
     pub fn owns(&self, partition: &str, target: &TargetKey) -> bool {
         self.rule_set(partition).is_some_and(|set| set.rules.is_owner(self.identity, target))
+    }
+
+    /// Whether the caller may change this file, by a rule that is `wanted`.
+    pub fn may_change(&self, partition: &PartitionKey, target: &TargetKey, path: &str, wanted: impl Fn(&Rule) -> bool) -> bool {
+        let Some(set) = self.rule_set(partition.as_str()) else { return self.identity.kind != Kind::Job };
+        set.rules.open_to_path(self.identity, target, path).any(wanted)
+    }
+
+    /// A caller reads the history of the files whose changes it may ask for or approve.
+    pub fn reads_values(&self, partition: &PartitionKey, target: &TargetKey, path: &str) -> bool {
+        let set = self.rule_set(partition.as_str());
+        if set.is_some_and(|set| set.is_stale) {
+            return self.identity.is_operator;
+        }
+        self.reads_all_of(partition.as_str())
+            || self.may_change(partition, target, path, |_| true)
+            || set.is_some_and(|set| set.rules.for_path(target, path).any(|rule| self.approves(rule)))
     }
 
     pub fn sees(&self, about: &About<'_>) -> bool {

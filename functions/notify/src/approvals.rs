@@ -6,7 +6,7 @@
 use serde_json::Value;
 use shared::moment::Span;
 
-use crate::summary::{Escape, field, plain, requester};
+use crate::summary::{Escape, VALUES_BYTES_MAX, field, plain, requester, values};
 
 /// Longest name, reason and list of persons, after escaping. They keep a message below the 28 KB that Teams accepts.
 const NAME_BYTES_MAX: usize = 200;
@@ -34,6 +34,7 @@ pub fn news(event: &Value, escape: Escape) -> String {
         _ => "Refused".to_owned(),
     };
     let mut what = match field(event, "action") {
+        "change" if event["values"].is_array() => format!("change {}", unlinked(&values(event), escape, VALUES_BYTES_MAX)),
         "change" => format!("change of {} in {}", text("subject_id"), text("target_key")),
         _ => format!("{} of {} for {}", text("action"), text("target_key"), text("subject_id")),
     };

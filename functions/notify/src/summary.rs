@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
+use shared::answers::deploys::ChangedValue;
+use shared::decide::route::NO_TARGET;
 
 use crate::approvals::{self, is_break_glass, is_proposal};
 
@@ -10,6 +12,10 @@ use crate::approvals::{self, is_break_glass, is_proposal};
 const LISTED_MAX: usize = 10;
 /// Longest value in a list, after escaping. It keeps a message below the 28 KB that Teams accepts.
 const LISTED_VALUE_BYTES_MAX: usize = 200;
+
+/// Values of one change that a message names, and their length after escaping.
+const VALUES_MAX: usize = 3;
+pub const VALUES_BYTES_MAX: usize = 1_000;
 
 /// Writes one character of a user's text so that the chat shows it as it is.
 pub type Escape = fn(char, &mut String);
@@ -49,6 +55,16 @@ pub fn field<'e>(event: &'e Value, name: &str) -> &'e str {
 /// The person who sent the request, or else its caller.
 pub fn requester(event: &Value) -> &str {
     event["requester"].as_str().unwrap_or_else(|| field(event, "requested_by"))
+}
+
+/// Such as `apps/shop.yaml image.tag v41 → v42`. The text is not escaped.
+pub fn values(event: &Value) -> String {
+    let values: Vec<ChangedValue> = serde_json::from_value(event["values"].clone()).unwrap_or_default();
+    let named: Vec<String> = values.iter().take(VALUES_MAX).map(ChangedValue::in_words).collect();
+    let more = if values.len() > VALUES_MAX { ", and more" } else { "" };
+    let target = field(event, "target_key");
+    let place = if target == NO_TARGET { String::new() } else { format!(" in {target}") };
+    format!("{}{more}{place}", named.join(", "))
 }
 
 /// Whether Muster closed the request because a newer one replaces it. The newer request has its own events.
@@ -145,6 +161,9 @@ fn sentence(event: &Value, escape: Escape, value_bytes_max: usize) -> String {
         ("request.admitted", "grant") => format!("{subject} is to get access to {target}"),
         (kind, action @ ("grant" | "revoke")) if kind.starts_with("request.") => {
             format!("The {action} of {target} for {subject} is {status}")
+        }
+        (kind, "change") if kind.starts_with("request.") && event["values"].is_array() => {
+            format!("The change {} is {status}", plain(&values(event), escape, value_bytes_max.min(VALUES_BYTES_MAX)))
         }
         // The subject of any other request is a thing, and its target is the place of that thing.
         (kind, _) if kind.starts_with("request.") => format!("The {} of {subject} in {target} is {status}", text("action")),

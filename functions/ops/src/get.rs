@@ -2,13 +2,13 @@
 //!
 //! It shows a caller only what a refused change with `was` would show: a value in a file that the caller may change without an approval.
 
-use edits::Step;
 use pipeline::contents::base;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::answers::values::{FoundValue, NoValue};
 use shared::decide::route::{NO_TARGET, route};
+use shared::decide::values::{has_secret, is_encrypted, is_single, may_be_secret};
 use shared::ids::{OperationId, PartitionKey, TargetKey};
 use shared::paths;
 use shared::read::partitions::{partition, unknown_partition};
@@ -77,16 +77,11 @@ fn may_read(set: &RuleSet, caller: &Identity, target: &TargetKey, path: &str) ->
 
 fn shown(FileEdit { path, edit }: &FileEdit, text: &str, commit: &str) -> OpsAnswer {
     let place = format!("{path}: {}", edits::place(&edit.at));
-    let is_data = matches!(edit.at.first(), Some(Step::Key(key)) if key == "data" || key == "stringData");
-    let is_secret = is_data && edits::documents(path, text, edit.format).is_ok_and(|all| all.iter().any(|one| one["kind"] == "Secret"));
+    let is_secret = may_be_secret(edit) && has_secret(path, text, edit);
     match edits::value_at(path, text, edit).map(|found| found.map(|value| edits::written(&value).map(Value::from).unwrap_or(value))) {
         _ if is_secret => refused(NoValue::Forbidden, format!("{place}: the file has a Secret, so Muster does not show its data")),
-        Ok(Some(Value::String(text))) if text.starts_with("ENC[") => {
-            refused(NoValue::Forbidden, format!("{place}: the value is encrypted"))
-        }
-        Ok(Some(Value::Array(_) | Value::Object(_))) => {
-            refused(NoValue::Unreadable, format!("{place}: this is a list or a map; name one value"))
-        }
+        Ok(Some(value)) if is_encrypted(&value) => refused(NoValue::Forbidden, format!("{place}: the value is encrypted")),
+        Ok(Some(value)) if !is_single(&value) => refused(NoValue::Unreadable, format!("{place}: this is a list or a map; name one value")),
         Ok(None | Some(Value::Null)) => refused(NoValue::NotFound, format!("{place}: there is no value")),
         Ok(Some(value)) => OpsAnswer::done(&FoundValue { value, commit: commit.to_owned() }),
         Err(refusal) => refused(NoValue::Unreadable, refusal),

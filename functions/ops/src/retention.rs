@@ -19,7 +19,7 @@ pub async fn purge(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     let after = json!({
         "removed": {
             "idempotency_records": purged.idempotency, "outbox_rows": purged.outbox, "contents": purged.contents,
-            "paths": purged.paths, "waiting_rows": purged.waiting_rows, "proposals": purged.proposals,
+            "paths": purged.paths, "waiting_rows": purged.waiting_rows, "proposals": purged.proposals, "values": purged.values,
         },
         "finished": finished,
     });

@@ -7,7 +7,7 @@ use super::Cli;
 /// Every command has one group.
 const GROUPS: [(&str, &str); 5] = [
     ("Start", "setup serve login whoami logout page init"),
-    ("Deploy", "set get submit holds release"),
+    ("Deploy", "set get submit history rollback holds release"),
     ("Access", "grant revoke accesses inbox approve deny import offboard unlock bind forget adopt drift"),
     ("Follow", "status list show watch why withdraw batches log"),
     (
@@ -39,6 +39,8 @@ set apps/shop.yaml replicas:=3 --dry-run
 set apps/shop.yaml image.tag=v41 --hold -m 'INCIDENT-8: checkout fails'
 get apps/shop.yaml image.tag
 submit apps/reports.yaml --wait
+history apps/production/cart.yaml image.tag
+rollback apps/production/cart.yaml image.tag -m 'INCIDENT-9: the cart is empty' --yes --wait
 holds
 release apps/search.yaml image.tag -m 'the repair is built'
 grant alice@example.com billing-db --role reader --for 8h --wait

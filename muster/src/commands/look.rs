@@ -6,6 +6,7 @@ use shared::answers::batches::{BatchAnswer, Member};
 use shared::answers::named::Named;
 use shared::answers::requests::RequestAnswer;
 use shared::decide::route::NO_TARGET;
+use shared::read::values::LISTED_MAX;
 use shared::state::{Action, OperationStatus};
 
 use super::ids::{Id, id_or_batch};
@@ -66,7 +67,7 @@ pub async fn list(client: &Client, list: List, screen: &Screen) -> Result<(), Fa
         }
         let row = |one: &Answer<RequestAnswer>| {
             let status = if one.superseded_by.is_some() { format!("{} (superseded)", one.status) } else { one.status.to_string() };
-            let what = wording::what(&one.action, &one.subject_id, &one.target_key);
+            let what = wording::what_with_value(one);
             [screen.id(&one.operation_id).to_owned(), status, what, since(&one.created_at)]
         };
         screen.table(&["ID", "STATUS", "REQUEST", "ASKED"], found.iter().map(row));
@@ -165,7 +166,13 @@ fn show_request(one: &RequestAnswer, commit: Option<String>, screen: &Screen) {
     facts.extend([
         ("sequence", one.sequence.map(|sequence| sequence.to_string())),
         ("attributes", details.attributes.as_ref().and_then(wording::attributes)),
-        ("changes", joined(changes, "; ")),
+    ]);
+    let has_all_values = (1..LISTED_MAX).contains(&one.values.len()) && one.values.iter().all(|value| value.new.is_some());
+    if !has_all_values || !screen.is_terminal() {
+        facts.push(("changes", joined(changes, "; ")));
+    }
+    facts.extend(one.values.iter().filter(|value| value.new.is_some()).map(|value| ("value", Some(wording::changed_value(value)))));
+    facts.extend([
         ("kept a later value", joined(&details.skipped, "; ")),
         ("access", one.binding.as_ref().map(|access| access.status.to_string())),
         ("expires", one.expires_at.as_deref().map(at)),

@@ -137,6 +137,10 @@ pub enum ClientCommand {
     Watch(watch::Watch),
     /// Withdraw a request or a proposal
     Withdraw(withdraw::Withdraw),
+    /// Show how the values of a file have changed
+    History(change::History),
+    /// Return to the earlier value, and hold it against jobs
+    Rollback(change::Rollback),
     /// List the keys that `set --hold` holds against jobs
     Holds,
     /// End a hold, so that jobs can change its keys again
@@ -237,6 +241,8 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Show(show) => look::show(&client, &show, screen).await,
         ClientCommand::Watch(watch) => watch::watch(&client, &watch, screen).await,
         ClientCommand::Withdraw(withdraw) => withdraw::withdraw(&client, &withdraw, screen).await,
+        ClientCommand::History(history) => change::history(&client, history, screen).await,
+        ClientCommand::Rollback(rollback) => change::rollback(&client, rollback, screen).await,
         ClientCommand::Holds => change::holds(&client, screen).await,
         ClientCommand::Release(release) => change::release(&client, release, screen).await,
         ClientCommand::Inbox(inbox) => proposals::inbox(&client, &inbox, screen).await,

@@ -3,6 +3,7 @@
 use serde_json::{Map, Value};
 use shared::answers::Waits;
 use shared::answers::batches::BatchAnswer;
+use shared::answers::deploys::ChangedValue;
 use shared::answers::named::Named;
 use shared::answers::requests::RequestAnswer;
 use shared::codes;
@@ -12,7 +13,7 @@ use shared::forge_words::ForgeWords;
 use shared::state::{Action, OperationStatus};
 
 use super::options;
-use crate::moment::{ago, at, plain_times};
+use crate::moment::{ago, at, plain_times, since};
 use crate::screen::Screen;
 
 /// Codes with which Muster itself withdraws a request of a batch.
@@ -25,6 +26,22 @@ pub fn what(action: &Named<Action>, subject: &str, target: &str) -> String {
         Some(Action::Change) => format!("{action} {subject} in {target}"),
         _ => format!("{action} {subject} {target}"),
     }
+}
+
+/// As [`what`], but a change names its first value: `apps/shop.yaml image.tag v41 → v42`.
+pub fn what_with_value(request: &RequestAnswer) -> String {
+    let Some(first) = request.values.iter().find(|value| value.new.is_some()) else {
+        return what(&request.action, &request.subject_id, &request.target_key);
+    };
+    let more = if request.values.len() > 1 { ", …" } else { "" };
+    let target = if request.target_key == NO_TARGET { String::new() } else { format!(" in {}", request.target_key) };
+    format!("{}{more}{target}", first.in_words())
+}
+
+/// `apps/shop.yaml image.tag v41 → v42 (v41 was merged 3 h ago)`
+pub fn changed_value(value: &ChangedValue) -> String {
+    let age = value.old.as_ref().zip(value.old_since.as_ref()).map(|(old, time)| format!(" ({old} was merged {})", since(time)));
+    value.in_words() + &age.unwrap_or_default()
 }
 
 /// `level: 3, role: reader`; `None` if there are none.

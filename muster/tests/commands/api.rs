@@ -122,6 +122,17 @@ async fn every_route_responds_as_the_api_description_says() {
     change["hold"] = json!(false);
     contract.call(&server, post.clone(), "/requests", "/requests", Some(change), 409).await;
     contract.call(&server, get.clone(), "/holds", "/holds", None, 200).await;
+    let set = ["set", "access/cart.yaml", "tag=v1", "--create", "--wait"];
+    let mut command = crate::running::muster(&[&set[..], &["--url", &server.url]].concat());
+    command.current_dir("/");
+    assert_eq!(crate::running::run(command).await.code, Some(0));
+    contract.call(&server, get.clone(), "/requests", "/requests?limit=1", None, 200).await;
+    contract.call(&server, get.clone(), "/values", "/values", None, 200).await;
+    for route in ["/values/history", "/values/rollback"] {
+        contract.call(&server, get.clone(), route, &format!("{route}?path=access/cart.yaml"), None, 200).await;
+        contract.call(&server, get.clone(), route, route, None, 400).await;
+        contract.call(&server, get.clone(), route, &format!("{route}?path=access/none.yaml"), None, 404).await;
+    }
     let hold = format!("/holds/{}", hold["operation_id"].as_str().expect("an id"));
     for status in [200, 404] {
         contract.call(&server, Method::DELETE, "/holds/{operation_id}", &hold, None, status).await;

@@ -31,6 +31,7 @@ mod page;
 mod proposing;
 mod releasing;
 mod restarts;
+mod rolling_back;
 mod rules_file;
 mod running;
 mod samples;

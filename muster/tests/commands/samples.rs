@@ -87,7 +87,7 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
     let demo = Demo::start(&world).await;
     let requests = demo.until_idle().await;
     let (merged, others): (Vec<_>, Vec<_>) = requests.iter().partition(|one| one["status"] == "MERGED");
-    assert_eq!((merged.len(), others.len()), (9, 1), "{others:#?}");
+    assert_eq!((merged.len(), others.len()), (15, 1), "{others:#?}");
 
     // The bad change has shared its first batch with another one, and its requester reads the error of the CI.
     let bad = demo.get("ann", &format!("requests/{}", others[0]["operation_id"].as_str().expect("an id"))).await;
@@ -98,6 +98,10 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
     assert!(demo.file("apps/shop.yaml").await.contains("tag: v41  # set by the deploy job"));
     assert!(demo.file("apps/reports.yaml").await.contains("role: reader"));
     assert_eq!(demo.get("olga", "holds").await["holds"][0]["path"], "apps/search.yaml");
+
+    let cart = &demo.get("ann", "values?search=cart").await["rows"][0];
+    let values = [&cart["folders"], &cart["values"][0]["value"], &cart["values"][1]["value"]];
+    assert_eq!(json!(values), json!([["staging", "production"], "v13", "v12"]), "{cart:#}");
 
     let team = demo.file("teams/warehouse.yaml").await;
     assert!(team.contains("dana@example.com: writer") && !team.contains("emil@"), "{team}");
@@ -115,7 +119,7 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
     assert_eq!(foreign.bearer_auth("bob@example.com").send().await.expect("an answer").status(), 403);
 
     let commands: Vec<_> = demo.printed.iter().filter_map(|line| line.split_once(" muster ")).collect();
-    assert_eq!(commands.len(), 5, "{:#?}", demo.printed);
+    assert_eq!(commands.len(), 6, "{:#?}", demo.printed);
     for (variable, words) in commands {
         let mut command = muster(&[vec!["--url", demo.server.url.as_str()], words.split(' ').collect()].concat());
         command.envs(variable.trim().split_once('=')).current_dir(local::places::checkout());

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
 use super::Waits;
+use super::deploys::ChangedValue;
 use super::named::Named;
 use crate::read::view::Listed;
 use crate::state::{Action, OwnerVerdict, ProposalStatus};
@@ -43,6 +44,11 @@ pub struct ProposalAnswer {
     pub temporary: bool,
     /// The change in words, one line for each file.
     pub changes: Vec<String>,
+    /// Of a change: its first keys, with their old and new values.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub values: Vec<ChangedValue>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sequence: Option<u64>,
     #[serde(serialize_with = "as_written")]
     pub change: Option<OwnChange>,
     /// The access in force that the proposal changes.

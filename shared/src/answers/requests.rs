@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::deploys::ChangedValue;
 use super::named::Named;
 use super::{FailedJob, Waits};
 use crate::codes;
@@ -65,6 +66,9 @@ pub struct RequestAnswer {
     pub merge_request: Option<MergeRequestView>,
     pub binding: Option<Binding>,
     pub may_withdraw: bool,
+    /// Of a change: its first keys, with their old and new values.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub values: Vec<ChangedValue>,
     #[serde(flatten)]
     pub details: Details,
 }
@@ -160,6 +164,7 @@ impl RequestAnswer {
             merge_request: view.merge_request,
             binding: view.binding.map(Binding::from),
             may_withdraw,
+            values: Vec::new(),
             details,
         }
     }

@@ -7,6 +7,7 @@ use places::Wish;
 
 use crate::answers::ops::log::Content;
 use crate::decide::render::RenderedFile;
+use crate::decide::values::may_be_secret;
 use crate::moment::Moment;
 use crate::request::{Change, Request};
 use crate::state::Action;
@@ -64,17 +65,13 @@ pub fn recorded(request: &Request) -> Content {
             Content { role: role.map(edits::in_words).filter(is_whole), changes: Vec::new() }
         }
         Action::Revoke => Content::default(),
-        Action::Change if request.change.iter().flat_map(|change| change.edits()).any(|file| is_secret_data(&file.edit)) => {
+        Action::Change if request.change.iter().flat_map(|change| change.edits()).any(|file| may_be_secret(&file.edit)) => {
             Content::default()
         }
         Action::Change => {
             Content { role: None, changes: asked(&request.change).into_iter().filter(is_whole).take(RECORDED_FILES).collect() }
         }
     }
-}
-
-fn is_secret_data(edit: &edits::Edit) -> bool {
-    matches!(edit.at.first(), Some(edits::Step::Key(key)) if key == "data" || key == "stringData")
 }
 
 /// The keys that a change has added, such as `apps/shop.yaml: image.tag`.

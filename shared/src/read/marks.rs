@@ -1,5 +1,7 @@
 //! The marks of changes, and the commits that Muster made.
 
+use std::collections::BTreeSet;
+
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
@@ -20,6 +22,7 @@ macro_rules! select_marks {
             " */ SELECT mark.operation_id, mark.path, COALESCE(mark.partition_key, proposal.partition_key) AS partition_key, mark.position, \
                 mark.places, COALESCE(mark.terms, '{\"files\":0,\"digest\":0,\"places\":[]}') AS terms, mark.sequence, mark.is_inherited, \
                 mark.is_of_place, mark.holds, mark.passes_freeze, mark.overwrites, mark.may_return, mark.base, mark.blob_id, mark.head_sha, \
+                COALESCE(mark.old_values, '[]') AS old_values, COALESCE(mark.new_values, '[]') AS new_values, \
                 IF(mark.terms IS NULL AND proposal.status = {ProposalStatus::Open}, proposal.content, stored_change.content) AS content, \
                 COALESCE(mark.asked_at, request.created_at, proposal.created_at) AS asked_at, \
                 COALESCE(request.created_at, proposal.created_at) AS created_at, request.status, request.code, request.batch_id, \
@@ -70,6 +73,13 @@ const READ_MARKS_OF_BATCH: &str = select_marks!(
     ""
 );
 
+const READ_MARKS_OF_IDS: &str = select_marks!(
+    "marks.read_of_ids",
+    "JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
+    STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = listed.operation_id",
+    ""
+);
+
 const READ_HOLDS: &str = select_marks!("marks.read_holds", "place_mark mark FORCE INDEX (idx_holds)", " AND mark.holds = 1");
 
 const LIST_REPLACED: &str = "/* marks.list_replaced */ \
@@ -95,6 +105,16 @@ pub async fn of_batch(store: &Store, batch: BatchId) -> Result<Vec<Mark>, StoreE
 /// The marks of all requests in the files that these requests change.
 pub async fn beside(store: &Store, operations: &[&OperationId]) -> Result<Vec<Mark>, StoreError> {
     complete_marks(store.rows(READ_MARKS_BESIDE, (json!(operations).to_string(),)).await?)
+}
+
+/// The marks of these requests and proposals.
+pub async fn of_ids(store: &Store, ids: &[&str]) -> Result<Vec<Mark>, StoreError> {
+    store.rows(READ_MARKS_OF_IDS, (json!(ids).to_string(),)).await
+}
+
+/// The marks in these files, on all branches.
+pub async fn of_paths(store: &Store, paths: &BTreeSet<&str>) -> Result<Vec<Mark>, StoreError> {
+    store.rows(READ_MARKS_OF_PATHS, (json!(paths).to_string(),)).await
 }
 
 /// The holds in force, the oldest first.

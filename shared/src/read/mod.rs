@@ -45,6 +45,7 @@ pub mod standing;
 pub mod status;
 pub mod targets;
 pub mod turns;
+pub mod values;
 pub mod view;
 pub mod waiting;
 pub mod waits;

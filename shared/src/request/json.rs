@@ -35,6 +35,15 @@ impl<'de> Deserialize<'de> for Members<'de> {
     }
 }
 
+/// Reads a change, and keeps its numbers as they are written.
+///
+/// # Errors
+/// If the text is not JSON, or has too many levels.
+pub fn exact_json(text: &str) -> Result<Value, String> {
+    // The object and its list of edits are two more levels.
+    read("change", serde_json::from_str(text).map_err(|why| format!("change: {why}"))?, super::limits::NESTING_MAX + 2)
+}
+
 /// The value of this text, which may have at most `levels` levels of lists and objects. Errors refer to the value by `name`.
 pub(super) fn read(name: &str, text: &RawValue, levels: usize) -> Result<Value, String> {
     let text = text.get();

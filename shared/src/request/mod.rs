@@ -10,6 +10,7 @@ mod limits;
 mod purpose;
 mod replace;
 mod stored;
+pub mod subject;
 mod text;
 mod undo;
 mod writes;
@@ -30,6 +31,7 @@ pub use purpose::{Purpose, Undoing};
 pub use replace::{is_same, replace};
 pub use stored::{LAYOUT_FILES, PathRow, place_of};
 
+pub use json::exact_json;
 pub use text::{other_than_json, text_of};
 pub use undo::{can_expire, tells_its_opposite, undo};
 pub use writes::{Base, FileChange, FileEdit, Touched, Writes, blob_id};

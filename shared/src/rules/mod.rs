@@ -149,6 +149,11 @@ impl Rules {
         self.open_to(identity, Action::Change, target).filter(move |rule| rule.has_path(path))
     }
 
+    /// The rules for changes of this file, for any caller.
+    pub fn for_path(&self, target: &TargetKey, path: &str) -> impl Iterator<Item = &Rule> {
+        self.rules.iter().filter(move |rule| rule.actions.contains(&Action::Change) && rule.has_target(target) && rule.has_path(path))
+    }
+
     fn names(&self, rule: &Rule, identity: &Identity, target: &TargetKey) -> bool {
         rule.callers.iter().any(|callers| callers.include(identity, || self.is_owner(identity, target)))
     }

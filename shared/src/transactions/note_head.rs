@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
+use crate::decide::order::Mark;
 use crate::ids::OperationId;
 use crate::sql::sql;
 use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
@@ -15,6 +16,8 @@ pub struct NoteHead {
     /// They were admitted before the forge was asked for the head.
     pub operations: BTreeSet<OperationId>,
     pub head_sha: String,
+    /// The marks of the proposals among them, with their values at this head.
+    pub proposed: Vec<Mark>,
 }
 
 const NOTE_FIRST_HEAD: &str = sql!(
@@ -23,13 +26,28 @@ const NOTE_FIRST_HEAD: &str = sql!(
     SET mark.head_sha = ?, mark.version = mark.version + 1 WHERE mark.head_sha IS NULL"
 );
 
+const NOTE_OLD_VALUES: &str = sql!(
+    "/* note_head.note_old_values */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', path {FILE_PATH} PATH '$.path', \
+        old_values LONGTEXT CHARACTER SET utf8mb4 PATH '$.old')) AS asked \
+    STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = asked.operation_id AND mark.path = asked.path \
+    SET mark.old_values = asked.old_values, mark.version = mark.version + 1"
+);
+
 impl Guarded for NoteHead {
     const NAME: &'static str = "note_head";
     type Outcome = ();
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<()> {
         let noted = tx.write(NOTE_FIRST_HEAD, (json!(self.operations).to_string(), &self.head_sha)).await?;
-        if noted == 0 { refuse(()) } else { commit(()) }
+        if noted == 0 {
+            return refuse(());
+        }
+        let mut proposed: Vec<&Mark> = self.proposed.iter().collect();
+        proposed.sort_by_key(|mark| (&mark.operation_id, &mark.path));
+        let values = |mark: &Mark| json!({ "id": mark.operation_id, "path": mark.path, "old": json!(mark.old_values).to_string() });
+        tx.write_list(NOTE_OLD_VALUES, &proposed.into_iter().map(values).collect::<Vec<_>>()).await?;
+        commit(())
     }
 
     fn outcome_name((): &()) -> &'static str {

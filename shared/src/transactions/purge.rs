@@ -2,10 +2,11 @@
 //!
 //! Rows are found by plain reads and deleted through their primary keys. A removable row stays removable, so the delete needs no
 //! further check. Two purges at the same time remove each row once.
-//! Locks, in house order: waiting rows, contents, paths, outbox, idempotency records, proposals, decisions, their marks.
+//! Locks, in house order: waiting rows, contents, paths, outbox, idempotency records, proposals, decisions, their marks, old values.
 //! Histories, audit, members, operations and batches are never removed.
 
 pub(super) mod proposals;
+mod values;
 
 use serde_json::json;
 
@@ -26,7 +27,7 @@ const WINDOW: u32 = 2_000;
 #[derive(Debug, Clone, Copy)]
 pub struct Purge;
 
-/// Idempotency records, outbox rows and proposals, after their retention time.
+/// Idempotency records, outbox rows, proposals and old values, after their retention time.
 #[derive(Debug, Clone, Copy)]
 pub struct PurgeDated {
     pub dry_run: bool,
@@ -51,13 +52,15 @@ pub struct Purged {
     pub waiting_rows: u64,
     /// Ended proposals, without their decisions.
     pub proposals: u64,
+    /// Rows of the history of values.
+    pub values: u64,
     /// Where [`PurgeContents`] continues; `None`: it has checked all contents.
     pub next: Option<OperationId>,
 }
 
 impl Purged {
     pub fn total(&self) -> u64 {
-        self.idempotency + self.outbox + self.contents + self.paths + self.waiting_rows + self.proposals
+        self.idempotency + self.outbox + self.contents + self.paths + self.waiting_rows + self.proposals + self.values
     }
 
     pub fn add(&mut self, other: &Self) {
@@ -67,6 +70,7 @@ impl Purged {
         self.paths += other.paths;
         self.waiting_rows += other.waiting_rows;
         self.proposals += other.proposals;
+        self.values += other.values;
         self.next.clone_from(&other.next);
     }
 }
@@ -191,7 +195,8 @@ async fn dated(tx: &mut Tx<'_>) -> Result<Purged, StoreError> {
     keys.sort_unstable();
     let keys: Vec<_> = keys.into_iter().map(|(principal, key)| json!({ "p": principal, "k": key })).collect();
     let idempotency = tx.write_list(DELETE_EXPIRED_KEYS, &keys).await?;
-    Ok(Purged { outbox, idempotency, proposals: proposals::remove_old(tx).await?, ..Purged::default() })
+    let proposals = proposals::remove_old(tx).await?;
+    Ok(Purged { outbox, idempotency, proposals, values: values::remove_old(tx).await?, ..Purged::default() })
 }
 
 /// Begins at a random place. Otherwise a large system might check only contents of accesses in force, and never reach the removable ones

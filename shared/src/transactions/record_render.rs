@@ -2,17 +2,19 @@
 //!
 //! Guard: the batch is RUNNING, it is not failing, and its start is not stored yet.
 //! Refusals: `Preempted`, `UnknownBatch`.
-//! Locks, in house order: gate, batch, marks, waiting rows, operations, bindings, histories, outbox, targets.
+//! Locks, in house order: gate, batch, marks, values, waiting rows, operations, bindings, histories, outbox, targets.
 
 use serde_json::json;
 
 use crate::decide::order::Mark;
 pub use crate::decide::render::Expelled;
 use crate::decide::render::{Idle, Members};
+use crate::decide::values::Kept;
+use crate::decide::values::recording::ValueChange;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::outbox::{CausingBatch, Effect};
-use crate::packet::{EXPECT_KEPT, Statement};
+use crate::packet::{CHUNK, EXPECT_KEPT, Statement};
 use crate::sql::sql;
 use crate::state::{BatchStatus, MemberOutcome};
 use crate::transactions::batch_row::lock_and_write;
@@ -34,6 +36,8 @@ pub struct RecordRender {
     pub learnt: Members,
     /// The marks of the members that leave some of their places as they are.
     pub skipping: Vec<Mark>,
+    /// The old and the new values of the members that stay.
+    pub values: Vec<ValueChange>,
 }
 
 outcomes! {
@@ -68,6 +72,21 @@ const STORE_SKIPPED_PLACES: &str = sql!(
     SET mark.terms = asked.terms, mark.version = mark.version + 1"
 );
 
+/// A text of JSON stands for NULL if it is empty.
+const INSERT_VALUES: &str = sql!(
+    "/* record_render.insert_values */ \
+    INSERT INTO value_change (batch_id, operation_id, number, path, partition_key, target_key, key_name, place, old_value, new_value, is_hold) \
+    SELECT request.batch_id, listed.operation_id, listed.number, listed.path, request.partition_key, request.target_key, listed.key_name, \
+        listed.place, NULLIF(listed.old_value, ''), NULLIF(listed.new_value, ''), COALESCE(mark.began_as_hold OR mark.holds, 0) \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', number INT UNSIGNED PATH '$.number', path {FILE_PATH} PATH '$.path', \
+        key_name {FILE_PATH} PATH '$.key', place TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.place', \
+        old_value TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.old', \
+        new_value TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.new')) AS listed \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = listed.operation_id \
+    LEFT JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = listed.operation_id AND mark.path = listed.path \
+    WHERE request.batch_id = ?"
+);
+
 /// Contents in one statement.
 const LEARNT_AT_ONCE: usize = 50;
 
@@ -99,6 +118,10 @@ impl Guarded for RecordRender {
         skipping.sort_by_key(|mark| (&mark.operation_id, &mark.path));
         let terms = |mark: &Mark| json!({ "id": mark.operation_id, "path": mark.path, "terms": json!(mark.terms).to_string() });
         tx.write_list(STORE_SKIPPED_PLACES, &skipping.into_iter().map(terms).collect::<Vec<_>>()).await?;
+        let values: Vec<_> = self.values.iter().enumerate().map(|(number, change)| row_of(number, change)).collect();
+        for chunk in values.chunks(CHUNK) {
+            tx.write(INSERT_VALUES, (json!(chunk).to_string(), self.batch)).await?;
+        }
         for chunk in self.learnt.chunks(LEARNT_AT_ONCE) {
             let rows: Vec<_> = chunk.iter().map(|(operation, change)| json!({ "o": operation, "c": json!(change).to_string() })).collect();
             // These contents may be large, and a packet of text would double their quotes. Rows with an equal content do not change.
@@ -135,6 +158,14 @@ impl RecordRender {
         let stored = tx.first::<(Option<String>,)>(READ_START, (self.batch,)).await?.and_then(|(sha,)| sha);
         Ok(if tx.is_resumed() && stored.as_ref() == Some(&self.start_sha) { recorded(left) } else { RecordRenderOutcome::Preempted })
     }
+}
+
+fn row_of(number: usize, change: &ValueChange) -> serde_json::Value {
+    let stored = |value: &Kept| if value.is_known() { json!(value).to_string() } else { String::new() };
+    json!({
+        "id": change.operation, "number": number, "path": change.path, "key": change.key, "place": json!(change.place).to_string(),
+        "old": stored(&change.old), "new": stored(&change.new),
+    })
 }
 
 fn recorded(left: usize) -> RecordRenderOutcome {

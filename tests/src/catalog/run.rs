@@ -5,6 +5,8 @@ use std::pin::Pin;
 
 use serde_json::{Value, json};
 use shared::decide::forgotten::Forgotten;
+use shared::decide::values::Kept;
+use shared::decide::values::recording::ValueChange;
 use shared::ids::Principal;
 use shared::read::standing::Account;
 use shared::request::{self, FileChange, Request};
@@ -107,7 +109,15 @@ impl Command {
             Self::Claim => spawned(store, claim(&own)),
             Self::RecordRender | Self::RenderEmptying => {
                 let expelled = Expelled { operation: cast.member.clone(), code: "base_mismatch", reason: "changed".to_owned() };
-                spawned(store, RecordRender { by: by.to_owned(), expelled: vec![expelled], ..record_render(batch) })
+                let values = vec![ValueChange {
+                    operation: cast.member.clone(),
+                    path: "access/shop.yaml".to_owned(),
+                    key: "tag".to_owned(),
+                    place: None,
+                    old: Kept::Missing,
+                    new: Kept::Value("v1".into()),
+                }];
+                spawned(store, RecordRender { by: by.to_owned(), expelled: vec![expelled], values, ..record_render(batch) })
             }
             Self::RecordMergeRequest => spawned(store, record_merge_request(batch, cast.iid())),
             Self::Succeed | Self::SucceedChange => spawned(store, succeed(batch, by)),
@@ -143,7 +153,9 @@ impl Command {
             }
             Self::BeginMerge => spawned(store, NoteMergeAttempt { batch, token: LeaseToken(token(&own).0), attempt: Attempt::Begins }),
             Self::MergeRefused => spawned(store, NoteMergeAttempt { batch, token: cast.lease(), attempt: Attempt::Refused }),
-            Self::NoteHead => spawned(store, NoteHead { operations: [cast.waiting.clone()].into(), head_sha: "d".repeat(40) }),
+            Self::NoteHead => {
+                spawned(store, NoteHead { operations: [cast.waiting.clone()].into(), head_sha: "d".repeat(40), proposed: Vec::new() })
+            }
             Self::NoteCheckedHead => {
                 spawned(store, NoteCheckedHead { partition: partition_key("default"), read_head: None, head_sha: "d".repeat(40) })
             }

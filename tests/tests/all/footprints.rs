@@ -16,7 +16,7 @@ use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseTo
 use shared::transactions::purge::PurgeDated;
 
 /// The order of locks; all histories share one place.
-const HOUSE_ORDER: [&[&str]; 21] = [
+const HOUSE_ORDER: [&[&str]; 22] = [
     &["merge_partition"],
     &["rule_set"],
     &["owner"],
@@ -25,6 +25,7 @@ const HOUSE_ORDER: [&[&str]; 21] = [
     &["merge_batch"],
     &["change_pair"],
     &["place_mark"],
+    &["value_change"],
     &["merge_batch_request"],
     &["operation_content"],
     &["request_path"],

@@ -8,6 +8,7 @@ mod landing;
 mod order;
 mod parts;
 mod proposing;
+mod recording;
 mod releasing;
 mod returning;
 mod texts;

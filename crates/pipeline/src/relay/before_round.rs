@@ -30,8 +30,12 @@ impl Relay {
             return Ok(());
         }
         let Some((path, id, branch)) = batch::project(&self.store, partition).await? else { return Ok(()) };
-        match self.forge.target_head(&ProjectRef::new(path, id, branch)).await {
-            Ok(head_sha) => self.store.run(&NoteHead { operations: operations.into_iter().collect(), head_sha }).await?,
+        let project = ProjectRef::new(path, id, branch);
+        match self.forge.target_head(&project).await {
+            Ok(head_sha) => {
+                let proposed = Box::pin(self.proposed_over(project.at(&*self.forge, &head_sha), partition, &operations)).await?;
+                self.store.run(&NoteHead { operations: operations.into_iter().collect(), head_sha, proposed }).await?;
+            }
             Err(error) => tracing::warn!(event = "head_not_noted", %partition, %error),
         }
         Ok(())

@@ -7,6 +7,7 @@ use std::borrow::Cow;
 
 use shared::decide::message::Message;
 use shared::decide::render::{BaseFiles, Expelled, Members, Rendered, RenderedFile, render_with_places};
+use shared::decide::values::recording;
 use shared::decide::words::words;
 use shared::ids::ClaimToken;
 use shared::read::batch::{self, Batch};
@@ -167,9 +168,19 @@ impl Relay {
                     left.to_mut().retain(|(operation, _)| more.iter().all(|gone| gone.operation != *operation));
                     refused.extend(more);
                 };
+                let values =
+                    Box::pin(self.without_repeats(&batch.partition, recording::of_batch(&places, &members, &base, &first))).await?;
                 let Rendered { expelled, idle, learnt, .. } = first;
-                let transaction =
-                    RecordRender { batch: batch.id, by: signature("render"), start_sha: head.clone(), expelled, idle, learnt, skipping };
+                let transaction = RecordRender {
+                    batch: batch.id,
+                    by: signature("render"),
+                    start_sha: head.clone(),
+                    expelled,
+                    idle,
+                    learnt,
+                    skipping,
+                    values,
+                };
                 let outcome = self.store.run(&transaction).await?;
                 if matches!(outcome, RecordRenderOutcome::Recorded { .. } | RecordRenderOutcome::Emptied) {
                     report_expelled_revokes(&members, &transaction.expelled);

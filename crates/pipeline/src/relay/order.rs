@@ -47,7 +47,7 @@ impl Relay {
         let own: Vec<&Mark> = all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect();
         let unnoted: BTreeSet<_> = own.iter().filter(|mark| mark.head_sha.is_none()).map(|mark| mark.operation_id.clone()).collect();
         if !unnoted.is_empty() {
-            self.store.run(&NoteHead { operations: unnoted, head_sha: head.to_owned() }).await?;
+            self.store.run(&NoteHead { operations: unnoted, head_sha: head.to_owned(), proposed: Vec::new() }).await?;
         }
         let has_moved = |mark: &&&Mark| mark.head_sha.as_ref().is_some_and(|noted| noted != head);
         let ours = match own.iter().filter(has_moved).map(|mark| mark.asked_at).min() {

@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 use shared::StoreError;
 use shared::ids::{BatchId, OperationId};
 use shared::read::events::{self, BatchNow, RequestNow};
+use shared::read::values;
 use shared::store::Store;
 use shared::transactions::deliveries::Delivery;
 
@@ -26,9 +27,12 @@ pub(super) async fn publish(store: &Store, sink: &dyn Outbound, events: Vec<Deli
     let requests = events::requests(store, &requests.into_iter().collect::<Vec<_>>()).await?;
     let batches = events::batches(store, &batches.into_iter().collect::<Vec<_>>()).await?;
     let approvals = Approvals::read(store, &events).await?;
+    let values = values::of_requests(store, &events.iter().filter_map(change_of).collect()).await?;
     let body_of = |event: &Delivery| {
         let request = event.operation.as_ref().and_then(|id| requests.get(id));
-        body(event, request, event.batch.and_then(|id| batches.get(&id)), approvals.members(event))
+        let mut members = approvals.members(event);
+        members.push(("values", json!(change_of(event).and_then(|id| values.get(id)))));
+        body(event, request, event.batch.and_then(|id| batches.get(&id)), members)
     };
     let bodies: Vec<(String, String)> = events.iter().map(|event| (event.key.clone(), body_of(event))).collect();
     let later = |why: String| Performed::Later { delay_s: None, why };
@@ -44,8 +48,16 @@ pub(super) async fn publish(store: &Store, sink: &dyn Outbound, events: Vec<Deli
     })
 }
 
+/// The id of the request or the proposal, if the event is about a change.
+fn change_of(event: &Delivery) -> Option<&str> {
+    if event.payload["action"] != "change" {
+        return None;
+    }
+    event.payload["operation_id"].as_str().or_else(|| event.payload["proposal_id"].as_str())
+}
+
 /// `{"v":1,"id","type","at","partition",…}`, as docs/events.schema.json describes it: members without a value are left out.
-fn body(event: &Delivery, request: Option<&RequestNow>, batch: Option<&BatchNow>, of_proposal: Vec<(&str, Value)>) -> String {
+fn body(event: &Delivery, request: Option<&RequestNow>, batch: Option<&BatchNow>, members: Vec<(&str, Value)>) -> String {
     let mut body = Map::new();
     body.insert("v".into(), json!(1));
     body.insert("id".into(), json!(event.key));
@@ -54,7 +66,7 @@ fn body(event: &Delivery, request: Option<&RequestNow>, batch: Option<&BatchNow>
     if let Value::Object(payload) = &event.payload {
         body.extend(payload.iter().filter(|(_, value)| !value.is_null()).map(|(name, value)| (name.clone(), value.clone())));
     }
-    body.extend(of_proposal.into_iter().filter(|(_, value)| !value.is_null()).map(|(name, value)| (name.to_owned(), value)));
+    body.extend(members.into_iter().filter(|(_, value)| !value.is_null()).map(|(name, value)| (name.to_owned(), value)));
     let (now, requested_by, approval_ref, reason) = match (request, batch) {
         (Some(request), _) => (request.status.name(), Some(&request.requested_by), request.approval_ref.as_ref(), request.reason.as_ref()),
         (None, Some(batch)) => (batch.status.name(), Some(&batch.requested_by), None, batch.reason.as_ref()),

@@ -70,6 +70,8 @@ pub(super) fn shown(sight: &Sight<'_>, ProposalView { mut row, content, clearanc
         duration_s: request.duration_s,
         temporary: request.is_temporary,
         changes: asked,
+        values: Vec::new(),
+        sequence: request.sequence,
         change: request.change.as_ref().map(in_form_of_request),
         current: current
             .map(|access| CurrentAccess { attributes: access.attributes, expires_at: access.expires_at.map(Moment::to_rfc3339) }),

@@ -78,6 +78,26 @@ teams/wiki.yaml: |
     bob@example.com: writer
     olga@example.com: admin
 
+apps/staging/cart.yaml: |
+  image:
+    repository: registry.example.com/cart
+    tag: v11
+
+apps/production/cart.yaml: |
+  image:
+    repository: registry.example.com/cart
+    tag: v10
+
+apps/staging/mail.yaml: |
+  image:
+    repository: registry.example.com/mail
+    tag: v3
+
+apps/production/mail.yaml: |
+  image:
+    repository: registry.example.com/mail
+    tag: v2
+
 apps/reports.yaml: |
   image:
     repository: registry.example.com/reports

@@ -1,12 +1,16 @@
 //! The samples of `muster serve --demo --samples`: the files of a project, and what three persons send to Muster's API.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use crate::sample::{SampleForge, secret};
+
+const MERGES_TAKE_MAX: Duration = Duration::from_secs(300);
+const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 /// The content of `story.yaml`.
 #[derive(Deserialize)]
@@ -23,6 +27,9 @@ struct Step {
     path: String,
     bodies: Vec<Value>,
     approved_by: Option<String>,
+    /// Each call waits until the requests of the caller have ended.
+    #[serde(default)]
+    waits_for_merges: bool,
 }
 
 impl Story {
@@ -30,7 +37,7 @@ impl Story {
         serde_yaml_ng::from_str(include_str!("story.yaml")).context("the story of the samples is not valid")
     }
 
-    /// Pushes the files, and makes the calls to the Muster whose API has the root `api`. It waits for no merge.
+    /// Pushes the files, and makes the calls to the Muster whose API has the root `api`. The last requests still wait when it returns.
     pub async fn play(&self, forge: &SampleForge, api: &str) -> Result<()> {
         let files: BTreeMap<String, String> = serde_yaml_ng::from_str(include_str!("files.yaml"))?;
         forge.add_checked_files(&files).await?;
@@ -39,6 +46,10 @@ impl Story {
             for body in &step.bodies {
                 let post = http.post(format!("{api}/{}", step.path)).header("idempotency-key", secret()).json(body);
                 let answer = send(post, &step.by).await.with_context(|| format!("cannot send {body}"))?;
+                if step.waits_for_merges {
+                    let ended = tokio::time::timeout(MERGES_TAKE_MAX, until_ended(&http, api, &step.by)).await;
+                    ended.context("the first deploys were not merged in time")??;
+                }
                 if let Some(approver) = &step.approved_by {
                     let id = answer["proposal_id"].as_str().with_context(|| format!("{body} needs no approval"))?;
                     let proposal = send(http.get(format!("{api}/proposals/{id}")), approver).await?;
@@ -48,6 +59,16 @@ impl Story {
             }
         }
         Ok(())
+    }
+}
+
+async fn until_ended(http: &reqwest::Client, api: &str, person: &str) -> Result<()> {
+    loop {
+        let own = send(http.get(format!("{api}/requests?view=mine")), person).await?;
+        if own["requests"].as_array().into_iter().flatten().all(|one| one["status"] != "WAITING" && one["status"] != "IN_BATCH") {
+            return Ok(());
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
     }
 }
 

@@ -11,6 +11,7 @@ commands:
   - muster grant alice@example.com billing-db --role reader --for 8h --wait
   - muster set apps/shop.yaml image.tag=v42 --sequence 42 --wait
   - MUSTER_TOKEN=bob@example.com muster inbox
+  - muster history apps/production/cart.yaml
   - muster rules show
   - muster status
 
@@ -29,6 +30,30 @@ steps:
       - {action: set_partition, reason: deploy jobs, partition: apps, project: acme/access, target_branch: main, allowed_prefixes: [apps/]}
       - {action: adopt, reason: the accesses that people gave by hand, partition: default}
       - {action: set_rules, reason: owners approve grants, partition: default, "on": true}
+
+  # Two rounds of deploys give the files a history.
+  - by: ann@example.com
+    path: requests/batch
+    waits_for_merges: true
+    bodies:
+      - requests:
+          - {idempotency_key: staging-cart-12, action: change, subject_id: "apps/staging/cart.yaml:image.tag", sequence: 12, sequence_of_place: true,
+             reason: Remember the cart, change: {edits: [{path: apps/staging/cart.yaml, at: [image, tag], set: v12}]}}
+          - {idempotency_key: production-cart-11, action: change, subject_id: "apps/production/cart.yaml:image.tag", sequence: 11, sequence_of_place: true,
+             reason: Show the delivery date, change: {edits: [{path: apps/production/cart.yaml, at: [image, tag], set: v11}]}}
+          - {idempotency_key: production-mail-3, action: change, subject_id: "apps/production/mail.yaml:image.tag", sequence: 3, sequence_of_place: true,
+             reason: Shorten the receipt, change: {edits: [{path: apps/production/mail.yaml, at: [image, tag], set: v3}]}}
+      - requests:
+          - {idempotency_key: staging-cart-13, action: change, subject_id: "apps/staging/cart.yaml:image.tag", sequence: 13, sequence_of_place: true,
+             reason: Accept vouchers, change: {edits: [{path: apps/staging/cart.yaml, at: [image, tag], set: v13}]}}
+          - {idempotency_key: production-cart-12, action: change, subject_id: "apps/production/cart.yaml:image.tag", sequence: 12, sequence_of_place: true,
+             reason: Remember the cart, change: {edits: [{path: apps/production/cart.yaml, at: [image, tag], set: v12}]}}
+          - {idempotency_key: staging-mail-4, action: change, subject_id: "apps/staging/mail.yaml:image.tag", sequence: 4, sequence_of_place: true,
+             reason: Send reminders, change: {edits: [{path: apps/staging/mail.yaml, at: [image, tag], set: v4}]}}
+
+  - by: olga@example.com
+    path: ops
+    bodies:
       - {action: pause, reason: the samples are being sent, partition: default}
       - {action: pause, reason: the samples are being sent, partition: apps}
 

@@ -2,19 +2,20 @@
 
 mod assignment;
 mod get;
+mod history;
 mod holds;
 mod location;
 pub(super) mod operands;
+mod rollback;
 mod set;
 mod submit;
 mod working_tree;
 
 use clap::Args;
 use serde_json::{Value, json};
-use sha2::{Digest, Sha256};
 use shared::answers::admissions::{Admitted, NewRequest};
 use shared::decide::route::NO_TARGET;
-use shared::ids::NAME_MAX;
+use shared::request::subject::shortened;
 use shared::state::Action;
 
 use super::ask::Sending;
@@ -23,14 +24,14 @@ use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client, Connection};
 use crate::screen::{Screen, put};
 pub use get::{Get, get};
+pub use history::{History, history};
 pub use holds::{Release, holds, release};
+pub use rollback::{Rollback, rollback};
 pub use set::{Set, set};
 pub use submit::{Submit, submit};
 
 /// The largest number that every JSON reader keeps exactly.
 const SEQUENCE_MAX: u64 = (1 << 53) - 1;
-/// Hex digits that keep two shortened subjects apart.
-const HASH_DIGITS: usize = 12;
 
 #[derive(Debug, Args)]
 struct Options {
@@ -74,10 +75,13 @@ impl Options {
 
     /// Sends the request. `asked` describes the change for a person.
     async fn send(&self, connection: &Connection, body: &NewRequest, asked: &str, screen: &Screen) -> Result<(), Failure> {
-        let client = Client::connect(connection).await?;
-        let admitted = self.post(&client, body, screen).await.map_err(|failure| self.explained(failure, body, screen))?;
+        self.send_by(&Client::connect(connection).await?, body, asked, screen).await
+    }
+
+    async fn send_by(&self, client: &Client, body: &NewRequest, asked: &str, screen: &Screen) -> Result<(), Failure> {
+        let admitted = self.post(client, body, screen).await.map_err(|failure| self.explained(failure, body, screen))?;
         self.sending.show(&admitted, asked, &[], screen);
-        self.sending.follow(&client, &admitted, screen).await
+        self.sending.follow(client, &admitted, screen).await
     }
 
     /// With `--wait`, a change is late only when the later change has landed. Until then it waits in the server, which keeps its age.
@@ -136,15 +140,6 @@ fn wrong(message: String) -> Failure {
     Failure::new(Kind::Usage, message)
 }
 
-/// A name that fits a subject. A longer name keeps its start, and ends with a hash of the whole.
-fn shortened(name: &str) -> String {
-    if name.chars().count() <= NAME_MAX {
-        return name.to_owned();
-    }
-    let start: String = name.chars().take(NAME_MAX - HASH_DIGITS - 1).collect();
-    format!("{start}~{}", &hex::encode(Sha256::digest(name))[..HASH_DIGITS])
-}
-
 /// A unified diff of one file. `None`: the file does not exist on that side.
 fn diff(path: &str, before: Option<&str>, after: Option<&str>) -> String {
     let name = |side: &str, text: Option<&str>| text.map_or_else(|| "/dev/null".to_owned(), |_| format!("{side}/{path}"));
@@ -161,19 +156,5 @@ fn show_dry_run(body: &NewRequest, asked: &str, diff: Option<&str>, screen: &Scr
     match diff {
         Some(diff) => put(diff),
         None => screen.say(&format!("Nothing was sent. The command would ask for {asked}")),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use shared::ids::SubjectId;
-
-    use super::shortened;
-
-    #[test]
-    fn long_names_give_valid_subjects_that_differ() {
-        let [one, other] = ["a", "b"].map(|end| shortened(&format!("{}{end}", "ü/".repeat(100))));
-        assert!(one != other && SubjectId::parse(one).is_ok());
-        assert_eq!(shortened("apps/shop.yaml:image.tag"), "apps/shop.yaml:image.tag");
     }
 }

@@ -1,13 +1,12 @@
 //! `muster set`: gives keys of files new values, or removes them.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use clap::Args;
 use edits::{Action, Edit, Format, Step};
 use serde_json::{Value, json};
 use shared::decide::words::asked;
-use shared::request::{Change, FileEdit, Writes};
+use shared::request::{Change, FileEdit, Writes, subject};
 
 use super::assignment::{Assignment, place, text_value};
 use super::location::Location;
@@ -53,7 +52,7 @@ pub struct Set {
 pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(), Failure> {
     let location = Location::current().map_err(wrong)?;
     let change = Change::of(shared::state::Action::Change, Writes::of_edits(set.edits(&location).map_err(wrong)?));
-    let body = set.options.body(&subject(change.edits()), json!({ "edits": change.edits() }));
+    let body = set.options.body(&subject::of_edits(change.edits()), json!({ "edits": change.edits() }));
     let asked = asked([&change]).join("; ");
     if !set.options.dry_run {
         return set.options.send(connection, &body, &asked, screen).await;
@@ -90,17 +89,6 @@ fn tried(path: &str, before: &str, edits: Vec<Edit>, screen: &Screen) -> Result<
 
 fn read(file: &Path) -> std::io::Result<Option<String>> {
     file.try_exists()?.then(|| std::fs::read_to_string(file)).transpose()
-}
-
-/// The keys are part of the subject, because applications that share a file have their own build numbers.
-fn subject(edits: &[FileEdit]) -> String {
-    let mut files: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for FileEdit { path, edit } in edits {
-        let document = edit.named.clone().or(edit.document.map(|number| number.to_string()));
-        let file = document.map_or_else(|| path.clone(), |document| format!("{path}#{document}"));
-        files.entry(file).or_default().insert(edits::place(&edit.at));
-    }
-    files.into_iter().map(|(file, keys)| format!("{file}:{}", Vec::from_iter(keys).join(","))).collect::<Vec<_>>().join(",")
 }
 
 /// The place and the action of a word. `None`: the word is a file.

@@ -34,7 +34,9 @@ fn facts(one: &ProposalAnswer) -> Vec<(&'static str, Option<String>)> {
     let mut facts = vec![("proposal", Some(one.proposal_id.clone())), ("status", Some(one.status.to_string())), ("why", reason(one))];
     facts.extend(look::asked_for(&one.action, &one.subject_id, &one.target_key, &one.changes));
     facts.extend(changes(one).into_iter().map(|change| ("changes", Some(change))));
+    facts.extend(one.values.iter().filter(|value| value.new.is_some()).map(|value| ("value", Some(wording::changed_value(value)))));
     facts.extend([
+        ("sequence", one.sequence.map(|sequence| sequence.to_string())),
         ("attributes", wording::attributes(&one.attributes)),
         ("ends", end(one)),
         ("has now", now),

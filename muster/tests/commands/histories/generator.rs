@@ -135,6 +135,9 @@ impl Generator {
                 Step::Send(self.change(Author::Person, places, None))
             }
             Kind::Push => Step::Push(self.change(Author::Committer, vec![place], None)),
+            Kind::Hold if seen.landed[place].iter().any(|change| change.author != Author::Committer) && self.random.random_bool(0.6) => {
+                Step::RollBack(self.change(Author::OnCall, vec![place], None))
+            }
             Kind::Hold => self.hold(place),
             Kind::Release if seen.unreleased_holds(place).next().is_none() => return Choice::Preparation(self.hold(place)),
             Kind::Release => Step::Release(place),
@@ -214,7 +217,7 @@ impl Generator {
             (None, Author::Committer) => format!("hotfix-{}", self.values),
             (None, Author::Job | Author::Person | Author::Proposer) => format!("fix-{}", self.values),
         };
-        Change { value, places, number, author }
+        Change { value, places, number, author, rollback: None }
     }
 
     fn any_places(&mut self, seen: &Seen, place: Place) -> Vec<Place> {

@@ -1,6 +1,6 @@
 //! Looks at the branch, the merge requests and the waiting commands, and lets the oracle judge each change in them.
 
-use super::installation::{FIRST_VALUE, name_of};
+use super::installation::name_of;
 use super::player::Player;
 use super::promises::{self, Verdict};
 use super::seen::Exit;
@@ -14,10 +14,11 @@ const TIMEOUT: &str = "--timeout 1s";
 impl Player {
     pub fn look_at_branch(&mut self) -> Verdict {
         for (place, value) in self.muster.values().into_iter().enumerate() {
-            if self.seen.landed[place].last().map_or(FIRST_VALUE, |present| &present.value) == value {
+            if self.seen.present(place) == value {
                 continue;
             }
             self.tell(&format!("{} has {value}", FILES[place]));
+            let value = self.seen.writer_of(place, &value);
             let sent = self.seen.runs.iter().find(|run| run.change.value == value && run.change.places.contains(&place));
             let change = sent.unwrap_or_else(|| panic!("nobody has sent {value} for {}", FILES[place])).change.clone();
             promises::judge_landing(&self.seen, &change, place)?;
@@ -41,7 +42,11 @@ impl Player {
     }
 
     fn look_at_merge_requests(&mut self) {
-        let tested = self.muster.tested();
+        let mut tested = self.muster.tested();
+        for one in &mut tested {
+            let known = self.seen.tested.iter().find(|known| (known.place, known.pipeline) == (one.place, one.pipeline));
+            one.value = known.map_or_else(|| self.seen.writer_of(one.place, &one.value), |known| known.value.clone());
+        }
         for new in &tested {
             if !self.seen.tested.contains(new) {
                 self.tell(&format!("a pipeline tests {} in {}", new.value, FILES[new.place]));
@@ -74,6 +79,12 @@ impl Player {
         self.tell(&format!("the run of {} exits {code}{}", run.change.value, message.unwrap_or_default()));
         let at = self.seen.tick();
         self.seen.runs[index].exit = Some(Exit { at, code });
+        // An earlier rollback can have written the same value.
+        let place = run.change.places[0];
+        let is_there = self.seen.present(place) == run.change.written() && !self.seen.landed[place].contains(&run.change);
+        if code == 0 && run.change.rollback.is_some() && is_there {
+            self.seen.landed[place].push(run.change.clone());
+        }
         promises::judge_exit(&self.seen, &self.seen.runs[index], code)
     }
 }

@@ -8,7 +8,7 @@ use super::installation::{Installation, OWNER, name_of};
 use super::pairs::{Kind, KindsByPlace, note};
 use super::promises::{self, Verdict};
 use super::seen::{Run, Seen};
-use super::steps::{Author, Change, FILES, Place, Step};
+use super::steps::{Author, Change, FILES, Place, Rollback, Step};
 
 /// Far more rounds than the waiting changes of a history need.
 const LAST_ROUNDS: usize = 30;
@@ -37,6 +37,7 @@ impl Player {
         self.story.push(format!("{:3}. {step}", self.steps));
         match step {
             Step::Send(change) => return self.send(change).await,
+            Step::RollBack(change) => return self.roll_back(change).await,
             Step::Round => return self.round().await,
             Step::Push(change) => self.push(change).await,
             Step::Release(place) => self.release(*place).await,
@@ -147,6 +148,20 @@ impl Player {
             self.round().await?;
         }
         promises::judge_acceptance(&self.seen, &self.seen.runs[index])
+    }
+
+    async fn roll_back(&mut self, change: &Change) -> Verdict {
+        let place = change.places[0];
+        let shown = self.muster.command(name_of(Author::OnCall), &format!("rollback {} tag --dry-run", FILES[place])).await;
+        let Some((from, to)) = shown.out.trim().split_once(" tag ").and_then(|(_, arrow)| arrow.split_once(" → ")) else {
+            assert_eq!(shown.code, Some(4), "{shown:?}");
+            self.tell("Muster knows no earlier value, so the person sets one");
+            return self.send(change).await;
+        };
+        self.tell(&format!("Muster shows {from} → {to}"));
+        promises::judge_rollback(&self.seen, place, to)?;
+        let rollback = Some(Rollback { from: from.to_owned(), to: to.to_owned() });
+        self.send(&Change { rollback, ..change.clone() }).await
     }
 
     async fn round(&mut self) -> Verdict {

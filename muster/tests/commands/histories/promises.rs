@@ -7,8 +7,10 @@
 //! 3. What a caller was told stays true. With `--wait`, exit 0 or 7 means that each of its places has its value or a later one. After
 //!    exit 1, the change never lands by itself.
 //! 4. An incident's hold gets through. It ends the proposals of its place, and does not wait for a running batch, whose members wait
-//!    again without blame. With a reason, it also passes a freeze. Only a pause or a BLOCKED batch stops it.
+//!    again without blame. With a reason, it also passes a freeze. Only a pause or a BLOCKED batch stops it. A rollback is such
+//!    a hold. It goes back to a value that the place has had, and fails if the place no longer has the value that it showed.
 
+use super::installation::FIRST_VALUE;
 use super::seen::{Run, Seen, Time};
 use super::steps::{Author, Change, FILES, Place};
 
@@ -79,6 +81,18 @@ pub fn judge_landing(seen: &Seen, change: &Change, place: Place) -> Verdict {
     }
 }
 
+/// `muster rollback` has shown this value.
+pub fn judge_rollback(seen: &Seen, place: Place, to: &str) -> Verdict {
+    let landed = &seen.landed[place];
+    if to != FIRST_VALUE && landed.iter().all(|change| change.value != to) {
+        return broken(4, "a rollback went to a value that never landed", format!("{} has never had {to}", FILES[place]));
+    }
+    match landed.iter().find(|change| change.rollback.as_ref().is_some_and(|rollback| rollback.from == to)) {
+        Some(earlier) => broken(4, "a rollback went forward", format!("{} has rolled {to} back", earlier.value)),
+        None => Ok(()),
+    }
+}
+
 /// The command of this run has ended.
 pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
     let change = &run.change;
@@ -112,7 +126,8 @@ fn may_fail(seen: &Seen, run: &Run) -> bool {
         let is_other_run = other.change == *change && other.started != run.started && (other.waits() || other.started > run.started);
         other.id.is_some() && other.change.meets(change) && (is_later(seen, &other.change, change) || is_other_run)
     };
-    had_setback || met_hotfix || (run.needs_approval() && seen.runs.iter().any(replaces))
+    let is_outdated = change.rollback.as_ref().is_some_and(|rollback| rollback.from != seen.present(change.places[0]));
+    had_setback || met_hotfix || is_outdated || (run.needs_approval() && seen.runs.iter().any(replaces))
 }
 
 /// Whether another hold of one of its places was in force at some time since this run began.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::installation::FIRST_VALUE;
 use super::steps::{Author, Change, FILES, Place};
 
 /// Counts the events of a history.
@@ -98,6 +99,18 @@ impl Seen {
     /// The runs that Muster has accepted for this place, the oldest first.
     pub fn accepted(&self, place: Place) -> impl Iterator<Item = &Run> {
         self.runs.iter().filter(move |run| run.id.is_some() && run.change.places.contains(&place))
+    }
+
+    /// The name of the change that writes this value now.
+    pub fn writer_of(&self, place: Place, value: &str) -> String {
+        let rollbacks = self.accepted(place).filter(|run| run.waits() && run.change.rollback.is_some() && run.change.written() == value);
+        let is_tested = |run: &&Run| self.is_tested(&run.change);
+        let rollbacks: Vec<&Run> = rollbacks.collect();
+        rollbacks.iter().copied().find(is_tested).or(rollbacks.last().copied()).map_or(value, |run| &run.change.value).to_owned()
+    }
+
+    pub fn present(&self, place: Place) -> &str {
+        self.landed[place].last().map_or(FIRST_VALUE, Change::written)
     }
 
     pub fn is_tested(&self, change: &Change) -> bool {

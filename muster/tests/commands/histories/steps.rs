@@ -19,18 +19,33 @@ pub enum Author {
     Committer,
 }
 
-/// No two changes of a history have the same value or the same number. So the value in a file names its change.
+/// No two changes of a history have the same value or the same number. So the value in a file names its change, unless a
+/// rollback has written it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
     pub value: String,
     pub places: Vec<Place>,
     pub number: Option<u64>,
     pub author: Author,
+    /// Only of a rollback, whose `value` is just a name.
+    pub rollback: Option<Rollback>,
+}
+
+/// What `muster rollback` has shown before it was sent.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Rollback {
+    pub from: String,
+    pub to: String,
 }
 
 impl Change {
     pub fn meets(&self, other: &Self) -> bool {
         self.places.iter().any(|place| other.places.contains(place))
+    }
+
+    /// The value that it writes into its files.
+    pub fn written(&self) -> &str {
+        self.rollback.as_ref().map_or(&self.value, |rollback| &rollback.to)
     }
 
     pub fn is_hold(&self) -> bool {
@@ -39,6 +54,9 @@ impl Change {
 
     pub fn command(&self) -> String {
         let files: Vec<&str> = self.places.iter().map(|place| FILES[*place]).collect();
+        if self.rollback.is_some() {
+            return format!("rollback {} tag --yes --reason incident", files[0]);
+        }
         let sequence = self.number.map(|number| format!(" --sequence {number}")).unwrap_or_default();
         let hold = if self.is_hold() { " --hold --reason incident" } else { "" };
         format!("set {} tag={}{sequence}{hold}", files.join(" "), self.value)
@@ -49,6 +67,8 @@ impl Change {
 pub enum Step {
     /// `muster set --wait`. A repeated job sends the same change again.
     Send(Change),
+    /// `muster rollback --wait`. Muster chooses the value of this hold.
+    RollBack(Change),
     Push(Change),
     Release(Place),
     // These three concern the newest run of the change that has an id.
@@ -85,6 +105,7 @@ impl fmt::Display for Step {
                 };
                 write!(f, "{who} runs `muster {} --wait`", change.command())
             }
+            Self::RollBack(change) => write!(f, "the person on call rolls {} back ({})", FILES[change.places[0]], change.value),
             Self::Push(change) => write!(f, "a person pushes {} to {}", change.value, FILES[change.places[0]]),
             Self::Release(place) => write!(f, "the person on call releases {}", FILES[*place]),
             Self::Approve(change) => write!(f, "the owner approves {}", change.value),

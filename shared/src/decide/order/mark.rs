@@ -7,6 +7,7 @@ use mysql_async::prelude::FromRow;
 
 use super::places::PlaceTerms;
 use super::{Facts, Kind, Order, Place, Ruling, Stage, Terms, judge};
+use crate::decide::values::Kept;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::moment::Moment;
 use crate::state::OperationStatus;
@@ -25,6 +26,12 @@ pub struct Mark {
     pub places: Option<Vec<Edit>>,
     #[mysql(json)]
     pub terms: Terms,
+    /// One for each place, or none. Only a proposal has them: those on the target branch at `head_sha`.
+    #[mysql(json)]
+    pub old_values: Vec<Kept>,
+    /// One for each place, or none.
+    #[mysql(json)]
+    pub new_values: Vec<Kept>,
     /// Only if release 2a794981 has stored the change, and it has not ended: its content, from which `terms` are computed.
     pub content: Option<String>,
     pub sequence: Option<u64>,

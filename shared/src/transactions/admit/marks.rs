@@ -16,6 +16,7 @@ use crate::decide::order::replacing::{self, Replaced};
 use crate::decide::order::verdict::{Split, Verdict, held_by, landed_run};
 use crate::decide::order::{Mark, Ruling, Stage, Terms};
 use crate::decide::route::Sibling;
+use crate::decide::values;
 use crate::ids::{OperationId, ProposalId};
 use crate::moment::Moment;
 use crate::packet::Statement;
@@ -97,12 +98,15 @@ impl Marks {
         let draft = |(path, terms): (&&str, Terms)| {
             let whole = change.files().iter().find(|file| file.path == *path);
             let places = paths.iter().find(|row| row.path == *path).and_then(|row| row.places.as_deref());
+            let places: Option<Vec<edits::Edit>> = places.and_then(|places| serde_json::from_str(places).ok());
             let mut mark = Mark {
                 operation_id: member.operation.clone(),
                 path: (*path).to_owned(),
                 partition_key: partition.clone(),
                 position: 0,
-                places: places.and_then(|places| serde_json::from_str(places).ok()),
+                old_values: Vec::new(),
+                new_values: values::asked(change.writes(), path, places.as_deref().unwrap_or_default()),
+                places,
                 terms,
                 content: None,
                 sequence: request.sequence,

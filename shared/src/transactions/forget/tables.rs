@@ -16,9 +16,11 @@ pub(super) enum Column {
     Id,
     Text,
     Json,
+    /// JSON with values of a file. It becomes NULL, because a rollback must not write the pseudonym into the file.
+    Values,
 }
 
-use Column::{Id, Json, Text};
+use Column::{Id, Json, Text, Values};
 
 /// A table and its statements. `find` returns the columns and then the rest of `rewrite`'s parameters: its key, and the version if it has one.
 pub(super) struct Table {
@@ -100,7 +102,7 @@ macro_rules! rows_of {
     };
 }
 
-pub(super) const TABLES: [Table; 9] = [
+pub(super) const TABLES: [Table; 10] = [
     Table {
         name: "operation",
         columns: &[Id, Id, Text, Text, Id, Text, Json],
@@ -131,12 +133,22 @@ pub(super) const TABLES: [Table; 9] = [
     },
     Table {
         name: "place_mark",
-        columns: &[Text, Json],
+        columns: &[Text, Json, Values, Values],
         first: "",
         window: window_of!("place_mark", "operation_id"),
-        find: rows_of!("place_mark", "path, places", "operation_id, path", "operation_id"),
+        find: rows_of!("place_mark", "path, places, old_values, new_values", "operation_id, path", "operation_id"),
         rewrite: "/* forget.rewrite_mark */ \
-            UPDATE place_mark SET path = ?, places = ?, version = version + 1 WHERE operation_id = ? AND path = ?",
+            UPDATE place_mark SET path = ?, places = ?, old_values = ?, new_values = ?, version = version + 1 WHERE operation_id = ? AND path = ?",
+    },
+    Table {
+        name: "value_change",
+        columns: &[Text, Text, Json, Values, Values],
+        first: "0",
+        window: numbers_of!("value_change", "batch_id", "200"),
+        find: rows_of!("value_change", "path, key_name, place, old_value, new_value", "batch_id, operation_id, number", "batch_id"),
+        rewrite: "/* forget.rewrite_value */ \
+            UPDATE value_change SET path = ?, key_name = ?, place = ?, old_value = ?, new_value = ? \
+            WHERE batch_id = ? AND operation_id = ? AND number = ?",
     },
     Table {
         name: "merge_batch_member",
@@ -220,12 +232,13 @@ fn rewritten(person: &Forgotten, table: &Table, mut values: Vec<Value>) -> Optio
         let Value::Bytes(bytes) = value else { continue };
         let text = String::from_utf8_lossy(bytes);
         let replaced = match column {
-            Id => person.id(&text),
-            Text => person.text(&text),
-            Json => person.json(&text),
+            Id => person.id(&text).map(Value::from),
+            Text => person.text(&text).map(Value::from),
+            Json => person.json(&text).map(Value::from),
+            Values => person.is_in(&text).then_some(Value::NULL),
         };
         if let Some(replaced) = replaced {
-            *value = Value::Bytes(replaced.into_bytes());
+            *value = replaced;
             is_changed = true;
         }
     }

@@ -126,7 +126,7 @@ async fn the_first_noted_head_stays() {
     let world = World::new().await;
     let operation = world.admitted(tag("v1")).await;
     for head_sha in ["first", "second"] {
-        world.run(&NoteHead { operations: [operation.clone()].into(), head_sha: head_sha.to_owned() }).await;
+        world.run(&NoteHead { operations: [operation.clone()].into(), head_sha: head_sha.to_owned(), proposed: Vec::new() }).await;
     }
     assert_eq!(world.count("place_mark WHERE head_sha = 'first'").await, 1);
 }

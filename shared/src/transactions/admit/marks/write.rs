@@ -13,7 +13,8 @@ use crate::sql::{require, sql};
 
 const INSERT_NEXT_MARKS: &str = "/* admit.insert_next_marks */ \
     INSERT INTO place_mark (operation_id, path, partition_key, position, places, terms, sequence, is_inherited, is_of_place, holds, \
-        passes_freeze, overwrites, may_return, base, blob_id, asked_at, head_sha) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+        passes_freeze, overwrites, may_return, base, blob_id, asked_at, head_sha, new_values, began_as_hold) \
+    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
 /// A position is also free if another admission took it, and a later one has deleted that mark. The later mark shows that.
 const EXPECT_LAST_MARKS: &str = sql!(
@@ -102,5 +103,7 @@ fn row(mark: &Mark) -> Params {
         (&mark.blob_id).into(),
         mark.asked_at.into(),
         (&mark.head_sha).into(),
+        json!(mark.new_values).to_string().into(),
+        mark.holds.into(),
     ])
 }

@@ -1,0 +1,61 @@
+//! Reads the old values of changes from the target branch, so that the API needs no call of the forge.
+
+use std::collections::BTreeSet;
+
+use shared::StoreError;
+use shared::decide::order::{Mark, Stage};
+use shared::decide::values::recording::{ValueChange, in_base};
+use shared::ids::{OperationId, PartitionKey};
+use shared::read::values::{Branches, Present};
+use shared::read::{marks, partitions};
+use shared::request::{Change, FileEdit, Writes};
+use shared::state::Action;
+
+use super::Relay;
+use crate::contents::base;
+use crate::forge::At;
+
+impl Relay {
+    /// The marks of the proposals among these changes, with the values at this commit. An approver must know what a change replaces. If
+    /// the forge does not answer, the approver reads the value that Muster has merged last.
+    pub(super) async fn proposed_over(&self, at: At<'_>, key: &PartitionKey, ids: &[OperationId]) -> Result<Vec<Mark>, StoreError> {
+        let mut proposed = marks::of_ids(&self.store, &ids.iter().map(OperationId::as_str).collect::<Vec<_>>()).await?;
+        proposed.retain(|mark| mark.stage() == Stage::Proposed && mark.places.is_some());
+        if proposed.is_empty() {
+            return Ok(proposed);
+        }
+        let Some(partition) = partitions::partition(&self.store, key).await? else { return Ok(Vec::new()) };
+        let layout = partition.settings.layout();
+        let places = layout.places();
+        let edits = proposed
+            .iter()
+            .flat_map(|mark| mark.places.iter().flatten().map(|edit| FileEdit { path: mark.path.clone(), edit: edit.clone() }));
+        let members = vec![(OperationId::new(), Change::of(Action::Change, Writes::of_edits(edits.collect())))];
+        let files = match base(at, &places, &members).await {
+            Ok(files) => files,
+            Err(error) => {
+                tracing::warn!(event = "old_values_not_read", partition = %key, %error);
+                return Ok(Vec::new());
+            }
+        };
+        for mark in &mut proposed {
+            mark.old_values = in_base(&places, &files, &mark.path, &mark.places.iter().flatten().collect::<Vec<_>>());
+        }
+        Ok(proposed)
+    }
+
+    /// Leaves out the changes that only repeat the newest value of the history. So a value keeps its age and its author.
+    pub(super) async fn without_repeats(&self, key: &PartitionKey, mut changes: Vec<ValueChange>) -> Result<Vec<ValueChange>, StoreError> {
+        let idle: BTreeSet<(&str, &str)> =
+            changes.iter().filter(|change| change.changes_nothing()).map(|change| (change.path.as_str(), change.key.as_str())).collect();
+        if idle.is_empty() {
+            return Ok(changes);
+        }
+        let branches = Branches::read(&self.store).await?;
+        let present = Present::of_keys(&self.store, &branches, &idle).await?;
+        let is_known =
+            |change: &ValueChange| present.get(branches.of(key), &change.path, &change.key).is_some_and(|one| one.new == change.new);
+        changes.retain(|change| !(change.changes_nothing() && is_known(change)));
+        Ok(changes)
+    }
+}

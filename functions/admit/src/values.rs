@@ -1,0 +1,134 @@
+//! `GET /values`: the present value of each key that Muster has changed.
+
+mod file;
+pub(crate) mod history;
+pub(crate) mod rollback;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lambda_http::Request;
+use shared::StoreError;
+use shared::answers::deploys::{HoldOfValue, PresentValue, ValuePage, ValueRow, WaitingValue};
+use shared::decide::order::{Mark, Place, Stage};
+use shared::decide::values::Kept;
+use shared::decide::values::environments::{Family, families};
+use shared::read::marks;
+use shared::read::values::{self as read, Branches, KnownKey, Landed, Present};
+use shared::store::Store;
+
+use crate::answer::{self, Answered};
+use crate::caller::Caller;
+use crate::query::Query;
+use crate::sight::Sight;
+use crate::{AdmitState, problems};
+
+/// The family, the key and the branch of a row.
+type RowName<'k> = (&'k Family<'k>, &'k str, &'k str);
+
+pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
+    let mut query = Query::of(request, &["search", "cursor", "limit"]);
+    let search = query.optional("search", |text| Ok(text.trim().to_lowercase()));
+    let (skipped, limit) = (cursor(&mut query), query.limit() as usize);
+    query.end()?;
+    let sight = Sight::of(state, caller).await?;
+    answer::ok(&page(&state.store, &sight, search.as_deref(), skipped, limit).await.map_err(|error| problems::store(&error))?)
+}
+
+/// The number of entries on the pages before.
+fn cursor(query: &mut Query) -> usize {
+    query.number("cursor", u32::MAX).unwrap_or(0) as usize
+}
+
+fn next_cursor(end: usize, entries: usize) -> Option<String> {
+    (end < entries).then(|| end.to_string())
+}
+
+/// Files that stand side by side can be far apart in the index. So this reads the names of all keys, and then the values of one page.
+async fn page(store: &Store, sight: &Sight<'_>, search: Option<&str>, skipped: usize, limit: usize) -> Result<ValuePage, StoreError> {
+    let (mut keys, branches) = (read::keys(store).await?, Branches::read(store).await?);
+    keys.retain(|key| sight.reads_values(&key.partition_key, &key.target_key, &key.path));
+    let paths: BTreeSet<&str> = keys.iter().map(|key| key.path.as_str()).collect();
+    let families = families(&Vec::from_iter(paths));
+    let mut rows = BTreeMap::<RowName<'_>, Vec<&KnownKey>>::new();
+    for key in &keys {
+        rows.entry((&families[key.path.as_str()].0, &key.key_name, branches.of(&key.partition_key))).or_default().push(key);
+    }
+    if let Some(part) = search {
+        rows.retain(|_, keys| keys.iter().any(|key| format!("{} {}", key.path, key.key_name).to_lowercase().contains(part)));
+    }
+    let next_cursor = next_cursor(skipped + limit, rows.len());
+    let mut rows = Vec::from_iter(rows);
+    rows.sort_by_key(|((family, ..), _)| family.folders.is_empty());
+    let rows: Vec<_> = rows.into_iter().skip(skipped).take(limit).collect();
+    let shown: Vec<&KnownKey> = rows.iter().flat_map(|(_, keys)| keys).copied().collect();
+    let present = Present::read(store, &branches, &shown).await?;
+    let open = Open::read(store, &shown.iter().map(|key| key.path.as_str()).collect()).await?;
+    let row = |((family, key, branch), keys): &(RowName<'_>, Vec<&KnownKey>)| {
+        let value_in = |folder: &&str| {
+            let path = &keys.iter().find(|key| families[key.path.as_str()].1 == *folder)?.path;
+            Some(open.shown(sight, &branches, present.get(branch, path, key)?))
+        };
+        let folders = if family.folders.is_empty() { &[""] } else { &family.folders[..] };
+        ValueRow {
+            path: family.pattern.clone(),
+            key: (*key).to_owned(),
+            folders: family.folders.iter().map(ToString::to_string).collect(),
+            values: folders.iter().map(value_in).collect(),
+        }
+    };
+    Ok(ValuePage { rows: rows.iter().map(row).filter(|row| row.values.iter().any(Option::is_some)).collect(), next_cursor })
+}
+
+/// The changes that wait for some files, and all holds.
+struct Open {
+    waiting: Vec<Mark>,
+    holds: Vec<Mark>,
+}
+
+impl Open {
+    async fn read(store: &Store, paths: &BTreeSet<&str>) -> Result<Self, StoreError> {
+        let mut waiting = marks::of_paths(store, paths).await?;
+        waiting.retain(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch));
+        waiting.sort_by_key(|mark| mark.created_at);
+        Ok(Self { waiting, holds: marks::holds(store).await? })
+    }
+
+    fn shown(&self, sight: &Sight<'_>, branches: &Branches, landed: &Landed) -> PresentValue {
+        let is_in_file = |mark: &&Mark| mark.path == landed.path && branches.of(&mark.partition_key) == branches.of(&landed.partition_key);
+        let touches = |mark: &&Mark| mark.each_place().any(|place| place.touches(Place(landed.place.as_ref())));
+        let waiting = |mark: &Mark| {
+            let at = mark.each_place().position(|place| place.key() == landed.key);
+            WaitingValue {
+                id: mark.operation_id.to_string(),
+                is_proposal: mark.stage() == Stage::Proposed,
+                value: at.and_then(|at| mark.new_values.get(at)).and_then(Kept::in_words),
+                by: if mark.asked_by.is_empty() { mark.principal.to_string() } else { mark.asked_by.clone() },
+            }
+        };
+        PresentValue {
+            path: landed.path.clone(),
+            key: landed.key.clone(),
+            target_key: landed.target_key.to_string(),
+            value: landed.new.in_words(),
+            operation_id: landed.operation_id.to_string(),
+            since: landed.merged_at.to_rfc3339(),
+            by: (!landed.new.is_known() || landed.old != landed.new).then(|| landed.asked_by.clone()),
+            waiting: self.waiting.iter().filter(is_in_file).filter(touches).map(waiting).collect(),
+            holds: self.holds.iter().filter(is_in_file).filter(touches).map(|hold| self.hold(sight, hold, landed)).collect(),
+            may_hold: sight.may_change(&landed.partition_key, &landed.target_key, &landed.path, |rule| rule.hold),
+        }
+    }
+
+    fn hold(&self, sight: &Sight<'_>, hold: &Mark, landed: &Landed) -> HoldOfValue {
+        let own = self.holds.iter().filter(|mark| mark.operation_id == hold.operation_id);
+        let own = own.filter(|mark| sight.reads_values(&mark.partition_key, &mark.target_key, &mark.path));
+        let places = own.flat_map(|mark| mark.each_place().map(|place| (&mark.path, place)));
+        let others = places.filter(|(path, place)| **path != landed.path || place.key() != landed.key);
+        HoldOfValue {
+            operation_id: hold.operation_id.to_string(),
+            holder: hold.asked_by.clone(),
+            reason: hold.reason.clone(),
+            also_holds: others.take(read::LISTED_MAX).map(|(path, place)| place.in_words(path)).collect(),
+        }
+    }
+}

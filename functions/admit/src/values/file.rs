@@ -1,0 +1,69 @@
+//! The file and the keys that a query names, and their history.
+
+use adapters::problem::Problem;
+use shared::StoreError;
+use shared::decide::route::NO_TARGET;
+use shared::ids::{PartitionKey, TargetKey};
+use shared::read::values::{self as read, Branches, Landed};
+use shared::read::{spellings, targets};
+use shared::store::Store;
+
+use crate::problems;
+use crate::query::Query;
+use crate::sight::Sight;
+
+pub(super) struct NamedFile {
+    pub path: String,
+    /// `None`: all keys.
+    key: Option<String>,
+    document: Option<String>,
+    /// It selects the repository and the branch.
+    pub target: TargetKey,
+}
+
+impl NamedFile {
+    /// `None`: the query has no `path`.
+    pub fn of(query: &mut Query) -> Option<Self> {
+        let mut text = |name: &str| query.optional(name, |text| Ok(text.to_owned()));
+        let (path, key, document) = (text("path"), text("key"), text("document"));
+        let target = query.optional("target", |text| TargetKey::parse(text).map_err(|why| why.to_string()));
+        Some(Self { path: path?, key, document, target: target.or_else(|| TargetKey::parse(NO_TARGET).ok())? })
+    }
+
+    /// `apps/shop.yaml image.tag`
+    pub fn in_words(&self) -> String {
+        format!("{} {}", self.path, self.key.as_deref().unwrap_or_default()).trim_end().to_owned()
+    }
+
+    /// A stored key begins with its document, such as `#Deployment/shop image.tag`. The query may leave that out.
+    fn names(&self, stored: &str) -> bool {
+        let of_document = stored.strip_prefix('#').and_then(|rest| rest.split_once(' '));
+        let (document, key) = of_document.map_or(("0", stored), |(document, key)| (document, key));
+        let is_document = |wanted: &str| document == wanted || document.split('/').any(|word| word == wanted);
+        self.document.as_deref().is_none_or(is_document) && self.key.as_deref().is_none_or(|wanted| wanted == stored || wanted == key)
+    }
+
+    /// Its merged changes, the newest first. There is at least one.
+    pub async fn history(&self, store: &Store, sight: &Sight<'_>, branches: &Branches) -> Result<Vec<Landed>, Problem> {
+        let history = self.read(store, sight, branches).await.map_err(|error| problems::store(&error))?;
+        if history.is_empty() {
+            let name = self.in_words();
+            return Err(problems::NOT_FOUND.because(format!("Muster has merged no change of {name}, or you may not read this file")));
+        }
+        Ok(history)
+    }
+
+    async fn read(&self, store: &Store, sight: &Sight<'_>, branches: &Branches) -> Result<Vec<Landed>, StoreError> {
+        let home = match targets::target(store, &spellings::target(store, &self.target).await?).await? {
+            Some(stored) => stored.partition,
+            None if self.target.as_str() == NO_TARGET => PartitionKey::default_partition(),
+            None => return Ok(Vec::new()),
+        };
+        let mut keys = read::keys_of_files(store, &[self.path.as_str()].into()).await?;
+        keys.retain(|key| branches.of(&key.partition_key) == branches.of(&home) && self.names(&key.key_name));
+        if !keys.iter().any(|key| sight.reads_values(&key.partition_key, &key.target_key, &key.path)) {
+            return Ok(Vec::new());
+        }
+        read::history(store, &keys).await
+    }
+}

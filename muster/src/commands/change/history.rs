@@ -1,0 +1,106 @@
+//! `muster history`: the merged changes of a file.
+
+use std::path::Path;
+
+use clap::Args;
+use edits::Format;
+use shared::answers::deploys::{HistoryEntry, HistoryPage, PresentValue};
+
+use super::location::Location;
+use super::{assignment, wrong};
+use crate::client::failure::Failure;
+use crate::client::{Answer, Call, Client};
+use crate::commands::lists::PAGE;
+use crate::moment::since;
+use crate::screen::Screen;
+
+/// Parameters of a query.
+pub(super) type Parameters = Vec<(&'static str, String)>;
+
+#[derive(Debug, Args)]
+pub struct History {
+    /// The file, as for `muster set`
+    file: String,
+    /// Show only this key [default: all keys of the file]
+    key: Option<String>,
+    /// Selects the repository and the branch, if Muster has several
+    #[arg(long, env = "MUSTER_TARGET", default_value = "default")]
+    target: String,
+    /// Show at most this number
+    #[arg(long, short = 'n', default_value_t = 20, value_name = "NUMBER", value_parser = clap::value_parser!(u16).range(1..))]
+    limit: u16,
+}
+
+/// The query for FILE or FILE#DOCUMENT, and KEY.
+pub(super) fn file_and_key(file: &str, key: Option<&str>, target: &str) -> Result<Parameters, String> {
+    let of_document = file.rsplit_once('#').filter(|(file, _)| Format::of(file) == Some(Format::Yaml));
+    let path = Location::current()?.repository_path(Path::new(of_document.map_or(file, |(file, _)| file)))?;
+    shared::paths::check_path(&path)?;
+    let mut query = vec![("path", path), ("target", target.to_owned())];
+    query.extend(of_document.map(|(_, document)| ("document", document.to_owned())));
+    if let Some(key) = key {
+        query.push(("key", edits::place(&assignment::place(key)?)));
+    }
+    Ok(query)
+}
+
+pub async fn history(client: &Client, history: History, screen: &Screen) -> Result<(), Failure> {
+    let named = file_and_key(&history.file, history.key.as_deref(), &history.target).map_err(wrong)?;
+    let (mut changes, mut cursor) = (Vec::new(), None);
+    let present = loop {
+        let mut query = named.clone();
+        query.push(("limit", (usize::from(history.limit) - changes.len()).min(PAGE).to_string()));
+        query.extend(cursor.map(|cursor| ("cursor", cursor)));
+        let page: HistoryPage<Answer<HistoryEntry>> = client.read(Call { query, ..Call::get("/values/history") }).await?.typed;
+        changes.extend(page.changes);
+        cursor = page.next_cursor;
+        if cursor.is_none() || changes.len() >= usize::from(history.limit) {
+            break page.present;
+        }
+    };
+    screen.answer(&Answer::array(&changes), |screen| {
+        if !screen.is_terminal() {
+            return screen.table(&[], changes.iter().map(|entry| for_programs(entry)));
+        }
+        let row = |entry: &Answer<HistoryEntry>| {
+            let key = if present.len() > 1 || history.key.is_none() { entry.value.key.clone() } else { String::new() };
+            let (time, by, id) = match &entry.operation_id {
+                Some(id) => (since(&entry.at), entry.by.clone().unwrap_or_default(), screen.id(id).to_owned()),
+                None => ("earlier".to_owned(), "another commit".to_owned(), String::new()),
+            };
+            [time, key, entry.value.arrow(), by, entry.reason.clone().unwrap_or_default(), id]
+        };
+        screen.table(&["MERGED", "KEY", "VALUE", "BY", "REASON", "ID"], changes.iter().map(row));
+        screen.say("");
+        present.iter().flat_map(|value| notes(value, screen)).for_each(|note| screen.say(&note));
+        let words = [Some(&history.file), history.key.as_ref()].into_iter().flatten().map(|word| for_shell(word));
+        screen.say(&format!("Go back: muster rollback {}", words.collect::<Vec<_>>().join(" ")));
+    });
+    Ok(())
+}
+
+fn for_shell(word: &str) -> String {
+    if word.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c)) {
+        word.to_owned()
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
+}
+
+fn for_programs(entry: &HistoryEntry) -> Vec<String> {
+    let HistoryEntry { value, operation_id, at, by, reason, sequence, merge_sha, .. } = entry.clone();
+    let sequence = sequence.map(|number| number.to_string());
+    let cells = [Some(at), Some(value.key), value.old, value.new, by, reason, sequence, operation_id, merge_sha];
+    cells.into_iter().map(Option::unwrap_or_default).collect()
+}
+
+/// Who holds the key, and what waits for it.
+fn notes(present: &PresentValue, screen: &Screen) -> Vec<String> {
+    let key = if present.key.is_empty() { &present.path } else { &present.key };
+    let holds = present.holds.iter().map(|hold| format!("{key} is held by {}.", hold.holder));
+    let waiting = present.waiting.iter().map(|one| {
+        let state = if one.is_proposal { "waits for approval" } else { "is not merged yet" };
+        format!("{key} → {} {state}: {} by {}.", one.value.as_deref().unwrap_or("a new value"), screen.id(&one.id), one.by)
+    });
+    holds.chain(waiting).collect()
+}

@@ -1,0 +1,128 @@
+//! `muster history` and `muster rollback`, and the values that other commands and the chat show.
+
+use std::sync::Arc;
+
+use muster_tests::deadline::until;
+use muster_tests::journey::Journey;
+use serde_json::{Value, json};
+use shared::rules::FILE;
+
+use crate::events::Receiver;
+use crate::issuer::Issuer;
+use crate::running::{Done, Server, muster, run};
+
+const SHOP: &str = "access/apps/shop.yaml";
+const RULES: &str = "rules:
+  - {name: on-call, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:olga@x.org', hold: true}
+  - {name: reviewed, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:ann@x.org', approvers: bob@x.org}
+  - {name: jobs, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:job@x.org'}
+";
+
+struct Shop {
+    journey: Journey,
+    issuer: Arc<Issuer>,
+    server: Server,
+    chat: Receiver,
+}
+
+impl Shop {
+    async fn new(text: &str) -> Self {
+        let (journey, issuer, (chat, url)) = tokio::join!(Journey::new(), Issuer::start(), Receiver::start(&[]));
+        journey.world.sql("UPDATE merge_partition SET gather_ms = 0", ()).await;
+        journey.forge.push_as("dora", "main", &[(FILE, Some(RULES)), (SHOP, Some(text))], "Add the shop").await.expect("a push");
+        journey.world.set_rules(RULES).await;
+        let sign_in = [("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")];
+        let server = Server::start(&journey, &[&sign_in[..], &[("NOTIFY_URL", url.as_str()), ("NOTIFY_FORM", "slack")]].concat()).await;
+        Self { journey, issuer, server, chat }
+    }
+
+    /// FILE stands for the file of the shop, in the command and in what it must say.
+    async fn expect(&self, person: &str, line: &str, code: i32, said: &str) -> Done {
+        let (line, said) = (line.replace("FILE", SHOP), said.replace("FILE", SHOP));
+        let mut command = muster(&line.split(' ').chain(["--url", &self.server.url]).collect::<Vec<_>>());
+        command.current_dir("/").env("MUSTER_TOKEN", self.issuer.sign(&json!({ "sub": person, "email": format!("{person}@x.org") })));
+        let done = run(command).await;
+        assert!(done.code == Some(code) && (done.out.contains(&said) || done.err.contains(&said)), "{line}: {done:?}");
+        done
+    }
+
+    async fn deploy(&self, values: &str) -> String {
+        let merged = self.expect("job", &format!("set FILE {values} --wait --json"), 0, "").await.json();
+        merged["operation_id"].as_str().expect("an id").to_owned()
+    }
+
+    async fn push(&self, text: &str) {
+        self.journey.forge.push_as("dora", "main", &[(SHOP, Some(text))], "Repair").await.expect("a push");
+    }
+
+    fn text(&self) -> String {
+        self.journey.file_on_main(SHOP).expect("the file")
+    }
+
+    async fn told(&self, words: &str) {
+        let has = |message: &Value| message["text"].as_str().is_some_and(|text| text.contains(words));
+        until(words, async || self.chat.taken().iter().any(has).then_some(())).await;
+    }
+}
+
+#[tokio::test]
+async fn each_rollback_goes_further_back_and_holds_the_key() {
+    let shop = Shop::new("tag: v1\n").await;
+    shop.deploy("tag=v2 --sequence 2").await;
+    shop.push("tag: hotfix\n").await;
+    let bad = shop.deploy("tag=v3 --sequence 3 -m release").await;
+    shop.expect("job", &format!("show {bad}"), 0, "FILE tag hotfix → v3").await;
+    shop.told("shop.yaml tag hotfix → v3 is MERGED").await;
+    let history = shop.expect("job", "history FILE tag", 0, "").await.out;
+    let cells: Vec<Vec<&str>> = history.lines().map(|line| line.split('\t').skip(2).take(5).collect()).collect();
+    assert_eq!(cells, [["hotfix", "v3", "job@x.org", "release", "3"], ["v2", "hotfix", "", "", ""], ["v1", "v2", "job@x.org", "", "2"]]);
+    let commit = shop.journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    assert!(history.contains(&format!("{bad}\t{commit}\n")), "{history}");
+
+    shop.expect("eve", "history FILE", 4, "or you may not read this file").await;
+    shop.expect("eve", &format!("rollback {bad} --yes"), 4, "or you may not read its files").await;
+    shop.expect("job", "rollback FILE --yes", 3, "hold").await;
+    shop.expect("olga", "rollback FILE", 2, "FILE tag v3 → hotfix (v3 was merged ").await;
+    for value in ["hotfix", "v2", "v1"] {
+        shop.expect("olga", "rollback FILE tag --yes --wait", 0, "MERGED").await;
+        assert_eq!(shop.text(), format!("tag: {value}"));
+    }
+    shop.expect("olga", "rollback FILE --yes", 4, "no earlier value for FILE").await;
+    shop.expect("job", "set FILE tag=v4 --sequence 4", 8, "is held by olga@x.org").await;
+    shop.expect("olga", "rollback FILE --to v9 --yes", 4, "does not have this value").await;
+    shop.expect("olga", "rollback FILE --to v3 --dry-run", 0, "FILE tag v1 → v3").await;
+
+    // Muster does not know this commit yet, so the condition of the rollback protects it.
+    shop.push("tag: repaired\n").await;
+    shop.expect("olga", "rollback FILE --to v2 --yes --wait", 1, "the value is repaired, not v1").await;
+    shop.expect("olga", "release FILE", 0, "Released").await;
+    shop.deploy("tag=v5 --sequence 5").await;
+}
+
+#[tokio::test]
+async fn a_release_is_rolled_back_as_a_whole_and_its_approver_reads_the_present_value() {
+    let before = "tag: v1\nratio: 1.10\nreplicas: 2";
+    let shop = Shop::new(&format!("{before}\n")).await;
+    let release = shop.deploy("tag=v2 ratio:=2.50 feature:=true --create").await;
+    let other = shop.deploy("replicas:=3").await;
+    shop.expect("olga", &format!("rollback {release} --yes --wait"), 0, "ratio 2.50 → 1.10").await;
+    assert_eq!(shop.text(), before.replace("replicas: 2", "replicas: 3"));
+    shop.expect("olga", &format!("rollback {release} --yes"), 4, "cannot be rolled back as a whole").await;
+    shop.expect("olga", &format!("rollback {other} replicas"), 2, "name the file").await;
+    shop.expect("olga", "rollback FILE --dry-run", 0, "for FILE replicas 3 → 2\n").await;
+
+    let propose = async |value: &str| {
+        let opened = shop.expect("ann", &format!("set FILE replicas:={value} --json"), 0, "").await.json();
+        let id = opened["proposal_id"].as_str().expect("a proposal").to_owned();
+        let noted = format!("place_mark WHERE operation_id = '{id}' AND head_sha IS NOT NULL");
+        until("the noted head", async || (shop.journey.world.count(&noted).await == 1).then_some(())).await;
+        id
+    };
+    let first = propose("4").await;
+    shop.expect("bob", &format!("approve {first}"), 2, "FILE replicas 3 → 4 (3 was merged ").await;
+    shop.told("replicas 3 → 4, requested by ann@x.org").await;
+    shop.push(&format!("{}\n", before.replace("replicas: 2", "replicas: 7"))).await;
+    let second = propose("5").await;
+    shop.expect("ann", &format!("show {second}"), 0, "FILE replicas 7 → 5\n").await;
+    shop.expect("bob", "history FILE replicas", 0, "replicas\t2\t3\t").await;
+}

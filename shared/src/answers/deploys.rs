@@ -1,0 +1,135 @@
+//! The answers of the routes below `/values`. Each value is a text for people, and `(none)` stands for a missing key.
+
+use serde::{Deserialize, Serialize};
+
+/// What a request or a proposal does to one key.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ChangedValue {
+    pub path: String,
+    /// Empty for a whole file, and for a file with one value.
+    pub key: String,
+    /// `None`: Muster has not read the value, or does not keep it.
+    pub old: Option<String>,
+    pub new: Option<String>,
+    /// Only before the change is rendered: when Muster merged the old value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub old_since: Option<String>,
+}
+
+impl ChangedValue {
+    /// `apps/shop.yaml image.tag`
+    pub fn file_and_key(&self) -> String {
+        format!("{} {}", self.path, self.key).trim_end().to_owned()
+    }
+
+    /// `v41 → v42`
+    pub fn arrow(&self) -> String {
+        match (&self.old, &self.new) {
+            (Some(old), Some(new)) if old == new => format!("stays {new}"),
+            (Some(old), Some(new)) => format!("{old} → {new}"),
+            (None, Some(new)) => format!("→ {new}"),
+            (_, None) => "(not shown)".to_owned(),
+        }
+    }
+
+    /// `apps/shop.yaml image.tag v41 → v42`
+    pub fn in_words(&self) -> String {
+        format!("{} {}", self.file_and_key(), self.arrow())
+    }
+}
+
+/// The value that Muster has seen last in one key.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PresentValue {
+    pub path: String,
+    pub key: String,
+    pub target_key: String,
+    /// `None`: Muster does not keep it.
+    pub value: Option<String>,
+    /// The request that has set or found the value.
+    pub operation_id: String,
+    pub since: String,
+    /// `None`: the request has found the value on the branch.
+    pub by: Option<String>,
+    /// The oldest first.
+    pub waiting: Vec<WaitingValue>,
+    pub holds: Vec<HoldOfValue>,
+    /// The caller may roll it back, hold it and release it.
+    pub may_hold: bool,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct WaitingValue {
+    /// Of a request, or of a proposal.
+    pub id: String,
+    pub is_proposal: bool,
+    pub value: Option<String>,
+    pub by: String,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HoldOfValue {
+    pub operation_id: String,
+    pub holder: String,
+    pub reason: Option<String>,
+    /// The other keys that its release frees, each with its file.
+    pub also_holds: Vec<String>,
+}
+
+/// The answer of `GET /values`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct ValuePage {
+    pub rows: Vec<ValueRow>,
+    pub next_cursor: Option<String>,
+}
+
+/// One key in files that differ only by one folder.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct ValueRow {
+    /// With `*` for that folder.
+    pub path: String,
+    pub key: String,
+    /// Empty for a file that stands alone.
+    pub folders: Vec<String>,
+    /// One for each folder, or one for a file that stands alone.
+    pub values: Vec<Option<PresentValue>>,
+}
+
+/// The answer of `GET /values/history`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct HistoryPage<T = HistoryEntry> {
+    pub present: Vec<PresentValue>,
+    /// The newest first.
+    pub changes: Vec<T>,
+    pub next_cursor: Option<String>,
+}
+
+/// A merged change of one key. Without `operation_id`: a difference between two of them, which another commit has made.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HistoryEntry {
+    #[serde(flatten)]
+    pub value: ChangedValue,
+    pub operation_id: Option<String>,
+    /// The merge. For another commit: the merge before which Muster has found it.
+    pub at: String,
+    pub by: Option<String>,
+    pub reason: Option<String>,
+    pub sequence: Option<u64>,
+    pub merge_sha: Option<String>,
+    pub is_hold: bool,
+}
+
+/// The answer of `GET /values/rollback`: the request that rolls back. The caller sends it with a hold.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Rollback {
+    pub values: Vec<ChangedValue>,
+    pub subject_id: String,
+    pub target_key: String,
+    /// The member `change` as a JSON text, because many readers of JSON turn `1.10` into `1.1`.
+    pub change: String,
+}

@@ -1,0 +1,116 @@
+//! The values that Muster keeps of a change, and those that it must not keep.
+
+pub mod environments;
+pub mod recording;
+pub mod rollback;
+
+use edits::{Action, Edit, Step};
+use places::Places;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::request::{Writes, place_of};
+
+/// A longer value is not kept.
+const VALUE_BYTES_MAX: usize = 1_000;
+/// What people read for a key that the file does not have.
+pub const NO_VALUE: &str = "(none)";
+
+/// The value of a key at one time. As JSON: `null`, `[]` or `[value]`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Option<Vec<Value>>", into = "Option<Vec<Value>>")]
+pub enum Kept {
+    /// It was not read, or it must not be kept.
+    #[default]
+    Unknown,
+    Missing,
+    Value(Value),
+}
+
+impl From<Option<Vec<Value>>> for Kept {
+    fn from(stored: Option<Vec<Value>>) -> Self {
+        stored.map_or(Self::Unknown, |mut values| values.pop().map_or(Self::Missing, Self::Value))
+    }
+}
+
+impl From<Kept> for Option<Vec<Value>> {
+    fn from(kept: Kept) -> Self {
+        match kept {
+            Kept::Unknown => None,
+            Kept::Missing => Some(Vec::new()),
+            Kept::Value(value) => Some(vec![value]),
+        }
+    }
+}
+
+impl Kept {
+    fn of(found: Option<Value>) -> Self {
+        match found {
+            None => Self::Missing,
+            Some(value) if is_encrypted(&value) || !is_single(&value) || value.to_string().len() > VALUE_BYTES_MAX => Self::Unknown,
+            Some(value) => Self::Value(value),
+        }
+    }
+
+    pub fn is_known(&self) -> bool {
+        *self != Self::Unknown
+    }
+
+    /// For a person. `None`: it is unknown.
+    pub fn in_words(&self) -> Option<String> {
+        match self {
+            Self::Unknown => None,
+            Self::Missing => Some(NO_VALUE.to_owned()),
+            Self::Value(value) => Some(edits::in_words(value)),
+        }
+    }
+
+    /// Whether a person who types this text means this value.
+    pub fn is_named(&self, text: &str) -> bool {
+        matches!(self, Self::Value(value) if value == text) || self.in_words().as_deref() == Some(text)
+    }
+}
+
+/// Whether the key would be the data of a Kubernetes Secret, if its file has one.
+pub fn may_be_secret(edit: &Edit) -> bool {
+    matches!(edit.at.first(), Some(Step::Key(key)) if key == "data" || key == "stringData")
+}
+
+pub fn has_secret(path: &str, text: &str, edit: &Edit) -> bool {
+    edits::documents(path, text, edit.format).is_ok_and(|all| all.iter().any(|one| one["kind"] == "Secret"))
+}
+
+pub fn is_encrypted(value: &Value) -> bool {
+    value.as_str().is_some_and(|text| text.starts_with("ENC["))
+}
+
+/// Whether it is neither a list nor a map.
+pub fn is_single(value: &Value) -> bool {
+    edits::written(value).is_some() || !(value.is_array() || value.is_object())
+}
+
+/// The values that a change asks for in one file, one for each edit. The file has not been read, so it may have a Secret.
+pub fn asked(writes: &Writes, path: &str, places: &[Edit]) -> Vec<Kept> {
+    let edits: Vec<&Edit> = writes.edits.iter().filter(|file| file.path == path).map(|file| &file.edit).collect();
+    let value = |(place, edit): (&Edit, &Edit)| match &edit.action {
+        _ if may_be_secret(edit) || *place != place_of(edit.clone()) => Kept::Unknown,
+        Action::Set(value) => Kept::of(Some(value.clone())),
+        Action::Unset => Kept::Missing,
+        Action::Add { .. } | Action::Remove { .. } => Kept::Unknown,
+    };
+    places.iter().zip(edits).map(value).collect()
+}
+
+/// The values of these keys in a file. `text` is `None` if the file does not exist.
+pub fn found(layout: &Places, path: &str, text: Option<&str>, keys: &[&Edit]) -> Vec<Kept> {
+    let Some(text) = text else { return vec![Kept::Missing; keys.len()] };
+    let is_secret = keys.iter().find(|edit| may_be_secret(edit)).is_some_and(|edit| has_secret(path, text, edit));
+    let kept = |(edit, value): (&&Edit, Result<Option<Value>, _>)| {
+        let is_of_list = matches!(edit.action, Action::Add { .. } | Action::Remove { .. });
+        if is_of_list || (is_secret && may_be_secret(edit)) || layout.touches_access(path, Some(edit)) {
+            return Kept::Unknown;
+        }
+        value.map_or(Kept::Unknown, Kept::of)
+    };
+    keys.iter().zip(edits::values_at(path, text, keys)).map(kept).collect()
+}

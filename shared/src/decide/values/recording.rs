@@ -1,0 +1,84 @@
+//! Reads the old and the new values of a batch from the files at its start commit, and from the files that it writes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use edits::{Action, Edit};
+use places::Places;
+
+use super::{Kept, found};
+use crate::decide::order::Place;
+use crate::decide::render::{BaseFiles, Members, Rendered};
+use crate::ids::OperationId;
+use crate::request::place_of;
+
+/// A longer key is not named. `forget` can make a key longer, and its column has 1,024 bytes.
+const KEY_BYTES_MAX: usize = 500;
+/// Longest edit without its value, as JSON.
+const PLACE_BYTES_MAX: usize = 4_000;
+
+/// What one request does to one key.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ValueChange {
+    pub operation: OperationId,
+    pub path: String,
+    pub key: String,
+    /// `None`: a whole file, or an entry of a list.
+    pub place: Option<Edit>,
+    pub old: Kept,
+    pub new: Kept,
+}
+
+impl ValueChange {
+    /// A part of a change whose values are not kept. Its row prevents a rollback of only the other parts.
+    fn unknown(operation: &OperationId, path: &str, key: String) -> Self {
+        Self { operation: operation.clone(), path: path.to_owned(), key, place: None, old: Kept::Unknown, new: Kept::Unknown }
+    }
+
+    fn of_edit(operation: &OperationId, path: &str, edit: &Edit, old: Kept, new: Kept) -> Self {
+        let (key, place) = (Place(Some(edit)).key(), place_of(edit.clone()));
+        if key.len() > KEY_BYTES_MAX {
+            return Self::unknown(operation, path, String::new());
+        }
+        if place.action != Action::Unset || serde_json::json!(place).to_string().len() > PLACE_BYTES_MAX {
+            return Self::unknown(operation, path, key);
+        }
+        Self { operation: operation.clone(), path: path.to_owned(), key, place: Some(place), old, new }
+    }
+
+    pub fn changes_nothing(&self) -> bool {
+        self.new.is_known() && self.old == self.new
+    }
+}
+
+/// The changes of the members that `rendered` has not expelled. Each file is read once.
+pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: &Rendered) -> Vec<ValueChange> {
+    let expelled: BTreeSet<&OperationId> = rendered.expelled.iter().map(|gone| &gone.operation).collect();
+    let (mut changes, mut edited) = (Vec::new(), BTreeMap::<&str, Vec<(&OperationId, &Edit)>>::new());
+    for (operation, change) in members.iter().filter(|(operation, change)| change.sets_values() && !expelled.contains(operation)) {
+        changes.extend(change.files().iter().map(|file| ValueChange::unknown(operation, &file.path, String::new())));
+        for file in change.edits() {
+            edited.entry(&file.path).or_default().push((operation, &file.edit));
+        }
+    }
+    let written: BTreeMap<&str, Option<&str>> = rendered.files.iter().map(|file| (file.path.as_str(), file.content.as_deref())).collect();
+    for (path, edits) in edited {
+        let keys: Vec<&Edit> = edits.iter().map(|(_, edit)| *edit).collect();
+        let old = in_base(layout, base, path, &keys);
+        let new = written.get(path).map_or_else(|| old.clone(), |text| found(layout, path, *text, &keys));
+        for ((operation, edit), (old, new)) in edits.into_iter().zip(old.into_iter().zip(new)) {
+            changes.push(ValueChange::of_edit(operation, path, edit, old, new));
+        }
+    }
+    let mut seen = BTreeSet::new();
+    changes.retain(|change| seen.insert((change.operation.clone(), change.path.clone(), change.key.clone())));
+    changes
+}
+
+/// The values of these keys in one of the files that were read.
+pub fn in_base(layout: &Places, base: &BaseFiles, path: &str, keys: &[&Edit]) -> Vec<Kept> {
+    match base.get(path).map(|file| &file.text) {
+        None => found(layout, path, None, keys),
+        Some(Some(Ok(text))) => found(layout, path, Some(text), keys),
+        Some(None | Some(Err(_))) => vec![Kept::Unknown; keys.len()],
+    }
+}

@@ -1,0 +1,94 @@
+//! The old and the new values of requests and proposals. A rendered request has them in the history. Any other has them in its marks.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use mysql_async::prelude::FromRow;
+use serde_json::json;
+
+use super::{Branches, Landed, Present};
+use crate::answers::deploys::ChangedValue;
+use crate::decide::order::{Mark, Stage};
+use crate::decide::values::Kept;
+use crate::error::StoreError;
+use crate::read::marks;
+use crate::sql::sql;
+use crate::store::Store;
+
+/// Most values of one request that an answer or an event lists.
+pub const LISTED_MAX: usize = 20;
+
+/// A request that waits again still names its last batch, whose old values may be outdated.
+const READ_RENDERED: &str = sql!(
+    "/* values.read_rendered */ SELECT changed.operation_id, changed.path, changed.key_name, \
+        COALESCE(changed.old_value, 'null') AS old_value, COALESCE(changed.new_value, 'null') AS new_value \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = listed.operation_id \
+    STRAIGHT_JOIN value_change changed FORCE INDEX (PRIMARY) ON changed.batch_id = request.batch_id \
+        AND changed.operation_id = request.operation_id \
+    WHERE request.status <> {OperationStatus::Waiting} ORDER BY changed.number"
+);
+
+#[derive(FromRow)]
+struct RenderedRow {
+    operation_id: String,
+    path: String,
+    key_name: String,
+    #[mysql(json)]
+    old_value: Kept,
+    #[mysql(json)]
+    new_value: Kept,
+}
+
+/// The first values of each of these changes, by the id of its request or proposal. A change without any known value has no entry.
+pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap<String, Vec<ChangedValue>>, StoreError> {
+    let mut found = BTreeMap::<String, Vec<ChangedValue>>::new();
+    if ids.is_empty() {
+        return Ok(found);
+    }
+    for row in store.rows::<RenderedRow>(READ_RENDERED, (json!(ids).to_string(),)).await? {
+        let (old, new) = (row.old_value.in_words(), row.new_value.in_words());
+        found.entry(row.operation_id).or_default().push(ChangedValue { path: row.path, key: row.key_name, old, new, old_since: None });
+    }
+    let others: Vec<&str> = ids.iter().copied().filter(|id| !found.contains_key(*id)).collect();
+    if !others.is_empty() {
+        for (id, value) in of_marks(store, &marks::of_ids(store, &others).await?).await? {
+            found.entry(id).or_default().push(value);
+        }
+    }
+    found.retain(|_, values| values.iter().any(|value| value.new.is_some()));
+    found.values_mut().for_each(|values| values.truncate(LISTED_MAX));
+    Ok(found)
+}
+
+async fn of_marks(store: &Store, marks: &[Mark]) -> Result<Vec<(String, ChangedValue)>, StoreError> {
+    let is_open = |mark: &Mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch);
+    let keys: Vec<(&Mark, usize, String)> =
+        marks.iter().flat_map(|mark| mark.each_place().enumerate().map(move |(at, place)| (mark, at, place.key()))).collect();
+    let open: BTreeSet<(&str, &str)> =
+        keys.iter().filter(|(mark, ..)| is_open(mark)).map(|(mark, _, key)| (mark.path.as_str(), key.as_str())).collect();
+    let branches = if open.is_empty() { Branches::default() } else { Branches::read(store).await? };
+    let present = Present::of_keys(store, &branches, &open).await?;
+    let mut values = Vec::new();
+    for (mark, at, key) in keys {
+        if mark.terms.places.get(at).is_some_and(|terms| terms.is_skipped) {
+            continue;
+        }
+        let landed = if is_open(mark) { present.get(branches.of(&mark.partition_key), &mark.path, &key) } else { None };
+        let (old, old_since) = old_value(mark, at, landed);
+        let new = mark.new_values.get(at).and_then(Kept::in_words);
+        values.push((mark.operation_id.to_string(), ChangedValue { path: mark.path.clone(), key, old, new, old_since }));
+    }
+    Ok(values)
+}
+
+/// What Muster has seen last: the value on the branch when the change was proposed, or that of a later merge. Only a merge has a time.
+fn old_value(mark: &Mark, at: usize, landed: Option<&Landed>) -> (Option<String>, Option<String>) {
+    let noted = mark.old_values.get(at).unwrap_or(&Kept::Unknown);
+    match landed {
+        Some(landed) if !noted.is_known() || landed.new == *noted || landed.merged_at > mark.created_at => {
+            let has_time = landed.new.is_known() && landed.old != landed.new;
+            (landed.new.in_words(), has_time.then(|| landed.merged_at.to_rfc3339()))
+        }
+        _ => (noted.in_words(), None),
+    }
+}

@@ -1,0 +1,44 @@
+//! The subject of a change whose caller has named none.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sha2::{Digest, Sha256};
+
+use super::FileEdit;
+use crate::ids::NAME_MAX;
+
+/// Hex digits that keep two shortened subjects apart.
+const HASH_DIGITS: usize = 12;
+
+/// The keys are part of the subject, because applications that share a file have their own build numbers.
+pub fn of_edits(edits: &[FileEdit]) -> String {
+    let mut files: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for FileEdit { path, edit } in edits {
+        let document = edit.named.clone().or(edit.document.map(|number| number.to_string()));
+        let file = document.map_or_else(|| path.clone(), |document| format!("{path}#{document}"));
+        files.entry(file).or_default().insert(edits::place(&edit.at));
+    }
+    files.into_iter().map(|(file, keys)| format!("{file}:{}", Vec::from_iter(keys).join(","))).collect::<Vec<_>>().join(",")
+}
+
+/// A name that fits a subject. A longer name keeps its start, and ends with a hash of the whole.
+pub fn shortened(name: &str) -> String {
+    if name.chars().count() <= NAME_MAX {
+        return name.to_owned();
+    }
+    let start: String = name.chars().take(NAME_MAX - HASH_DIGITS - 1).collect();
+    format!("{start}~{}", &hex::encode(Sha256::digest(name))[..HASH_DIGITS])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::shortened;
+    use crate::ids::SubjectId;
+
+    #[test]
+    fn long_names_give_valid_subjects_that_differ() {
+        let [one, other] = ["a", "b"].map(|end| shortened(&format!("{}{end}", "ü/".repeat(100))));
+        assert!(one != other && SubjectId::parse(one).is_ok());
+        assert_eq!(shortened("apps/shop.yaml:image.tag"), "apps/shop.yaml:image.tag");
+    }
+}

@@ -1,0 +1,141 @@
+//! The history of values: what it keeps, what it must not keep, and for how long.
+
+use std::time::{Duration, Instant};
+
+use lambda_http::RequestExt;
+use muster_tests::journey::{Journey, order, stop_at};
+use muster_tests::*;
+use serde_json::{Value, json};
+use shared::ids::OperationId;
+use shared::state::FailCause;
+use shared::transactions::purge::PurgeDated;
+
+use super::incidents::{assert_ends, by_hand, sent, shop, text};
+use super::{SHOP, by_person, end_by, hold, job};
+use crate::places::push;
+
+/// The answer to a GET by a caller without rules.
+async fn get(world: &World, path: &str, query: &str) -> Value {
+    let state = admit::AdmitState { call_limit: deadline::DEADLINE, ..admit::AdmitState::on(world.store()) };
+    let request = lambda_http::http::Request::get(format!("{path}?{query}")).extension(std::sync::Arc::new(rules::person("ann@x.org")));
+    let request = request.body(lambda_http::Body::Empty).expect("a request").with_raw_http_path(path);
+    serde_json::from_slice(admit::handle(&state, request).await.expect("an answer").body()).expect("JSON")
+}
+
+async fn landed(journey: &Journey, request: shared::request::Request) -> OperationId {
+    let operation = sent(journey, request).await;
+    assert_ends(journey, &operation, "MERGED").await;
+    operation
+}
+
+async fn history(journey: &Journey) -> Vec<String> {
+    let page = get(&journey.world, "/values/history", &format!("path={SHOP}")).await;
+    let line = |one: &Value| format!("{} {} {}", one["key"], one["old"], one["new"]).replace('"', "");
+    page["changes"].as_array().into_iter().flatten().map(line).collect()
+}
+
+#[tokio::test]
+async fn only_a_merge_that_brings_news_joins_the_history() {
+    let journey = shop().await;
+    let first = landed(&journey, job(41, &[("tag", "v41")])).await;
+    landed(&journey, job(42, &[("tag", "v41")])).await;
+    // Its first batch has read v41, and does not merge.
+    let retried = sent(&journey, job(43, &[("tag", "v43")])).await;
+    journey.forge.set_pipeline(local::gitlab::PipelinePlan::Hang);
+    let batch = journey.claimed().await;
+    journey.armed(batch).await;
+    let present = &get(&journey.world, "/values", "").await["rows"][0]["values"][0];
+    assert_eq!((&present["operation_id"], &present["waiting"][0]["value"]), (&json!(first), &json!("v43")), "{present}");
+    end_by(&journey.world, batch, FailCause::Infrastructure).await;
+    journey.forge.set_pipeline(local::gitlab::PipelinePlan::pass(Duration::ZERO));
+    assert_ends(&journey, &retried, "MERGED").await;
+    assert_eq!(history(&journey).await, ["tag v41 v43", "tag v40 v41"]);
+
+    by_hand(&journey, "main", &text("v44", "one")).await;
+    landed(&journey, job(44, &[("tag", "v44")])).await;
+    assert_eq!(history(&journey).await[..2], ["tag v44 v44", "tag v43 v44"]);
+    let present = &get(&journey.world, "/values", "").await["rows"][0]["values"][0];
+    assert_eq!((&present["value"], &present["by"]), (&json!("v44"), &Value::Null), "{present}");
+
+    journey.world.age(399).await;
+    assert_eq!(journey.world.run(&PurgeDated { dry_run: false }).await.values, 0);
+    journey.world.age(2).await;
+    assert_eq!(journey.world.run(&PurgeDated { dry_run: false }).await.values, 4);
+}
+
+#[tokio::test]
+async fn a_history_follows_a_split_and_a_rollback_counts_after_an_early_release() {
+    let journey = shop().await;
+    landed(&journey, job(41, &[("tag", "v41")])).await;
+    landed(&journey, job(42, &[("tag", "v42")])).await;
+    let operation = sent(&journey, hold(&[("tag", "v41")])).await;
+    let release =
+        shared::transactions::release_hold::ReleaseHold { operation: operation.clone(), actor: principal(OPERATOR), reason: None };
+    let _ = journey.world.run(&release).await;
+    assert_ends(&journey, &operation, "MERGED").await;
+    let split = json!({ "partition": "apps", "from": "default", "folders": ["access/apps/"] });
+    let split = ops::handle(&journey.relay, order("split_partition", split), stop_at()).await.expect("an answer");
+    assert_eq!(split["outcome"], "done", "{split}");
+    let plan = get(&journey.world, "/values/rollback", &format!("path={SHOP}")).await;
+    assert_eq!((&plan["values"][0]["old"], &plan["values"][0]["new"]), (&json!("v41"), &json!("v40")), "{plan}");
+}
+
+#[tokio::test]
+async fn secrets_and_forgotten_names_are_not_kept_and_not_rolled_back() {
+    let journey = shop().await;
+    push(&journey, &[(SHOP, "kind: Secret\ndata: old-password\ntoken: ENC[old-cipher]\nowner: zara@x.org\ntag: v1\n")]).await;
+    let values = [("data", "new-password"), ("token", "ENC[new-cipher]"), ("owner", "ben@x.org"), ("tag", "v2")];
+    let operation = landed(&journey, by_person(&values)).await;
+    assert_eq!(history(&journey).await, ["data null null", "token null null", "owner zara@x.org ben@x.org", "tag v1 v2"]);
+    let marks: Vec<String> = journey.world.rows("SELECT new_values FROM place_mark", ()).await;
+    let told = json!([marks, journey.published.bodies()]).to_string();
+    assert!(told.contains("v2") && !told.contains("password") && !told.contains("cipher"), "{told}");
+    let refused = get(&journey.world, "/values/rollback", &format!("request={operation}")).await;
+    assert!(refused["detail"].as_str().is_some_and(|text| text.contains("has not kept the values")), "{refused}");
+
+    let forgotten =
+        ops::handle(&journey.relay, order("forget", json!({ "subject_id": "zara@x.org" })), stop_at()).await.expect("an answer");
+    assert_eq!(forgotten["outcome"], "done", "{forgotten}");
+    assert_eq!(history(&journey).await[2], "owner null ben@x.org");
+    assert_eq!(get(&journey.world, "/values/rollback", &format!("path={SHOP}&key=owner")).await["status"], 404);
+}
+
+#[tokio::test]
+async fn the_view_answers_within_a_second_for_5000_values_with_100000_changes() {
+    let world = World::new().await;
+    world.add_history(0).await;
+    let numbers = "WITH RECURSIVE numbers (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM numbers WHERE n < 99999)";
+    let (id, batch) = ("CONCAT('01880000-0000-7000-8000-', LPAD(LOWER(HEX(n)), 12, '0'))", "1000000 + n DIV 1000");
+    let path = "CONCAT('apps/app-', n % 5000 DIV 2, '/', IF(n % 2, 'staging', 'production'), '/values.yaml')";
+    for insert in [
+        format!(
+            "merge_batch (id, partition_key, status, claim_token, trigger_kind, requested_by, settled_at, settled_by) {numbers} \
+             SELECT {batch}, 'default', 2, UNHEX(LPAD(HEX(n + 1), 32, '0')), 1, 'schedule', NOW(), 'settle' FROM numbers WHERE n % 1000 = 0"
+        ),
+        format!(
+            "operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, batch_id, settled_at) {numbers} \
+             SELECT {id}, 'default', {path}, 'default', 3, 3, 'job', {batch}, NOW() FROM numbers"
+        ),
+        format!(
+            "value_change (batch_id, operation_id, number, path, partition_key, target_key, key_name, place, old_value, new_value, is_hold) \
+             {numbers} SELECT {batch}, {id}, 0, {path}, 'default', 'default', 'tag', '{{\"at\":[\"tag\"],\"unset\":true}}', \
+             CONCAT('[', n DIV 5000, ']'), CONCAT('[', n DIV 5000 + 1, ']'), 0 FROM numbers"
+        ),
+    ] {
+        world.sql(&format!("INSERT INTO {insert}"), ()).await;
+    }
+    world.analyze().await;
+    let calls = [("/values", "limit=100"), ("/values", "search=app-2499/"), ("/values/history", "path=apps/app-7/staging/values.yaml")];
+    for (path, query) in calls {
+        // Other tests share the machine, so the fastest call counts.
+        let mut fastest = Duration::MAX;
+        for _ in 0..5 {
+            let start = Instant::now();
+            let answer = get(&world, path, query).await;
+            fastest = fastest.min(start.elapsed());
+            assert!(answer["rows"][0]["values"][1]["value"] == "20" || answer["changes"][19]["old"] == "0", "{answer}");
+        }
+        println!("{path}?{query}: {fastest:?}");
+        assert!(fastest < Duration::from_secs(1), "{path}?{query} takes {fastest:?}");
+    }
+}
