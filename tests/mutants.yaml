@@ -1317,7 +1317,7 @@
 - id: S-values-merged-only
   what: "a value counts only when its batch has merged it"
   statement: values.read_newest
-  text: " AND merged.status = {OperationStatus::Merged}"
+  text: " AND merged.status = 3"
   replacement: ""
   killers: [values::recording::only_a_merge_that_brings_news_joins_the_history]
 

@@ -37,7 +37,7 @@ export function arrow({ old, new: wanted }) {
 export function valueList(values) {
   return element("ul", { class: "value-list" }, values.map((value) => element("li", {},
     element("div", { class: "quiet" }, escaped(`${value.path} ${value.key}`, HIDDEN)), element("strong", {}, arrow(value)),
-    value.old_since && element("span", { class: "quiet" }, " The old value was merged ", ago(value.old_since), "."))));
+    value.old_since && element("div", { class: "quiet" }, code(String(value.old)), " was merged ", ago(value.old_since), "."))));
 }
 
 /** The first new value of a request or a proposal, for a list. @param {ChangedValue[] | undefined} values */

@@ -8,6 +8,9 @@ import { fill } from "muster/header.js";
 
 /** @import { PresentValue, Request } from "muster/answers.js" */
 
+/** So many characters of a value fit a button. */
+const SHORT_VALUE = 16;
+
 /** @param {PresentValue} value */
 function nameOf({ path, key }) {
   return `${path} ${key}`.trim();
@@ -50,7 +53,8 @@ export function rollbackButton(value) {
 /** @param {PresentValue} value @param {string} to an earlier value @param {string} id tells the buttons of one history apart */
 export function returnButton(value, to, id) {
   const attributes = { id: `return-${id}-${value.key}`, "aria-label": `Return to ${to}: ${nameOf(value)}` };
-  return button("Return to this…", attributes, () => confirmPlan("Roll back", { ...queryOf(value), to }));
+  return button(`Return to ${to.length <= SHORT_VALUE ? to : "this value"}…`, attributes, () =>
+    confirmPlan("Roll back", { ...queryOf(value), to }));
 }
 
 /** @param {Request} request @returns {HTMLElement | null} nothing unless it has merged values */

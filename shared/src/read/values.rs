@@ -76,8 +76,10 @@ macro_rules! select_landed {
 
 macro_rules! known_keys {
     () => {
-        "JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$.path', partition_key {KEY} PATH '$.partition_key', \
+        concat!(
+            "JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$.path', partition_key {KEY} PATH '$.partition_key', \
             target_key {NAME} PATH '$.target_key', key_name {FILE_PATH} PATH '$.key_name')) AS asked"
+        )
     };
 }
 

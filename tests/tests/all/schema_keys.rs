@@ -111,6 +111,7 @@ async fn every_table_has_a_version_except_append_only_tables() {
         "owner",
         "request_path",
         "spelling",
+        "value_change",
     ];
     assert_eq!(world.rows::<String>(without, ()).await, append_only);
 }

@@ -23,7 +23,8 @@ pub struct Rollback {
     #[arg(value_name = "FILE")]
     named: String,
     /// Roll back only this key [default: the keys of the file's newest change]
-    key: Option<String>,
+    #[arg(value_name = "KEY")]
+    only_key: Option<String>,
     /// Return to this value of `muster history` [default: the value before the present one]
     #[arg(long, value_name = "VALUE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     to: Option<String>,
@@ -47,11 +48,11 @@ impl Rollback {
     async fn query(&self, client: &Client) -> Result<Parameters, Failure> {
         let is_id = IdPart::parse(self.named.to_lowercase()).is_ok() && !Path::new(&self.named).exists();
         if !is_id {
-            let mut query = file_and_key(&self.named, self.key.as_deref(), &self.target).map_err(wrong)?;
+            let mut query = file_and_key(&self.named, self.only_key.as_deref(), &self.target).map_err(wrong)?;
             query.extend(self.to.clone().map(|to| ("to", to)));
             return Ok(query);
         }
-        if self.key.is_some() || self.to.is_some() {
+        if self.only_key.is_some() || self.to.is_some() {
             return Err(wrong("the rollback of a request undoes all its values; for KEY or --to, name the file".to_owned()));
         }
         Ok(vec![("request", whole_id(client, &self.named).await?)])
