@@ -1467,6 +1467,9 @@ components:
         notice:
           type: string
           description: Only for a single grant with `expires_at`. Says what happens to the access at that time.
+        subject_is_offboarded:
+          description: An operator has asked for a grant to a person who is locked out. Omitted if false.
+          type: boolean
         target_is_new:
           description: >-
             No operator has set up the target, and no earlier request named it, so it may be a typing error. Omitted if false.
@@ -1480,6 +1483,9 @@ components:
         proposal_id: { $ref: "#/components/schemas/ProposalId" }
         status: { const: OPEN }
         duplicate: { type: boolean }
+        subject_is_offboarded:
+          description: An operator has asked for a grant to a person who is locked out. Omitted if false.
+          type: boolean
         rule: { type: string }
         approvers: { $ref: "#/components/schemas/Names" }
         needed: { type: integer, minimum: 1, maximum: 3 }

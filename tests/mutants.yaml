@@ -4201,6 +4201,13 @@
   replacement: "!replaced.is_empty()"
   killers: [values::returning::a_value_that_is_replaced_while_a_round_is_prepared_can_still_return]
 
+- id: R-resume-all-fault
+  what: "resume --all leaves a pause that reports a fault"
+  file: shared/src/transactions/pause.rs
+  text: "=> reports_fault(&pause.by, &pause.reason),"
+  replacement: "=> reports_fault(&pause.by, &pause.reason) && false,"
+  killers: [ops::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
+
 - id: S-restore-read-head
   what: "a slow check does not replace a later checked head"
   statement: note_checked_head.replace_read_head

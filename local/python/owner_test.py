@@ -119,6 +119,15 @@ class Story:
         for page in (second, third):
             expect(page.get_by_role("heading", level=1)).to_have_text("Sign in")
 
+    def an_expired_token_of_another_tab_does_not_win(self) -> None:
+        page = self.open("ann", "accesses").context.new_page()
+        self.page.close()
+        page.goto(f"{self.url}/#/accesses")
+        expect(page.get_by_role("heading", level=1)).to_have_text("Sign in")
+        answer_as_tabs = "tokens => tokens.forEach((token) => new BroadcastChannel('muster /').postMessage({ token }))"
+        page.evaluate(answer_as_tabs, ["expired", self.tokens["ann"]])
+        expect(page.get_by_role("heading", level=1)).to_have_text("My accesses")
+
     def the_owner_sees_only_a_persons_accesses_to_own_targets(self) -> None:
         page = self.open("bob", "targets/prod-db")
         expect(page.locator("main")).to_contain_text("3 persons · owners: bob@example.com, dee@example.com")
@@ -162,6 +171,7 @@ def main(arguments: list[str]) -> None:
             story.open_proposals_come_first_and_adoptions_are_no_requests,
             story.a_problem_is_said_once_in_the_words_of_the_form,
             story.tabs_share_the_sign_in,
+            story.an_expired_token_of_another_tab_does_not_win,
             story.the_owner_sees_only_a_persons_accesses_to_own_targets,
             story.the_owner_reviews_and_removes,
         ):

@@ -229,16 +229,23 @@ def reads_problems_in_the_words_of_the_page(page: Page) -> None:
     waits = {"reason": "paused", "about_s": None, "paused_by": "olga@example.com", "pause_reason": "release freeze", "position": 3}
     missing = 'apps/reports.yaml: the file does not exist; send "create" to make it'
     superseded = {"code": "superseded", "explanation": "a newer request sets the same places", "message": "the newer request 1 sets …"}
+    withdrawn = {"status": "WITHDRAWN", "message": "the job of another request failed", "failed_job": None}
     for members, words in (
         ({"status": "WAITING", "waits": waits}, "Paused by olga@example.com: release freeze. It is number 3 in the queue."),
         ({"status": "REJECTED", "code": "edit_refused", "message": missing}, "the file does not exist; add --create to muster set"),
         ({"status": "CLOSED", **superseded}, re.compile(r"^A newer request sets the same keys\.$")),
+        ({**withdrawn, "code": "target_red", "explanation": "the branch is broken"}, re.compile(r"^The branch is broken\.$")),
+        ({**withdrawn, "code": "pipeline_failed", "explanation": "a job of the pipeline failed"}, None),
     ):
         answer = {**request, "code": None, "explanation": None, "message": None, **members}
         page.route(f"**/{path}", functools.partial(answer_with, answer))
         page.goto(f"{page.url.split('#')[0]}#/{path.replace('requests', 'request')}")
         page.reload()
-        expect(page.locator("main .notice")).to_contain_text(words)
+        if words:
+            expect(page.locator("main .notice")).to_contain_text(words)
+        else:
+            expect(page.get_by_role("heading", level=1)).to_contain_text("withdrawn")
+            expect(page.locator("main .notice")).to_have_count(0)
 
 
 def answer_with(body: object, route: Route) -> None:

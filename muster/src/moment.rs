@@ -68,6 +68,10 @@ pub fn seconds_since(from: &str) -> Option<u64> {
     u64::try_from((OffsetDateTime::now_utc() - parsed(from)?).whole_seconds()).ok()
 }
 
+pub fn seconds_until(to: &str) -> Option<u64> {
+    u64::try_from((parsed(to)? - OffsetDateTime::now_utc()).whole_seconds()).ok()
+}
+
 /// A time of the API as people read it: `2027-01-31 09:00 UTC`. Any other text stays as it is.
 pub fn at(time: &str) -> String {
     let format = format_description!("[year]-[month]-[day] [hour]:[minute] UTC");

@@ -87,6 +87,7 @@ impl Screen {
         }
         let available = terminal_size::terminal_size().map_or(usize::MAX, |(columns, _)| usize::from(columns.0));
         let Some(widths) = table::widths(headings, &rows, available) else { return self.blocks(headings, rows) };
+        let moved = widths.len();
         let columns: Vec<(usize, usize)> = widths.into_iter().enumerate().filter(|(_, wide)| *wide > 0).collect();
         let heading: String = columns.iter().map(|(at, wide)| padded(headings[*at], headings[*at], *wide)).collect();
         put(&format!("{}\n", self.dim(heading.trim_end())));
@@ -100,6 +101,20 @@ impl Screen {
                 };
                 put(&format!("{}\n", cells.iter().zip(&columns).map(part).collect::<String>().trim_end()));
             }
+            if let (Some(heading), Some(cell)) = (headings.get(moved), row.get(moved)) {
+                self.below_row(heading, cell, available);
+            }
+        }
+    }
+
+    /// A cell for which its row has no room.
+    fn below_row(&self, heading: &str, cell: &str, available: usize) {
+        if cell.is_empty() {
+            return;
+        }
+        let text = if heading.is_empty() { cell.to_owned() } else { format!("{}: {cell}", heading.to_lowercase()) };
+        for line in table::lines(&text, available.saturating_sub(GAP)) {
+            put(&format!("{}{}\n", " ".repeat(GAP), self.dim(&line)));
         }
     }
 

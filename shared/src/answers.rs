@@ -24,6 +24,7 @@ use crate::ids::BatchId;
 use crate::read::forge::Budget;
 use crate::read::view::{MergeRequestView, truth};
 use crate::state::BatchStatus;
+use crate::transactions::pause::reports_fault;
 
 /// Answer of `GET /status`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -118,6 +119,10 @@ pub struct Paused {
 impl Paused {
     /// The value of `by` for a caller who may not read the reason in the status.
     pub const UNNAMED: &str = "an operator";
+
+    pub fn reports_fault(&self) -> bool {
+        reports_fault(&self.by, &self.reason)
+    }
 }
 
 /// Intended effects that are not performed yet.
@@ -174,9 +179,15 @@ impl Waits {
         Self { code: name.to_owned(), reason, about_s, ..Self::default() }
     }
 
+    /// The reason for a fault is for operators: it names commits, pipelines and batches of other callers.
     #[must_use]
     pub fn with_pause(self, pause: &Paused) -> Self {
-        Self { paused_by: Some(pause.by.clone()), pause_reason: Some(pause.reason.clone()), paused_until: pause.until.clone(), ..self }
+        let paused = Self { paused_until: pause.until.clone(), ..self };
+        if pause.reports_fault() {
+            let reason = "it has found a fault, which an operator must check".to_owned();
+            return Self { paused_by: Some("Muster".to_owned()), pause_reason: Some(reason), ..paused };
+        }
+        Self { paused_by: Some(pause.by.clone()), pause_reason: Some(pause.reason.clone()), ..paused }
     }
 }
 
@@ -234,6 +245,29 @@ pub struct Why {
     /// The changes of a request in words, one line for each file.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<String>,
+    /// `None`: the server is an older one, so a reader has only `reason` and `next`.
+    pub facts: Option<WhyFacts>,
+}
+
+/// What a program needs besides the code to say [`Why`] in its own words. The code decides which members are set.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct WhyFacts {
+    /// The partition of a waiting request.
+    pub partition: Option<String>,
+    pub paused: Option<Paused>,
+    /// When a round starts at the latest.
+    pub until: Option<String>,
+    pub batch_id: Option<BatchId>,
+    /// The code that `why` has for this batch.
+    pub batch_code: Option<String>,
+    pub step: Option<String>,
+    pub merge_request_url: Option<String>,
+    /// The code and the message with which the batch is blocked, fails or has ended.
+    pub cause: Option<String>,
+    pub message: Option<String>,
+    /// What the forge says about the pipeline, or that the batch was merged after its failure.
+    pub note: Option<String>,
 }
 
 /// An intended effect that is not performed yet, or was given up.

@@ -12,6 +12,8 @@ export interface Intent {
 
 /** Why a request, a proposal or a batch is in its state. */
 export interface Reasons {
+  status?: string;
+  batch_id?: string | null;
   code: string | null;
   fail_code?: string | null;
   explanation?: string;

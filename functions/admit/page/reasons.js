@@ -8,6 +8,8 @@ import { sentence } from "muster/words.js";
 
 /** The message of these codes only repeats the explanation. */
 const WITHOUT_DETAILS = ["superseded", "adopted"];
+/** Codes with which Muster itself withdraws a request of a batch. The command has the same list. */
+const WITHDRAWN_BY_MUSTER = ["revoked", "superseded", "target_red", "value_replaced"];
 
 /**
  * The server's sentence for the code, and the details.
@@ -16,7 +18,10 @@ const WITHOUT_DETAILS = ["superseded", "adopted"];
  */
 export function reasonOf(one) {
   const code = one.code ?? one.fail_code;
-  const message = one.explanation && WITHOUT_DETAILS.includes(code ?? "") ? null : one.message;
+  // Its code and its message are those of its batch, which may have failed because of another request.
+  const hasLeftBatch = one.status === "WITHDRAWN" && Boolean(one.batch_id);
+  if (hasLeftBatch && !WITHDRAWN_BY_MUSTER.includes(code ?? "")) return null;
+  const message = hasLeftBatch || (one.explanation && WITHOUT_DETAILS.includes(code ?? "")) ? null : one.message;
   // A message can begin with the code, and the addresses of the merge request and its pipeline. The merge request has its own link.
   const [, address, pipeline, rest] = message?.match(/^(?:\w+: )?(\S+?)(?:, pipeline (\S+?))?(?:, (.*))?$/s) ?? [];
   const isKnown = address && address === one.merge_request?.url && (one.explanation || address === message);

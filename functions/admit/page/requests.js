@@ -52,7 +52,8 @@ function memberRow(member, batch) {
   const outcome = member.outcome ? label(OUTCOMES, member.outcome) : label(REQUEST_STATES, member.status);
   const present = REQUEST_STATES[member.status]?.[0] ?? member.status;
   // The batch's view has the reason and the merge request already.
-  const hasOwnEvidence = member.evidence !== batch.message && member.evidence !== batch.merge_request?.url;
+  const repeatsBatch = member.evidence === batch.message || member.evidence === batch.merge_request?.url;
+  const hasOwnEvidence = !repeatsBatch && member.status !== "WITHDRAWN";
   const details = [present !== outcome.textContent && `now ${present}`, hasOwnEvidence && linked(member.evidence)];
   return row(requestLink(member), details, outcome);
 }

@@ -15,6 +15,7 @@ mod history;
 mod holds;
 pub mod identity;
 mod me;
+mod offboarded;
 mod offers;
 mod outcomes;
 pub mod page;

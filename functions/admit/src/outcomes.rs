@@ -36,6 +36,7 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
                 approvers: approvers.into_vec(),
                 needed,
                 deadline,
+                subject_is_offboarded: false,
             };
             of_proposal(StatusCode::ACCEPTED, &proposal, Admitted::Proposal(opened))
         }
@@ -124,6 +125,7 @@ fn of_request(status: StatusCode, admission: &Admission, notice: Option<&str>) -
         duplicate: status == StatusCode::OK,
         created_at: admission.created_at.clone(),
         target_is_new: admission.target_is_new,
+        subject_is_offboarded: false,
         notice: notice.map(str::to_owned),
     };
     Accepted { status, location: format!("/requests/{}", admission.operation), body: Admitted::Request(request) }

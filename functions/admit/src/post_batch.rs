@@ -17,7 +17,7 @@ use crate::body::unpacked;
 use crate::bounded::bounded;
 use crate::caller::Caller;
 use crate::outcomes::{Accepted, answer_for};
-use crate::{AdmitState, post_request, problems, redact};
+use crate::{AdmitState, offboarded, post_request, problems, redact};
 
 /// The key of an item, which is part of its answer even if the item is not a valid request.
 #[derive(Deserialize)]
@@ -82,13 +82,20 @@ async fn admit_part(
     for outcome in outcomes.iter().flatten().flatten() {
         state.start_round(outcome).await;
     }
-    for ((at, member), outcome) in positions.into_iter().zip(&members).zip(outcomes) {
-        answers[at] = Some(match outcome {
+    let mut decided = Vec::with_capacity(members.len());
+    for (member, outcome) in members.iter().zip(outcomes) {
+        decided.push(match outcome {
             Ok(outcome) => of_outcome(state, caller, outcome, member.request.action, api_request)
                 .await
                 .map_err(|problem| crate::identity::explained(problem, caller.warnings())),
             Err(problem) => Err(problem),
         });
+    }
+    let grants = members.iter().zip(&mut decided).filter(|(member, _)| member.request.action == Action::Grant);
+    let grants = grants.filter_map(|(member, answer)| Some((&member.request.subject, &mut answer.as_mut().ok()?.body))).collect();
+    offboarded::mark(state, caller, grants).await;
+    for (at, answer) in positions.into_iter().zip(decided) {
+        answers[at] = Some(answer);
     }
     answers
 }

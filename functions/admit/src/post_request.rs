@@ -11,6 +11,7 @@ use shared::StoreError;
 use shared::hot_row::Unanswered;
 use shared::ids::RequestKey;
 use shared::request::{self, BODY_BYTES_MAX};
+use shared::state::Action;
 use shared::transactions::admit::{AdmitOutcome, Member};
 
 use crate::AdmitState;
@@ -18,7 +19,7 @@ use crate::answer::{self, Answered};
 use crate::body::unpacked;
 use crate::caller::Caller;
 use crate::outcomes::{Accepted, answer_for};
-use crate::{problems, redact};
+use crate::{offboarded, problems, redact};
 
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
@@ -41,10 +42,14 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
         (key, request) => return Err(problems::invalid(key.err().into_iter().chain(request.err().into_iter().flatten()).collect())),
     };
     let (action, notice) = (request.action, notice(&request));
+    let subject = request.subject.clone();
     let outcome = redact::holder(state, caller, action, decide(state, caller.member(key, request)).await?).await?;
     note(&outcome, api_request.as_deref());
     state.start_round(&outcome).await;
-    let Accepted { status, location, body } = answer_for(outcome, action, notice)?;
+    let Accepted { status, location, mut body } = answer_for(outcome, action, notice)?;
+    if action == Action::Grant {
+        offboarded::mark(state, caller, vec![(&subject, &mut body)]).await;
+    }
     answer::json_at(status, &location, &body)
 }
 

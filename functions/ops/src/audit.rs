@@ -21,7 +21,7 @@ use shared::read::breaches::partitions_of;
 use shared::read::partitions::partitions;
 use shared::store::Store;
 use shared::transactions::command::{Change, Command, CommandOutcome, Concerns, REASON_MAX};
-use shared::transactions::pause::{Pause, Rounds};
+use shared::transactions::pause::{AUDIT_REASON, Pause, Rounds, reports_fault};
 use shared::transactions::record_command::RecordCommand;
 
 use crate::answer::{Answered, OpsAnswer};
@@ -35,8 +35,6 @@ const LOOK_LIMIT: Duration = Duration::from_secs(25);
 const FORGE_LIMIT: Duration = Duration::from_secs(12);
 /// Ids that are read and returned for each invariant.
 const IDS_MAX: usize = 100;
-/// The beginning of the reason of each pause that an audit orders.
-pub(crate) const PAUSE_REASON: &str = "the audit found broken";
 
 /// Ids of breaches by the position of their invariant; invariants of the forge come after those of the database.
 type Breaches = BTreeMap<usize, BTreeSet<String>>;
@@ -139,16 +137,17 @@ fn names(breaches: &Breaches) -> Vec<&'static str> {
 /// partitions, and whether any of them was not paused before.
 async fn stop_rounds(store: &Store, breaches: &Breaches, command: &Command) -> Result<(Vec<PartitionKey>, bool), StoreError> {
     let concerned = concerned(store, breaches).await?;
-    let reason: String = format!("{PAUSE_REASON}: {}; `muster audit --newest --dry-run` shows the details", names(breaches).join(", "));
+    let reason: String = format!("{AUDIT_REASON}: {}; `muster audit --newest --dry-run` shows the details", names(breaches).join(", "));
     let reason: String = reason.chars().take(REASON_MAX).collect();
     let (mut stopped, mut is_new) = (Vec::new(), false);
     for partition in partitions(store).await? {
         if partition.closed_at.is_some() || concerned.as_ref().is_some_and(|keys| !keys.contains(&partition.key)) {
             continue;
         }
-        // A pause without an end stays, because its reason must not be lost.
-        if !partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.until.is_none()) {
-            let command = command.causing("pause", &reason);
+        // An operator's pause is replaced: it may let revokes pass, and `resume --all` ends it.
+        let present = partition.pause.as_ref().filter(|pause| pause.holds);
+        if !present.is_some_and(|pause| reports_fault(&pause.by, &pause.reason) && pause.until.is_none() && !pause.spares_revokes) {
+            let command = command.causing("pause", &with_earlier(&reason, present.map(|pause| pause.reason.as_str())));
             let transaction =
                 Pause { partition: partition.key.clone(), rounds: Rounds::Paused { until: None, spares_revokes: false }, command };
             if let CommandOutcome::Refused(_) | CommandOutcome::Preempted = store.run(&transaction).await? {
@@ -159,6 +158,12 @@ async fn stop_rounds(store: &Store, breaches: &Breaches, command: &Command) -> R
         stopped.push(partition.key);
     }
     Ok((stopped, is_new))
+}
+
+/// Adds the reason of the replaced pause. A long one is left to the log and not cut, because `forget` finds only whole names.
+fn with_earlier(reason: &str, earlier: Option<&str>) -> String {
+    let both = earlier.map(|earlier| format!("{reason}. It was already paused: {earlier}"));
+    both.filter(|both| both.chars().count() <= REASON_MAX).unwrap_or_else(|| reason.to_owned())
 }
 
 /// `None` if a breach belongs to no known partition.

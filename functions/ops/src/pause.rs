@@ -6,7 +6,7 @@ use serde_json::Value;
 use shared::answers::ops::partitions::PartitionView;
 use shared::answers::ops::rounds::{PausedAll, Pauses, Resumed, ResumedAll, StillRunning};
 use shared::answers::ops::{Changed, NoMore, Outcome, texts};
-use shared::ids::{PartitionKey, Principal};
+use shared::ids::PartitionKey;
 use shared::moment::Moment;
 use shared::read::partitions::{EXCEPT_REVOKES, Partition, partitions};
 use shared::read::siblings;
@@ -14,7 +14,7 @@ use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::pause::{Pause, Rounds};
 
 use crate::answer::{Answered, OpsAnswer};
-use crate::audit::{PAUSE_REASON, rewritten};
+use crate::audit::rewritten;
 use crate::fields::Fields;
 
 pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
@@ -33,7 +33,7 @@ pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
     let key = fields.needed_id("partition", PartitionKey::parse);
     let (command, key) = fields.checked(command.zip(key))?;
     let mut running = siblings::others(&relay.store, &key).await?;
-    running.retain(|one| !one.settings.closed && !one.pause.as_ref().is_some_and(|pause| pause.holds));
+    running.retain(|one| !one.settings.closed && !is_paused(one));
     let answer = run(relay, Pause { partition: key, rounds: Rounds::Paused { until, spares_revokes }, command }).await?;
     Ok(answer.and(&StillRunning { still_running: texts(running.iter().map(|one| &one.key)) }))
 }
@@ -100,21 +100,21 @@ fn is_covered(partition: &Partition, until: Option<Moment>, spares_revokes: bool
 pub async fn resume(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("resume");
     if is_for_all(&mut fields) {
-        let (answer, resumed) = set_all(relay, &fields.checked(command)?, Rounds::Resumed, is_paused_by_operator).await?;
+        let (answer, resumed) = set_all(relay, &fields.checked(command)?, Rounds::ResumedUnlessFault, is_paused).await?;
         return Ok(answer.and(&ResumedAll { resumed }));
     }
     let key = fields.needed_id("partition", PartitionKey::parse);
     let (command, partition) = fields.checked(command.zip(key))?;
     // This comes first, so that an audit between the two steps does not pause the partition again.
     let accepted_batches = rewritten::accept(relay, &command, &partition).await?;
+    let mut others = partitions(&relay.store).await?;
+    others.retain(|one| one.key != partition && !one.settings.closed && is_paused(one));
     let answer = run(relay, Pause { partition, rounds: Rounds::Resumed, command }).await?;
-    Ok(answer.and(&Resumed { accepted_batches }))
+    Ok(answer.and(&Resumed { accepted_batches, still_paused: texts(others.iter().map(|one| &one.key)) }))
 }
 
-/// A pause that a settlement or an audit has ordered reports a fault. It ends only by an order that names its partition.
-fn is_paused_by_operator(partition: &Partition) -> bool {
-    let Some(pause) = &partition.pause else { return false };
-    pause.holds && pause.by != Principal::muster().as_str() && !pause.reason.starts_with(PAUSE_REASON)
+fn is_paused(partition: &Partition) -> bool {
+    partition.pause.as_ref().is_some_and(|pause| pause.holds)
 }
 
 async fn run(relay: &Relay, transaction: Pause) -> Answered {

@@ -9,7 +9,7 @@ use pipeline::forge::MrFacts;
 use pipeline::relay::{Relay, project_of};
 use serde_json::Value;
 use shared::StoreError;
-use shared::answers::{Why, WhyAnswer};
+use shared::answers::{Why, WhyAnswer, WhyFacts};
 use shared::decide::waits::Wait;
 use shared::ids::BatchId;
 use shared::read;
@@ -24,7 +24,15 @@ const FORGE_LIMIT: Duration = Duration::from_secs(5);
 
 /// An explanation without its status, which the caller adds.
 fn held(name: &str, holder: Value, since: Option<&str>, reason: String, next: impl Into<String>) -> Why {
-    Why { code: name.to_owned(), holder, since: since.map(str::to_owned), reason, next: next.into(), ..Why::default() }
+    Why {
+        code: name.to_owned(),
+        holder,
+        since: since.map(str::to_owned),
+        reason,
+        next: next.into(),
+        facts: Some(WhyFacts::default()),
+        ..Why::default()
+    }
 }
 
 fn ended(since: Option<&str>, reason: String) -> Why {
@@ -74,6 +82,7 @@ pub async fn why(relay: &Relay, mut fields: Fields) -> Answered {
         && let Some(note) = facts(relay, batch).await?.and_then(|facts| facts.pipeline_note)
     {
         why.reason += &format!("; {note}");
+        why.facts.get_or_insert_default().note = Some(note);
     }
     Ok(OpsAnswer::done(&WhyAnswer { why }))
 }

@@ -19,7 +19,7 @@ const HEADINGS: [&str; 7] = ["PERSON", "TARGET", "STATUS", "ROLE", "ENDS (UTC)",
 #[derive(Debug, Args)]
 pub struct Accesses {
     /// Only accesses of this person
-    #[arg(long, value_name = "PERSON")]
+    #[arg(long, visible_alias = "person", value_name = "PERSON")]
     subject: Option<String>,
     /// Only accesses to this target
     #[arg(long)]

@@ -7,14 +7,15 @@ use clap::Args;
 use reqwest::Method;
 use serde_json::{Value, json};
 use shared::answers::admissions::{Admitted, NewRequest};
+use shared::answers::offers::OfferedRule;
 use shared::moment::{Moment, Span};
 use shared::state::Action;
 use uuid::Uuid;
 
-use super::{lists, options, proposals, spelling, watch, wording};
+use super::{lists, look, options, proposals, spelling, watch, wording};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
-use crate::moment::{at, duration, until};
+use crate::moment::{at, duration, seconds_until, until};
 use crate::screen::Screen;
 use crate::{input, typed};
 
@@ -122,14 +123,21 @@ async fn ask(client: &Client, mut request: NewRequest, asking: Asking, screen: &
     request.change = asking.change.as_deref().map(change).transpose()?;
     let request = asking.sending.completed(request);
     let shortened = if screen.is_json() { None } else { shortening(client, &request).await };
+    let unusual_role = if screen.is_json() { None } else { spelling::unusual_role(client, &request).await };
     let admitted = match asking.sending.post(client, &request).await {
         Ok(admitted) => admitted,
-        Err(failure) => return Err(explained(client, &failure, &request.target_key, screen).await),
+        Err(failure) => return Err(explained(client, &failure, &request, screen).await),
     };
     let mut notes: Vec<String> = at_its_end(&request).into_iter().chain(shortened).collect();
     if request.action == Action::Grant && !screen.is_json() {
         notes.extend(spelling::doubt(client, &request.target_key, &admitted, screen).await);
     }
+    let withdraw = format!("withdraw the request: muster withdraw {}", screen.id(admitted.id()));
+    notes.extend(unusual_role.map(|warning| format!("{warning}. If it is a typing error, {withdraw}")));
+    if admitted.subject_is_offboarded() {
+        notes.push(format!("Warning: {} was offboarded, and gets this access again. If that is wrong, {withdraw}", request.subject_id));
+    }
+    notes.extend(asking.sending.stop(client, &admitted, screen).await);
     asking.sending.show(&admitted, &in_words(&request), &notes, screen);
     asking.sending.follow(client, &admitted, screen).await
 }
@@ -180,6 +188,16 @@ impl Sending {
         client.read(Call { method: Method::POST, key: Some(&key), body: Some(&json!(request)), ..Call::get("/requests") }).await
     }
 
+    /// The pause or the freeze that stops an admitted request. With `--wait`, the progress names it.
+    pub async fn stop(&self, client: &Client, admitted: &Admitted, screen: &Screen) -> Option<String> {
+        if self.wait || screen.is_json() || !matches!(admitted, Admitted::Request(_)) {
+            return None;
+        }
+        let request = look::request(client, admitted.id()).await.ok()?;
+        let waits = request.details.waits.as_ref().filter(|waits| matches!(waits.code.as_str(), "paused" | "frozen"))?;
+        Some(format!("It waits, because {}", wording::waiting_for(waits, &request.partition)))
+    }
+
     /// Prints the answer to an admitted request. `asked` describes the request, and each note gets a line below it.
     pub fn show(&self, admitted: &Answer<Admitted>, asked: &str, notes: &[String], screen: &Screen) {
         let id = screen.id(admitted.id());
@@ -217,11 +235,30 @@ impl Sending {
     }
 }
 
+/// The longest time that the rules allow, if each rule for this grant has a limit, and the request exceeds it.
+async fn exceeded_limit(client: &Client, request: &NewRequest) -> Option<Span> {
+    if request.action != Action::Grant {
+        return None;
+    }
+    let filters = [("target", Some(request.target_key.clone())), ("subject", Some(request.subject_id.clone()))];
+    let offer = lists::offers(client, &filters, 1).await.ok()?.pop()?;
+    let role = request.attributes.get("role").and_then(Value::as_str);
+    let has_role = |rule: &OfferedRule| role.is_none_or(|role| rule.roles.iter().any(|allowed| allowed.matches_text(role)));
+    let rules = offer.rules.iter().filter(|rule| rule.break_glass == request.break_glass && has_role(rule));
+    let longest_s = rules.map(|rule| rule.longest_s).collect::<Option<Vec<u64>>>()?.into_iter().max()?;
+    let asked_s = request.duration_s.or_else(|| seconds_until(request.expires_at.as_ref()?));
+    asked_s.is_none_or(|asked_s| asked_s > longest_s).then_some(Span(longest_s))
+}
+
 /// Words a refusal with the options of the command, and adds the next step.
-async fn explained(client: &Client, failure: &Failure, target: &str, screen: &Screen) -> Failure {
+async fn explained(client: &Client, failure: &Failure, request: &NewRequest, screen: &Screen) -> Failure {
     let failure = options::named(failure, options::OF_ACCESS);
     match failure.name() {
-        "unknown-target" | "not-allowed" => spelling::refused(client, failure, target).await,
+        "unknown-target" => spelling::refused(client, failure, &request.target_key).await,
+        "not-allowed" => match exceeded_limit(client, request).await {
+            Some(longest) => failure.then(&format!("Ask with --for {longest}, or for a shorter time.")),
+            None => spelling::refused(client, failure, &request.target_key).await,
+        },
         "binding-held" => match failure.facts().binding.flatten().and_then(|access| access.operation_id) {
             Some(id) => failure.then(&format!("Show the request that caused this state: muster show {}", screen.id(&id))),
             None => failure,

@@ -20,8 +20,10 @@ const GROUPS: [(&str, &str); 5] = [
 const FIRST: &str = "setup serve login set get grant revoke inbox approve status why offboard";
 /// A summary begins with this if only operators can use the command.
 const OF_OPERATORS: &str = "Operators: ";
-const OTHER_COMMANDS: &str = "`muster --help` lists all commands. `muster COMMAND --help` shows the options and an example.";
-const LEGEND: &str = "* Only for operators. `muster COMMAND --help` shows the options and an example.";
+const OTHER_COMMANDS: &str = "`muster --help` lists all commands.\n`muster COMMAND --help` shows the options and an example.";
+const LEGEND: &str = "* Only for operators.\n`muster COMMAND --help` shows the options and an example.";
+/// Columns of the narrowest usual terminal.
+const WIDTH: usize = 80;
 
 /// Each line begins with the name of its command. They work on `muster serve --demo --samples`, with its ids.
 const EXAMPLES: &str = "\
@@ -60,7 +62,7 @@ show 4acf1b2e
 watch 4acf1b2e --timeout 30m
 why 4acf1b2e
 withdraw 4acf1b2e
-batches --partition default
+batches --partition apps -n 3
 log --action pause
 pause --partition apps --until 2h -m 'release freeze'
 resume --partition apps -m 'the release is out'
@@ -130,11 +132,20 @@ fn with_examples(command: Command, path: &str) -> Command {
             with_examples(below, &path)
         });
     }
-    let own: Vec<String> =
-        EXAMPLES.lines().filter(|line| format!("{line} ").starts_with(path)).map(|line| format!("  muster {line}")).collect();
+    let own: Vec<String> = EXAMPLES.lines().filter(|line| format!("{line} ").starts_with(path)).map(continued).collect();
     let heading = if own.len() == 1 { "Example" } else { "Examples" };
     let notes = command.get_after_help().map(|notes| format!("{notes}\n\n")).unwrap_or_default();
     command.after_help(format!("{notes}{heading}:\n{}", own.join("\n")))
+}
+
+/// An example within [`WIDTH`]. It continues before an option, with a backslash as in a shell.
+fn continued(example: &str) -> String {
+    let line = format!("  muster {example}");
+    if line.len() <= WIDTH {
+        return line;
+    }
+    let fitting = line.match_indices(" -").map(|(at, _)| at).take_while(|at| at + " \\".len() <= WIDTH).last();
+    fitting.map_or_else(|| line.clone(), |at| format!("{} \\\n   {}", &line[..at], &line[at..]))
 }
 
 #[cfg(test)]
@@ -149,6 +160,20 @@ mod tests {
         grouped.sort_unstable();
         all.sort_unstable();
         assert_eq!(grouped, all);
+    }
+
+    #[test]
+    fn lists_and_examples_need_no_more_than_80_columns() {
+        let mut open = vec![command()];
+        let mut too_long = Vec::new();
+        while let Some(one) = open.pop() {
+            let texts = [one.get_before_help(), one.get_before_long_help(), one.get_after_help(), one.get_after_long_help()];
+            for text in texts.into_iter().flatten().map(ToString::to_string) {
+                too_long.extend(text.lines().filter(|line| line.chars().count() > WIDTH).map(str::to_owned));
+            }
+            open.extend(one.get_subcommands().cloned());
+        }
+        assert!(too_long.is_empty(), "{too_long:#?}");
     }
 
     #[test]

@@ -41,6 +41,21 @@ pub async fn whole_id(client: &Client, typed: &str) -> Result<String, Failure> {
     only(&part, found)
 }
 
+/// As [`whole_id`], for a command that writes.
+pub async fn id_to_change(client: &Client, typed: &str) -> Result<String, Failure> {
+    check_length(typed)?;
+    whole_id(client, typed).await
+}
+
+/// A short part with a typing error easily matches another id, and a write cannot be taken back.
+pub fn check_length(typed: &str) -> Result<(), Failure> {
+    if typed.len() < SHORT_ID && IdPart::parse(typed.to_lowercase()).is_ok() {
+        let message = format!("nothing was done, because {typed} is too short for a command that changes something");
+        return Err(Failure::new(Kind::Usage, message).then(&format!("Give the last {SHORT_ID} characters of the id, or the whole id.")));
+    }
+    Ok(())
+}
+
 /// A number is that of a batch. But the short form of an id may also have only digits.
 pub async fn id_or_batch(client: &Client, typed: &str) -> Result<Id, Failure> {
     let is_number = typed.bytes().all(|byte| byte.is_ascii_digit());

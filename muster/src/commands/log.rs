@@ -44,8 +44,11 @@ pub struct Log {
     #[arg(long, value_name = "WHEN", value_parser = past_end)]
     until: Option<String>,
     /// Only what this person or caller did
-    #[arg(long, visible_alias = "person", value_name = "NAME")]
+    #[arg(long, value_name = "NAME")]
     actor: Option<String>,
+    /// The released spelling of --actor. In other lists, --person means the subject
+    #[arg(long, hide = true, conflicts_with = "actor")]
+    person: Option<String>,
     /// Only records about the accesses of this person
     #[arg(long)]
     subject: Option<String>,
@@ -90,6 +93,9 @@ struct Documents {
 }
 
 pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Failure> {
+    if let Some(name) = &wanted.person {
+        screen.progress(&format!("This lists what {name} did, as --actor does. For the records about this person, use --subject."));
+    }
     let operation_id = match &wanted.request {
         Some(typed) => Some(super::ids::whole_id(client, typed).await?),
         None => None,
@@ -101,7 +107,7 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
     let mut order = orders::Log {
         since: wanted.since,
         until: wanted.until,
-        by_actor: wanted.actor,
+        by_actor: wanted.actor.or(wanted.person),
         subject_id: wanted.subject,
         target_key: wanted.target,
         of_action,

@@ -20,7 +20,7 @@ use crate::screen::Screen;
 #[derive(Debug, Args)]
 pub struct List {
     /// Only requests for this person, or changes of this FILE:KEY
-    #[arg(long)]
+    #[arg(long, visible_alias = "person")]
     subject: Option<String>,
     /// Only requests for this target
     #[arg(long)]

@@ -58,7 +58,7 @@ pub use token::token;
 const EXIT_CODES: &str = "\
 Exit codes:
   0  done
-  1  Muster refused the request, the request ended without a merge, or a check found a problem
+  1  a refusal, a request that ended without a merge, or a check with findings
   2  the command or the configuration is wrong
   3  not signed in, or not allowed
   4  not found
@@ -70,7 +70,7 @@ Exit codes:
 
 /// Request accesses and changes, operate Muster, and run its server
 #[derive(Debug, Parser)]
-#[command(name = "muster", version = env!("BUILT_VERSION"), after_long_help = EXIT_CODES, max_term_width = 100)]
+#[command(name = "muster", version = env!("BUILT_VERSION"), after_long_help = EXIT_CODES, max_term_width = 80)]
 pub struct Cli {
     #[command(flatten)]
     pub connection: Connection,

@@ -66,19 +66,6 @@ pub const OF_ROWS: &[(&str, &str)] = &[
     ("with --reason or the member reason", "with -m or a column reason"),
 ];
 
-/// The action `why` names other actions.
-pub const OF_WHY: &[(&str, &str)] = &[
-    ("unblock continues it, requeue lets", "`muster unblock` continues it, `muster requeue` lets"),
-    (", abort rejects them", ", `muster abort` rejects them"),
-    ("`requeue` frees", "`muster requeue` frees"),
-    ("an operator resumes it", "an operator runs `muster resume`"),
-    ("an operator recovers it", "an operator runs `muster recover`"),
-    ("invokes claim-round", "runs `muster round`"),
-    ("a manual claim-round", "`muster round`"),
-    ("\"confirm_not_merged\": true", "--confirm-not-merged"),
-    ("its place is", "its position is"),
-];
-
 pub const OF_PARTITION: &[(&str, &str)] = &[
     ("project is missing", "--project is missing"),
     ("project \"", "--project \""),

@@ -1,6 +1,8 @@
-//! Notices a target that is probably a typing error, and names the one that the user may have meant.
+//! Notices a target or a role that is probably a typing error, and names the one that the user may have meant.
 
-use shared::answers::admissions::Admitted;
+use std::collections::BTreeSet;
+
+use shared::answers::admissions::{Admitted, NewRequest};
 
 use super::lists::{self, PAGE};
 use crate::client::Client;
@@ -10,6 +12,8 @@ use crate::screen::Screen;
 
 /// Most offered targets that are compared.
 const OFFERS_MAX: usize = 500;
+/// Most accesses whose roles are compared.
+const ACCESSES_MAX: usize = 3 * PAGE;
 
 /// A warning about the target of an admitted grant, if it is new or resembles an earlier one.
 pub async fn doubt(client: &Client, typed: &str, admitted: &Admitted, screen: &Screen) -> Option<String> {
@@ -24,6 +28,22 @@ pub async fn doubt(client: &Client, typed: &str, admitted: &Admitted, screen: &S
     }
 }
 
+/// A warning, if the accesses to the target have only other roles than the requested one.
+pub async fn unusual_role(client: &Client, request: &NewRequest) -> Option<String> {
+    let typed = request.attributes.get("role")?.as_str().filter(|role| !role.is_empty())?;
+    let accesses = lists::accesses(client, &[("target", Some(request.target_key.clone()))], ACCESSES_MAX).await.ok()?;
+    // Most requesters see only their own access, which says little about the roles of the target.
+    if accesses.iter().all(|access| edits::folded(&access.subject_id) == edits::folded(&request.subject_id)) {
+        return None;
+    }
+    let roles: BTreeSet<&str> = accesses.iter().filter_map(|access| access.attributes.as_ref()?.get("role")?.as_str()).collect();
+    if roles.is_empty() || roles.contains(typed) {
+        return None;
+    }
+    let roles = Vec::from_iter(roles).join(", ");
+    Some(format!("The accesses to {} that Muster shows you have other roles than {typed}: {roles}", request.target_key))
+}
+
 /// Adds a similar target to a refusal. To the rules, a mistyped target is one that only the operators' rule for all targets covers.
 pub async fn refused(client: &Client, failure: Failure, typed: &str) -> Failure {
     let is_unknown = failure.name() == "unknown-target";
@@ -33,7 +53,8 @@ pub async fn refused(client: &Client, failure: Failure, typed: &str) -> Failure 
     if !is_unknown && !has_no_rule {
         return failure;
     }
-    let mut known = lists::offered_targets(client, OFFERS_MAX).await.unwrap_or_default();
+    let offers = lists::offers(client, &[], OFFERS_MAX).await.unwrap_or_default();
+    let mut known: Vec<String> = offers.iter().map(|offer| offer.target_key.to_string()).collect();
     known.extend(requested_targets(client, None).await);
     match meant(typed, &known) {
         Some(meant) if is_unknown => failure.then(&format!("Did you mean {meant}?")),

@@ -1,11 +1,10 @@
 //! `muster status`: each partition, and what stops it.
 
 use shared::answers::{ActiveBatch, ForgeView, PartitionStatus, Paused, StatusView};
-use shared::codes::explained;
 use shared::decide::waits::Wait;
 use shared::state::ForgeState;
 
-use super::wording;
+use super::wording::{self, code_in_words};
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::moment::{ago, at};
@@ -73,9 +72,9 @@ fn notes(one: &PartitionStatus) -> String {
     let closed = one.closed_at.as_ref().map(|_| "closed".to_owned());
     let frozen = one.frozen.as_ref().map(|frozen| format!("frozen until {}", frozen.until_local));
     let of_batch = one.active_batch.as_ref().and_then(|batch| match Wait::of_batch(batch) {
-        Wait::Operator { is_failing: false } => Some(format!("BLOCKED until an operator acts: {}", explained(batch.cause(), None)?)),
+        Wait::Operator { is_failing: false } => Some(format!("BLOCKED until an operator acts: {}", code_in_words(batch.cause(), None)?)),
         Wait::Withdrawal | Wait::Operator { is_failing: true } => {
-            Some(format!("the batch is failing: {}", explained(batch.cause(), None)?))
+            Some(format!("the batch is failing: {}", code_in_words(batch.cause(), None)?))
         }
         Wait::Opening { has_failed: true } => Some("the forge refuses the batch or does not answer; `muster why` has its answer".into()),
         _ => None,

@@ -2,22 +2,21 @@
 //!
 //! An operator gets the explanation of the action `why`. Each other caller gets the facts that the API tells it.
 
+mod operator;
+
 use clap::Args;
 use shared::answers::batches::BatchAnswer;
 use shared::answers::proposals::ProposalAnswer;
 use shared::answers::requests::RequestAnswer;
-use shared::answers::{PendingEffect, Waits, WhyAbout, WhyAnswer, WhyQuestion};
-use shared::forge_words::ForgeWords;
-use shared::ids::OperationId;
-use shared::outbox::kind;
+use shared::answers::{WhyAbout, WhyAnswer, WhyQuestion};
 use shared::state::{BatchStatus, ProposalStatus};
 
 use super::ids::{Id, id_or_batch};
 use super::proposals::{self, Found};
-use super::{look, options, wording};
+use super::{look, wording};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
-use crate::moment::{at, plain_times};
+use crate::moment::at;
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
@@ -35,7 +34,7 @@ pub async fn why(client: &Client, why: Why, screen: &Screen) -> Result<(), Failu
 
 async fn of_batch(client: &Client, number: &str, screen: &Screen) -> Result<(), Failure> {
     match ask_as_operator(client, WhyAbout::Batch(number.to_owned())).await {
-        Ok(answer) => screen.answer(&answer.json, |screen| tell_operator(&answer, None, screen)),
+        Ok(answer) => screen.answer(&answer.json, |screen| operator::tell(&answer.why, number, None, screen)),
         Err(failure) if failure.kind() == Kind::SignIn => {
             let batch = look::batch(client, number).await?;
             screen.answer(&batch.json, |screen| tell_batch(&batch, screen));
@@ -56,10 +55,11 @@ async fn of_request(client: &Client, id: &str, screen: &Screen) -> Result<(), Fa
         Err(failure) => Err(failure),
     };
     let id = request.as_ref().map_or(id, |request| &request.operation_id).to_owned();
-    match (ask_as_operator(client, WhyAbout::Request(id)).await, request) {
+    match (ask_as_operator(client, WhyAbout::Request(id.clone())).await, request) {
         (Ok(answer), request) => {
-            let waits = request.ok().and_then(|request| request.typed.details.waits);
-            screen.answer(&answer.json, |screen| tell_operator(&answer, waits.as_ref(), screen));
+            screen.answer(&answer.json, |screen| {
+                operator::tell(&answer.why, screen.id(&id), request.as_ref().ok().map(|request| &request.typed), screen)
+            });
         }
         (Err(failure), Ok(_)) if failure.kind() == Kind::Unavailable => return Err(failure),
         (Err(_), Ok(request)) => screen.answer(&request.json, |screen| tell_request(&request, screen)),
@@ -110,49 +110,6 @@ fn tell_batch(batch: &BatchAnswer, screen: &Screen) {
         screen.say("An operator must check it.");
     } else {
         screen.say(&format!("See its details: muster show {}", batch.batch_id));
-    }
-}
-
-fn tell_operator(WhyAnswer { why }: &WhyAnswer, waits: Option<&Waits>, screen: &Screen) {
-    let since = why.since.as_deref().map(|since| format!(" since {}", at(since))).unwrap_or_default();
-    let outlook = waits.map(wording::outlook).unwrap_or_default();
-    screen.state(&format!("{}{since}: {}{outlook}", why.status, plain(&with_step_in_words(&why.reason), screen)));
-    if let Some(changes) = wording::joined(&why.changes, "; ") {
-        screen.say(&format!("It changes {changes}"));
-    }
-    if why.code != "ended" {
-        screen.say(&format!("Next: {}", plain(&why.next, screen)));
-    }
-    why.pending.iter().for_each(|effect| screen.say(&still_to_do(effect)));
-}
-
-/// A sentence of the action `why`, with the ids, the times and the commands that the user knows.
-fn plain(sentence: &str, screen: &Screen) -> String {
-    let words: Vec<&str> = sentence.split(' ').map(|word| if OperationId::parse(word).is_ok() { screen.id(word) } else { word }).collect();
-    options::of_edits(&options::replaced(&plain_times(&words.join(" ")), options::OF_WHY))
-}
-
-/// The server writes `batch 7 is in step armed of merge request !1`.
-fn with_step_in_words(reason: &str) -> String {
-    let Some((before, rest)) = reason.split_once(" is in step ") else { return reason.to_owned() };
-    let Some((step, after)) = rest.split_once(" of ") else { return reason.to_owned() };
-    format!("{before} is under way, and {}: {after}", wording::step(step, ForgeWords::of_url(after)))
-}
-
-fn still_to_do(effect: &PendingEffect) -> String {
-    let what = match effect.kind.as_str() {
-        kind::OPEN_MERGE_REQUEST => "open the batch on the forge".to_owned(),
-        kind::ARM_MERGE => "let the forge merge the batch".to_owned(),
-        kind::DISARM_MERGE => "stop the forge from merging the batch".to_owned(),
-        kind::WITHDRAW_MERGE_REQUEST => "close the batch on the forge".to_owned(),
-        kind::DELETE_BRANCH => "delete the branch of the batch".to_owned(),
-        kind::START_ROUND => "start the next round".to_owned(),
-        other => other.replace('_', " "),
-    };
-    let error = effect.last_error.as_ref().map(|error| format!(" Attempt {} failed: {error}", effect.attempts)).unwrap_or_default();
-    match &effect.given_up_at {
-        Some(time) => format!("At {}, Muster gave up trying to {what}.{error}", at(time)),
-        None => format!("Muster will {what} at {}.{error}", at(&effect.due_at)),
     }
 }
 

@@ -10,7 +10,7 @@ use shared::answers::requests::RequestAnswer;
 use shared::state::OperationStatus;
 use tokio::time::{Instant, sleep};
 
-use super::ids::whole_id;
+use super::ids::id_to_change;
 use super::outage::{read_again, until_ctrl_c};
 use super::{look, proposals};
 use crate::client::failure::{Failure, Kind};
@@ -22,7 +22,7 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub struct Withdraw {
-    /// Id of the request or the proposal; its beginning or end is enough
+    /// Id of the request or the proposal; its last 8 characters are enough
     id: String,
     /// For a request in a batch: stop waiting for the result after this time
     #[arg(long, value_parser = duration, value_name = "DURATION", default_value = "5m")]
@@ -30,7 +30,7 @@ pub struct Withdraw {
 }
 
 pub async fn withdraw(client: &Client, withdraw: &Withdraw, screen: &Screen) -> Result<(), Failure> {
-    let id = &whole_id(client, &withdraw.id).await?;
+    let id = &id_to_change(client, &withdraw.id).await?;
     let proposal = match withdraw_request(client, id, withdraw.timeout, screen).await {
         Ok(()) => return Ok(()),
         Err(failure) => proposals::instead_of_request(client, id, failure).await?,

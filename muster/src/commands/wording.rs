@@ -39,9 +39,16 @@ pub fn joined(texts: &[String], between: &str) -> Option<String> {
 
 pub use super::operate::words::counted;
 
+/// The sentence of a code, and the details of its message. A code is printed only if this version has no sentence for it.
+pub fn code_in_words(code: Option<&str>, message: Option<&str>) -> Option<String> {
+    let (Some(name), Some(sentence)) = (code, codes::sentence(code)) else { return codes::explained(code, message) };
+    let details = message.filter(|message| *message != name).map(|message| message.strip_prefix(&format!("{name}: ")).unwrap_or(message));
+    Some(details.map_or_else(|| sentence.to_owned(), |details| format!("{sentence}: {details}")))
+}
+
 /// A code and its message, in the words and with the options of the command.
 pub fn cause(action: &Named<Action>, code: Option<&str>, message: Option<&str>) -> Option<String> {
-    let cause = plain_times(&codes::explained(code, message)?);
+    let cause = plain_times(&code_in_words(code, message)?);
     Some(if *action == Action::Change { options::of_edits(&cause) } else { options::replaced(&cause, options::OF_ACCESS) })
 }
 
@@ -65,7 +72,7 @@ pub fn reason(request: &RequestAnswer) -> Option<String> {
 
 /// Why a batch is in its state.
 pub fn reason_of_batch(batch: &BatchAnswer) -> Option<String> {
-    codes::explained(Some(batch.cause()?), batch.message.as_deref())
+    code_in_words(Some(batch.cause()?), batch.message.as_deref())
 }
 
 /// What a requester can do after a request has ended without a merge.

@@ -1,6 +1,7 @@
 //! Fits a table into the width of a terminal.
 //!
-//! Long cells continue on the next line. If that is not enough, long words lose their middle, but never an id or an address of the web.
+//! Long cells continue on the next line. If that is not enough, a long last column moves below its row. Then long words lose their middle,
+//! but never an id or an address of the web.
 
 use shared::ids::OperationId;
 
@@ -11,8 +12,25 @@ const COMFORTABLE: usize = 24;
 /// No word becomes shorter than this.
 const NARROWEST: usize = 14;
 
-/// The width of each column, and 0 for a column without any text. `None`: the table cannot fit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Words {
+    Whole,
+    Shortened,
+}
+
+/// The width of each column, and 0 for a column without any text. If the last column has no width, it goes below its row.
+/// `None`: the table cannot fit.
 pub fn widths(headings: &[&str], rows: &[Vec<String>], available: usize) -> Option<Vec<usize>> {
+    let (_, others) = headings.split_last()?;
+    let fitted = |headings, words| narrowed(headings, rows, available, words);
+    let mut widths = fitted(headings, Words::Whole);
+    if rows.iter().filter_map(|row| row.get(others.len())).any(|last| width(last) > COMFORTABLE) {
+        widths = widths.or_else(|| fitted(others, Words::Whole));
+    }
+    widths.or_else(|| fitted(headings, Words::Shortened)).or_else(|| fitted(others, Words::Shortened))
+}
+
+fn narrowed(headings: &[&str], rows: &[Vec<String>], available: usize, words: Words) -> Option<Vec<usize>> {
     let widest = |column: usize, measure: &dyn Fn(&str) -> usize| {
         let cells = rows.iter().filter_map(|row| row.get(column));
         match cells.map(|cell| measure(cell)).max() {
@@ -25,11 +43,12 @@ pub fn widths(headings: &[&str], rows: &[Vec<String>], available: usize) -> Opti
     let limits: [&dyn Fn(&str) -> usize; 3] = [
         &|cell| longest_word(cell).max(width(cell).min(COMFORTABLE)),
         &|cell| longest_word(cell).max(width(cell).min(NARROWEST)),
-        &|cell| longest_kept(cell).max(width(cell).min(NARROWEST)),
+        &|cell| longest_kept(cell).max(longest_word(cell).min(NARROWEST)),
     ];
     let mut widths: Vec<usize> = (0..headings.len()).map(|column| widest(column, &width)).collect();
-    for limit in limits {
-        let least: Vec<usize> = (0..headings.len()).map(|column| widest(column, limit)).collect();
+    let usable = if words == Words::Whole { &limits[..2] } else { &limits[..] };
+    for limit in usable {
+        let least: Vec<usize> = (0..headings.len()).map(|column| widest(column, *limit)).collect();
         while total(&widths) > available {
             let shrinkable = (0..widths.len()).filter(|column| widths[*column] > least[*column]);
             let Some(column) = shrinkable.max_by_key(|column| widths[*column]) else { break };
@@ -64,7 +83,7 @@ fn must_stay_whole(word: &str) -> bool {
 
 fn shortened(word: &str, wide: usize) -> String {
     let letters: Vec<char> = word.chars().collect();
-    if letters.len() <= wide {
+    if letters.len() <= wide || must_stay_whole(word) {
         return word.to_owned();
     }
     let start = wide / 2;
@@ -90,7 +109,8 @@ mod tests {
         let cells = |available| fitted(available).expect("it fits");
         assert_eq!(cells(120)[3], ["the pipeline of the batch has failed"]);
         assert_eq!(cells(90)[2..], [vec!["apps/production/shop.yaml"], vec!["the pipeline of the batch", "has failed"]]);
-        assert_eq!(cells(68)[..3], [[ID], [""], ["apps/pr…p.yaml"]]);
-        assert_eq!(fitted(67), None);
+        assert_eq!(cells(68), [[ID], [""], ["apps/production/shop.yaml"]], "the last column is below the row");
+        assert_eq!(cells(52), [[ID], [""], ["apps/pr…p.yaml"]]);
+        assert_eq!(fitted(51), None);
     }
 }

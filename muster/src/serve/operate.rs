@@ -49,10 +49,7 @@ pub async fn order(background: &Background, caller: &Identity, warnings: &[Strin
         {
             return checked(ops::get_for(&background.relay(), caller, event).await.map_err(|error| unavailable(error.into()))?);
         }
-        let refusal = NOT_AN_OPERATOR.because(format!(
-            "nothing was done, because {} is not an operator; ask an operator, or let the settings OPERATOR_CLAIM and OPERATOR_VALUE match your token",
-            caller.name()
-        ));
+        let refusal = NOT_AN_OPERATOR.because(format!("nothing was done, because {} is not an operator; ask an operator", caller.name()));
         return Err(admit::identity::explained(refusal, warnings));
     }
     let Some(mut event) = parsed else {

@@ -189,7 +189,7 @@ async fn a_reader_sees_who_approved_and_both_parties_read_that_a_request_shorten
         &company.run("rita", "log --person BOB@x.org --target wiki", 0).await.out,
         &["\tbob@x.org\tapprove\t", "\tann@x.org\twiki\tgrant\t"],
     );
-    has(&company.run("bob", "log", 3).await.err, &["bob@x.org is not an operator"]);
+    has(&company.run("bob", "log", 3).await.err, &["bob@x.org is not an operator; ask an operator\n"]);
     company.run("rita", "pause --reason audit", 3).await;
     company.journey.world.sql("INSERT INTO audit_record (dedup_key, action, actor) VALUES ('whole', 'offboard', 'olga')", ()).await;
     let other = "INSERT INTO merge_partition (partition_key, project, target_branch, path_template, allowed_prefixes, closed_at) \
@@ -255,7 +255,11 @@ async fn a_part_of_an_id_is_resolved_among_what_the_caller_may_see() {
     has(&company.run("bob", "deny 01890000- --yes", 2).await.err, &alike);
     has(&company.run("cy", "show 01890000-", 0).await.out, &[alike[2]]);
     has(&company.run("ann", "show 12345678", 0).await.out, &["wiki-b"]);
-    has(&company.run("ann", "withdraw 000A", 0).await.out, &[&format!("{} is WITHDRAWN", alike[0])]);
+    for (person, line) in [("ann", "withdraw 000A"), ("bob", "approve 000a --yes"), ("bob", "recover 000a --to closed -m short")] {
+        has(&company.run(person, line, 2).await.err, &["last 8 characters"]);
+    }
+    has(&company.run("ann", "show 000A", 0).await.out, &["OPEN"]);
+    has(&company.run("ann", "withdraw 0000000A", 0).await.out, &[&format!("{} is WITHDRAWN", alike[0])]);
     company.run("ann", "watch 000c", 4).await;
 }
 

@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use crate::running::{muster, run};
+use crate::running::{Done, muster, run};
 use crate::samples::Demo;
 use muster_tests::World;
 
@@ -26,7 +26,7 @@ const CHANGING: [(&str, &str); 16] = [
     (r"\b[0-9a-f]{8,12}\b", "ID"),
     (r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d)?( ?(UTC|Z))?", "TIME"),
     (r"\b\d+ (s|min|h|d)( \d+ (s|min|h))?\b", "DURATION"),
-    (r"merge_requests/\d+", "merge_requests/N"),
+    (r"(merge_requests|pipelines|jobs)/\d+", "$1/N"),
     (r"([Bb]atch:?) +\d+", "$1 N"),
     (r"(?m)^\d{1,2}  ", "N  "),
     (r"(unblock|accept|abort|requeue|reopen|show|why) \d+\b", "$1 N"),
@@ -54,13 +54,20 @@ async fn examples() -> Vec<(String, Vec<String>)> {
         let below = listed(&help);
         if below.is_empty() {
             let (_, block) = help.rsplit_once("\nExample").unwrap_or_else(|| panic!("{name} has no example"));
-            let lines: Vec<String> = block.lines().skip(1).map(|line| line.trim().to_owned()).collect();
+            let lines: Vec<String> = block.replace("\\\n    ", "").lines().skip(1).map(|line| line.trim().to_owned()).collect();
             assert!(!lines.is_empty() && lines.iter().all(|line| line.starts_with(&format!("muster {name}"))), "{name}: {lines:?}");
             all.push((name.clone(), lines));
         }
         open.extend(below.iter().rev().map(|word| format!("{name} {word}").trim().to_owned()));
     }
     all
+}
+
+/// Runs a script in the demo's checkout, on a terminal without a width.
+pub async fn on_terminal(demo: &Demo, script: &str) -> Done {
+    let mut terminal = demo.shell(r#"exec python3 -c "$ON_TERMINAL" "$SCRIPT""#);
+    terminal.env("ON_TERMINAL", ON_TERMINAL).env("SCRIPT", script).env("NO_COLOR", "1");
+    run(terminal).await
 }
 
 fn last_eight(id: &Value) -> String {
@@ -74,8 +81,10 @@ async fn prepared(demo: &Demo, name: &str, example: &str) -> String {
         last_eight(&demo.get("olga", &format!("requests?adopted=false&status={status}")).await["requests"][0]["operation_id"])
     };
     let done = async |script: &str| assert_eq!(run(demo.shell(script)).await.code, Some(0), "{script}");
+    // The checkout was made while the samples were landing.
+    done("git fetch --quiet && git reset --quiet --hard origin/main").await;
     match name {
-        "submit" => done("git pull --quiet && sed 's/tag: v8/tag: v9/' apps/reports.yaml >new && mv new apps/reports.yaml").await,
+        "submit" => done("sed 's/tag: v8/tag: v9/' apps/reports.yaml >new && mv new apps/reports.yaml").await,
         "import" => done("printf 'person,target,action,role\\nben@example.com,wiki,grant,reader\\n' >changes.csv").await,
         "deny" | "withdraw" => done("MUSTER_TOKEN=ann@example.com muster grant ann@example.com billing-db --role reader --for 1h").await,
         _ => {}
@@ -105,9 +114,7 @@ async fn each_example_prints_what_was_reviewed() {
         for example in examples {
             demo.until_idle().await;
             let script = prepared(&demo, name, example).await;
-            let mut terminal = demo.shell(r#"exec python3 -c "$ON_TERMINAL" "$SCRIPT""#);
-            terminal.env("ON_TERMINAL", ON_TERMINAL).env("SCRIPT", &script).env("NO_COLOR", "1");
-            let done = run(terminal).await;
+            let done = on_terminal(&demo, &script).await;
             let code = done.code.expect("an exit code");
             let end = if code == 0 { String::new() } else { format!("[exit {code}]\n") };
             printed += &format!("$ {example}\n{}{}{end}\n", done.out, done.err);

@@ -25,6 +25,7 @@ mod last_release;
 mod login;
 mod manual;
 mod metrics;
+mod newcomer;
 mod operating;
 mod own_mysql;
 mod page;

@@ -80,6 +80,8 @@ async fn resume_all_leaves_a_pause_that_reports_a_fault() {
     let paused = "SELECT partition_key FROM merge_partition WHERE pause_reason IS NOT NULL ORDER BY 1";
     assert_eq!(journey.world.rows::<String>(paused, ()).await, ["asia", "us"]);
     says(&server, "resume --all -m over", "No partition is paused by an operator.").await;
+    let repaired = command(&server, "resume us -m repaired").await.out;
+    assert!(repaired.ends_with("\n`asia` is still paused. `muster resume --partition asia` ends that pause.\n"), "{repaired}");
 }
 
 #[tokio::test]

@@ -19,23 +19,28 @@ pub struct Demo {
     printed: Vec<String>,
     /// It has the demo's files, and a checkout of its repository.
     cache: TempDir,
+    pub database: String,
 }
 
 impl Demo {
     /// Starts the demo on a new database beside that of the world.
     pub async fn start(world: &World) -> Self {
+        Self::with_settings(world, &[]).await
+    }
+
+    pub async fn with_settings(world: &World, settings: &[(&str, &str)]) -> Self {
         let beside: String = world.scalar("SELECT CONCAT(DATABASE())", ()).await;
         let name = format!("{beside}_samples");
         world.sql(&format!("DROP DATABASE IF EXISTS {name}"), ()).await;
         world.sql(&format!("CREATE DATABASE {name} CHARACTER SET utf8mb4"), ()).await;
         let cache = TempDir::new().expect("a folder");
         let mut command = muster(&["serve", "--demo", "--samples", "--database", &world.url().replace(&beside, &name)]);
-        command.env("MUSTER_CACHE", cache.path());
+        command.env("MUSTER_CACHE", cache.path()).envs(settings.iter().copied());
         let (mut server, mut printed) = (Server::of(command).await, Vec::<String>::new());
         while printed.last().is_none_or(|line| !line.starts_with("Press Ctrl-C")) {
             printed.push(server.next_line().await);
         }
-        let demo = Self { server, printed, cache };
+        let demo = Self { server, printed, cache, database: name };
         let mut clone = Command::new("git");
         clone.args(["clone", "--quiet", demo.repository()]).arg(demo.cache.path().join("checkout"));
         assert_eq!(run(clone).await.code, Some(0));

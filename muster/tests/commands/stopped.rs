@@ -54,7 +54,11 @@ async fn status_and_doctor_show_a_blocked_batch_and_a_failed_revoke() {
         assert!(said.code == Some(code) && has_all, "{said:?}");
     }
     let shown = server.run(&["show", &batch.to_string()]).await;
-    assert!(shown.out.contains(&format!("why\t{meaning} (foreign_head: two lines)\n")), "{shown:?}");
+    assert!(shown.out.contains(&format!("why\t{meaning}: two lines\n")), "{shown:?}");
+    let why = server.run(&["why", &batch.to_string()]).await.out;
+    let has_all =
+        why.contains(&format!("batch {batch} needs an operator: {meaning}")) && why.contains(&format!("muster requeue {batch} -m"));
+    assert!(has_all && !why.contains("foreign_head"), "{why}");
 }
 
 #[tokio::test]

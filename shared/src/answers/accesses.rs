@@ -3,13 +3,19 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::read::view::MergeRequestView;
+use crate::read::view::{Listed, MergeRequestView};
 
 /// One page. `Entry` is [`Value`] for a reader that also keeps the members that it does not know.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AccessPage<Entry = Access> {
     pub accesses: Vec<Entry>,
     pub next_cursor: Option<String>,
+}
+
+impl<Entry> From<AccessPage<Entry>> for Listed<Entry> {
+    fn from(page: AccessPage<Entry>) -> Self {
+        Self { items: page.accesses, next_cursor: page.next_cursor }
+    }
 }
 
 /// An access that is, or was, in force.

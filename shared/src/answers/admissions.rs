@@ -70,6 +70,9 @@ pub struct AdmittedRequest {
     /// No operator has set up this target, and no request has named it before. It may be a typing error.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub target_is_new: bool,
+    /// An operator has asked for a grant to a person who is locked out.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub subject_is_offboarded: bool,
     /// Tells a caller of the API what happens at the end of a grant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub notice: Option<String>,
@@ -84,9 +87,20 @@ pub struct OpenedProposal {
     pub approvers: Vec<String>,
     pub needed: u8,
     pub deadline: String,
+    /// An operator has asked for a grant to a person who is locked out.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub subject_is_offboarded: bool,
 }
 
 impl Admitted {
+    pub fn subject_is_offboarded(&self) -> bool {
+        match self {
+            Self::Request(request) => request.subject_is_offboarded,
+            Self::Proposal(proposal) => proposal.subject_is_offboarded,
+            Self::EndedProposal { .. } => false,
+        }
+    }
+
     /// The id of the request, or of the proposal.
     pub fn id(&self) -> &str {
         match self {

@@ -1,18 +1,25 @@
 //! The answer of `GET /offers`.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ids::{PartitionKey, SubjectId, TargetKey};
+use crate::read::view::Listed;
 use crate::rules::Pattern;
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct OfferPage {
     pub offers: Vec<Offer>,
     pub next_cursor: Option<String>,
 }
 
+impl From<OfferPage> for Listed<Offer> {
+    fn from(page: OfferPage) -> Self {
+        Self { items: page.offers, next_cursor: page.next_cursor }
+    }
+}
+
 /// What the caller may do with one target.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct Offer {
     pub target_key: TargetKey,
     pub partition: PartitionKey,
@@ -21,6 +28,7 @@ pub struct Offer {
     pub is_closed: bool,
     pub is_owner: bool,
     pub may_revoke: bool,
+    #[serde(default)]
     pub may_revoke_others: bool,
     pub rules: Vec<OfferedRule>,
     /// Only with `view=review`.
@@ -32,7 +40,8 @@ pub struct Offer {
 }
 
 /// A rule by which the caller may ask for a grant.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct OfferedRule {
     pub name: String,
     pub roles: Vec<Pattern>,

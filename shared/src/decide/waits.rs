@@ -142,7 +142,8 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             let end = if pause_s.is_some() { "the pause ends by itself" } else { "until an operator resumes it" };
             // A freeze may last longer than the pause.
             let freeze_s = situation.frozen.as_ref().filter(|_| !revokes).map_or(0, |frozen| frozen.left_s);
-            say(format!("an operator paused the partition; {end}"), after(pause_s.map(|seconds| seconds.max(freeze_s)))).with_pause(pause)
+            let who = if pause.reports_fault() { "Muster" } else { "an operator" };
+            say(format!("{who} paused the partition; {end}"), after(pause_s.map(|seconds| seconds.max(freeze_s)))).with_pause(pause)
         }
         Wait::Freeze(frozen) if situation.is_hold => {
             let remedy = "a hold passes a freeze only with a reason, from an operator or by a rule";

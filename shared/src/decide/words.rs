@@ -114,6 +114,18 @@ mod tests {
     }
 
     #[test]
+    fn the_log_gets_no_value_of_a_change_that_sets_the_data_of_a_secret() {
+        let logged = |key: &str| {
+            let edits =
+                json!([{ "path": "a.yaml", "at": ["tag"], "set": "v2" }, { "path": "b.yaml", "at": [key, "password"], "set": "x" }]);
+            let body = json!({ "action": "change", "subject_id": "shop", "target_key": "default", "change": { "edits": edits } });
+            recorded(&Request::parse(body.to_string().as_bytes()).unwrap()).changes
+        };
+        assert_eq!(logged("spec"), ["a.yaml: tag = v2", "b.yaml: spec.password = x"]);
+        assert!(logged("data").is_empty() && logged("stringData").is_empty());
+    }
+
+    #[test]
     fn requested_changes_are_listed_by_file() {
         let change = |written| Change::Grant(serde_json::from_value(written).unwrap());
         let ann = change(

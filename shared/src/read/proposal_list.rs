@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::error::StoreError;
 use crate::ids::{Principal, ProposalId, SubjectId, TargetKey};
-use crate::read::view::{Listed, Page, SCAN_MAX};
+use crate::read::view::{Listed, Page, SCAN_MAX, end_scan};
 use crate::state::ProposalStatus;
 use crate::store::Store;
 
@@ -102,11 +102,11 @@ pub async fn scan(
     page: &Page<ProposalId>,
     is_wanted: impl Fn(&Parties) -> bool,
 ) -> Result<Listed<ProposalId>, StoreError> {
-    let rows: Vec<Parties> = match status {
+    let mut rows: Vec<Parties> = match status {
         Some(status) => store.rows(SCAN_OF_STATUS, (status, before(page), SCAN_MAX)).await?,
         None => store.rows(SCAN_ALL, (before(page), SCAN_MAX)).await?,
     };
-    let scanned_to = rows.get(SCAN_MAX - 1).map(|last| last.proposal_id.to_string());
+    let scanned_to = end_scan(&mut rows, |row| row.proposal_id.as_str());
     let wanted = rows.into_iter().filter(is_wanted).map(|one| one.proposal_id);
     Ok(Listed::of_scan(wanted, page.limit, scanned_to, ToString::to_string))
 }

@@ -5,7 +5,7 @@ use mysql_async::prelude::FromRow;
 use crate::error::StoreError;
 use crate::ids::{OperationId, SubjectId, TargetKey};
 use crate::read::requests::{self, RequestView};
-use crate::read::view::{Listed, Page, SCAN_MAX};
+use crate::read::view::{Listed, Page, SCAN_MAX, end_scan};
 use crate::state::OperationStatus;
 use crate::store::Store;
 
@@ -35,8 +35,8 @@ pub async fn scan(
     is_wanted: impl Fn(&Scanned) -> bool,
 ) -> Result<Listed<RequestView>, StoreError> {
     let before = page.after.as_ref().map_or(ABOVE_ALL, OperationId::as_str);
-    let rows: Vec<Scanned> = store.rows(SCAN_NEWEST, (before, SCAN_MAX)).await?;
-    let scanned_to = rows.get(SCAN_MAX - 1).map(|last| last.operation_id.to_string());
+    let mut rows: Vec<Scanned> = store.rows(SCAN_NEWEST, (before, SCAN_MAX)).await?;
+    let scanned_to = end_scan(&mut rows, |row| row.operation_id.as_str());
     let wanted = rows.into_iter().filter(is_wanted).map(|one| one.operation_id);
     let Listed { items: ids, next_cursor } = Listed::of_scan(wanted, page.limit, scanned_to, ToString::to_string);
     Ok(Listed { items: requests::with_ids(store, &ids).await?, next_cursor })

@@ -75,6 +75,13 @@ pub(crate) fn locked_of(rows: Option<Vec<Row>>) -> Result<BTreeSet<Party>, Store
     Ok(typed(READ_LOCKED, rows.unwrap_or_default())?.into_iter().collect())
 }
 
+/// For each person, whether the person is locked out.
+pub async fn are_locked_out(store: &Store, persons: &[&SubjectId]) -> Result<Vec<bool>, StoreError> {
+    let parties: Vec<Party> = persons.iter().map(|person| Party::named(person.as_str())).collect();
+    let locked: Vec<Party> = store.rows(READ_LOCKED, (json!(parties).to_string(),)).await?;
+    Ok(parties.iter().map(|party| locked.contains(party)).collect())
+}
+
 pub(crate) async fn is_any_locked(tx: &mut Tx<'_>, parties: &[Party]) -> Result<bool, StoreError> {
     Ok(!locked_of(tx.look(vec![read_locked(&parties)]).await?.pop())?.is_empty())
 }

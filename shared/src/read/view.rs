@@ -55,6 +55,20 @@ impl<View> Listed<View> {
     }
 }
 
+/// The cursor after a scan of ids, if it has read [`SCAN_MAX`] rows. The last row is left to the next scan.
+///
+/// The caller may not see these rows. So the cursor is no id: it has only the beginning that tells the last two ids apart.
+pub(super) fn end_scan<Row>(rows: &mut Vec<Row>, id: impl Fn(&Row) -> &str) -> Option<String> {
+    const LOWEST_ID: &str = "00000000-0000-7000-8000-000000000000";
+    if rows.len() < SCAN_MAX {
+        return None;
+    }
+    let next = rows.pop()?;
+    let last = id(rows.last()?);
+    let kept = last.chars().zip(id(&next).chars()).take_while(|(one, other)| one == other).count() + 1;
+    Some(last.chars().take(kept).chain(LOWEST_ID.chars().skip(kept)).collect())
+}
+
 pub(super) fn from_json<View: DeserializeOwned>(statement: &'static str, text: &str) -> Result<View, StoreError> {
     serde_json::from_str(text)
         .map_err(|why| StoreError::corrupt(format!("{statement} read a row of another form than the code expects: {why}")))

@@ -96,6 +96,8 @@ async fn position(store: &Store, operation: &OperationId) -> Result<Option<u64>,
 }
 
 /// `None`: the proposal has ended. The answer also names a pause, which would stop the request after its approval.
+///
+/// A pause that lets revokes pass stops it, too, because a revoke never becomes a proposal.
 pub async fn proposal_waits_for(store: &Store, proposal: &ProposalAnswer) -> Result<Option<Waits>, StoreError> {
     if proposal.status != ProposalStatus::Open {
         return Ok(None);

@@ -4,11 +4,19 @@
 //! Locks: gate, audit.
 
 use crate::error::StoreError;
-use crate::ids::PartitionKey;
+use crate::ids::{PartitionKey, Principal};
 use crate::moment::Moment;
 use crate::read::partitions::{self, Partition, partition_from, select_partition, unknown_partition};
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::tx::{Guarded, Tx, TxResult, refuse};
+
+/// The beginning of the reason of each pause that an audit orders.
+pub const AUDIT_REASON: &str = "the audit found broken";
+
+/// Whether a settlement, a round or an audit has ordered a pause because of a fault.
+pub fn reports_fault(by: &str, reason: &str) -> bool {
+    by == Principal::muster().as_str() || reason.starts_with(AUDIT_REASON)
+}
 
 /// The wanted state of a partition's rounds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,6 +28,8 @@ pub enum Rounds {
         spares_revokes: bool,
     },
     Resumed,
+    /// As `Resumed`, but a pause that reports a fault stays.
+    ResumedUnlessFault,
 }
 
 #[derive(Debug, Clone)]
@@ -68,7 +78,7 @@ impl Guarded for Pause {
         }
         let (reason, by, until, spares_revokes) = match self.rounds {
             Rounds::Paused { until, spares_revokes } => (Some(&self.command.reason), Some(self.command.name()), until, spares_revokes),
-            Rounds::Resumed => (None, None, None, false),
+            Rounds::Resumed | Rounds::ResumedUnlessFault => (None, None, None, false),
         };
         if let Some(until) = until
             && tx.first::<(i64,)>(IS_PAST, (until.to_sql(),)).await? != Some((0,))
@@ -92,6 +102,8 @@ impl Pause {
     fn is_so_already(&self, now: &Partition) -> bool {
         match (self.rounds, &now.pause) {
             (Rounds::Resumed, pause) => pause.is_none(),
+            (Rounds::ResumedUnlessFault, None) => true,
+            (Rounds::ResumedUnlessFault, Some(pause)) => reports_fault(&pause.by, &pause.reason),
             (Rounds::Paused { .. }, None) => false,
             (Rounds::Paused { until, spares_revokes }, Some(pause)) => {
                 pause.holds

@@ -7,6 +7,7 @@ use muster_tests::journey::Journey;
 use muster_tests::{World, begin_fail, fail, record_merge_request, succeed};
 use pipeline::settlement::Progress;
 use serde_json::{Value, json};
+use shared::ids::Principal;
 use shared::read::requests::request;
 use shared::read::waits::waits_for;
 use shared::state::FailCause;
@@ -32,6 +33,11 @@ async fn a_waiting_request_shows_what_it_waits_for() {
     let paused = waits().await;
     assert!(paused["for"] == "paused" && paused["about_s"].is_null(), "{paused}");
     assert_eq!([&paused["paused_by"], &paused["pause_reason"]], ["olga", "a release"]);
+    for (by, reason) in [(Principal::muster().as_str(), "batch 3 was merged: http://forge/3"), ("olga", "the audit found broken: I1")] {
+        world.sql("UPDATE merge_partition SET pause_by = ?, pause_reason = ?", (by, reason)).await;
+        let paused = waits().await;
+        assert_eq!([&paused["paused_by"], &paused["pause_reason"]], ["Muster", "it has found a fault, which an operator must check"]);
+    }
     world.sql("UPDATE merge_partition SET pause_reason = NULL, pause_by = NULL", ()).await;
     let batch = world.claimed("round-1").await;
     assert_eq!(waits().await["for"], "pipeline");

@@ -3,7 +3,7 @@
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
-use shared::answers::{ActiveBatch, PendingEffect, Why};
+use shared::answers::{ActiveBatch, PendingEffect, Why, WhyFacts};
 use shared::decide::waits::{BatchDetails, Wait};
 use shared::forge_words::ForgeWords;
 use shared::ids::BatchId;
@@ -25,7 +25,15 @@ pub(super) async fn why(relay: &Relay, id: BatchId) -> Result<Option<Why>, Store
     // The batch may have ended since the first read.
     let Some(batch) = batches::batch(store, id).await? else { return Ok(None) };
     let why = ended(batch.settled_at.as_deref(), outcome(&batch));
-    Ok(Some(Why { status: batch.status.to_string(), pending: pending(store, id).await?, ..why }))
+    let facts = WhyFacts {
+        batch_id: Some(id),
+        batch_code: Some(why.code.clone()),
+        cause: batch.code.clone(),
+        message: batch.message.clone(),
+        note: batch.late_merged_at.is_some().then(|| "Muster found it on the target branch later, so its requests are MERGED".to_owned()),
+        ..WhyFacts::default()
+    };
+    Ok(Some(Why { status: batch.status.to_string(), facts: Some(facts), pending: pending(store, id).await?, ..why }))
 }
 
 fn outcome(batch: &BatchView) -> String {
@@ -88,7 +96,16 @@ pub(super) async fn active(relay: &Relay, batch: &ActiveBatch, details: &BatchDe
             held(name, forge, since, format!("batch {id} is in step {} of {merge_request} {sign}{iid}, {url}", batch.step), next)
         }
     };
-    Ok(Why { status: batch.status.clone(), pending, ..why })
+    let facts = WhyFacts {
+        batch_id: Some(id),
+        batch_code: Some(name.to_owned()),
+        step: Some(batch.step.clone()),
+        merge_request_url: batch.merge_request.as_ref().and_then(|opened| opened.url.clone()),
+        cause: batch.cause().map(str::to_owned),
+        message: details.message.clone(),
+        ..WhyFacts::default()
+    };
+    Ok(Why { status: batch.status.clone(), facts: Some(facts), pending, ..why })
 }
 
 /// What happens next to a failing batch.

@@ -3,7 +3,7 @@
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
-use shared::answers::Why;
+use shared::answers::{Why, WhyFacts};
 use shared::decide::claim_set::Candidate;
 use shared::decide::reserved::Reserved;
 use shared::decide::settlement::PIPELINE_FAILED;
@@ -22,7 +22,11 @@ use super::{batch, cause_of, ended, held};
 pub(super) async fn why(relay: &Relay, operation: &OperationId) -> Result<Option<Why>, StoreError> {
     let Some(request) = requests::request(&relay.store, operation).await? else { return Ok(None) };
     let why = match request.status {
-        OperationStatus::Waiting => waiting(relay, &request).await?,
+        OperationStatus::Waiting => {
+            let mut why = waiting(relay, &request).await?;
+            why.facts.get_or_insert_default().partition = Some(request.partition.clone());
+            why
+        }
         OperationStatus::InBatch => in_batch(relay, &request).await?,
         OperationStatus::Failed => failed(&request),
         status => {
@@ -82,7 +86,9 @@ async fn waiting(relay: &Relay, request: &RequestView) -> Result<Why, StoreError
             let end = pause.until.as_ref().map(|until| format!("it ends at {until}, or ")).unwrap_or_default();
             let reason = format!("the rounds of partition {partition} are paused by {}: {}", pause.by, pause.reason);
             let since = why::paused_since(store, partition).await?;
-            held(wait.operator_code(), json!({ "paused_by": pause.by }), since.as_deref(), reason, end + "an operator resumes it")
+            let why =
+                held(wait.operator_code(), json!({ "paused_by": pause.by }), since.as_deref(), reason, end + "an operator resumes it");
+            Why { facts: Some(WhyFacts { paused: Some(pause.clone()), ..WhyFacts::default() }), ..why }
         }
         (Wait::Freeze(frozen), _) => {
             let reason = format!("partition {partition} is frozen: {}", frozen.reason());
@@ -94,7 +100,7 @@ async fn waiting(relay: &Relay, request: &RequestView) -> Result<Why, StoreError
             let why = batch::active(relay, holder, details).await?;
             let reason = format!("the slot of partition {partition} is occupied: {}", why.reason);
             let occupied = held("slot_occupied", json!({ "batch_id": holder.batch_id }), why.since.as_deref(), reason, why.next);
-            Why { pending: why.pending, ..occupied }
+            Why { pending: why.pending, facts: why.facts, ..occupied }
         }
         (_, None) if situation.is_too_new => {
             let reason = format!("request {id} was admitted at this moment, and a round takes only older requests");
@@ -134,7 +140,8 @@ async fn next_round(store: &Store, request: &RequestView, plan: &Plan) -> Result
         "the round starts when more requests arrive, or at {}; a manual claim-round starts it now",
         at.as_deref().unwrap_or("any moment")
     );
-    Ok(held("held_back", json!("min_requests"), since, reason, next))
+    let facts = WhyFacts { until: at, ..WhyFacts::default() };
+    Ok(Why { facts: Some(facts), ..held("held_back", json!("min_requests"), since, reason, next) })
 }
 
 /// The request waits and nothing stops the round, but the round does not take it.

@@ -1,5 +1,7 @@
 //! `muster get`: prints a value of the target branch.
 
+use std::time::Duration;
+
 use clap::Args;
 use serde::Deserialize;
 use serde_json::Value;
@@ -13,6 +15,10 @@ use crate::client::{Answer, Client, Connection};
 use crate::commands::options;
 use crate::screen::Screen;
 
+/// Most keys that `set` looks up, and the time for all of them. Each costs calls of the forge.
+const CHECKED_KEYS: usize = 3;
+const CHECK_LIMIT: Duration = Duration::from_secs(5);
+
 #[derive(Debug, Args)]
 pub struct Get {
     #[command(flatten)]
@@ -23,12 +29,35 @@ pub struct Get {
 }
 
 pub async fn get(connection: &Connection, get: Get, screen: &Screen) -> Result<(), Failure> {
-    let FileEdit { path, edit } = get.place.edit().map_err(wrong)?;
-    let document = edit.named.map(Value::from).or(edit.document.map(Value::from));
-    let order = GetValue { target_key: get.target, path, at: edit.at, document, format: edit.format };
-    let found: Answer<FoundValue> = Client::connect(connection).await?.read_order(&order).await.map_err(explained)?;
+    let key = get.place.edit().map_err(wrong)?;
+    let found = value(&Client::connect(connection).await?, &get.target, key).await?;
     screen.answer(&found.json, |screen| screen.say(&found.value.as_str().map_or_else(|| found.value.to_string(), str::to_owned)));
     Ok(())
+}
+
+/// The server's sentence about the first of these keys that the target branch lacks. `None` also if the caller may not read it.
+pub async fn first_missing(client: &Client, target: &str, keys: &[FileEdit]) -> Option<String> {
+    // On AWS, only operators can read values.
+    if client.invokes_functions() {
+        return None;
+    }
+    let search = async {
+        for key in keys.iter().take(CHECKED_KEYS) {
+            if let Err(failure) = value(client, target, key.clone()).await
+                && RefusedValue::deserialize(failure.to_json()).is_ok_and(|refused| refused.code == NoValue::NotFound)
+            {
+                return Some(failure.message().to_owned());
+            }
+        }
+        None
+    };
+    tokio::time::timeout(CHECK_LIMIT, search).await.ok()?
+}
+
+async fn value(client: &Client, target: &str, FileEdit { path, edit }: FileEdit) -> Result<Answer<FoundValue>, Failure> {
+    let document = edit.named.map(Value::from).or(edit.document.map(Value::from));
+    let order = GetValue { target_key: target.to_owned(), path, at: edit.at, document, format: edit.format };
+    client.read_order(&order).await.map_err(explained)
 }
 
 fn explained(failure: Failure) -> Failure {

@@ -12,7 +12,7 @@ use super::location::Location;
 use super::{assignment, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
-use crate::commands::ids::{Candidate, only};
+use crate::commands::ids::{Candidate, check_length, only};
 use crate::commands::wording;
 use crate::moment::since;
 use crate::screen::Screen;
@@ -77,7 +77,11 @@ fn holder_by_id(holds: &[Answer<Hold>], typed: &str) -> Result<Option<String>, F
         matching.map(|hold| Candidate { id: hold.operation_id.clone(), what: format!("holds {}", hold.path) }).collect();
     found.sort_by(|a, b| a.id.cmp(&b.id));
     found.dedup_by(|a, b| a.id == b.id);
-    if found.is_empty() { Ok(None) } else { only(&part, found).map(Some) }
+    if found.is_empty() {
+        return Ok(None);
+    }
+    check_length(typed)?;
+    only(&part, found).map(Some)
 }
 
 pub async fn release(client: &Client, Release { held, keys: wanted, reason }: Release, screen: &Screen) -> Result<(), Failure> {

@@ -15,6 +15,7 @@ use sha2::{Digest, Sha256};
 use shared::answers::admissions::{Admitted, NewRequest};
 use shared::decide::route::NO_TARGET;
 use shared::ids::NAME_MAX;
+use shared::request::FileEdit;
 use shared::state::Action;
 
 use super::ask::Sending;
@@ -72,11 +73,24 @@ impl Options {
         })
     }
 
-    /// Sends the request. `asked` describes the change for a person.
-    async fn send(&self, connection: &Connection, body: &NewRequest, asked: &str, screen: &Screen) -> Result<(), Failure> {
+    /// Sends the request. `asked` describes the change for a person. `expected` has the keys that should exist on the target branch.
+    async fn send(
+        &self,
+        connection: &Connection,
+        body: &NewRequest,
+        asked: &str,
+        expected: &[FileEdit],
+        screen: &Screen,
+    ) -> Result<(), Failure> {
         let client = Client::connect(connection).await?;
         let admitted = self.post(&client, body, screen).await.map_err(|failure| self.explained(failure, body, screen))?;
-        self.sending.show(&admitted, asked, &[], screen);
+        let mut notes = Vec::from_iter(self.sending.stop(&client, &admitted, screen).await);
+        // With --wait, the result names a wrong key. A job with --sequence would spend calls of the forge on the same keys in each build.
+        if !self.sending.wait && self.sequence.is_none() && !screen.is_json() {
+            let missing = get::first_missing(&client, &self.target, expected).await;
+            notes.extend(missing.map(|why| format!("Warning: {why}. Check the file and the key, because Muster may reject the request.")));
+        }
+        self.sending.show(&admitted, asked, &notes, screen);
         self.sending.follow(&client, &admitted, screen).await
     }
 

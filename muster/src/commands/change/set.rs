@@ -18,16 +18,16 @@ use crate::client::failure::{Failure, Kind};
 use crate::commands::options;
 use crate::screen::Screen;
 
-const EXAMPLES: &str = "\
-Examples:
+const FORMS: &str = r"Forms of FILE and KEY:
   muster set shop.yaml image.tag=v2 replicas:=3 image.digest-
   muster set shop.yaml cart.yaml image.tag=v2 prod.env TAG=v2 VERSION .=2.0
-  muster set 'all.yaml#Deployment/shop' 'spec.template.spec.containers[name=shop].image.|tag=v2'
+  muster set 'all.yaml#Deployment/shop' \
+    'spec.template.spec.containers[name=shop].image.|tag=v2'
   muster set kustomization.yaml 'resources[^=https://example.com/base].|ref=v2'
   muster set application.yaml 'spec.source.helm.values.|yaml.image.tag=v2'";
 
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = FORMS)]
 pub struct Set {
     /// The file: from the current folder in a Git checkout, else from the root of the repository
     file: String,
@@ -56,7 +56,9 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
     let body = set.options.body(&subject(change.edits()), json!({ "edits": change.edits() }));
     let asked = asked([&change]).join("; ");
     if !set.options.dry_run {
-        return set.options.send(connection, &body, &asked, screen).await;
+        let is_expected = |file: &&FileEdit| !set.create && file.edit.action != Action::Unset && file.edit.was != Some(None);
+        let expected: Vec<FileEdit> = change.edits().iter().filter(is_expected).cloned().collect();
+        return set.options.send(connection, &body, &asked, &expected, screen).await;
     }
     let mut diffs = Some(String::new());
     for (path, edits) in change.writes().edits_by_path() {
@@ -64,7 +66,11 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
             let changed = tried(path, &before, edits, screen)?;
             diffs = diffs.map(|diffs| diffs + &changed);
         } else {
-            screen.progress(&format!("{path} is not in the working tree, so there is no diff."));
+            screen.progress(&if location.is_checkout {
+                format!("{path} is not in the working tree, so there is no diff.")
+            } else {
+                format!("There is no diff, because the current folder is not in a Git checkout. To compare {path}, run the command in one.")
+            });
             diffs = None;
         }
     }
@@ -152,6 +158,13 @@ impl Set {
                 let edit = Edit { create: self.create, anchors: self.anchors, anchored_value: self.anchors, ..edit };
                 edits.push(FileEdit { path, edit });
             }
+        }
+        if let [.., key, value] = files[..]
+            && !has_keys
+            && *key != self.file
+            && Format::of(key).is_none()
+        {
+            return Err(format!("a key and its value need = between them; write {key}={value}"));
         }
         if let Some(last) = files.last().filter(|_| !has_keys) {
             return Err(format!("no key follows {last}; write KEY=TEXT, KEY:=JSON or KEY-, and .=TEXT for a file with one value"));

@@ -51,7 +51,7 @@ pub async fn submit(connection: &Connection, submit: Submit, screen: &Screen) ->
         return Err(wrong(format!("the request would have {bytes} bytes, and {BODY_BYTES_MAX} are allowed; submit fewer files at once")));
     }
     if !options.dry_run {
-        return options.send(connection, &body, &names.join(", "), screen).await;
+        return options.send(connection, &body, &names.join(", "), &[], screen).await;
     }
     let of_file = |file: &Changed| diff(&file.path, file.before.as_deref().map(String::from_utf8_lossy).as_deref(), file.after.as_deref());
     show_dry_run(&body, &names.join(", "), Some(&files.iter().map(of_file).collect::<String>()), screen);

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::folded;
+use shared::answers::accesses::Access;
 use shared::moment::Moment;
 use shared::state::AccessStatus;
 
 use super::rows::{Action, Outcome, Row};
 use crate::client::Client;
 use crate::client::failure::Failure;
-use crate::commands::lists::{self, Access};
+use crate::commands::lists;
 use crate::screen::Screen;
 
 /// For more targets than this, one list of all accesses needs fewer calls.
@@ -64,7 +65,7 @@ fn key(subject: &str, target: &str) -> (String, String) {
 /// A grant without attributes or without an end keeps those of the access.
 fn is_as_wanted(row: &Row, access: &Access) -> bool {
     let end = |text: Option<&str>| text.and_then(|text| Moment::parse(text).ok()).map(Moment::unix_s);
-    access.status == AccessStatus::Active
+    access.status == AccessStatus::Active.name()
         && (row.attributes.is_empty() || access.attributes.as_ref() == Some(&row.attributes))
         && (row.expires_at.is_none() || end(row.expires_at.as_deref()) == end(access.expires_at.as_deref()))
 }

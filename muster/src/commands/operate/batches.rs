@@ -10,7 +10,7 @@ use super::send::order;
 use super::words::{beside_list, counted, form, result};
 use super::{Done, agreed};
 use crate::client::{Call, Client};
-use crate::commands::ids::whole_id;
+use crate::commands::ids::id_to_change;
 use crate::commands::look::encoded;
 use crate::commands::orders::{Accept, Ending, OnBatch, Recover, To};
 use crate::screen::Screen;
@@ -133,7 +133,7 @@ fn show_reopened(Reopened { outcome, requests }: &Reopened, batch: &str, screen:
 pub async fn recover(client: &Client, recover: Recover, screen: &Screen) -> Done {
     let to = recover.to.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default();
     let answered =
-        order(client, &orders::Recover { operation_id: whole_id(client, &recover.operation_id).await?, to }, &recover.signed).await?;
+        order(client, &orders::Recover { operation_id: id_to_change(client, &recover.operation_id).await?, to }, &recover.signed).await?;
     answered.print(screen, |answer, screen| {
         let id = screen.id(answer.after.as_ref().map_or(&recover.operation_id, |after| &after.operation_id));
         let (state, would) = match recover.to {

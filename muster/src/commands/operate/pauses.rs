@@ -5,11 +5,11 @@ use shared::answers::ops::{Outcome, orders, texts};
 
 use super::Done;
 use super::send::order;
-use super::words::{form, minute, partition_option, quoted, result};
+use super::words::{form, partition_option, quoted, result};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::orders::{Pause, Resume, Signed};
-use crate::moment::until;
+use crate::moment::{at, until};
 use crate::screen::Screen;
 
 pub async fn pause(client: &Client, pause: Pause, screen: &Screen) -> Done {
@@ -67,7 +67,7 @@ async fn pause_all(client: &Client, pause: &orders::PauseAll, signed: &Signed, s
 /// ` until 2027-01-31 18:00 UTC, except for revokes`
 fn terms(pause: Option<&PauseView>) -> String {
     let Some(PauseView { until, except, .. }) = pause else { return String::new() };
-    let until = until.as_ref().map(|until| format!(" until {}", minute(until))).unwrap_or_default();
+    let until = until.as_ref().map(|until| format!(" until {}", at(until))).unwrap_or_default();
     let except = except.as_ref().map(|except| format!(", except for {except}")).unwrap_or_default();
     until + &except
 }
@@ -84,6 +84,9 @@ pub async fn resume(client: &Client, resume: Resume, screen: &Screen) -> Done {
             format!("resume `{name}`."),
             format!("`{name}` is not paused. `muster status` shows which partitions are."),
         ));
+        for other in &answer.more.still_paused {
+            screen.say(&format!("`{other}` is still paused. `muster resume{}` ends that pause.", partition_option(other)));
+        }
         let accepted = texts(&answer.more.accepted_batches);
         if !accepted.is_empty() {
             let accepts = if resume.signed.dry_run { "would accept" } else { "accepts" };

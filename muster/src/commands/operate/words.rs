@@ -29,11 +29,6 @@ pub fn partition_option(partition: &str) -> String {
     if partition == "default" { String::new() } else { format!(" --partition {partition}") }
 }
 
-/// `2027-01-31 18:00 UTC`, from a time of the API.
-pub fn minute(time: &str) -> String {
-    time.get(..16).map_or_else(|| time.to_owned(), |start| format!("{} UTC", start.replace('T', " ")))
-}
-
 /// The first sentence after an order: `done`, `would` after "The command would", or `already`.
 pub fn result(outcome: Outcome, done: String, would: String, already: String) -> String {
     match outcome {
@@ -70,9 +65,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counts_and_times_are_written_for_people() {
+    fn counts_are_written_for_people() {
         let all = [counted(1, "access"), counted(0, "access"), counted(2, "batch"), counted(2, "entry"), counted(2, "row")];
         assert_eq!(all, ["1 access", "0 accesses", "2 batches", "2 entries", "2 rows"]);
-        assert_eq!(minute("2027-01-31T18:00:59.123456Z"), "2027-01-31 18:00 UTC");
     }
 }

@@ -9,13 +9,13 @@ use shared::state::{OwnerVerdict, ProposalStatus};
 use super::{approvals, path, request_id, show};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
-use crate::commands::ids::whole_id;
+use crate::commands::ids::id_to_change;
 use crate::commands::operate::agreed;
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
 pub struct Decide {
-    /// Id of the proposal; its beginning or end is enough
+    /// Id of the proposal; its last 8 characters are enough
     id: String,
     /// A comment for the requester and the audit
     #[arg(long, short = 'm', alias = "reason", value_name = "TEXT")]
@@ -37,7 +37,7 @@ pub async fn deny(client: &Client, options: Decide, screen: &Screen) -> Result<(
 }
 
 async fn decide(client: &Client, verdict: OwnerVerdict, decide: Decide, screen: &Screen) -> Result<(), Failure> {
-    let id = &whole_id(client, &decide.id).await?;
+    let id = &id_to_change(client, &decide.id).await?;
     let proposal: ProposalAnswer = client.read(Call::get(path(id))).await?.typed;
     show(&proposal, screen);
     if !decide.yes && decide.hash.is_none() {

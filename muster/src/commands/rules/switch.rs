@@ -10,8 +10,9 @@ use shared::rules::{Callers, FILE};
 use crate::client::Client;
 use crate::client::failure::Failure;
 use crate::commands::operate::send::{ask, order};
-use crate::commands::operate::words::{ended_proposals, minute, partition_option, result, sentences};
+use crate::commands::operate::words::{ended_proposals, partition_option, result, sentences};
 use crate::commands::orders::Signed;
+use crate::moment::at;
 use crate::screen::Screen;
 
 #[derive(Debug, Subcommand)]
@@ -88,7 +89,7 @@ fn show(sets: &[RuleSetView], partition: Option<&str>, screen: &Screen) {
         screen.facts(&[
             ("partition", Some(names.join(", "))),
             ("commit", Some(set.commit_sha.clone())),
-            ("confirmed", Some(if screen.is_terminal() { minute(&set.confirmed_at) } else { set.confirmed_at.clone() })),
+            ("confirmed", Some(if screen.is_terminal() { at(&set.confirmed_at) } else { set.confirmed_at.clone() })),
             ("problem", set.problem.clone()),
             ("grants", set.stale.then(|| "stopped until Muster reads a valid file".to_owned())),
         ]);

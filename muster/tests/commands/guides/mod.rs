@@ -76,9 +76,9 @@ async fn the_guide_to_deploy_jobs_works_and_a_late_job_changes_nothing() {
 #[tokio::test]
 async fn the_guide_for_operators_works() {
     let world = World::new().await;
-    world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "apps/"]'"#, ()).await;
     let mut reader = Reader::of("OPERATE.md", world).await;
-    reader.journey.forge.git(&["branch", "staging", "main"]).expect("a branch");
+    let apps = reader.shell("muster partition set apps --project acme/access --branch main --allow apps/ -m deploys").await;
+    assert_eq!(apps.code, Some(0), "{apps:?}");
     reader.follow_up_to("A request that fails").await;
     reader.until_request_of("ann@example.com", "MERGED").await;
 

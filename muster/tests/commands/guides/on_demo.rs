@@ -1,6 +1,7 @@
 //! The commands of the guides also work on `muster serve --demo --samples`, in their order.
 
 use muster_tests::World;
+use muster_tests::deadline::until;
 
 use super::reader::{blocks_of, has_succeeded};
 use crate::running::run;
@@ -9,12 +10,16 @@ use crate::samples::Demo;
 /// `until` is the heading of the first section that needs more than the demo has.
 async fn follow(guide: &str, until: &str) {
     let world = World::empty().await;
-    let demo = Demo::start(&world).await;
+    let demo = Demo::with_settings(&world, &[("SWEEP_EVERY_S", "2")]).await;
     demo.until_idle().await;
     assert_eq!(run(demo.shell("git pull --quiet")).await.code, Some(0));
     for block in blocks_of(guide).iter().take_while(|block| block.heading != until) {
+        if block.heading == "Forget a person" {
+            let_six_minutes_pass(&world, &demo).await;
+        }
+        let requests = if block.heading == "A request that fails" { "requests?status=FAILED" } else { "requests" };
         for command in block.commands() {
-            let newest = demo.get("olga", "requests").await["requests"][0]["operation_id"].take();
+            let newest = demo.get("olga", requests).await["requests"][0]["operation_id"].take();
             let mut shell = demo.shell(&command.replace(" REQUEST", &format!(" {}", newest.as_str().expect("an id"))));
             shell.env("COMMIT", "abc").env("BUILD_NUMBER", "50");
             let done = run(shell).await;
@@ -23,18 +28,27 @@ async fn follow(guide: &str, until: &str) {
     }
 }
 
+async fn let_six_minutes_pass(world: &World, demo: &Demo) {
+    let outbox = format!("{}.outbox", demo.database);
+    until("the last effect", async || {
+        world.sql(&format!("UPDATE {outbox} SET due_at = created_at WHERE delivered_at IS NULL AND kind = 'delete_branch'"), ()).await;
+        (world.count(&format!("{outbox} WHERE delivered_at IS NULL")).await == 0).then_some(())
+    })
+    .await;
+}
+
 #[tokio::test]
 async fn the_guide_to_deploy_jobs() {
     follow("DEPLOY_JOBS.md", "").await;
 }
 
-/// `forget` must wait six minutes after a merge.
 #[tokio::test]
 async fn the_guide_to_access() {
-    follow("ACCESS.md", "Forget a person").await;
+    follow("ACCESS.md", "").await;
 }
 
+/// The last two sections begin with a person who closes a merge request, or pushes to it. The demo merges within a second.
 #[tokio::test]
 async fn the_guide_for_operators() {
-    follow("OPERATE.md", "Several partitions").await;
+    follow("OPERATE.md", "A merge request that was closed by mistake").await;
 }

@@ -140,6 +140,9 @@ pub struct Resumed {
     /// Merged batches that a rewrite has removed from the target branch. The audit does not report them again.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub accepted_batches: Vec<BatchId>,
+    /// The other open partitions that are paused.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub still_paused: Vec<String>,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]

@@ -204,15 +204,17 @@ async fn an_audit_without_findings_writes_nothing() {
 }
 
 #[tokio::test]
-async fn an_audit_keeps_the_pause_reason_of_an_operator() {
+async fn an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason() {
     let journey = eventful().await;
-    order(&journey, "pause", json!({ "partition": "default" })).await;
+    order(&journey, "pause", json!({ "partition": "default", "except": "revokes" })).await;
     journey.world.sql("DELETE FROM target WHERE target_key = 'elsewhere'", ()).await;
     journey.world.sql("UPDATE target SET used = used + 1 WHERE target_key = 'db'", ()).await;
     let answer = order(&journey, "audit", json!({})).await;
     assert_eq!((&answer["outcome"], &answer["paused"]), (&json!("done"), &json!(["default", "other"])), "{answer}");
     let reason: String = journey.world.scalar("SELECT pause_reason FROM merge_partition WHERE partition_key = 'default'", ()).await;
-    assert_eq!(reason, "because of a test");
+    assert!(reason.starts_with("the audit found broken: ") && reason.ends_with("already paused: because of a test"), "{reason}");
+    assert_eq!(order(&journey, "resume", json!({ "all": true })).await["resumed"], json!([]));
+    assert_eq!(journey.world.count("merge_partition WHERE pause_reason IS NOT NULL AND pause_spares_revokes = 0").await, 2);
 }
 
 pub(super) async fn landed(journey: &Journey, subject: &str) -> BatchId {

@@ -31,15 +31,19 @@ async fn a_search_finds_a_part_of_a_subject_or_a_target() {
 }
 
 #[tokio::test]
-async fn a_search_continues_after_a_scan_that_found_nothing() {
+async fn a_search_continues_after_a_scan_that_found_nothing_and_names_no_hidden_id() {
     let scene = Scene::new().await;
     scene.asked(&portal(), &grant("sue", "db")).await;
-    let newer: Vec<String> = (0..SCAN_MAX).map(|number| format!("ffffffff-0000-7000-8000-{number:012}")).collect();
+    let newer: Vec<String> = (0..SCAN_MAX).map(|number| format!("ffffffff-{number:04}-7000-8000-123456789abc")).collect();
     let insert = "INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by) \
         SELECT id, 'default', 'ned', 'db', 1, 1, 'portal' FROM JSON_TABLE(?, '$[*]' COLUMNS (id VARCHAR(36) PATH '$')) AS j";
     scene.world.sql(insert, (serde_json::json!(newer).to_string(),)).await;
     assert!(scene.get(&person("olga"), "/requests?search=sue").await.each("requests", "subject_id").is_empty());
     assert_eq!(scene.listed(&person("olga"), "requests", "search=sue", "subject_id").await, ["sue@example.com"]);
+    let cursor = scene.get(&person("sue"), "/requests?search=ned").await.text("next_cursor");
+    assert!(!newer.contains(&cursor), "{cursor}");
+    let rest = scene.get(&person("olga"), &format!("/requests?search=ned&cursor={cursor}")).await;
+    assert_eq!(rest.each("requests", "operation_id"), [newer[0].as_str()], "the next scan begins where this one has ended");
 }
 
 #[tokio::test]

@@ -1,0 +1,70 @@
+//! The mistakes of a first hour on the sample demo, and what the command says about each.
+
+use muster_tests::World;
+
+use crate::examples::on_terminal;
+use crate::running::run;
+use crate::samples::Demo;
+
+const AS_ANN: &str = "MUSTER_TOKEN=ann@example.com";
+
+async fn said(demo: &Demo, script: &str) -> String {
+    let done = run(demo.shell(script)).await;
+    done.out + &done.err
+}
+
+async fn says(demo: &Demo, script: &str, words: &str) {
+    let text = said(demo, script).await;
+    assert!(text.contains(words), "{script}: {text}");
+}
+
+async fn lists_stay_tables_at_80_columns(demo: &Demo) {
+    for (list, headings) in [("accesses", "PERSON  "), ("log", "TIME (UTC)  "), ("batches", "BATCH  ")] {
+        let text = on_terminal(demo, &format!("stty cols 80 rows 24; muster {list}")).await.out;
+        let is_table = text.starts_with(headings) && text.matches(headings).count() == 1;
+        assert!(is_table && text.lines().all(|line| line.chars().count() <= 80), "{text}");
+    }
+}
+
+async fn a_doubtful_grant_gets_a_warning(demo: &Demo) {
+    let roles = "other roles than raeder: admin, reader, writer. If it is a typing error, withdraw the request: muster withdraw ";
+    says(demo, "muster grant ben@example.com billing-db --role raeder", roles).await;
+    assert_eq!(said(demo, "muster grant ida@example.com billing-db --role reader").await.lines().count(), 2, "a usual grant gets none");
+    says(demo, "muster offboard emil@example.com --no-wait -m left", "locked out").await;
+    says(demo, "muster grant Emil@example.com dashboards --role reader", "Warning: Emil@example.com was offboarded").await;
+    let import = "printf 'person,target,action,role\\nemil@example.com,billing-db,grant,reader\\n' >rows.csv; muster import rows.csv";
+    says(demo, import, "the person was offboarded").await;
+    for end in ["", "--for 9h", "--until 2d"] {
+        says(demo, &format!("{AS_ANN} muster grant ann@example.com billing-db --role reader {end}"), "Ask with --for 8h,").await;
+    }
+    let other_cause = said(demo, &format!("{AS_ANN} muster grant ann@example.com billing-db --role admin")).await;
+    assert!(other_cause.contains("needs one of the roles") && !other_cause.contains("--for"), "{other_cause}");
+}
+
+async fn set_names_a_pause_and_a_wrong_file_or_key(demo: &Demo) {
+    says(demo, "muster pause apps -m release", "Paused").await;
+    let right = said(demo, "muster set apps/shop.yaml image.tag=v50").await;
+    assert!(
+        right.contains("olga@example.com has paused `apps` until an operator resumes it: release") && !right.contains("Warning"),
+        "{right}"
+    );
+    says(demo, "muster set apps/shp.yaml image.tag=v50", "Warning: the branch main has no file apps/shp.yaml").await;
+    says(demo, "muster set apps/shop.yaml image.tga=v50", "Warning: apps/shop.yaml: image.tga: there is no value").await;
+    says(demo, "cd /; muster set apps/shop.yaml image.tag=v50 --dry-run", "not in a Git checkout").await;
+    says(demo, "muster resume apps -m over", "Resumed").await;
+    demo.until_idle().await;
+    let why = said(demo, "muster why $(muster list --subject apps/shop.yaml:image.tga | cut -f1)").await;
+    assert!(why.contains("but there is \"tag\"; correct the key, or add --create") && !why.contains("edit_refused"), "{why}");
+}
+
+#[tokio::test]
+async fn the_command_explains_the_usual_mistakes() {
+    let world = World::empty().await;
+    let demo = Demo::start(&world).await;
+    demo.until_idle().await;
+    lists_stay_tables_at_80_columns(&demo).await;
+    says(&demo, "muster accesses --person hana@example.com", "hana@example.com\tbilling-db").await;
+    says(&demo, "muster log --person bob@example.com", "For the records about this person, use --subject").await;
+    a_doubtful_grant_gets_a_warning(&demo).await;
+    set_names_a_pause_and_a_wrong_file_or_key(&demo).await;
+}
