@@ -3,10 +3,11 @@
 use std::ops::Deref;
 
 use serde::de::{DeserializeOwned, Error};
-use serde::{Deserialize, Deserializer};
-use serde_json::Value;
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::{Value, json};
 
 use super::failure::{Failure, Kind};
+use crate::screen::Screen;
 
 #[derive(Debug, Clone)]
 pub struct Answer<T> {
@@ -21,7 +22,10 @@ impl<T: DeserializeOwned> Answer<T> {
     pub fn of(json: Value) -> Result<Self, Failure> {
         match T::deserialize(&json) {
             Ok(typed) => Ok(Self { json, typed }),
-            Err(why) => Err(Failure::new(Kind::Usage, format!("this version of muster cannot read the answer ({why})")).with(json)),
+            Err(why) => {
+                Err(Failure::new(Kind::Usage, format!("this version of muster cannot read the answer ({why}); --json prints it"))
+                    .with(json))
+            }
         }
     }
 }
@@ -30,6 +34,34 @@ impl<T> Answer<T> {
     /// The document of a list.
     pub fn array(all: &[Self]) -> Value {
         all.iter().map(|one| one.json.clone()).collect()
+    }
+}
+
+impl<T: Serialize> Answer<T> {
+    pub fn print(&self, screen: &Screen, show: impl FnOnce(&T, &Screen)) {
+        screen.answer(&self.json, |screen| show(&self.typed, screen));
+    }
+
+    /// Changes the answer, and the same members of the document.
+    pub fn update(&mut self, change: impl FnOnce(&mut T)) {
+        let before = json!(self.typed);
+        change(&mut self.typed);
+        patch(&mut self.json, &before, json!(self.typed));
+    }
+}
+
+fn patch(document: &mut Value, before: &Value, after: Value) {
+    match (document, before, after) {
+        (_, before, after) if *before == after => {}
+        (Value::Object(document), Value::Object(before), Value::Object(after)) => {
+            for (name, is) in after {
+                let was = before.get(&name).unwrap_or(&Value::Null);
+                if *was != is {
+                    patch(document.entry(name).or_insert(Value::Null), was, is);
+                }
+            }
+        }
+        (document, _, after) => *document = after,
     }
 }
 

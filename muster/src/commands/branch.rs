@@ -4,12 +4,11 @@ use clap::Args;
 use shared::answers::ops::branch::{AccessName, AdoptAnswer, Counted, DifferingAccess, DriftAnswer};
 use shared::answers::ops::{Outcome, orders};
 
-use super::operate::send::Answered;
 use super::operate::words::{counted, form, partition_option, result, sentences};
 use super::orders::{Signed, WhichPartition};
 use super::paged::{InParts, all_parts, join};
-use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
@@ -38,17 +37,17 @@ impl Place {
 pub async fn adopt(client: &Client, Adopt { place, signed }: Adopt, screen: &Screen) -> Result<(), Failure> {
     let answered = adopt_all(client, &place.order(), &signed, screen).await?;
     answered.print(screen, show_adopted);
-    adoption_verdict(&answered.answer)
+    adoption_verdict(&answered.typed)
 }
 
 /// Adopts all parts of the branch, and prints only its progress.
 ///
 /// An older server sends no `next`. It adopts as many accesses as its time allows, so the order is repeated while it makes progress.
-pub async fn adopt_all(client: &Client, order: &orders::Adopt, signed: &Signed, screen: &Screen) -> Result<Answered<AdoptAnswer>, Failure> {
+pub async fn adopt_all(client: &Client, order: &orders::Adopt, signed: &Signed, screen: &Screen) -> Result<Answer<AdoptAnswer>, Failure> {
     let mut adopted = 0;
     loop {
         let mut answered = all_parts(client, order.clone(), Some(signed), screen).await?;
-        let (more, left) = (answered.answer.adopted(), answered.answer.more.left);
+        let (more, left) = (answered.typed.adopted(), answered.typed.more.left);
         adopted += more;
         if more == 0 || left == 0 || signed.dry_run {
             answered.update(|answer| answer.after.get_or_insert_default().adopted = Some(adopted));
@@ -139,7 +138,7 @@ pub async fn drift(client: &Client, place: Place, screen: &Screen) -> Result<(),
         sentences("not read", &drift.unreadable, screen);
         sentences("no match", &drift.unmatched, screen);
     });
-    let drift = &answered.answer.drift;
+    let drift = &answered.typed.drift;
     let why = if !drift.is_whole {
         "there was not enough time to check all accesses; check single targets with --target"
     } else if drift.differing.count + drift.without_access.count > 0 {
@@ -216,7 +215,6 @@ fn all_read(unreadable: &[String], unmatched: &[String]) -> Result<(), Failure> 
 
 #[cfg(test)]
 mod tests {
-    use serde::Deserialize;
     use serde_json::json;
 
     use super::*;
@@ -228,14 +226,14 @@ mod tests {
             json!({ "outcome": "done", "after": { "adopted": 2 }, "held": 2, "unreadable": ["a", "b"], "refused": ["r"], "next": "2" }),
             json!({ "outcome": "already", "after": null, "held": 4, "unreadable": ["c"], "next": null, "newer": 1 }),
         ];
-        let parts = documents.map(|document| Answered { answer: AdoptAnswer::deserialize(&document).expect("an answer"), document });
+        let parts = documents.map(|document| Answer::<AdoptAnswer>::of(document).expect("an answer"));
         let sum = parts.into_iter().reduce(|earlier, mut part| {
-            part.update(|answer| orders::Adopt::add(answer, earlier.answer));
+            part.update(|answer| orders::Adopt::add(answer, earlier.typed));
             part
         });
         let all = json!({
             "outcome": "done", "after": { "adopted": 2 }, "held": 7, "unreadable": ["a", "b", "c"], "refused": ["r"], "next": null, "newer": 1,
         });
-        assert_eq!(sum.map(|sum| sum.document), Some(all));
+        assert_eq!(sum.map(|sum| sum.json), Some(all));
     }
 }

@@ -7,11 +7,11 @@ use shared::answers::ops::persons::ForgetAnswer;
 use shared::answers::ops::{Outcome, orders};
 
 use super::operate::agreed;
-use super::operate::send::{Answered, order};
+use super::operate::send::order;
 use super::operate::words::{counted, named_in_rules, result};
 use super::orders::Signed;
-use crate::client::Client;
 use crate::client::failure::Failure;
+use crate::client::{Answer, Client};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
@@ -31,7 +31,7 @@ pub async fn forget(client: &Client, forget: Forget, screen: &Screen) -> Result<
     if !yes && !signed.dry_run {
         agreed(&format!("this replaces the name {subject} permanently"), async || {
             let rehearsal = Signed { reason: signed.reason.clone(), dry_run: true };
-            let rows = all(client, &subject, &rehearsal, screen).await?.answer.more.rows;
+            let rows = all(client, &subject, &rehearsal, screen).await?.typed.more.rows;
             Ok(format!("Permanently replace the name {subject} in {}", records(&rows)))
         })
         .await?;
@@ -64,24 +64,24 @@ fn records(rows: &BTreeMap<String, u64>) -> String {
 
 /// One call changes as many rows as its time allows, so it is repeated until no rows are left. Returns the last answer, with the sums of
 /// all calls.
-async fn all(client: &Client, subject: &str, signed: &Signed, screen: &Screen) -> Result<Answered<ForgetAnswer>, Failure> {
+async fn all(client: &Client, subject: &str, signed: &Signed, screen: &Screen) -> Result<Answer<ForgetAnswer>, Failure> {
     let mut wanted = orders::Forget { subject_id: subject.to_owned(), after: None };
     let mut rows = BTreeMap::new();
     let mut kept = Vec::new();
     loop {
         let mut part = order(client, &wanted, signed).await?;
-        for (table, count) in &part.answer.more.rows {
+        for (table, count) in &part.typed.more.rows {
             *rows.entry(table.clone()).or_default() += count;
         }
-        kept.extend_from_slice(&part.answer.more.kept);
-        if part.answer.more.next.is_none() {
+        kept.extend_from_slice(&part.typed.more.kept);
+        if part.typed.more.next.is_none() {
             part.update(|answer| {
                 answer.more.rows = rows;
                 answer.more.kept = kept;
             });
             return Ok(part);
         }
-        wanted.after = part.answer.more.next;
+        wanted.after = part.typed.more.next;
         screen.progress(&format!("So far {}", records(&rows)));
     }
 }

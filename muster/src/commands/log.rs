@@ -11,10 +11,10 @@ use shared::answers::ops::orders;
 use shared::read::audit_log::PAGE_MAX;
 use shared::state::Action;
 
-use super::operate::send::{Answered, ask};
+use super::operate::send::ask;
 use super::operate::words::counted;
-use crate::client::Client;
 use crate::client::failure::Failure;
+use crate::client::{Answer, Client};
 use crate::moment::{past_end, past_start};
 use crate::screen::{Screen, put};
 
@@ -123,7 +123,7 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
     let mut headings = csv::headings(&COLUMNS);
     loop {
         order.limit = Some(left.min(PAGE_MAX as usize));
-        let Answered { answer: page, document } = ask(client, &order).await?;
+        let Answer { typed: page, json: document } = ask(client, &order).await?;
         let sent = Documents::deserialize(document).unwrap_or_default().records;
         left = left.saturating_sub(page.records.len());
         if wanted.csv {

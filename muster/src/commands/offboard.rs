@@ -8,13 +8,12 @@ use serde_json::{Value, json};
 use shared::answers::ops::persons::{Entry, Lockout, Mention, OffboardAnswer, Offboarded, Revoke};
 use shared::answers::ops::{Outcome, orders};
 
-use super::operate::send::Answered;
 use super::operate::words::{counted, ended_proposals, form, named_in_rules, sentences};
 use super::orders::Signed;
 use super::paged::{InParts, Retries, all_parts, join};
 use super::watch;
-use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
 use crate::moment::duration;
 use crate::screen::Screen;
 
@@ -59,9 +58,9 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
             });
             show(answer, screen);
         });
-        return verdict(obstacles(&ordered.answer.more), &format!("Muster cannot remove {subject} everywhere"));
+        return verdict(obstacles(&ordered.typed.more), &format!("Muster cannot remove {subject} everywhere"));
     }
-    let OffboardAnswer { outcome, more: ordered, .. } = ordered.answer;
+    let OffboardAnswer { outcome, more: ordered, .. } = ordered.typed;
     let ended = wait(client, &ordered.requests, timeout, screen).await?;
     let mut confirmed = order(client, &subject, &Signed { dry_run: true, ..signed }, screen).await?;
     confirmed.update(|answer| {
@@ -70,7 +69,7 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
         answer.more.ended = Some(ended);
         answer.more.ended_proposals = ordered.ended_proposals;
     });
-    let left = &confirmed.answer.more;
+    let left = &confirmed.typed.more;
     let mut counts = vec![(left.entries.len(), "entry", "on the branch"), (left.requests.len(), "access", "not revoked")];
     counts.extend(obstacles(left));
     let done = verdict(counts, &format!("{subject} may still have access"));
@@ -109,7 +108,7 @@ async fn wait(client: &Client, revokes: &[Revoke], timeout: Option<Duration>, sc
 }
 
 /// Each pass goes through all partitions, so one that cannot be read does not delay the revokes in the others.
-async fn order(client: &Client, subject: &str, signed: &Signed, screen: &Screen) -> Result<Answered<OffboardAnswer>, Failure> {
+async fn order(client: &Client, subject: &str, signed: &Signed, screen: &Screen) -> Result<Answer<OffboardAnswer>, Failure> {
     let mut earlier = None;
     let mut retries = Retries::new(true);
     loop {
@@ -117,13 +116,13 @@ async fn order(client: &Client, subject: &str, signed: &Signed, screen: &Screen)
         if let Some(earlier) = earlier.take() {
             sum.update(|answer| orders::Offboard::add(answer, earlier));
         }
-        match sum.answer.more.transient.first() {
+        match sum.typed.more.transient.first() {
             Some(why) if retries.pause(why, screen).await => {}
             _ => return Ok(sum),
         }
-        sum.answer.more.refused.clear();
-        sum.answer.more.transient.clear();
-        earlier = Some(sum.answer);
+        sum.typed.more.refused.clear();
+        sum.typed.more.transient.clear();
+        earlier = Some(sum.typed);
     }
 }
 

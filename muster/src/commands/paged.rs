@@ -8,10 +8,10 @@ use serde::Deserialize;
 use shared::answers::ops::Refusal;
 use shared::answers::ops::orders::Order;
 
-use super::operate::send::{Answered, send};
+use super::operate::send::send;
 use super::orders::Signed;
-use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
 use crate::screen::Screen;
 
 /// The pauses before the tries that follow a failure, in milliseconds. They outlast the restart of a server.
@@ -72,7 +72,7 @@ pub async fn all_parts<O: InParts>(
     mut order: O,
     signed: Option<&Signed>,
     screen: &Screen,
-) -> Result<Answered<O::Answer>, Failure> {
+) -> Result<Answer<O::Answer>, Failure> {
     let mut earlier = None;
     let mut retries = Retries::new(false);
     loop {
@@ -84,20 +84,20 @@ pub async fn all_parts<O: InParts>(
             }
         };
         retries.has_reached = true;
-        let has_stored = O::has_stored(&sum.answer);
+        let has_stored = O::has_stored(&sum.typed);
         if let Some(earlier) = earlier.take() {
             sum.update(|answer| O::add(answer, earlier));
         }
-        let Some(next) = O::next(&sum.answer).cloned() else { return Ok(sum) };
+        let Some(next) = O::next(&sum.typed).cloned() else { return Ok(sum) };
         let why = "the server does not get further in the branch";
         if has_stored || order.after().as_ref() != Some(&next) {
             retries.made = 0;
         } else if !retries.pause(why, screen).await {
-            return Err(Failure::new(Kind::No, format!("the command did not finish: {why}; run it again")).with(sum.document));
+            return Err(Failure::new(Kind::No, format!("the command did not finish: {why}; run it again")).with(sum.json));
         }
         *order.after() = Some(next);
-        screen.progress(&O::progress(&sum.answer));
-        earlier = Some(sum.answer);
+        screen.progress(&O::progress(&sum.typed));
+        earlier = Some(sum.typed);
     }
 }
 

@@ -40,14 +40,14 @@ async fn trial(client: &Client, partition: String, yes: bool, screen: &Screen) -
     let mut wanted = orders::Trial { partition, part: None };
     if !yes {
         agreed("this writes to scratch branches on the forge", async || {
-            let scratch = order(client, &wanted, &signed(true)).await?.answer.after.unwrap_or_default();
+            let scratch = order(client, &wanted, &signed(true)).await?.typed.after.unwrap_or_default();
             Ok(format!("Make, merge and delete branches {} in {}, which can start its pipelines", scratch.branches, scratch.project))
         })
         .await?;
     }
     let mut checks = Vec::new();
     loop {
-        let part = order(client, &wanted, &signed(false)).await?.answer.more;
+        let part = order(client, &wanted, &signed(false)).await?.typed.more;
         checks.extend(part.checks);
         wanted.part = part.next;
         if wanted.part.is_none() {

@@ -5,16 +5,16 @@ use shared::answers::ops::orders;
 use shared::read::doctor::Check;
 
 use super::Done;
-use super::send::{Answered, ask, order};
+use super::send::{ask, order};
 use super::words::{counted, form, quoted, sentences};
-use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
 use crate::commands::branch::{show_differing, show_unrecorded};
 use crate::commands::orders::{Audit, Signed};
 use crate::screen::Screen;
 
 /// Runs the checks, and prints nothing.
-pub async fn examine(client: &Client) -> Result<Answered<DoctorAnswer>, Failure> {
+pub async fn examine(client: &Client) -> Result<Answer<DoctorAnswer>, Failure> {
     ask(client, &orders::Doctor {}).await
 }
 
@@ -23,7 +23,7 @@ pub async fn doctor(client: &Client, screen: &Screen) -> Done {
     answered.print(screen, |answer, screen| {
         if screen.is_terminal() { show_problems(&answer.doctor, screen) } else { list_checks(&answer.doctor.checks, screen) }
     });
-    let found = &answered.answer.doctor;
+    let found = &answered.typed.doctor;
     if found.healthy {
         return Ok(());
     }
@@ -70,7 +70,7 @@ pub async fn audit(client: &Client, Audit { newest, after, before_batch, dry_run
     let signed = Signed { reason: "audit by an operator".to_owned(), dry_run };
     let answered = order(client, &orders::Audit { newest, after, before_batch }, &signed).await?;
     answered.print(screen, |report, screen| show_audit(report, dry_run, screen));
-    let AuditReport { breaches, accesses, .. } = &answered.answer;
+    let AuditReport { breaches, accesses, .. } = &answered.typed;
     let why = if !breaches.is_empty() {
         "invariants are broken; docs/RUNBOOK.md says what to do"
     } else if !accesses.differing.is_empty() || !accesses.without_access.is_empty() {

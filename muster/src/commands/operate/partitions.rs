@@ -7,11 +7,11 @@ use serde_json::{Map, Value};
 use shared::answers::ops::orders;
 use shared::answers::ops::partitions::{Advice, PartitionView, SetPartitionAnswer};
 
-use super::send::{Answered, ask, order};
+use super::send::{ask, order};
 use super::words::{counted, form, result, sentences};
 use super::{Done, settings};
-use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
 use crate::commands::options;
 use crate::commands::orders::{Partition, SetPartition, Signed, SplitPartition};
 use crate::screen::Screen;
@@ -59,7 +59,7 @@ fn show_list(partitions: &[PartitionView], screen: &Screen) {
 }
 
 /// Creates or changes a partition, and prints nothing.
-pub async fn set_partition(client: &Client, wish: &orders::SetPartition, signed: &Signed) -> Result<Answered<SetPartitionAnswer>, Failure> {
+pub async fn set_partition(client: &Client, wish: &orders::SetPartition, signed: &Signed) -> Result<Answer<SetPartitionAnswer>, Failure> {
     order(client, wish, signed).await.map_err(|failure| options::named(&failure, options::OF_PARTITION))
 }
 

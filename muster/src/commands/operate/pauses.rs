@@ -46,7 +46,7 @@ async fn pause_one(client: &Client, pause: &orders::Pause, signed: &Signed, scre
         };
         screen.say(&(result + &next));
     });
-    Ok(answered.answer.outcome)
+    Ok(answered.typed.outcome)
 }
 
 async fn pause_all(client: &Client, pause: &orders::PauseAll, signed: &Signed, screen: &Screen) -> Result<Outcome, Failure> {
@@ -61,7 +61,7 @@ async fn pause_all(client: &Client, pause: &orders::PauseAll, signed: &Signed, s
             "All partitions are already paused.".to_owned(),
         ));
     });
-    Ok(answered.answer.outcome)
+    Ok(answered.typed.outcome)
 }
 
 /// ` until 2027-01-31 18:00 UTC, except for revokes`

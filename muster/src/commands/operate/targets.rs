@@ -23,11 +23,11 @@ async fn list(client: &Client, partition: Option<String>, screen: &Screen) -> Do
     let mut targets = Vec::new();
     let mut last = loop {
         let page = ask(client, &wanted).await?;
-        targets.extend_from_slice(&page.answer.targets);
-        if page.answer.next_after.is_none() {
+        targets.extend_from_slice(&page.typed.targets);
+        if page.typed.next_after.is_none() {
             break page;
         }
-        wanted.after = page.answer.next_after;
+        wanted.after = page.typed.next_after;
     };
     last.update(|list| list.targets = targets);
     last.print(screen, |list, screen| {

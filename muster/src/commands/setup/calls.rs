@@ -22,7 +22,7 @@ fn signed() -> Signed {
 }
 
 pub async fn default_partition(client: &Client) -> Result<Option<PartitionView>, Failure> {
-    Ok(ask(client, &ListPartitions {}).await?.answer.partitions.into_iter().find(|one| one.partition == PARTITION))
+    Ok(ask(client, &ListPartitions {}).await?.typed.partitions.into_iter().find(|one| one.partition == PARTITION))
 }
 
 /// It also removes the settings that an earlier plan has set, and this one lacks.
@@ -46,7 +46,7 @@ pub async fn apply(client: &Client, plan: &Plan) -> Result<(), Failure> {
 
 pub async fn adopt(client: &Client, screen: &Screen) -> Result<(), Failure> {
     let order = Adopt { partition: Some(PARTITION.to_owned()), ..Adopt::default() };
-    let answer = adopt_all(client, &order, &signed(), screen).await?.answer;
+    let answer = adopt_all(client, &order, &signed(), screen).await?.typed;
     screen.say(&format!("Recorded {} of the branch.", counted(answer.adopted() + answer.more.held, "access")));
     show_unadopted(&answer, screen);
     adoption_verdict(&answer)
@@ -54,12 +54,12 @@ pub async fn adopt(client: &Client, screen: &Screen) -> Result<(), Failure> {
 
 /// A target for an example.
 pub async fn first_target(client: &Client) -> Result<Option<String>, Failure> {
-    let targets = ask(client, &ListTargets::default()).await?.answer.targets;
+    let targets = ask(client, &ListTargets::default()).await?.typed.targets;
     Ok(targets.into_iter().map(|one| one.target_key).find(|name| name != PARTITION))
 }
 
 pub async fn examine(client: &Client, screen: &Screen) -> Result<(), Failure> {
-    let found = checks::examine(client).await?.answer.doctor;
+    let found = checks::examine(client).await?.typed.doctor;
     checks::show_problems(&found, screen);
     if found.healthy {
         return Ok(());
