@@ -23,11 +23,9 @@ enum Words {
 pub fn widths(headings: &[&str], rows: &[Vec<String>], available: usize) -> Option<Vec<usize>> {
     let (_, others) = headings.split_last()?;
     let fitted = |headings, words| narrowed(headings, rows, available, words);
-    let mut widths = fitted(headings, Words::Whole);
-    if rows.iter().filter_map(|row| row.get(others.len())).any(|last| width(last) > COMFORTABLE) {
-        widths = widths.or_else(|| fitted(others, Words::Whole));
-    }
-    widths.or_else(|| fitted(headings, Words::Shortened)).or_else(|| fitted(others, Words::Shortened))
+    let is_last_long = rows.iter().filter_map(|row| row.get(others.len())).any(|last| width(last) > NARROWEST);
+    let second_best = || if is_last_long { fitted(others, Words::Whole) } else { fitted(headings, Words::Shortened) };
+    fitted(headings, Words::Whole).or_else(second_best).or_else(|| fitted(others, Words::Shortened))
 }
 
 fn narrowed(headings: &[&str], rows: &[Vec<String>], available: usize, words: Words) -> Option<Vec<usize>> {

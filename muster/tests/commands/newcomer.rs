@@ -23,6 +23,7 @@ async fn lists_stay_tables_at_80_columns(demo: &Demo) {
         let text = on_terminal(demo, &format!("stty cols 80 rows 24; muster {list}")).await.out;
         let is_table = text.starts_with(headings) && text.matches(headings).count() == 1;
         assert!(is_table && text.lines().all(|line| line.chars().count() <= 80), "{text}");
+        assert!(!text.contains('…'), "no name is shortened: {text}");
     }
 }
 
