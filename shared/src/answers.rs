@@ -16,15 +16,17 @@ pub mod problems;
 pub mod proposals;
 pub mod requests;
 pub mod values;
+mod why;
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use crate::freeze::Frozen;
 use crate::ids::BatchId;
 use crate::read::forge::Budget;
 use crate::read::view::{MergeRequestView, truth};
 use crate::state::BatchStatus;
+use crate::transactions::pause::reports_fault;
+pub use why::{PendingEffect, Why, WhyAbout, WhyAnswer, WhyFacts, WhyQuestion};
 
 /// Answer of `GET /status`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -119,6 +121,10 @@ pub struct Paused {
 impl Paused {
     /// The value of `by` for a caller who may not read the reason in the status.
     pub const UNNAMED: &str = "an operator";
+
+    pub fn reports_fault(&self) -> bool {
+        reports_fault(&self.by, &self.reason)
+    }
 }
 
 /// Intended effects that are not performed yet.
@@ -175,9 +181,15 @@ impl Waits {
         Self { code: name.to_owned(), reason, about_s, ..Self::default() }
     }
 
+    /// The reason for a fault is for operators: it names commits, pipelines and batches of other callers.
     #[must_use]
     pub fn with_pause(self, pause: &Paused) -> Self {
-        Self { paused_by: Some(pause.by.clone()), pause_reason: Some(pause.reason.clone()), paused_until: pause.until.clone(), ..self }
+        let paused = Self { paused_until: pause.until.clone(), ..self };
+        if pause.reports_fault() {
+            let reason = "it has found a fault, which an operator must check".to_owned();
+            return Self { paused_by: Some("Muster".to_owned()), pause_reason: Some(reason), ..paused };
+        }
+        Self { paused_by: Some(pause.by.clone()), pause_reason: Some(pause.reason.clone()), ..paused }
     }
 }
 
@@ -197,59 +209,9 @@ impl FailedJob {
     }
 }
 
-/// Input of the action `why`.
-#[derive(Debug, Serialize)]
-#[serde(tag = "action", rename = "why")]
-pub struct WhyQuestion {
-    #[serde(flatten)]
-    pub about: WhyAbout,
-}
-
-#[derive(Debug, Serialize)]
-pub enum WhyAbout {
-    #[serde(rename = "operation_id")]
-    Request(String),
-    #[serde(rename = "batch_id")]
-    Batch(String),
-}
-
-/// Answer of the action `why`.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct WhyAnswer {
-    pub why: Why,
-}
-
-/// Tells an operator why a request or a batch is in its state.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct Why {
-    pub status: String,
-    /// Stable name of the reason.
-    pub code: String,
-    /// The holder: a batch, the forge, an operator, the next round or the sweep; `null` if it has ended.
-    pub holder: Value,
-    pub since: Option<String>,
-    pub reason: String,
-    pub next: String,
-    /// The remaining effects on the forge, the next one first.
-    pub pending: Vec<PendingEffect>,
-    /// The changes of a request in words, one line for each file.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub changes: Vec<String>,
-}
-
-/// An intended effect that is not performed yet, or was given up.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct PendingEffect {
-    pub kind: String,
-    pub due_at: String,
-    pub attempts: u64,
-    pub last_error: Option<String>,
-    pub given_up_at: Option<String>,
-}
-
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 

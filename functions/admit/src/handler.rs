@@ -17,6 +17,7 @@ mod holds;
 pub mod identity;
 mod lambda;
 mod me;
+mod offboarded;
 mod offers;
 mod outcomes;
 pub mod page;

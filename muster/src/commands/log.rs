@@ -11,10 +11,10 @@ use shared::answers::ops::orders;
 use shared::read::audit_log::PAGE_MAX;
 use shared::state::Action;
 
-use super::operate::send::{Answered, ask};
+use super::operate::send::ask;
 use super::operate::words::counted;
-use crate::client::Client;
 use crate::client::failure::Failure;
+use crate::client::{Answer, Client};
 use crate::moment::{past_end, past_start};
 use crate::screen::{Screen, put};
 
@@ -44,8 +44,11 @@ pub struct Log {
     #[arg(long, value_name = "WHEN", value_parser = past_end)]
     until: Option<String>,
     /// Only what this person or caller did
-    #[arg(long, visible_alias = "person", value_name = "NAME")]
+    #[arg(long, value_name = "NAME")]
     actor: Option<String>,
+    /// The released spelling of --actor. In other lists, --person means the subject
+    #[arg(long, hide = true, conflicts_with = "actor")]
+    person: Option<String>,
     /// Only records about the accesses of this person
     #[arg(long)]
     subject: Option<String>,
@@ -90,6 +93,9 @@ struct Documents {
 }
 
 pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Failure> {
+    if let Some(name) = &wanted.person {
+        screen.progress(&format!("This lists what {name} did, as --actor does. For the records about this person, use --subject."));
+    }
     let operation_id = match &wanted.request {
         Some(typed) => Some(super::ids::whole_id(client, typed).await?),
         None => None,
@@ -101,7 +107,7 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
     let mut order = orders::Log {
         since: wanted.since,
         until: wanted.until,
-        by_actor: wanted.actor,
+        by_actor: wanted.actor.or(wanted.person),
         subject_id: wanted.subject,
         target_key: wanted.target,
         of_action,
@@ -117,7 +123,7 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
     let mut headings = csv::headings(&COLUMNS);
     loop {
         order.limit = Some(left.min(PAGE_MAX as usize));
-        let Answered { answer: page, document } = ask(client, &order).await?;
+        let Answer { typed: page, json: document } = ask(client, &order).await?;
         let sent = Documents::deserialize(document).unwrap_or_default().records;
         left = left.saturating_sub(page.records.len());
         if wanted.csv {

@@ -74,7 +74,7 @@ pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> R
         plan.values.iter().for_each(|value| screen.progress(&wording::changed_value(value)));
         agreed("this rolls back", async || Ok("Roll back, and hold these keys against jobs".to_owned())).await?;
     }
-    options.send_by(client, &body, &asked, screen).await?;
+    options.send(client, &body, &asked, &[], screen).await?;
     screen.say("The hold stops other changes of these keys. End it: muster release FILE");
     Ok(())
 }
