@@ -13,8 +13,11 @@ inputs:
   sequence:
     description: Number of this build. An older build never replaces its values
     default: ${{ github.run_number }}
+  until:
+    description: "What the job waits for: `merged`, or `applied` by the check that the partition names"
+    default: merged
   timeout:
-    description: How long the job waits for the merge
+    description: How long the job waits
     default: 30m
   token:
     description: "A token of Muster. Without one, the job signs in with GitHub's token, and needs the permission `id-token: write`"
@@ -32,6 +35,7 @@ runs:
         INPUT_FILE: ${{ inputs.file }}
         INPUT_VALUES: ${{ inputs.values }}
         INPUT_SEQUENCE: ${{ inputs.sequence }}
+        INPUT_UNTIL: ${{ inputs.until }}
         INPUT_TIMEOUT: ${{ inputs.timeout }}
         INPUT_TOKEN: ${{ inputs.token }}
         INPUT_SHA256: ${{ inputs.sha256 }}
@@ -52,6 +56,11 @@ runs:
         [[ -n $INPUT_FILE$INPUT_VALUES ]] || exit 0
 
         [[ -z $INPUT_TOKEN ]] || export MUSTER_TOKEN=$INPUT_TOKEN
+        case $INPUT_UNTIL in
+          merged) waiting=(--wait) ;;
+          applied) waiting=(--wait --applied) ;;
+          *) echo "The input until must be merged or applied." >&2; exit 2 ;;
+        esac
         operands=()
         while read -r line; do [[ -z $line ]] || operands+=("$line"); done <<<"$INPUT_FILE"$'\n'"$INPUT_VALUES"
-        ./muster set --sequence "$INPUT_SEQUENCE" --wait --timeout "$INPUT_TIMEOUT" -- "${operands[@]}"
+        ./muster set --sequence "$INPUT_SEQUENCE" "${waiting[@]}" --timeout "$INPUT_TIMEOUT" -- "${operands[@]}"

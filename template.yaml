@@ -190,7 +190,7 @@ Parameters:
       function notify.
   NotifyEvents:
     Type: String
-    Default: request.merged,request.rejected,request.failed,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending
+    Default: request.merged,request.rejected,request.failed,request.apply_failed,request.apply_not_confirmed,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending
     Description: Event types to send, separated by commas. docs/reference/EVENTS.md lists them. Only with NotifyForm.
   PublicUrl:
     Type: String

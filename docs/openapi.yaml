@@ -813,6 +813,13 @@ paths:
                   type: [array, string, "null"]
                   maxItems: 30
                   items: { type: string, minLength: 1 }
+                apply_checks:
+                  description: >-
+                    For `set_partition`: the checks on the target branch that apply its files, each as `PATHS=CHECK`, such as
+                    `apps/{app}/**=argocd/{app}`. Null removes all.
+                  type: [array, string, "null"]
+                  maxItems: 50
+                  items: { type: string, minLength: 3 }
                 freeze_windows:
                   description: >-
                     For `set_partition`: the parts of each week in which rounds claim only revokes, such as `Fri 16:00-Mon 08:00`,
@@ -1728,6 +1735,18 @@ components:
                 Only of a WAITING request, and up to 1,000. Its position among the waiting requests of the partition, by age and
                 priority: 1 is the next. A round can differ from this order, for example because callers take turns.
               type: integer
+        apply:
+          description: Whether a MERGED request has taken effect. Not in lists. Omitted if no check of its partition applies its files.
+          type: object
+          required: [status, check, url, commit, since]
+          properties:
+            status:
+              description: APPLIED and REPLACED are final. REPLACED means that the applied commit did not have its change any more.
+              enum: [PENDING, APPLIED, FAILED, NOT_CONFIRMED, REPLACED]
+            check: { type: string, description: "The check that has decided, or that is awaited." }
+            url: { $ref: "#/components/schemas/TextOrNull" }
+            commit: { $ref: "#/components/schemas/TextOrNull" }
+            since: { $ref: "#/components/schemas/Time" }
         failed_job:
           description: The job that failed when the request was tried alone. Not in lists. Omitted if the forge named no job.
           type: object
@@ -1883,6 +1902,16 @@ components:
                   oldest_waiting_age_s: { type: [integer, "null"] }
                   failed: { type: integer, description: Muster tries these again by itself. }
                   oldest_failed_age_s: { type: [integer, "null"] }
+              not_applied:
+                description: The merged requests that wait for a check that applies them. Omitted if there is none.
+                type: object
+                required: [pending, failed, not_confirmed, overdue_revokes, oldest_age_s]
+                properties:
+                  pending: { type: integer }
+                  failed: { type: integer }
+                  not_confirmed: { type: integer }
+                  overdue_revokes: { type: integer, description: The revokes among them that were merged more than `apply_limit_s` ago. }
+                  oldest_age_s: { type: integer }
               active_batch:
                 anyOf:
                   - type: object

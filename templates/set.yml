@@ -10,8 +10,12 @@ spec:
     sequence:
       description: Number of this build. An older build never replaces its values
       default: $CI_PIPELINE_IID
+    until:
+      description: What the job waits for. `applied` needs a partition that names the check which applies the files
+      options: [merged, applied]
+      default: merged
     timeout:
-      description: How long the job waits for the merge
+      description: How long the job waits
       default: 30m
     sha256:
       description: The checksum that the command must have. Without one, the server's checksum counts
@@ -40,6 +44,7 @@ spec:
     INPUT_FILE: $[[ inputs.file ]]
     INPUT_VALUES: $[[ inputs.values ]]
     INPUT_SEQUENCE: $[[ inputs.sequence ]]
+    INPUT_UNTIL: $[[ inputs.until ]]
     INPUT_TIMEOUT: $[[ inputs.timeout ]]
     INPUT_SHA256: $[[ inputs.sha256 ]]
   script:
@@ -53,5 +58,7 @@ spec:
       printf '%s\n' "$INPUT_FILE" "$INPUT_VALUES" >operands
       set --
       while read -r line; do [ -z "$line" ] || set -- "$@" "$line"; done <operands
+      set -- -- "$@"
+      [ "$INPUT_UNTIL" = merged ] || set -- --applied "$@"
       export MUSTER_TOKEN="${MUSTER_TOKEN:-$MUSTER_ID_TOKEN}"
-      ./muster set --sequence "$INPUT_SEQUENCE" --wait --timeout "$INPUT_TIMEOUT" -- "$@"
+      ./muster set --sequence "$INPUT_SEQUENCE" --wait --timeout "$INPUT_TIMEOUT" "$@"

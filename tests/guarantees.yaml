@@ -392,6 +392,18 @@
       by: [admit, succeed, fail, withdraw, recover, reconcile_late_merge]
       tests: ["changes::a_change_updates_the_role_and_expiry_in_an_entry", "changes::a_change_with_a_failed_pipeline_keeps_the_old_entry", "changes::states::a_change_in_a_failed_batch_does_not_alter_the_access", "changes::overtaken::a_revoke_after_a_batched_change_removes_the_access"]
       mutants: [S-change-active, S-change-holder, S-change-version, S-change-ends-whole, S-change-renews-older, S-overtake-unclaimed, S-overtake-version, S-overtake-batched, R-change-prolonging, R-change-behind]
+- about: "Applied, not only merged"
+  rows:
+    - says: "A request is applied only if its checks have passed on a commit that has its change."
+      how: "a round stores its files before the commit; the sweep compares them with the commit of a later success"
+      by: [expect_apply, record_apply]
+      tests: ["apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application", "apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied", "apply::guards::a_request_counts_only_after_its_merge_and_only_its_present_batch_stores_its_files"]
+      mutants: [S-apply-in-batch, S-apply-own-batch, S-apply-merged, R-apply-skipped, R-apply-replaced]
+    - says: "Each result of a check is stored and announced once, and a late revoke raises an alarm."
+      how: "the write is guarded by the version of the row; the alarm needs only the database's clock"
+      by: [record_apply]
+      tests: ["apply::guards::a_result_that_arrives_after_the_read_stays", "apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it", "apply::values::a_broken_job_costs_few_calls_however_often_muster_sweeps"]
+      mutants: [S-apply-version, S-apply-delete-version, S-apply-overdue-revoke, R-apply-pause]
 - about: "The order of values"
   rows:
     - says: "An older change never replaces a later value."

@@ -4201,6 +4201,69 @@
   replacement: "!replaced.is_empty()"
   killers: [values::returning::a_value_that_is_replaced_while_a_round_is_prepared_can_still_return]
 
+- id: S-apply-in-batch
+  what: "only a member of an active batch gets its files"
+  statement: expect_apply.store_batched_members
+  text: "request.status = 2 AND "
+  replacement: ""
+  killers: [apply::guards::a_request_counts_only_after_its_merge_and_only_its_present_batch_stores_its_files]
+
+- id: S-apply-own-batch
+  what: "only the present batch of a request stores its files"
+  statement: expect_apply.store_batched_members
+  text: "request.batch_id = ?"
+  replacement: "(request.batch_id = ? OR TRUE)"
+  killers: [apply::guards::a_request_counts_only_after_its_merge_and_only_its_present_batch_stores_its_files]
+
+- id: S-apply-merged
+  what: "only a merged request has a state of its checks"
+  statement: apply.read_of_requests
+  text: " WHERE request.status = 3"
+  replacement: ""
+  killers: [apply::guards::a_request_counts_only_after_its_merge_and_only_its_present_batch_stores_its_files]
+
+- id: S-apply-version
+  what: "a result is stored only on the row that the look has read"
+  statement: record_apply.move_read_state
+  text: "AND version = ?"
+  replacement: "AND (version = ? OR TRUE)"
+  killers: [apply::guards::a_result_that_arrives_after_the_read_stays]
+
+- id: S-apply-delete-version
+  what: "only the row that the look has read is deleted"
+  statement: record_apply.delete_read_state
+  text: "AND version = ?"
+  replacement: "AND (version = ? OR TRUE)"
+  killers: [apply::guards::a_result_that_arrives_after_the_read_stays]
+
+- id: S-apply-overdue-revoke
+  what: "a revoke raises its alarm only after the time limit"
+  statement: apply.count_open
+  text: "INTERVAL settings.apply_limit_s SECOND"
+  replacement: "INTERVAL 0 SECOND"
+  killers: [apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
+
+- id: R-apply-skipped
+  what: "only a success applies a request"
+  file: shared/src/decide/apply/mod.rs
+  text: "check.result == CheckResult::Passed"
+  replacement: "check.result <= CheckResult::NotRun"
+  killers: [apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application]
+
+- id: R-apply-replaced
+  what: "a later success applies only what its commit still has"
+  file: shared/src/decide/apply/mod.rs
+  text: "file.is_in(there)"
+  replacement: "file.is_in(there) || true"
+  killers: [apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied]
+
+- id: R-apply-pause
+  what: "the calls of a look cause a pause"
+  file: crates/pipeline/src/apply/schedule.rs
+  text: "last.pause_s.max(least)"
+  replacement: "least"
+  killers: [apply::values::a_broken_job_costs_few_calls_however_often_muster_sweeps]
+
 - id: S-restore-read-head
   what: "a slow check does not replace a later checked head"
   statement: note_checked_head.replace_read_head

@@ -64,6 +64,11 @@ GRANT INSERT, UPDATE ON muster.forge_circuit TO 'muster_claim_round'@'%', 'muste
 -- A round sends a replaced value again if its replacement does not land.
 GRANT INSERT, DELETE ON muster.place_mark TO 'muster_claim_round'@'%';
 
+-- A round stores the files that a check applies. sweep stores the results of these checks.
+GRANT INSERT, UPDATE ON muster.apply_state TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT DELETE ON muster.apply_state TO 'muster_sweep'@'%';
+GRANT INSERT, UPDATE ON muster.apply_look TO 'muster_sweep'@'%';
+
 -- Only claim-round creates batches.
 GRANT INSERT ON muster.merge_batch TO 'muster_claim_round'@'%';
 GRANT INSERT ON muster.merge_batch_member TO 'muster_claim_round'@'%';

@@ -140,7 +140,7 @@ impl Page {
 /// Users do not sign in to this page, so wrong credentials are answered as a refusal.
 fn failed(failure: &Failure) -> Response<Body> {
     let status = match failure.kind() {
-        Kind::No | Kind::Late | Kind::Held => StatusCode::CONFLICT,
+        Kind::No | Kind::Late | Kind::Held | Kind::NotApplied => StatusCode::CONFLICT,
         Kind::Usage => StatusCode::BAD_REQUEST,
         Kind::SignIn => StatusCode::FORBIDDEN,
         Kind::NotFound => StatusCode::NOT_FOUND,

@@ -5,6 +5,7 @@
 
 pub mod accesses;
 pub mod admissions;
+pub mod apply;
 pub mod batches;
 pub mod caller;
 pub mod holds;
@@ -47,6 +48,9 @@ pub struct PartitionStatus {
     pub oldest_waiting_age_s: Option<u64>,
     #[serde(default)]
     pub revokes: Revokes,
+    /// `None`: no merged request waits for a check.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub not_applied: Option<apply::NotApplied>,
     pub active_batch: Option<ActiveBatch>,
     /// `None` while rounds may run.
     pub paused: Option<Paused>,

@@ -332,6 +332,8 @@ pub const INVARIANTS: &[Invariant] = &[
                  WHERE (b.id IS NULL OR o.operation_id IS NULL) /*window m.operation_id*/ \
               UNION ALL SELECT CONCAT('request_path ', p.operation_id) FROM request_path p \
                  LEFT JOIN operation o ON o.operation_id = p.operation_id WHERE o.operation_id IS NULL /*window p.operation_id*/ \
+              UNION ALL SELECT CONCAT('apply_state ', a.operation_id) FROM apply_state a \
+                 LEFT JOIN operation o ON o.operation_id = a.operation_id WHERE o.operation_id IS NULL /*window a.operation_id*/ \
               UNION ALL SELECT CONCAT('outbox ', e.dedup_key) FROM outbox e \
                  LEFT JOIN merge_batch b ON b.id = e.batch_id LEFT JOIN operation o ON o.operation_id = e.operation_id \
                  WHERE (e.batch_id IS NOT NULL AND b.id IS NULL) OR (e.operation_id IS NOT NULL AND o.operation_id IS NULL)",

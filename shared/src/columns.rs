@@ -7,7 +7,8 @@ use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal, Prop
 use crate::moment::Moment;
 use crate::outbox::LeaseToken;
 use crate::state::{
-    AccessStatus, Action, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus, Trigger,
+    AccessStatus, Action, ApplyStatus, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus,
+    Trigger,
 };
 
 macro_rules! columns {
@@ -58,6 +59,7 @@ columns! {
     OwnerVerdict: |value| Self::from_code(read(value)?).ok(),
     AccessStatus: |value| Self::from_code(read(value)?).ok(),
     BatchStatus: |value| Self::from_code(read(value)?).ok(),
+    ApplyStatus: |value| Self::from_code(read(value)?).ok(),
     FailCause: |value| Self::from_code(read(value)?).ok(),
     ForgeState: |value| Self::from_code(read(value)?).ok(),
     MemberOutcome: |value| Self::from_code(read(value)?).ok(),

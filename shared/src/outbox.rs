@@ -2,11 +2,12 @@
 
 use serde_json::{Value, json};
 
+use crate::decide::apply::Verdict;
 use crate::error::StoreError;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, ProposalId, SubjectId};
 use crate::packet;
 use crate::request::Request;
-use crate::state::{Action, BatchStatus, OperationStatus};
+use crate::state::{Action, ApplyStatus, BatchStatus, OperationStatus};
 use crate::tx::{Statement, Tx};
 
 /// A branch is kept for five minutes longer than the longest time-out of a function. Until its deletion, the branch stops a frozen runner
@@ -135,6 +136,21 @@ impl Effect {
         let mut event = Self::publish_request("request.superseded", request);
         event.payload["superseded_by"] = json!(by);
         event
+    }
+
+    /// The event of a merged request whose checks have a new result. The version of `request` is that of its row in `apply_state`.
+    pub fn publish_apply(request: &PublishedRequest<'_>, verdict: &Verdict) -> Option<Self> {
+        let mut event = match verdict.status {
+            ApplyStatus::Pending => return None,
+            ApplyStatus::Applied => Self::publish_request("request.applied", request),
+            ApplyStatus::Failed => Self::publish_request("request.apply_failed", request),
+            ApplyStatus::NotConfirmed => Self::publish_request("request.apply_not_confirmed", request),
+            ApplyStatus::Replaced => Self::publish_request("request.apply_replaced", request),
+        };
+        event.payload["check"] = json!(verdict.check);
+        event.payload["check_url"] = json!(verdict.url);
+        event.payload["check_commit"] = json!(verdict.commit);
+        Some(event)
     }
 
     /// Domain event `request.break_glass`.

@@ -4,7 +4,7 @@
 
 use crate::decide::settlement::Overdue;
 use crate::state::{
-    AccessStatus, Action, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus,
+    AccessStatus, Action, ApplyStatus, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus,
 };
 
 /// A constant text of these parts, with each name of [`NAMES`] replaced. An unknown name does not compile.
@@ -70,6 +70,7 @@ pub const NAMES: &[(&str, &str)] = names! {
     AccessStatus: Applying | Active | Revoking | Rejected | Failed | Closed | Changing,
     OperationStatus: Waiting | InBatch | Merged | Rejected | Failed | Withdrawn | Closed,
     BatchStatus: Running | Succeeded | Failed | Blocked,
+    ApplyStatus: Pending | Applied | Failed | NotConfirmed | Replaced,
     MemberOutcome: Merged | Requeued | Rejected | Failed | Withdrawn | Expelled,
     FailCause: Content | Infrastructure | Rejected,
     Overdue: NotStarted | NoProgress | Total,

@@ -143,6 +143,23 @@ impl BatchStatus {
 }
 
 states!(
+    /// Whether a MERGED request has taken effect. APPLIED and REPLACED are final. REPLACED: the applied commit lacked its change.
+    ApplyStatus {
+        Pending = 1 "PENDING",
+        Applied = 2 "APPLIED",
+        Failed = 3 "FAILED",
+        NotConfirmed = 4 "NOT_CONFIRMED",
+        Replaced = 5 "REPLACED",
+    }
+);
+
+impl ApplyStatus {
+    pub const fn is_final(self) -> bool {
+        matches!(self, Self::Applied | Self::Replaced)
+    }
+}
+
+states!(
     /// What a request asks for. A change sets values in files, and has no access.
     Action {
         Grant = 1 "grant",

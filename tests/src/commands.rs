@@ -3,17 +3,20 @@
 //! A struct update changes single fields: `Admit { key: key("k"), ..admit(grant("alice", "db")) }`.
 
 use serde_json::{Value, json};
+use shared::decide::apply::{Expected, ExpectedFile, Verdict};
 use shared::decide::job_output::Findings;
 use shared::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal, RequestKey, SubjectId, TargetKey};
 use shared::request::Request;
-use shared::state::{FailCause, Trigger};
+use shared::state::{ApplyStatus, FailCause, Trigger};
 use shared::transactions::admit::{self, AdmitOutcome, Member};
 use shared::transactions::begin_fail::BeginFail;
 use shared::transactions::block::Block;
 use shared::transactions::claim::Claim;
 use shared::transactions::deliveries::LeaseToken;
+use shared::transactions::expect_apply::{ExpectApply, ExpectedMember};
 use shared::transactions::fail::Fail;
 use shared::transactions::fail_as_ordered::FailAsOrdered;
+use shared::transactions::record_apply::{Judged, RecordApply};
 use shared::transactions::record_merge_request::RecordMergeRequest;
 use shared::transactions::record_render::RecordRender;
 use shared::transactions::succeed::{Missing, Succeed};
@@ -188,6 +191,20 @@ pub fn record_merge_request(batch: BatchId, iid: u64) -> RecordMergeRequest {
         head_sha: "e".repeat(40),
         delivery: ("open_merge_request:of-nobody:1".to_owned(), LeaseToken::random()),
     }
+}
+
+/// The check `apply` applies the only file of the member.
+pub fn expect_apply(batch: BatchId, member: &OperationId) -> ExpectApply {
+    let expected = Expected { files: vec![ExpectedFile::any("access/db/alice.json")], passed: Vec::new() };
+    let member = ExpectedMember { operation: member.clone(), expected, digest: "d".repeat(64), check: "apply".into(), commit: None };
+    ExpectApply { batch, members: vec![member] }
+}
+
+/// The first result of the check `apply`.
+pub fn record_apply(request: &OperationId, status: ApplyStatus) -> RecordApply {
+    let verdict = Verdict { status, check: "apply".into(), url: None, commit: Some("a".repeat(40)) };
+    let judged = Judged { operation: request.clone(), read_version: 1, commit: None, state: Some((verdict, Expected::default())) };
+    RecordApply { partition: partition_key("default"), requests: vec![judged], progress: "{}".into(), pause_s: 0 }
 }
 
 pub fn succeed(batch: BatchId, by: &str) -> Succeed {

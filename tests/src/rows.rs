@@ -46,6 +46,7 @@ fn right_row(table: &str) -> Vec<(&'static str, String)> {
         "hot_verdict" => &[("intent_id", ID)],
         "hot_counter" => &[("counter_key", "'c'"), ("value", "0"), ("low", "0"), ("high", "1")],
         "hot_log" => &[("operation_id", ID), ("counter_key", "'c'"), ("delta", "1"), ("verdict", "2")],
+        "apply_state" => &[("operation_id", ID), ("partition_key", "'p'"), ("expected", "'{}'"), ("digest", "''"), ("check_name", "'c'")],
         "change_pair" => &[("pair_key", "REPEAT('a', 64)"), ("last_admitted_at", "CURRENT_TIMESTAMP(6)"), ("open_changes", "'[]'")],
         "place_mark" => &[
             ("operation_id", ID),

@@ -64,6 +64,7 @@ export interface Request extends Intent, Reasons {
   binding: { status: string } | null;
   waits?: Waits;
   failed_job?: { name: string; url: string | null; lines: string[] };
+  apply?: Apply;
   may_return?: true;
   may_withdraw?: boolean;
   withdraw_requested: boolean;
@@ -193,6 +194,21 @@ export interface ActiveBatch extends BatchState {
   cannot_open?: true;
 }
 
+export interface Apply {
+  status: string;
+  check: string;
+  url: string | null;
+  commit: string | null;
+  since: string;
+}
+
+export interface NotApplied {
+  pending: number;
+  failed: number;
+  not_confirmed: number;
+  overdue_revokes: number;
+}
+
 export interface Partition {
   partition: string;
   project: string;
@@ -200,6 +216,7 @@ export interface Partition {
   waiting: number;
   oldest_waiting_age_s: number | null;
   revokes: { failed: number };
+  not_applied?: NotApplied;
   active_batch: ActiveBatch | null;
   paused: { reason: string; by: string; until: string | null } | null;
   frozen?: { until_local: string };

@@ -1,6 +1,7 @@
 // Partitions: what runs, what waits and why.
 
 import { read, readSeldom, Refusal } from "muster/api.js";
+import { backlogLine } from "muster/apply.js";
 import { historyCharts } from "muster/charts.js";
 import { ago, duration, element, empty, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { pauseOrResume } from "muster/orders.js";
@@ -63,6 +64,7 @@ function partitionCard(partition, recent) {
     partition.frozen && element("p", { class: "wait" }, `Frozen until ${partition.frozen.until_local}. Only revokes are merged.`),
     partition.revokes.failed > 0
       && element("p", { class: "bad" }, `Failed revokes: ${partition.revokes.failed}. Their accesses still exist.`),
+    partition.not_applied && backlogLine(partition.not_applied),
     recent.length > 0 && element("ul", { class: "strip", "aria-label": "Last batches, newest first" }, recent.map(batchMark)));
 }
 

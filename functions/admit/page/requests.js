@@ -1,6 +1,7 @@
 // Requests and batches, each with its own page.
 
 import { read } from "muster/api.js";
+import { applyInWords } from "muster/apply.js";
 import { changeFacts, changeList, ownChanges } from "muster/changes.js";
 import { ago, between, duration, element, empty, factList, link, linked, outside, panel, row, rows, screenOf, table,
   time } from "muster/elements.js";
@@ -131,6 +132,7 @@ export async function requestView(id) {
   const request = await read(`requests/${encodeURIComponent(id)}`);
   const batch = request.batch_id ? await read(`batches/${request.batch_id}`) : null;
   const [text, colour] = REQUEST_STATES[request.superseded_by ? "superseded" : request.status] ?? [request.status, "none"];
+  const applied = request.apply && applyInWords(request.apply);
   const approvers = request.approvers?.join(", ");
   const facts = factList([
     ...askedFacts(request),
@@ -150,7 +152,9 @@ export async function requestView(id) {
     [request.withdraw_requested_at, "The requester asked to withdraw it", "wait"],
     [request.status === "FAILED" && !request.settled_at && batch?.settled_at, "Failed", colour],
     [request.settled_at, capitalized(text), colour],
+    [request.apply?.status !== "PENDING" && request.apply?.since, capitalized(applied?.text ?? ""), applied?.colour ?? "none"],
   ]);
-  return screenOf([`${titleOf(request)} `, requestState(request)], withdrawRequest(request),
+  return screenOf([`${titleOf(request)} `, requestState(request), " ", applied?.label], withdrawRequest(request),
+    applied && element("p", { class: `notice ${applied.colour}` }, applied.sentence),
     request.waits && waitingNotice(request.waits), outcomeNotice(request, colour), factsAndMoments(facts, moments));
 }

@@ -8,6 +8,7 @@ use shared::answers::requests::{Details, RequestPage, Withdrawn};
 use shared::decide::words::asked;
 use shared::ids::{IdPart, OperationId, PartitionKey};
 use shared::layout::attributes::attributes;
+use shared::read::apply;
 use shared::read::changes::{changes, skipped};
 use shared::read::failed_job::failed_job;
 use shared::read::id_parts;
@@ -123,6 +124,9 @@ async fn details(state: &AdmitState, request: &RequestView) -> Result<Details, P
     let granted = change.as_ref().and_then(Change::as_grant);
     details.attributes = granted.and_then(|grant| attributes(grant, request.subject_id.as_str(), request.target_key.as_str()));
     details.failed_job = failed_job(&state.store, request).await.map_err(|error| problems::store(&error))?;
+    if request.status == OperationStatus::Merged {
+        details.apply = apply::of_requests(&state.store, &[operation]).await.map_err(|error| problems::store(&error))?.remove(operation);
+    }
     details.waits = waits_for(&state.store, request).await.map_err(|error| problems::store(&error))?;
     Ok(details)
 }

@@ -38,6 +38,7 @@ fn urgency(event: &Value) -> Urgency {
     match field(event, "type") {
         "batch.blocked" | "request.break_glass" => Urgency::Alarm,
         "batch.failed" | "request.failed" | "request.rejected" => Urgency::Failure,
+        "request.apply_failed" | "request.apply_not_confirmed" => Urgency::Failure,
         _ => Urgency::News,
     }
 }
@@ -114,7 +115,7 @@ fn heading(events: &[&Value], escape: Escape) -> Option<String> {
         }
     }
     let count = |((_, kind, result), count): ((Urgency, &str, &str), usize)| {
-        format!("{count} {kind}{} {result}", if count == 1 { "" } else { "s" })
+        format!("{count} {kind}{} {}", if count == 1 { "" } else { "s" }, apply_result(result).unwrap_or(result))
     };
     let counts = counts.into_iter().map(count).reduce(|all, one| format!("{all}, {one}"))?;
     let text = |name| plain(field(events[0], name), escape, LISTED_VALUE_BYTES_MAX);
@@ -122,6 +123,17 @@ fn heading(events: &[&Value], escape: Escape) -> Option<String> {
         "" => format!("Partition {}: {counts}.", text("partition")),
         batch => format!("Batch {batch} of {}: {counts}.", text("partition")),
     })
+}
+
+/// The words for the second part of an event's type, if the event reports the check of a merged request.
+fn apply_result(result: &str) -> Option<&'static str> {
+    match result {
+        "applied" => Some("applied"),
+        "apply_failed" => Some("failed to apply"),
+        "apply_not_confirmed" => Some("not confirmed as applied"),
+        "apply_replaced" => Some("replaced before it was applied"),
+        _ => None,
+    }
 }
 
 fn sentence(event: &Value, escape: Escape, value_bytes_max: usize) -> String {
@@ -135,6 +147,10 @@ fn sentence(event: &Value, escape: Escape, value_bytes_max: usize) -> String {
         explanation => format!(": {explanation} ({})", text("reason")),
     };
     let (subject, target, status) = (text("subject_id"), text("target_key"), text("status"));
+    if let Some(result) = field(event, "type").strip_prefix("request.").and_then(apply_result) {
+        let what = if field(event, "action") == "change" { format!("{subject} in {target}") } else { format!("{target} for {subject}") };
+        return format!("The merged {} of {what}: {result} (check {}).", text("action"), text("check"));
+    }
     let news = match (field(event, "type"), field(event, "action")) {
         ("access.ending", _) => {
             return format!("The grant of {target} for {subject} ends on {}.", approvals::minute(field(event, "expires_at")));
@@ -196,6 +212,9 @@ mod tests {
             let change = json!({ "type": kind, "action": "change", "subject_id": "shop", "target_key": "prod", "status": status });
             assert_eq!(said(&change), format!("The change of shop in prod is {status}."));
         }
+        let mut unapplied = request("request.apply_failed", "revoke", "MERGED");
+        unapplied["check"] = json!("terraform");
+        assert_eq!(said(&unapplied), "The merged revoke of db for ann: failed to apply (check terraform).");
         let mut ending = request("access.ending", "", "ACTIVE");
         ending["expires_at"] = json!("2027-01-31T09:00:00.000000Z");
         assert_eq!(said(&ending), "The grant of db for ann ends on 2027-01-31 09:00 UTC.");

@@ -102,6 +102,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         refused,
         transient,
         lockout: Some(lockout),
+        not_applied: shared::read::apply::unapplied_revokes(&relay.store, &subject).await?,
         ended_proposals: texts(ended),
         named_in_rules,
         next: branch::next(next),

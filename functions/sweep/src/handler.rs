@@ -2,6 +2,7 @@
 //!
 //! It takes no input: its work follows from stored data and from the forge's answers.
 
+mod apply;
 mod expiry;
 mod orphans;
 mod pages;
@@ -28,6 +29,7 @@ const EXPIRED: f64 = 0.25;
 const RULES_READ: f64 = 0.35;
 const SETTLED: f64 = 0.67;
 const PERFORMED: f64 = 0.8;
+const APPLY_CHECKS_READ: f64 = 0.87;
 const CLOSED: f64 = 0.9;
 const PURGED: f64 = 0.95;
 /// Clean-up transactions in one sweep; the next sweep continues.
@@ -46,6 +48,8 @@ pub struct SweepReport {
     pub retried_revokes: u32,
     pub retried_grants: u32,
     pub changed_rules: u32,
+    /// Merged requests with a new result of their checks.
+    pub apply_results: usize,
     pub ended_proposals: usize,
     pub closed_requests: u32,
     pub orphans_withdrawn: u32,
@@ -117,6 +121,7 @@ async fn passes(relay: &Relay, extent: Extent, report: &mut SweepReport, stop_at
     report.changed_rules = noted(changed, report)?;
     settle_active(relay, extent, report, until(SETTLED)).await?;
     report.effects.add(relay.drive_all(until(PERFORMED)).await?);
+    report.apply_results = apply::look_at_checks(relay, report, until(APPLY_CHECKS_READ)).await?;
     report.ended_proposals = rules::end_proposals(relay, report, until(CLOSED)).await?;
     let announced = expiry::announce_ends(relay, until(CLOSED)).await;
     report.announced_ends = noted(announced, report)?;

@@ -25,6 +25,8 @@ pub(crate) async fn tell(store: &Store) -> Result<(), StoreError> {
             oldest_waiting_s = partition.longest_wait_s,
             oldest_active_s = partition.active_batch.as_ref().map_or(0, |batch| batch.age_s),
             blocked = u64::from(partition.active_batch.as_ref().is_some_and(ActiveBatch::is_blocked)),
+            not_applied = partition.not_applied.map_or(0, |backlog| backlog.failed + backlog.not_confirmed),
+            oldest_not_applied_s = partition.not_applied.map_or(0, |backlog| backlog.oldest_age_s),
             paused = partition.paused.is_some(),
             frozen = partition.frozen.is_some(),
         );
@@ -46,6 +48,7 @@ pub(crate) async fn tell(store: &Store) -> Result<(), StoreError> {
         lag_s = outbox.lag_s,
         given_up = outbox.given_up
     );
+    super::apply::tell_of_revokes(store).await?;
     tell_of_rules(store).await
 }
 

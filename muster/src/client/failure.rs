@@ -22,6 +22,8 @@ pub enum Kind {
     Late = 7,
     /// A key of the change is held.
     Held = 8,
+    /// The request is merged, but its check has failed, or has not confirmed it.
+    NotApplied = 9,
     /// Ctrl-C has ended the waiting. A shell reports this signal with the same code.
     Interrupted = 130,
 }

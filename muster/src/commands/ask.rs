@@ -80,6 +80,9 @@ pub struct Sending {
     /// Wait until the request has ended, as `watch` does
     #[arg(long)]
     pub wait: bool,
+    /// Also wait until the check that applies the files has passed; exit 9 if it fails
+    #[arg(long, requires = "wait")]
+    applied: bool,
     /// Stop waiting after this time: 90s, 30m or 8h
     #[arg(long, value_parser = duration, value_name = "DURATION", requires = "wait")]
     timeout: Option<Duration>,
@@ -213,7 +216,7 @@ impl Sending {
         if !self.wait || matches!(admitted, Admitted::EndedProposal { .. }) {
             return Ok(());
         }
-        watch::follow(client, admitted.id(), self.timeout, screen).await
+        watch::follow(client, admitted.id(), watch::Goal::of(self.applied), self.timeout, screen).await
     }
 }
 

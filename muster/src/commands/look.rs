@@ -155,6 +155,7 @@ fn show_request(one: &RequestAnswer, commit: Option<String>, screen: &Screen) {
     let mut facts = vec![
         ("request", Some(one.operation_id.clone())),
         ("status", Some(one.status.to_string())),
+        ("effect", details.apply.as_ref().map(super::apply::in_words)),
         ("why", wording::reason(one)),
         ("failed job", details.failed_job.as_ref().map(|job| [&[job.title()][..], &job.lines].concat().join("; "))),
         ("superseded by", one.superseded_by.clone()),

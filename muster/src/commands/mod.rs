@@ -1,6 +1,7 @@
 //! The command line and its subcommands.
 
 mod accesses;
+mod apply;
 mod ask;
 mod backup;
 mod branch;
@@ -27,6 +28,7 @@ mod spelling;
 mod status;
 mod token;
 mod trial;
+mod unapplied;
 mod watch;
 mod whoami;
 mod why;

@@ -12,7 +12,7 @@ use super::operate::send::Answered;
 use super::operate::words::{counted, ended_proposals, form, named_in_rules, sentences};
 use super::orders::Signed;
 use super::paged::{InParts, Retries, all_parts, join};
-use super::watch;
+use super::{unapplied, watch};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::moment::duration;
@@ -64,7 +64,9 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
     let OffboardAnswer { outcome, more: ordered, .. } = ordered.answer;
     let ended = wait(client, &ordered.requests, timeout, screen).await?;
     let mut confirmed = order(client, &subject, &Signed { dry_run: true, ..signed }, screen).await?;
+    let not_applied = unapplied::wait(client, &confirmed.answer.more.not_applied, timeout, screen).await?;
     confirmed.update(|answer| {
+        answer.more.not_applied = not_applied;
         answer.outcome = outcome;
         join(ordered.refused, &mut answer.more.refused);
         answer.more.ended = Some(ended);
@@ -72,6 +74,7 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
     });
     let left = &confirmed.answer.more;
     let mut counts = vec![(left.entries.len(), "entry", "on the branch"), (left.requests.len(), "access", "not revoked")];
+    counts.push((left.not_applied.len(), "revoke", "not applied"));
     counts.extend(obstacles(left));
     let done = verdict(counts, &format!("{subject} may still have access"));
     confirmed.print(screen, |answer, screen| {
@@ -182,6 +185,7 @@ fn show(answer: &OffboardAnswer, screen: &Screen) {
     for Mention { partition, path, line, text } in &found.mentions {
         screen.say(&format!("other mention in {partition}: {path}:{line}: {text}"));
     }
+    unapplied::show(&found.not_applied, screen);
     sentences("may give access; remove the name there, or add a place for its list", &found.unexplained, screen);
     if let Some(Lockout { is_new, sub }) = &found.lockout {
         let is = if answer.outcome == Outcome::DryRun && *is_new { "would be" } else { "is" };

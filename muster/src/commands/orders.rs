@@ -262,6 +262,9 @@ pub struct SetPartition {
     /// Folder (with / at its end) or file that others, such as a bot, may change in a merge request; repeat the option as --label
     #[arg(long = "generated", value_name = "PREFIX")]
     pub generated_paths: Vec<String>,
+    /// The check on the target branch that applies these files, such as "apps/{app}/**=argocd/{app}"; repeat the option as --label
+    #[arg(long = "applied-by", value_name = "PATHS=CHECK")]
+    pub apply_checks: Vec<String>,
     /// Another setting, such as max_requests=200; repeat the option for several settings
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub settings: Vec<String>,

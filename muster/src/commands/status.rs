@@ -81,7 +81,9 @@ fn notes(one: &PartitionStatus) -> String {
         _ => None,
     });
     let failed = |age_s| format!("FAILED revokes: {}, the oldest from {} ago; their accesses still exist", one.revokes.failed, ago(age_s));
-    [paused.or(closed), frozen, of_batch, one.revokes.oldest_failed_age_s.map(failed)].into_iter().flatten().collect::<Vec<_>>().join("; ")
+    let not_applied = one.not_applied.as_ref().map(super::apply::backlog_in_words);
+    let notes = [paused.or(closed), frozen, of_batch, one.revokes.oldest_failed_age_s.map(failed), not_applied];
+    notes.into_iter().flatten().collect::<Vec<_>>().join("; ")
 }
 
 #[cfg(test)]

@@ -18,9 +18,9 @@ use tokio::time::{Instant, sleep};
 use super::ids::whole_id;
 use super::outage::{read_again, until_ctrl_c};
 use super::proposals::{self, Found};
-use super::{lists, look, wording};
-use crate::client::Client;
+use super::{apply, lists, look, wording};
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
 use crate::moment::{ago, between, duration, seconds_since};
 use crate::screen::Screen;
 
@@ -35,9 +35,26 @@ const EARLIER: usize = 20;
 pub struct Watch {
     /// Id of the request or the proposal; its beginning or end is enough
     id: String,
+    /// Also wait until the check that applies the files has passed; exit 9 if it fails
+    #[arg(long)]
+    applied: bool,
     /// Stop watching after this time: 90s, 30m or 8h
     #[arg(long, value_parser = duration, value_name = "DURATION")]
     timeout: Option<Duration>,
+}
+
+/// What a command waits for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Goal {
+    Merged,
+    Applied,
+}
+
+impl Goal {
+    /// From the option `--applied`.
+    pub fn of(applied: bool) -> Self {
+        if applied { Self::Applied } else { Self::Merged }
+    }
 }
 
 /// The document of `--json`: the server's, and what the command has found out.
@@ -54,15 +71,15 @@ struct Watched<'w> {
 }
 
 pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<(), Failure> {
-    follow(client, &whole_id(client, &watch.id).await?, watch.timeout, screen).await
+    follow(client, &whole_id(client, &watch.id).await?, Goal::of(watch.applied), watch.timeout, screen).await
 }
 
-pub async fn follow(client: &Client, id: &str, timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {
+pub async fn follow(client: &Client, id: &str, goal: Goal, timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {
     let stopped = format!("the command has stopped waiting, and Muster continues. Follow it again: muster watch {}", screen.id(id));
-    until_ctrl_c(&stopped, Box::pin(to_its_end(client, id, timeout, screen))).await
+    until_ctrl_c(&stopped, Box::pin(to_its_end(client, id, goal, timeout, screen))).await
 }
 
-async fn to_its_end(client: &Client, first_id: &str, timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {
+async fn to_its_end(client: &Client, first_id: &str, goal: Goal, timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {
     let until = timeout.map(|limit| Instant::now() + limit);
     let (mut id, mut superseded) = (first_id.to_owned(), Vec::new());
     let started = Instant::now();
@@ -90,14 +107,11 @@ async fn to_its_end(client: &Client, first_id: &str, timeout: Option<Duration>, 
             superseded.push(std::mem::replace(&mut id, successor));
             continue;
         }
-        let mut watched = Watched { request: &request.json, followed_from: &superseded, merge_sha: None };
         if request.status == OperationStatus::Merged {
-            if request.action == Action::Change {
-                watched.merge_sha = Some(look::merge_commit(client, &request).await);
-            }
-            show_merged(&request, &watched, screen);
-            return Ok(());
+            let request = if goal == Goal::Applied { apply::wait(client, &id, until, screen).await? } else { *request };
+            return end_merged(client, &request, goal, &superseded, screen).await;
         }
+        let watched = Watched { request: &request.json, followed_from: &superseded, merge_sha: None };
         let returns = may_return && request.has_ended();
         if request.has_ended() && !returns {
             return Err(not_merged(&request, screen).with(json!(watched)));
@@ -134,7 +148,23 @@ async fn to_its_end(client: &Client, first_id: &str, timeout: Option<Duration>, 
     }
 }
 
-fn pause_since(started: Instant) -> Duration {
+async fn end_merged(client: &Client, request: &Answer<RequestAnswer>, goal: Goal, from: &[String], screen: &Screen) -> Result<(), Failure> {
+    let mut watched = Watched { request: &request.json, followed_from: from, merge_sha: None };
+    if request.action == Action::Change {
+        watched.merge_sha = Some(look::merge_commit(client, request).await);
+    }
+    let effect = match goal {
+        Goal::Applied => Some(apply::verdict(request, screen).map_err(|failure| failure.with(json!(watched)))?),
+        Goal::Merged => request.details.apply.as_ref().map(apply::in_words),
+    };
+    show_merged(request, &watched, screen);
+    if let Some(effect) = effect {
+        screen.say(&format!("Effect: {effect}"));
+    }
+    Ok(())
+}
+
+pub fn pause_since(started: Instant) -> Duration {
     (started.elapsed() / PAUSES_IN_TIME_SO_FAR).clamp(PAUSE_MIN, PAUSE_MAX)
 }
 

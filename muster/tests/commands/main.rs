@@ -1,6 +1,7 @@
 //! Tests the binary as people and programs use it: servers and commands as processes, with a real database and the GitLab stand-in.
 
 mod api;
+mod applying;
 mod approving;
 mod asking;
 mod audit_log;

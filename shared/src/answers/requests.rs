@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::apply::Apply;
 use super::named::Named;
 use super::{FailedJob, Waits};
 use crate::codes;
@@ -89,6 +90,9 @@ pub struct Details {
     pub waits: Option<Waits>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failed_job: Option<FailedJob>,
+    /// Whether it has taken effect, if it is MERGED and a check applies its files.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub apply: Option<Apply>,
 }
 
 /// The present access of a request's subject and target.

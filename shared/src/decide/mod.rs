@@ -1,5 +1,6 @@
 //! Decisions as pure functions. They read only their arguments and change nothing.
 
+pub mod apply;
 pub mod belongs;
 pub mod bisect;
 pub mod claim_set;

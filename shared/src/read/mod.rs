@@ -2,6 +2,7 @@
 
 pub mod access_list;
 pub mod accesses;
+pub mod apply;
 pub mod audit_log;
 pub mod batch;
 pub mod batches;

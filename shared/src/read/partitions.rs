@@ -64,11 +64,12 @@ macro_rules! select_partition {
             $name,
             " */ SELECT partition_key, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, message_template, \
              required_checks, freeze_windows, freeze_time_zone, COALESCE(labels, '[]') AS labels, COALESCE(reviewers, '[]') AS reviewers, \
-             COALESCE(generated_paths, '[]') AS generated_paths, \
+             COALESCE(generated_paths, '[]') AS generated_paths, COALESCE(apply_checks, '[]') AS apply_checks, \
              JSON_OBJECT('max_requests', max_requests, 'max_bytes', max_bytes, 'min_requests', min_requests, \
                  'max_wait_s', max_wait_s, 'not_started_s', not_started_s, 'no_progress_s', no_progress_s, 'total_s', total_s, \
                  'content_attempts', content_attempts, 'infra_attempts', infra_attempts, 'job_retries', job_retries, 'convictions', convictions, \
-                 'log_lines', log_lines, 'gather_ms', gather_ms, 'priority_max', priority_max, 'waiting_max', waiting_max) AS limits, \
+                 'log_lines', log_lines, 'gather_ms', gather_ms, 'priority_max', priority_max, 'waiting_max', waiting_max, \
+                 'apply_limit_s', apply_limit_s) AS limits, \
              pause_reason, pause_by, DATE_FORMAT(pause_until, '%Y-%m-%dT%H:%i:%s.%fZ') AS pause_until, pause_spares_revokes, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
              DATE_FORMAT(closed_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS closed_at, DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, \
@@ -103,6 +104,8 @@ pub(crate) struct Row {
     reviewers: Vec<String>,
     #[mysql(json)]
     generated_paths: Vec<String>,
+    #[mysql(json)]
+    apply_checks: Vec<String>,
     freeze_windows: Option<String>,
     freeze_time_zone: Option<String>,
     #[mysql(json)]
@@ -160,6 +163,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             labels: row.labels,
             reviewers: row.reviewers,
             generated_paths: row.generated_paths,
+            apply_checks: row.apply_checks,
             freeze: Freeze { windows: row.freeze_windows, time_zone: row.freeze_time_zone },
             limits: row.limits,
             closed: row.closed_at.is_some(),
@@ -192,6 +196,7 @@ impl Partition {
             labels: settings.labels,
             reviewers: settings.reviewers,
             generated_paths: settings.generated_paths,
+            apply_checks: settings.apply_checks,
             freeze_windows: texts(settings.freeze.listed()),
             freeze_time_zone: settings.freeze.time_zone,
             paused: self.pause.as_ref().map(Pause::view),

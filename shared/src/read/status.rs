@@ -6,6 +6,7 @@ pub use crate::answers::{ActiveBatch, OutboxStatus, PartitionStatus, Paused, Rev
 use crate::codes;
 use crate::error::StoreError;
 use crate::freeze::Freeze;
+use crate::read::apply::{Backlog, backlogs};
 use crate::read::forge::forges;
 use crate::read::view::{from_json, from_optional_json};
 use crate::sql::sql;
@@ -90,11 +91,13 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
         waiting.into_iter().map(|(partition, rows, age_s)| (partition, (rows, age_s))).collect();
     let mut revokes = open_revokes(store).await?;
     let mut active = active_batches(store).await?;
+    let backlogs = backlogs(store).await?;
     let mut partitions = Vec::new();
     for (partition, paused, windows, time_zone, now_s) in store.rows::<(String, Option<String>, _, _, i64)>(READ_PARTITIONS, ()).await? {
         let mut partition: PartitionStatus = from_json("status.read_partitions", &partition)?;
         partition.paused = from_optional_json("status.read_partitions", paused)?;
         partition.revokes = revokes.remove(&partition.partition).unwrap_or_default();
+        partition.not_applied = backlogs.iter().find(|one| one.partition_key.as_str() == partition.partition).map(Backlog::view);
         partition.active_batch = active.remove(&partition.partition);
         if let Some((rows, age_s)) = waiting.remove(&partition.partition) {
             partition.waiting = rows;

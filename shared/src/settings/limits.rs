@@ -80,6 +80,8 @@ limits! {
     priority_max: 9 in 0..=9,
     /// Most waiting grants of one caller who is not an operator.
     waiting_max: 100_000 in 1..=10_000_000,
+    /// A merged request is not confirmed if its checks have no result after this time.
+    apply_limit_s: 3_600 in 1..=2_592_000,
 }
 
 /// The number of batches that finds the one bad member of a full batch: ceil(log2(max_requests)) + 1.

@@ -1,9 +1,11 @@
 //! The settings of a partition as an operator gives them, checked as a whole.
 
+pub mod apply_checks;
 mod forms;
 pub mod limits;
 mod lists;
 
+use apply_checks::wrong_apply_checks;
 use forms::{wrong_branch, wrong_checks, wrong_prefixes, wrong_project, wrong_template};
 use limits::{Limits, LimitsWish};
 pub use lists::generated_with_accesses;
@@ -34,6 +36,7 @@ pub struct PartitionWish {
     pub labels: Option<Vec<String>>,
     pub reviewers: Option<Vec<String>>,
     pub generated_paths: Option<Vec<String>>,
+    pub apply_checks: Option<Vec<String>>,
     pub freeze: FreezeWish,
     pub limits: LimitsWish,
     /// The forge's id of the project, from preflight.
@@ -64,6 +67,8 @@ pub struct Settings {
     pub reviewers: Vec<String>,
     /// Folders (with a final slash) and files that others may change on a batch's branch. See [`is_generated`](crate::paths::is_generated).
     pub generated_paths: Vec<String>,
+    /// The checks on the target branch that apply its files, as texts `PATHS=CHECK`.
+    pub apply_checks: Vec<String>,
     pub freeze: Freeze,
     pub limits: Limits,
     pub closed: bool,
@@ -113,6 +118,8 @@ impl PartitionWish {
         let labels = self.labels.as_ref().or(current.map(|now| &now.labels)).cloned().unwrap_or_default();
         let reviewers = self.reviewers.as_ref().or(current.map(|now| &now.reviewers)).cloned().unwrap_or_default();
         let generated_paths = self.generated_paths.as_ref().or(current.map(|now| &now.generated_paths)).cloned().unwrap_or_default();
+        let apply_checks = self.apply_checks.as_ref().or(current.map(|now| &now.apply_checks)).cloned().unwrap_or_default();
+        problems.extend(wrong_apply_checks(&apply_checks));
         problems.extend(wrong_labels(&labels));
         problems.extend(wrong_reviewers(&reviewers));
         if !generated_paths.is_empty() {
@@ -141,6 +148,7 @@ impl PartitionWish {
                     labels,
                     reviewers,
                     generated_paths,
+                    apply_checks,
                     freeze,
                     limits,
                     closed,

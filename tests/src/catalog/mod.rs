@@ -81,6 +81,8 @@ macro_rules! commands {
             RecordRender: "record_render",
             /// Expels all members.
             RenderEmptying: "record_render",
+            ExpectApply: "expect_apply",
+            RecordApply: "record_apply",
             RecordMergeRequest: "record_merge_request",
             Succeed: "succeed",
             /// Of a batch with a change of an access.

@@ -50,6 +50,7 @@ impl Command {
             | Self::AdmitOvertaking
             | Self::SucceedChange
             | Self::AnnounceEnds
+            | Self::RecordApply
             | Self::Purge
             | Self::PurgeDated
             | Self::PurgeContents
@@ -136,6 +137,10 @@ impl Command {
                 cast.hash = world.hash_of(&cast.proposal()).await;
             }
             Self::AnnounceEnds => world.sql("UPDATE binding SET expires_at = created_at + INTERVAL 2 DAY WHERE status = 2", ()).await,
+            Self::RecordApply => {
+                let row = "INSERT INTO apply_state (operation_id, partition_key, expected, digest, check_name) VALUES (?, 'default', ?, '', 'apply')";
+                world.sql(row, (&cast.member, r#"{"files":[],"passed":[]}"#)).await;
+            }
             Self::Bind => {
                 world.sql("INSERT INTO sign_in_account (person, issuer, principal) VALUES (?, 'i', 'old')", (cast.subject("dave"),)).await;
             }

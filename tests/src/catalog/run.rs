@@ -178,6 +178,8 @@ impl Command {
                 let (source, targets) = (Some("c 1".to_owned()), Some("\ndb\n".to_owned()));
                 spawned(store, NoteTargets { partition: partition_key("default"), read_version: 1, source, targets })
             }
+            Self::ExpectApply => spawned(store, crate::commands::expect_apply(batch, &cast.member)),
+            Self::RecordApply => spawned(store, crate::commands::record_apply(&cast.member, shared::state::ApplyStatus::Applied)),
             Self::AnnounceEnds => spawned(store, AnnounceEnds),
             Self::Purge => spawned(store, Purge),
             Self::PurgeDated => spawned(store, PurgeDated { dry_run: false }),

@@ -17,13 +17,14 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 30] = [
+const STATELESS: [&str; 32] = [
     "accept_head",
     "announce_ends",
     "begin_fail",
     "bind",
     "end_forgetting",
     "end_proposal",
+    "expect_apply",
     "forget",
     "forget_rows",
     "lease_deliveries",
@@ -39,6 +40,7 @@ const STATELESS: [&str; 30] = [
     "purge_contents",
     "purge_dated",
     "rearm",
+    "record_apply",
     "record_command",
     "record_deliveries",
     "record_merge_request",

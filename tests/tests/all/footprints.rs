@@ -16,7 +16,7 @@ use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseTo
 use shared::transactions::purge::PurgeDated;
 
 /// The order of locks; all histories share one place.
-const HOUSE_ORDER: [&[&str]; 21] = [
+const HOUSE_ORDER: [&[&str]; 23] = [
     &["merge_partition"],
     &["rule_set"],
     &["owner"],
@@ -33,6 +33,8 @@ const HOUSE_ORDER: [&[&str]; 21] = [
     &["lockout", "sign_in_account"],
     &["binding"],
     &["merge_batch_member", "binding_history", "audit_record"],
+    &["apply_state"],
+    &["apply_look"],
     &["outbox"],
     &["idempotency_record"],
     &["hot_row"],

@@ -9,6 +9,7 @@ mod admit_reads;
 mod admit_refusals;
 mod adoption;
 mod already_recorded;
+mod apply;
 mod approvals;
 mod architecture;
 mod audit_sql;

@@ -6,7 +6,7 @@ use muster_tests::World;
 use muster_tests::catalog::Command;
 
 /// Tables with a version, and their primary keys.
-const VERSIONED: [(&str, &str); 11] = [
+const VERSIONED: [(&str, &str); 12] = [
     ("place_mark", "CONCAT_WS(' ', operation_id, HEX(path))"),
     ("merge_partition", "partition_key"),
     ("merge_batch", "id"),
@@ -14,6 +14,7 @@ const VERSIONED: [(&str, &str); 11] = [
     ("operation", "operation_id"),
     ("binding", "CONCAT_WS(' ', subject_id, target_key)"),
     ("target", "target_key"),
+    ("apply_state", "operation_id"),
     ("outbox", "dedup_key"),
     ("forge_circuit", "forge_key"),
     ("proposal", "proposal_id"),

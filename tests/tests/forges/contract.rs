@@ -1,5 +1,6 @@
 //! What the pipeline needs of every forge. Each rule runs on the stand-ins for GitLab and GitHub, and on a real Gitea.
 
+mod apply;
 mod conventions;
 mod gitea_only;
 mod jobs;
@@ -12,6 +13,7 @@ use adapters::forge::{
     ArmAnswer, CommitAnswer, Containment, Depth, EDITED_BYTES_MAX, FileAction, FileContent, ForgeError, ForgeKind, JobFailure, Kind,
     Mergeability, MrState, PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
 };
+use apply::each_check_of_a_commit_on_the_target_has_its_newest_result;
 use conventions::{
     a_batch_gets_its_labels_and_reviewers_and_unknown_ones_stop_nothing, a_second_attempt_asks_the_reviewers_and_keeps_an_approval,
     the_trailers_of_a_template_end_the_commit_and_the_merge,
@@ -80,6 +82,7 @@ on_every_forge! {
     a_hotfix_rejects_a_waiting_change_with_its_commit_and_author,
     a_force_push_removes_a_commit_from_the_target,
     the_targets_own_pipelines_give_its_health,
+    each_check_of_a_commit_on_the_target_has_its_newest_result,
     a_wrong_token_or_name_is_an_error_and_never_an_absence,
     the_preflight_reports_a_demand_for_signatures,
     a_trial_passes_and_leaves_nothing_behind,

@@ -2,6 +2,7 @@
 //! `make test-github`. The others need a real Gitea: `make test-gitea`.
 
 mod actions;
+mod apply;
 mod calls;
 mod contract;
 mod day;

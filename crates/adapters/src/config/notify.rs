@@ -4,10 +4,12 @@ use super::reading::{Reading, is_web};
 use super::{ConfigError, Lookup, Secret};
 
 /// Events that are sent by default: how requests and proposals end, and what needs an operator or an owner.
-pub const USUAL_EVENTS: [&str; 12] = [
+pub const USUAL_EVENTS: [&str; 14] = [
     "request.merged",
     "request.rejected",
     "request.failed",
+    "request.apply_failed",
+    "request.apply_not_confirmed",
     "batch.blocked",
     "request.break_glass",
     "proposal.opened",
@@ -19,8 +21,16 @@ pub const USUAL_EVENTS: [&str; 12] = [
     "access.ending",
 ];
 /// All other events that Muster publishes.
-pub const OTHER_EVENTS: [&str; 6] =
-    ["request.admitted", "request.withdrawn", "request.superseded", "batch.claimed", "batch.succeeded", "batch.failed"];
+pub const OTHER_EVENTS: [&str; 8] = [
+    "request.admitted",
+    "request.withdrawn",
+    "request.superseded",
+    "request.applied",
+    "request.apply_replaced",
+    "batch.claimed",
+    "batch.succeeded",
+    "batch.failed",
+];
 
 /// Form of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

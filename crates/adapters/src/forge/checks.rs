@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::{ForgeResult, PipelineState, TargetHealth};
+use super::{BranchCheck, CheckResult, ForgeResult, PipelineState, TargetHealth};
 
 /// Commits of the target branch that are searched for a finished pipeline.
 const ANCESTORS_MAX: usize = 5;
@@ -60,6 +60,19 @@ pub(super) enum RunState {
     Passed,
     /// It has not passed, or the forge does not say. Its jobs decide.
     Other,
+}
+
+impl From<Check> for BranchCheck {
+    fn from(check: Check) -> Self {
+        let result = match check.state {
+            // GitHub's `neutral` allows a merge, but does not say that anything was done.
+            CheckState::Passed if check.word == "success" => CheckResult::Passed,
+            CheckState::Passed | CheckState::Skipped | CheckState::Canceled => CheckResult::NotRun,
+            CheckState::Underway | CheckState::Manual => CheckResult::Underway,
+            CheckState::Broken | CheckState::Unclear | CheckState::Failed => CheckResult::Failed,
+        };
+        Self { name: check.name, result, url: check.url }
+    }
 }
 
 impl Check {

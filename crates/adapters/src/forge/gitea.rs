@@ -32,8 +32,8 @@ use super::http::client::Client;
 use super::kept::Kept;
 use super::remembered::Remembered;
 use super::{
-    ArmAnswer, BadForgeOptions, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features,
-    FileContent, FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer,
+    ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
+    Features, FileContent, FolderEntry, Forge, ForgeCondition, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput, MergeAnswer,
     MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
 };
 
@@ -197,6 +197,10 @@ impl Forge for Gitea {
 
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> ForgeResult<TargetHealth> {
         self.repository(project).await?.target_health(commit).await
+    }
+
+    async fn branch_checks(&self, project: &ProjectRef, commit: &str) -> ForgeResult<Vec<BranchCheck>> {
+        self.repository(project).await?.branch_checks(commit).await
     }
 
     async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<JobFailure> {

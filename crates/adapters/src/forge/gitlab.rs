@@ -23,6 +23,7 @@ mod push_rules;
 mod refusal;
 mod repository;
 mod route;
+mod statuses;
 mod token;
 mod update;
 pub(super) mod webhook;
@@ -40,9 +41,9 @@ use super::git::{self, Git};
 use super::http::{Api, client, reply};
 use super::kept::Kept;
 use super::{
-    ArmAnswer, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent, FolderEntry,
-    Forge, ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts,
-    OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
+    ArmAnswer, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
+    FolderEntry, Forge, ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef,
+    MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;
@@ -193,6 +194,10 @@ impl Forge for GitLab {
 
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> Result<TargetHealth, ForgeError> {
         self.repository(project).target_health(commit).await
+    }
+
+    async fn branch_checks(&self, project: &ProjectRef, commit: &str) -> Result<Vec<BranchCheck>, ForgeError> {
+        self.repository(project).branch_checks(commit).await
     }
 
     async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> Result<JobFailure, ForgeError> {

@@ -135,6 +135,12 @@ pub const METRICS: &[Metric] = &[
     seen("PartitionsBlocked", Unit::Count, PARTITION, "blocked")
         .series("muster_partition_blocked", "1 while the active batch is BLOCKED, else 0.")
         .labels(&["partition"]),
+    seen("RequestsNotApplied", Unit::Count, PARTITION, "not_applied")
+        .series("muster_requests_not_applied", "Merged requests that failed to apply, or are not confirmed.")
+        .labels(&["partition"]),
+    seen("OldestNotAppliedSeconds", Unit::Seconds, PARTITION, "oldest_not_applied_s")
+        .series("muster_oldest_not_applied_seconds", "Time since the merge of the oldest request that waits for its check, or 0.")
+        .labels(&["partition"]),
     seen("BatchStepSeconds", Unit::Seconds, &[("event", &["batch_seen"])], "step_age_s")
         .dimension("step")
         .series("muster_batch_step_seconds", "Time that the active batch has spent at its step.")

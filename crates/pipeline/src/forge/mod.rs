@@ -21,6 +21,7 @@ pub use merging::{
     Update,
 };
 use serde::Serialize;
+pub use shared::decide::apply::{BranchCheck, CheckResult};
 pub use shared::decide::job_output::JobOutput;
 pub use shared::decide::render::Kind;
 pub use shared::forge_words::ForgeWords;
@@ -218,6 +219,9 @@ pub trait Forge: Send + Sync {
 
     /// Result of the target branch's own last finished pipeline at or before `commit`, and of the newest one.
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> ForgeResult<TargetHealth>;
+
+    /// The jobs and statuses of a commit of the target branch, each with its newest result. Usually one call.
+    async fn branch_checks(&self, project: &ProjectRef, commit: &str) -> ForgeResult<Vec<BranchCheck>>;
 
     /// Why the pipeline of this merge request failed.
     async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<JobFailure>;

@@ -83,6 +83,7 @@ pass_on! {
     commits_since(project: &ProjectRef, start: &str) -> Vec<Commit>;
     is_on_target(project: &ProjectRef, commit: &str) -> bool;
     target_health(project: &ProjectRef, commit: &str) -> TargetHealth;
+    branch_checks(project: &ProjectRef, commit: &str) -> Vec<BranchCheck>;
     job_failure(project: &ProjectRef, facts: &MrFacts) -> JobFailure;
     job_output(project: &ProjectRef, facts: &MrFacts) -> Vec<JobOutput>;
     run_again(project: &ProjectRef, facts: &MrFacts) -> Rerun;

@@ -54,6 +54,7 @@ impl Relay {
             // The other runner may have died since, so this effect stays until a merge request is recorded.
             Start::Preempted => return Ok(Performed::Later { delay_s: None, why: "another process made its commit first".into() }),
         };
+        Box::pin(crate::apply::expect(self, &batch, &members, &base, &rendered)).await?;
         if rendered.files.is_empty() {
             let transaction = Succeed {
                 batch: batch.id,

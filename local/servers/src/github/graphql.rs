@@ -91,7 +91,7 @@ impl World {
             "__typename": "CheckRun", "databaseId": at + 1, "name": check.name, "status": status, "conclusion": check.result, "detailsUrl": self.url,
             "checkSuite": {
                 "conclusion": self.run_result(&check.commit),
-                "workflowRun": { "databaseId": first + 1, "event": "pull_request", "workflow": { "id": "ci" } },
+                "workflowRun": { "databaseId": first + 1, "event": check.event, "workflow": { "id": "ci" } },
             },
         })
     }

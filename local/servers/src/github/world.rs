@@ -53,6 +53,8 @@ pub struct Check {
     /// Such as `FAILURE`; `None` while it runs.
     pub result: Option<&'static str>,
     pub is_status: bool,
+    /// What has started its run.
+    pub event: &'static str,
     pub has_steps: bool,
     /// The job has `continue-on-error`, so its failure does not fail its run.
     pub may_fail: bool,
@@ -239,6 +241,7 @@ impl World {
                 commit,
                 result,
                 is_status: false,
+                event: "pull_request",
                 has_steps: true,
                 may_fail: false,
                 attempt: 1,

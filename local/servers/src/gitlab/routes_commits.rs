@@ -161,8 +161,10 @@ pub(crate) async fn list(call: Call) -> ApiResult<Response> {
     Ok(paged(&call, &commits))
 }
 
-/// `GET repository/commits/:sha/statuses`: always empty, because no other system reports a status.
+/// `GET repository/commits/:sha/statuses?ref=`: the statuses that a test has reported. The jobs of pipelines are left out.
 pub(crate) async fn statuses(call: Call) -> ApiResult<Response> {
-    named(&call).await?;
-    Ok(paged(&call, &[]))
+    let (id, reference) = (named(&call).await?, call.params.filled("ref"));
+    let is_asked = |status: &&Value| status["sha"] == id && reference.as_ref().is_none_or(|reference| status["ref"] == *reference);
+    let statuses: Vec<Value> = call.app.world().statuses.iter().filter(is_asked).cloned().collect();
+    Ok(paged(&call, &statuses))
 }

@@ -202,6 +202,16 @@ impl StandIn {
         self.app.add_branch_pipeline(branch, status, Some("schedule".to_owned())).await
     }
 
+    /// Another system reports a status for a commit of a branch.
+    pub fn report_status(&self, branch: &str, commit: &str, name: &str, status: Status) {
+        let mut world = self.app.world();
+        let id = world.statuses.len() + 1;
+        let url = format!("https://cd.example.com/runs/{id}");
+        world
+            .statuses
+            .push(serde_json::json!({ "id": id, "sha": commit, "ref": branch, "name": name, "status": status.name(), "target_url": url }));
+    }
+
     /// A person changes the target branch of a merge request.
     pub fn retarget_as(&self, iid: u64, branch: &str, person: &str) -> Result<()> {
         let changed = self.app.edit(iid, true, branch.to_owned(), &Person::named(person));

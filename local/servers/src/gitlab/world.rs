@@ -22,6 +22,8 @@ use super::{
 pub(crate) struct World {
     pub merge_requests: BTreeMap<u64, MergeRequest>,
     pub pipelines: BTreeMap<u64, Pipeline>,
+    /// Statuses that other systems have reported, as the API shows them.
+    pub statuses: Vec<Value>,
     pub last_iid: u64,
     pub plan: PipelinePlan,
     pub webhook: Option<Webhook>,

@@ -80,6 +80,7 @@ fn wish(set: &SetPartition) -> Result<orders::SetPartition, Failure> {
         labels: set.labels.clone(),
         reviewers: set.reviewers.clone(),
         generated_paths: set.generated_paths.clone(),
+        apply_checks: set.apply_checks.clone(),
         required_checks: (set.no_checks || !set.checks.is_empty()).then(|| set.checks.clone()),
         freeze_windows: (set.no_freeze || !set.freeze.is_empty()).then(|| set.freeze.clone()),
         freeze_time_zone: set.time_zone.clone(),

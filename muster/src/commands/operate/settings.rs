@@ -44,6 +44,7 @@ fn described(partition: &PartitionView) -> Vec<(&str, String)> {
         ("may change", folders(&partition.allowed_prefixes)),
         ("accesses", listed(&partition.access_paths())),
         ("checks", checks),
+        ("applied by", listed(&partition.apply_checks)),
         ("freeze", listed(&partition.freeze_windows)),
         ("time zone", partition.freeze_time_zone.clone().unwrap_or_else(|| NONE.to_owned())),
         ("labels", listed(&partition.labels)),

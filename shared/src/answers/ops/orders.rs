@@ -93,6 +93,7 @@ orders! {
         labels: Vec<String>,
         reviewers: Vec<String>,
         generated_paths: Vec<String>,
+        apply_checks: Vec<String>,
         required_checks: Option<Vec<String>>,
         freeze_windows: Option<Vec<String>>,
         freeze_time_zone: Option<String>,

@@ -32,6 +32,7 @@ pub struct PartitionView {
     pub labels: Vec<String>,
     pub reviewers: Vec<String>,
     pub generated_paths: Vec<String>,
+    pub apply_checks: Vec<String>,
     pub freeze_windows: Vec<String>,
     pub freeze_time_zone: Option<String>,
     pub paused: Option<PauseView>,

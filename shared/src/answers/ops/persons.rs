@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Changed;
+use crate::answers::apply::UnappliedRevoke;
 
 pub type OffboardAnswer = Changed<OffboardState, Offboarded>;
 
@@ -31,6 +32,9 @@ pub struct Offboarded {
     /// The refusals that the same order may not meet later.
     pub transient: Vec<String>,
     pub lockout: Option<Lockout>,
+    /// The person's merged revokes that no check has confirmed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub not_applied: Vec<UnappliedRevoke>,
     pub ended_proposals: Vec<String>,
     /// The partitions whose rules name the person.
     pub named_in_rules: Vec<String>,

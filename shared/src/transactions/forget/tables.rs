@@ -100,7 +100,7 @@ macro_rules! rows_of {
     };
 }
 
-pub(super) const TABLES: [Table; 9] = [
+pub(super) const TABLES: [Table; 10] = [
     Table {
         name: "operation",
         columns: &[Id, Id, Text, Text, Id, Text, Json],
@@ -173,6 +173,16 @@ pub(super) const TABLES: [Table; 9] = [
         window: numbers_of!("binding_history", "id", "2000"),
         find: rows_of!("binding_history", "subject_id, actor", "id", "id"),
         rewrite: "/* forget.rewrite_history */ UPDATE binding_history SET subject_id = ?, actor = ? WHERE id = ?",
+    },
+    Table {
+        name: "apply_state",
+        columns: &[Json, Text, Text],
+        first: "",
+        window: window_of!("apply_state", "operation_id"),
+        find: rows_of!("apply_state", "expected, check_name, check_url", "operation_id, version", "operation_id"),
+        rewrite: "/* forget.rewrite_apply_state */ \
+            UPDATE apply_state SET expected = ?, check_name = LEFT(?, 1024), check_url = LEFT(?, 1024), version = version + 1 \
+            WHERE operation_id = ? AND version = ?",
     },
     Table {
         name: "outbox",

@@ -65,18 +65,19 @@ const READ_ACTIVE_BATCH: &str =
 
 const INSERT_ABSENT_PARTITION: &str = "/* set_partition.insert_absent_partition */ \
     INSERT INTO merge_partition (branch_position, split_from, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, \
-        message_template, required_checks, labels, reviewers, generated_paths, freeze_windows, freeze_time_zone, \
+        message_template, required_checks, labels, reviewers, generated_paths, apply_checks, freeze_windows, freeze_time_zone, \
         max_requests, max_bytes, min_requests, max_wait_s, not_started_s, no_progress_s, total_s, content_attempts, infra_attempts, \
-        job_retries, convictions, log_lines, gather_ms, priority_max, waiting_max, closed_at, partition_key) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
+        job_retries, convictions, log_lines, gather_ms, priority_max, waiting_max, apply_limit_s, closed_at, partition_key) \
+    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
+        IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
 
 const UPDATE_READ_PARTITION: &str = "/* set_partition.update_read_partition */ \
     UPDATE merge_partition SET branch_position = ?, split_from = ?, project = ?, target_branch = ?, project_id = ?, path_template = ?, entry_template = ?, \
         allowed_prefixes = ?, message_template = ?, required_checks = ?, labels = ?, reviewers = ?, generated_paths = ?, \
-        freeze_windows = ?, freeze_time_zone = ?, \
+        apply_checks = ?, freeze_windows = ?, freeze_time_zone = ?, \
         max_requests = ?, max_bytes = ?, min_requests = ?, max_wait_s = ?, not_started_s = ?, no_progress_s = ?, total_s = ?, \
         content_attempts = ?, infra_attempts = ?, job_retries = ?, convictions = ?, log_lines = ?, gather_ms = ?, \
-        priority_max = ?, waiting_max = ?, \
+        priority_max = ?, waiting_max = ?, apply_limit_s = ?, \
         closed_at = IF(?, COALESCE(closed_at, CURRENT_TIMESTAMP(6)), NULL), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE partition_key = ? AND version = ?";
 
@@ -273,6 +274,7 @@ async fn write(
         json!(settings.labels).to_string().into(),
         json!(settings.reviewers).to_string().into(),
         json!(settings.generated_paths).to_string().into(),
+        json!(settings.apply_checks).to_string().into(),
         settings.freeze.windows.as_deref().into(),
         settings.freeze.time_zone.as_deref().into(),
     ];

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use super::repository::Repository;
 use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks, Job, RunState};
-use crate::forge::{ForgeResult, JobFailure, TargetHealth};
+use crate::forge::{BranchCheck, ForgeResult, JobFailure, TargetHealth};
 
 /// How Gitea Actions, Forgejo Actions and Woodpecker begin the description of a run that was cancelled or declined, in lower case.
 const CANCELED: [&str; 5] = ["has been cancelled", "cancelled after", "canceled after", "pipeline was canceled", "pipeline was rejected"];
@@ -99,6 +99,10 @@ impl Repository<'_> {
         let (route, full) = (format!("commits/{commit}/status"), self.gitea.page_size().await?);
         let statuses = self.list("read the statuses", &route, full, |page: Combined| page.statuses).await?;
         Ok(checks_of(statuses, patterns, self.gitea.client.base()))
+    }
+
+    pub async fn branch_checks(&self, commit: &str) -> ForgeResult<Vec<BranchCheck>> {
+        Ok(self.checks(commit, &[]).await?.optional.into_iter().map(BranchCheck::from).collect())
     }
 
     pub async fn target_health(&self, commit: &str) -> ForgeResult<TargetHealth> {

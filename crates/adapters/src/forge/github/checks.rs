@@ -9,7 +9,7 @@ use time::format_description::well_known::Rfc3339;
 use super::calls::{PAGES_MAX, Page, too_many_pages};
 use super::repository::Repository;
 use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks, Job, RunState};
-use crate::forge::{ForgeResult, TargetHealth};
+use crate::forge::{BranchCheck, ForgeResult, TargetHealth};
 
 const CHECKS: &str = "query Checks($owner: String!, $name: String!, $commit: GitObjectID!, $after: String) { \
     repository(owner: $owner, name: $name) { object(oid: $commit) { ... on Commit { statusCheckRollup { \
@@ -18,6 +18,9 @@ const CHECKS: &str = "query Checks($owner: String!, $name: String!, $commit: Git
     ... on CheckRun { databaseId name status conclusion detailsUrl startedAt completedAt \
     checkSuite { conclusion workflowRun { databaseId event workflow { id } } } } \
     } } } } } } }";
+
+/// The runs of these events test a commit before it is on the target branch.
+const BEFORE_MERGE: [&str; 3] = ["pull_request", "pull_request_target", "merge_group"];
 
 /// A check run or a status.
 fn check_of(node: &Value) -> Check {
@@ -77,6 +80,16 @@ impl Repository<'_> {
             }
         }
         Err(too_many_pages(call))
+    }
+
+    pub async fn branch_checks(&self, commit: &str) -> ForgeResult<Vec<BranchCheck>> {
+        let mut nodes = self.contexts("read the checks", CHECKS, commit).await?;
+        nodes.retain(|node| BEFORE_MERGE.iter().all(|event| node["checkSuite"]["workflowRun"]["event"] != *event));
+        // A run by hand replaces the run of the push.
+        nodes.sort_by_key(|node| node["databaseId"].as_u64());
+        let source = |node: &Value| json!([node["context"], node["name"], node["checkSuite"]["workflowRun"]["workflow"]]).to_string();
+        let newest: BTreeMap<String, Check> = nodes.iter().map(|node| (source(node), check_of(node))).collect();
+        Ok(newest.into_values().map(BranchCheck::from).collect())
     }
 
     pub async fn target_health(&self, commit: &str) -> ForgeResult<TargetHealth> {

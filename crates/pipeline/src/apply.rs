@@ -1,0 +1,77 @@
+//! Finds out whether merged requests have taken effect, from the checks on the target branch.
+//!
+//! A round stores the files of its members. The sweep then looks at the checks of each partition with open requests. A look reads a few
+//! commits, and each of its calls lengthens the pause before the next one. So a job that is broken for weeks costs few calls.
+
+mod look;
+mod schedule;
+
+use std::collections::BTreeSet;
+use std::time::Instant;
+
+use shared::StoreError;
+use shared::decide::apply::expected_of;
+use shared::decide::render::{BaseFiles, Members, Rendered};
+use shared::ids::OperationId;
+use shared::read::apply::{self, Backlog, PAGE_ROWS};
+use shared::read::batch::Batch;
+use shared::read::partitions::partition;
+use shared::state::Trigger;
+use shared::transactions::expect_apply::{ExpectApply, ExpectedMember};
+use shared::transactions::record_apply::RecordApply;
+
+use crate::relay::Relay;
+use look::Look;
+
+/// Stores the files of the members that a check applies. It runs before the batch's commit, so no merge can miss it.
+pub(crate) async fn expect(
+    relay: &Relay,
+    batch: &Batch,
+    members: &Members,
+    base: &BaseFiles,
+    rendered: &Rendered,
+) -> Result<(), StoreError> {
+    let entries = partition(&relay.store, &batch.partition).await?.map(|found| found.settings.apply_checks).unwrap_or_default();
+    if entries.is_empty() {
+        return Ok(());
+    }
+    let idle: BTreeSet<&OperationId> = rendered.idle.iter().map(|idle| &idle.operation).collect();
+    let mut transaction = ExpectApply { batch: batch.id, members: Vec::new() };
+    let all = expected_of(&batch.layout.places(), members, base, rendered);
+    for (operation, expected, digest) in all {
+        let Some(check) = expected.checks(&entries).pop_first() else { continue };
+        // A job that runs again changes nothing, so no check reports on it. The checks of its first run count.
+        let commit =
+            if idle.contains(&operation) { apply::commit_with_digest(&relay.store, &batch.partition, &digest).await? } else { None };
+        transaction.members.push(ExpectedMember { operation, expected, digest, check, commit });
+    }
+    if transaction.members.is_empty() { Ok(()) } else { relay.store.run(&transaction).await }
+}
+
+/// Looks at the checks of a partition, if its pause is over. Returns the number of requests that have changed.
+///
+/// # Errors
+/// The database did not answer, or contradicts itself. Without an answer of the forge, only the time limit is applied.
+pub async fn look(relay: &Relay, backlog: &Backlog, until: Instant) -> Result<usize, StoreError> {
+    let key = &backlog.partition_key;
+    let last = apply::last_look(&relay.store, key).await?;
+    let is_budget_low = relay.budget_forbids(Trigger::FollowUp).await?.is_some();
+    if last.as_ref().is_some_and(|last| last.age_s < schedule::pause_s(last, backlog, is_budget_low)) {
+        return Ok(0);
+    }
+    let Some(settings) = partition(&relay.store, key).await?.map(|found| found.settings) else { return Ok(0) };
+    // Every second look takes the newest requests.
+    let page = if rand::random() { 0 } else { rand::random_range(0..backlog.count().div_ceil(PAGE_ROWS).max(1)) };
+    let rows = apply::open_rows(&relay.store, key, settings.limits.apply_limit_s, page).await?;
+    let progress = last.and_then(|last| serde_json::from_str(&last.progress).ok()).unwrap_or_default();
+    let forge = relay.within(until).forge;
+    let calls_before = forge.calls();
+    let mut look = Look::new(&*forge, &settings, rows, progress);
+    if let Err(error) = look.read().await {
+        tracing::warn!(event = "apply_checks_not_read", partition = %key, %error);
+    }
+    let pause_s = schedule::pause_after(forge.calls().saturating_sub(calls_before));
+    let progress = serde_json::json!(look.progress).to_string();
+    let transaction = RecordApply { partition: key.clone(), requests: look.changes(), progress, pause_s };
+    relay.store.run(&transaction).await
+}

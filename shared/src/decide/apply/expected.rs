@@ -1,0 +1,165 @@
+//! The files of a request, and what each must contain in a commit that still has the request's change.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use edits::{Action, Edit};
+use places::{Access, Places};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::decide::render::{BaseFiles, Listed, Members, Rendered, texts_of};
+use crate::ids::OperationId;
+use crate::request::{Change, blob_id, canonical};
+
+/// The column `apply_state.expected`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Expected {
+    pub files: Vec<ExpectedFile>,
+    pub passed: Vec<Passed>,
+}
+
+/// A check that has passed on a commit with the request's change, or after it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Passed {
+    /// As the setting gives it.
+    pub pattern: String,
+    pub name: String,
+    pub url: Option<String>,
+    pub commit: String,
+    /// That commit did not have the change any more.
+    pub is_replaced: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExpectedFile {
+    pub path: String,
+    content: Content,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Content {
+    Any,
+    Present,
+    Absent,
+    Blob(String),
+    /// These edits would change nothing.
+    ResultOf(Vec<Edit>),
+    /// This edit would remove an entry.
+    EntryOf(Box<Edit>),
+}
+
+/// A file at a commit. It has a text if that was needed and can be read.
+#[derive(Debug)]
+pub struct FileAt {
+    pub blob_id: String,
+    pub text: Option<String>,
+}
+
+/// The files that exist, by path.
+pub type FilesAt = BTreeMap<String, FileAt>;
+
+impl ExpectedFile {
+    /// A file whose content does not show whether it has the change.
+    pub fn any(path: &str) -> Self {
+        Self { path: path.to_owned(), content: Content::Any }
+    }
+
+    pub fn needs_text(&self) -> bool {
+        matches!(self.content, Content::ResultOf(_) | Content::EntryOf(_))
+    }
+
+    pub(super) fn is_in(&self, files: &FilesAt) -> bool {
+        let file = files.get(&self.path);
+        let holds = |edits: &[Edit]| edits::holds(&self.path, file.and_then(|file| file.text.as_deref()), edits).ok();
+        let removes = |edit: &Edit| matches!(edit.action, Action::Remove { .. } | Action::Unset);
+        match &self.content {
+            Content::Any => true,
+            Content::Present => file.is_some(),
+            Content::Absent => file.is_none(),
+            Content::Blob(id) => file.is_some_and(|file| file.blob_id == *id),
+            // If the file or the list is gone, so is the entry.
+            Content::ResultOf(edits) => holds(edits).unwrap_or_else(|| edits.iter().all(removes)),
+            Content::EntryOf(removal) => holds(std::slice::from_ref(&**removal)) == Some(false),
+        }
+    }
+}
+
+/// For each member of a rendered batch: its files, and a hash of their paths and contents after the batch.
+pub fn expected_of(places: &Places, members: &Members, base: &BaseFiles, rendered: &Rendered) -> Vec<(OperationId, Expected, String)> {
+    let mut texts = texts_of(places, base);
+    let start = Listed::read(places, &texts);
+    let mut blobs: BTreeMap<&str, String> = base.iter().map(|(path, file)| (path.as_str(), file.blob_id.clone())).collect();
+    for file in &rendered.files {
+        texts.remove(&file.path);
+        blobs.remove(file.path.as_str());
+        if let Some(content) = &file.content {
+            texts.insert(file.path.clone(), Ok(content.clone()));
+            blobs.insert(&file.path, blob_id(content));
+        }
+    }
+    let end = Listed::read(places, &texts);
+    let learnt: BTreeMap<&OperationId, &Change> = rendered.learnt.iter().map(|(operation, change)| (operation, change)).collect();
+    let of_member = |(operation, change): &(OperationId, Change)| {
+        let files = files_of(learnt.get(operation).copied().unwrap_or(change), &start, &end);
+        let contents: BTreeMap<&str, _> = files.iter().map(|file| (file.path.as_str(), blobs.get(file.path.as_str()))).collect();
+        let digest = hex::encode(canonical::hash(&json!(contents)));
+        (operation.clone(), Expected { files, passed: Vec::new() }, digest)
+    };
+    members.iter().map(of_member).collect()
+}
+
+/// The entries of an access show whether it is there. Without entries, the named files and edits do.
+fn files_of(change: &Change, start: &Listed, end: &Listed) -> Vec<ExpectedFile> {
+    let mut files = entries_of(change, start, end);
+    if files.is_empty() {
+        files = writes_of(change);
+    }
+    let mut paths: BTreeSet<&str> = change.all_files().map(|file| file.path.as_str()).collect();
+    paths.extend(change.all_edits().map(|file| file.path.as_str()));
+    if let Some(purpose) = change.purpose() {
+        let implied = change.implied().iter().map(|one| Access { subject: purpose.access.subject.clone(), target: one.target.to_string() });
+        for access in implied.chain([purpose.access.clone()]) {
+            paths.extend(start.of(&access).into_iter().chain(end.of(&access)).map(|entry| entry.path.as_str()));
+        }
+    }
+    paths.retain(|path| files.iter().all(|file| file.path != *path));
+    files.extend(paths.into_iter().map(ExpectedFile::any));
+    files
+}
+
+fn entries_of(change: &Change, start: &Listed, end: &Listed) -> Vec<ExpectedFile> {
+    let Some(purpose) = change.purpose() else { return Vec::new() };
+    let is_grant = change.as_grant().is_some();
+    let entries = if is_grant { end.of(&purpose.access) } else { start.of(&purpose.access) };
+    let of_entry = |entry: &places::Entry| {
+        let content = match entry.removal() {
+            Some(removal) if is_grant => Content::EntryOf(Box::new(removal)),
+            Some(removal) => Content::ResultOf(vec![removal]),
+            None if is_grant => Content::Present,
+            None => Content::Absent,
+        };
+        ExpectedFile { path: entry.path.clone(), content }
+    };
+    entries.into_iter().map(of_entry).collect()
+}
+
+fn writes_of(change: &Change) -> Vec<ExpectedFile> {
+    let mut files = Vec::new();
+    for file in change.files() {
+        let content = match &file.content {
+            None => Content::Absent,
+            Some(content) if change.sets_values() => Content::Blob(blob_id(content)),
+            // People may edit the file of an access.
+            Some(_) => Content::Present,
+        };
+        files.push(ExpectedFile { path: file.path.clone(), content });
+    }
+    // A revoke leaves the entries that another access needs.
+    let shared = change.purpose().map_or(&[][..], |purpose| &purpose.shared[..]);
+    for (path, mut edits) in change.writes().edits_by_path() {
+        edits.retain(|edit| !shared.iter().any(|kept| kept.path == path && kept.edit == *edit));
+        files.push(ExpectedFile { path: path.to_owned(), content: Content::ResultOf(edits::lasting(&edits)) });
+    }
+    files
+}

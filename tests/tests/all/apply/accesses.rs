@@ -1,0 +1,64 @@
+//! Grants and revokes in the lists of a layout, which one job applies.
+
+use local::gitlab::PipelineStatus::{Failed, Success};
+use muster_tests::journey::Journey;
+use muster_tests::logged::Lines;
+use muster_tests::{revoke, with_role};
+use serde_json::json;
+
+use super::{LIMIT_S, PAUSE_S, after, head, land, report, set_checks, states};
+use crate::places::{CORE, finish, order, push, teams, with_places};
+
+async fn team() -> Journey {
+    let journey = with_places(teams(), &[(CORE, "reader:\n  - zoe\n  - quillon\nadmin:\n  - olga\n")]).await;
+    set_checks(&journey, json!(["teams/**=terraform"])).await;
+    journey
+}
+
+#[tokio::test]
+async fn a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it() {
+    let (lines, _guard) = Lines::gathered();
+    let journey = team().await;
+    let ordered = order(&journey, "offboard", json!({ "subject_id": "quillon" })).await;
+    let revoke = ordered["requests"][0]["operation_id"].clone();
+    finish(&journey).await;
+    report(&journey, &head(&journey), "terraform", Failed);
+    let listed = async || order(&journey, "offboard", json!({ "subject_id": "Quillon", "dry_run": true })).await["not_applied"].take();
+    after(&journey, PAUSE_S).await;
+    let found = listed().await;
+    assert_eq!((&found[0]["operation_id"], &found[0]["apply"]["status"]), (&revoke, &json!("FAILED")), "{found}");
+    assert_eq!(lines.alarms("revoke_not_applied").len(), 0);
+
+    after(&journey, LIMIT_S).await;
+    let alarms = lines.alarms("revoke_not_applied");
+    assert_eq!((alarms.len(), &alarms[0]["operation"]), (1, &revoke));
+    let status = shared::read::status::status(&journey.relay.store).await.expect("the database answers");
+    assert_eq!(status.partitions[0].not_applied.map(|backlog| (backlog.failed, backlog.overdue_revokes)), Some((1, 1)));
+
+    // The stored entry has the name, which must go. The revoke is still followed.
+    let with_name = "apply_state WHERE expected LIKE '%quillon%'";
+    assert_eq!(journey.world.count(with_name).await, 1);
+    let forgotten = order(&journey, "forget", json!({ "subject_id": "quillon" })).await;
+    assert_eq!(journey.world.count(with_name).await, 0, "{forgotten}");
+    push(&journey, &[("README.md", "the repair")]).await;
+    report(&journey, &head(&journey), "terraform", Success);
+    after(&journey, PAUSE_S).await;
+    assert_eq!((lines.alarms("revoke_not_applied").len(), journey.world.count("apply_state WHERE status = 2").await), (1, 1));
+}
+
+#[tokio::test]
+async fn an_access_is_applied_only_if_the_applied_commit_agrees_with_its_request() {
+    let journey = team().await;
+    assert_eq!(order(&journey, "adopt", json!({ "partition": "default" })).await["outcome"], "done");
+    let (stays, _) = land(&journey, with_role("ann", "core", "reader")).await;
+    let (removed_again, _) = land(&journey, with_role("ben", "core", "reader")).await;
+    let (gone, _) = land(&journey, revoke("quillon", "core")).await;
+    let (back_again, _) = land(&journey, revoke("zoe", "core")).await;
+    push(&journey, &[(CORE, "reader:\n  - ann\n  - cid\n  - zoe\nadmin:\n  - olga\n")]).await;
+    report(&journey, &head(&journey), "terraform", Success);
+    after(&journey, PAUSE_S).await;
+    assert_eq!(
+        states(&journey, [&stays, &removed_again, &gone, &back_again]).await,
+        ["APPLIED terraform", "REPLACED terraform", "APPLIED terraform", "REPLACED terraform"]
+    );
+}

@@ -1,0 +1,125 @@
+//! Deploys, with a check for each application.
+
+use local::gitlab::PipelineStatus::{Failed, Running, Skipped, Success};
+use muster_tests::journey::Journey;
+use muster_tests::{request, set};
+use serde_json::json;
+use shared::request::Request;
+
+use super::{LIMIT_S, PAUSE_S, after, events, head, land, report, set_checks, states};
+use crate::places::push;
+
+const SHOP: &str = "access/apps/shop.yaml";
+
+async fn applications() -> Journey {
+    let journey = Journey::new().await;
+    push(&journey, &[(SHOP, "tag: v0\n"), ("access/apps/mail.yaml", "tag: v0\n")]).await;
+    set_checks(&journey, json!(["access/apps/{app}.yaml=cd/{app}/*"])).await;
+    journey
+}
+
+fn tag(app: &str, value: &str) -> Request {
+    set(app, &[("tag", value)])
+}
+
+#[tokio::test]
+async fn a_later_success_mends_a_failure_and_a_silence_of_its_own_application() {
+    let journey = applications().await;
+    report(&journey, &head(&journey), "cd/shop/1", Success);
+    let (shop, first) = land(&journey, tag("shop", "v1")).await;
+    let (mail, second) = land(&journey, tag("mail", "v1")).await;
+    report(&journey, &first, "cd/shop/1", Failed);
+    report(&journey, &first, "cd/mail/1", Success);
+    report(&journey, &second, "cd/mail/1", Skipped);
+    after(&journey, PAUSE_S).await;
+    assert_eq!(states(&journey, [&shop, &mail]).await, ["FAILED cd/shop/1", "PENDING cd/mail/*"]);
+    after(&journey, LIMIT_S).await;
+    assert_eq!(states(&journey, [&shop, &mail]).await, ["FAILED cd/shop/1", "NOT_CONFIRMED cd/mail/*"]);
+
+    push(&journey, &[("README.md", "the repair")]).await;
+    report(&journey, &head(&journey), "cd/shop/1", Success);
+    after(&journey, PAUSE_S).await;
+    assert_eq!(states(&journey, [&shop, &mail]).await, ["APPLIED cd/shop/1", "NOT_CONFIRMED cd/mail/*"]);
+    report(&journey, &second, "cd/mail/1", Success);
+    after(&journey, PAUSE_S).await;
+    assert_eq!(events(&journey, &shop), ["request.apply_failed", "request.applied"]);
+    assert_eq!(events(&journey, &mail), ["request.apply_not_confirmed", "request.applied"]);
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied() {
+    let journey = applications().await;
+    let (applied, first) = land(&journey, tag("shop", "v1")).await;
+    let (replaced, _) = land(&journey, tag("shop", "v2")).await;
+    let (last, third) = land(&journey, tag("shop", "v3")).await;
+    let (reverted, _) = land(&journey, tag("mail", "v1")).await;
+    push(&journey, &[("access/apps/mail.yaml", "tag: v0\n")]).await;
+    for (commit, check) in [(&first, "cd/shop/1"), (&third, "cd/shop/1"), (&head(&journey), "cd/mail/1")] {
+        report(&journey, commit, check, Success);
+    }
+    after(&journey, PAUSE_S).await;
+    assert_eq!(
+        states(&journey, [&applied, &replaced, &last, &reverted]).await,
+        ["APPLIED cd/shop/1", "REPLACED cd/shop/1", "APPLIED cd/shop/1", "REPLACED cd/mail/1"]
+    );
+    assert_eq!(events(&journey, &replaced), ["request.apply_replaced"]);
+}
+
+#[tokio::test]
+async fn a_release_needs_the_check_of_each_file_and_a_second_run_of_its_job_shares_the_result() {
+    let journey = applications().await;
+    let edits = ["shop", "mail"].map(|app| json!({ "path": format!("access/apps/{app}.yaml"), "at": ["tag"], "set": "v1" }));
+    let job = request(&json!({ "subject_id": "both", "target_key": "production", "action": "change", "change": { "edits": edits } }));
+    let (release, commit) = land(&journey, job.clone()).await;
+    push(&journey, &[("README.md", "later")]).await;
+    report(&journey, &commit, "cd/mail/1", Success);
+    report(&journey, &commit, "cd/shop/1", Running);
+    report(&journey, &head(&journey), "cd/shop/1", Failed);
+    let (again, _) = land(&journey, job).await;
+    after(&journey, PAUSE_S).await;
+    assert_eq!(states(&journey, [&release, &again]).await, ["PENDING cd/shop/*"; 2]);
+    report(&journey, &commit, "cd/shop/1", Success);
+    after(&journey, PAUSE_S).await;
+    assert_eq!(states(&journey, [&release, &again]).await, ["APPLIED cd/shop/1"; 2]);
+}
+
+#[tokio::test]
+async fn a_new_setting_counts_for_open_requests_and_without_one_nothing_is_stored() {
+    let journey = applications().await;
+    let (shop, commit) = land(&journey, tag("shop", "v1")).await;
+    let (mail, _) = land(&journey, tag("mail", "v1")).await;
+    report(&journey, &commit, "deploy", Success);
+    after(&journey, LIMIT_S + 1).await;
+    assert_eq!(states(&journey, [&shop]).await, ["NOT_CONFIRMED cd/shop/*"]);
+    set_checks(&journey, json!([format!("{SHOP}=deploy")])).await;
+    after(&journey, PAUSE_S).await;
+    assert_eq!(states(&journey, [&shop, &mail]).await, ["APPLIED deploy", "none"]);
+    set_checks(&journey, json!(null)).await;
+    let (untracked, _) = land(&journey, tag("shop", "v2")).await;
+    assert_eq!(states(&journey, [&shop, &untracked]).await, ["APPLIED deploy", "none"]);
+}
+
+#[tokio::test]
+async fn a_broken_job_costs_few_calls_however_often_muster_sweeps() {
+    let journey = applications().await;
+    let (shop, commit) = land(&journey, tag("shop", "v1")).await;
+    report(&journey, &commit, "cd/shop/1", Failed);
+    for number in 0..20 {
+        push(&journey, &[("README.md", &number.to_string())]).await;
+    }
+    let reads = || journey.forge.calls().iter().filter(|(_, path, _)| path.contains("/statuses")).count();
+    journey.sweep().await;
+    let of_first_look = reads();
+    assert!((1..=17).contains(&of_first_look), "{of_first_look}");
+    after(&journey, 1).await;
+    assert_eq!(reads(), of_first_look, "the calls of a look cause a pause");
+
+    after(&journey, 7 * LIMIT_S).await;
+    let of_two_looks = reads();
+    after(&journey, 200).await;
+    assert_eq!(reads(), of_two_looks, "an old failure is checked seldom");
+    report(&journey, &commit, "cd/shop/1", Success);
+    after(&journey, PAUSE_S).await;
+    assert_eq!(states(&journey, [&shop]).await, ["APPLIED cd/shop/1"]);
+}
