@@ -22,7 +22,7 @@ const OPERATION: &str = "CONCAT('01880000-0000-7000-8000-', LPAD(LOWER(HEX(n)), 
 const AT: &str = "TIMESTAMP'2025-01-01 00:00:00' + INTERVAL n SECOND";
 
 /// Half of the accesses were revoked since; the last state of their bindings is CLOSED.
-const PARTS: [Part; 20] = [
+const PARTS: [Part; 21] = [
     Part {
         table: "merge_batch",
         columns: "id, partition_key, status, claim_token, trigger_kind, requested_by, mr_iid, mr_url, start_sha, head_sha, merge_sha, code, \
@@ -78,6 +78,12 @@ const PARTS: [Part; 20] = [
         table: "binding_history",
         columns: "subject_id, target_key, operation_id, from_status, to_status, batch_id, actor, at",
         values: "CONCAT('old-', n), CONCAT('old-', n % 50), @operation, 1, 2, @batch + n DIV 20, 'settle', @at",
+        per_batch: false,
+    },
+    Part {
+        table: "apply_state",
+        columns: "operation_id, partition_key, status, digest, check_name, result_sha, changed_at, version",
+        values: "@operation, 'default', 2, SHA2(n, 256), 'apply', REPEAT('c', 40), @at, 2",
         per_batch: false,
     },
     Part {

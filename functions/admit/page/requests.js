@@ -154,7 +154,7 @@ export async function requestView(id) {
     [request.settled_at, capitalized(text), colour],
     [request.apply?.status !== "PENDING" && request.apply?.since, capitalized(applied?.text ?? ""), applied?.colour ?? "none"],
   ]);
-  return screenOf([`${titleOf(request)} `, requestState(request), " ", applied?.label], withdrawRequest(request),
+  return screenOf([`${titleOf(request)} `, requestState(request), applied && " ", applied?.label], withdrawRequest(request),
     applied && element("p", { class: `notice ${applied.colour}` }, applied.sentence),
     request.waits && waitingNotice(request.waits), outcomeNotice(request, colour), factsAndMoments(facts, moments));
 }

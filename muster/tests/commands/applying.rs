@@ -3,7 +3,7 @@
 use local::gitlab::PipelineStatus::{self, Failed, Success};
 use muster_tests::journey::Journey;
 
-use crate::running::Server;
+use crate::running::{self, Server, muster};
 
 /// Reports a result on the head, and sweeps after the pause.
 async fn report(journey: &Journey, status: PipelineStatus) {
@@ -18,7 +18,10 @@ async fn the_exit_code_says_whether_a_request_is_applied() {
     journey.forge.push_as("dora", "main", &[("access/shop.yaml", Some("tag: v0\n"))], "By hand").await.expect("a push");
     let server = Server::start(&journey, &[("SWEEP_EVERY_S", "86400")]).await;
     let run = async |words: &str, code: i32, said: &str| {
-        let done = server.run(&words.split(' ').collect::<Vec<_>>()).await;
+        let mut command = muster(&["--url", &server.url]);
+        // In a checkout, a path would begin at the current folder.
+        command.args(words.split(' ')).current_dir("/");
+        let done = running::run(command).await;
         assert!(done.code == Some(code) && format!("{}{}", done.out, done.err).contains(said), "{words}: {done:?}");
         done
     };

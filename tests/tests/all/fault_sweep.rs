@@ -25,7 +25,8 @@ const AT_COMMIT: [Harm; 6] =
 /// Runner that repeats a command of another one.
 const LATECOMER: &str = "other";
 /// Commands that are never refused: the second run has the same effect, or at least records the result of its lease.
-const NEVER_REFUSED: [Command; 4] = [Command::Forget, Command::NoteForge, Command::RecordCommand, Command::RecordMergeRequest];
+const NEVER_REFUSED: [Command; 6] =
+    [Command::ExpectApply, Command::Forget, Command::NoteForge, Command::RecordApply, Command::RecordCommand, Command::RecordMergeRequest];
 
 async fn meets(prepared: &Prepared, moment: Moment, harm: Harm) {
     let (world, command) = (&prepared.state.world, prepared.command);
