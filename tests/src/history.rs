@@ -87,6 +87,12 @@ const PARTS: [Part; 21] = [
         per_batch: false,
     },
     Part {
+        table: "apply_state",
+        columns: "operation_id, partition_key, status, digest, check_name, result_sha, changed_at, version",
+        values: "@operation, 'default', 2, SHA2(n, 256), 'apply', REPEAT('c', 40), @at, 2",
+        per_batch: false,
+    },
+    Part {
         table: "audit_record",
         columns: "dedup_key, action, actor, partition_key, operation_id, at",
         values: "CONCAT('admit:', @operation), 'admit', 'somebody', 'default', @operation, @at",

@@ -1,6 +1,7 @@
 // Requests and batches, each with its own page.
 
 import { read } from "muster/api.js";
+import { applyInWords } from "muster/apply.js";
 import { arrow, changeFacts, changeList, code, firstArrow, ownChanges, valueList } from "muster/changes.js";
 import { historyAddress } from "muster/deploys.js";
 import { ago, between, duration, element, empty, factList, link, linked, outside, panel, row, rows, screenOf, table,
@@ -145,6 +146,7 @@ export async function requestView(id) {
   const request = await read(`requests/${encodeURIComponent(id)}`);
   const batch = request.batch_id ? await read(`batches/${request.batch_id}`) : null;
   const [text, colour] = REQUEST_STATES[request.superseded_by ? "superseded" : request.status] ?? [request.status, "none"];
+  const applied = request.apply && applyInWords(request.apply);
   const approvers = request.approvers?.join(", ");
   const hold = request.action === "change" && (await read("holds")).holds.find((one) => one.operation_id === request.operation_id);
   const facts = factList([
@@ -165,7 +167,9 @@ export async function requestView(id) {
     [request.withdraw_requested_at, "The requester asked to withdraw it", "wait"],
     [request.status === "FAILED" && !request.settled_at && batch?.settled_at, "Failed", colour],
     [request.settled_at, capitalized(text), colour],
+    [request.apply?.status !== "PENDING" && request.apply?.since, capitalized(applied?.text ?? ""), applied?.colour ?? "none"],
   ]);
-  return screenOf([`${titleOf(request)} `, requestState(request)], [undoButton(request), withdrawRequest(request)],
+  return screenOf([`${titleOf(request)} `, requestState(request), applied && " ", applied?.label], [undoButton(request), withdrawRequest(request)],
+    applied && element("p", { class: `notice ${applied.colour}` }, applied.sentence),
     request.waits && waitingNotice(request.waits), outcomeNotice(request, colour), factsAndMoments(facts, moments));
 }

@@ -16,7 +16,7 @@ use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseTo
 use shared::transactions::purge::PurgeDated;
 
 /// The order of locks; all histories share one place.
-const HOUSE_ORDER: [&[&str]; 22] = [
+const HOUSE_ORDER: &[&[&str]] = &[
     &["merge_partition"],
     &["rule_set"],
     &["owner"],
@@ -34,6 +34,8 @@ const HOUSE_ORDER: [&[&str]; 22] = [
     &["lockout", "sign_in_account"],
     &["binding"],
     &["merge_batch_member", "binding_history", "audit_record"],
+    &["apply_state"],
+    &["apply_look"],
     &["outbox"],
     &["idempotency_record"],
     &["hot_row"],
