@@ -156,6 +156,10 @@ Parameters:
     Type: String
     Default: ""
     Description: Claim of a token that names the person, such as email. Users must not be able to change it. Without it, no caller can approve.
+  NamesClaim:
+    Type: String
+    Default: ""
+    Description: Claim of a token with other names of the person, such as a login. Users must not be able to change it.
   AssumeEmailVerified:
     Type: String
     Default: "false"
@@ -882,6 +886,7 @@ Resources:
           STRICT_TARGETS: !Ref StrictTargets
           JWT_ISSUER: !If [CallersHaveTokens, !Ref JwtIssuer, ""]
           PERSON_CLAIM: !Ref PersonClaim
+          NAMES_CLAIM: !Ref NamesClaim
           ASSUME_EMAIL_VERIFIED: !Ref AssumeEmailVerified
           GROUPS_CLAIM: !Ref GroupsClaim
           PAGE_ISSUER: !If [PageSignsIn, !Ref JwtIssuer, ""]

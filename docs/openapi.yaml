@@ -784,7 +784,7 @@ paths:
                   enum: [status, show, why, plan, get, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
                          list_rules, set_rules, split_partition,
                          abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard,
-                         unlock, bind, drift, audit, purge, forget, round]
+                         unlock, bind, link, unlink, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }
                 dry_run: { type: [boolean, "null"], description: Show the result without writing. }
                 all: { type: [boolean, "null"], description: "For `pause` and `resume`, in place of `partition`: all open partitions." }
@@ -1632,6 +1632,7 @@ components:
       properties:
         name: { type: string, description: The value of `requested_by` in requests of this caller. }
         person: { $ref: "#/components/schemas/TextOrNull" }
+        other_names: { type: array, items: { type: string }, description: The names that are linked to `person`. Omitted if there are none. }
         is_operator: { type: boolean }
         is_reader: { type: boolean, description: The caller reads everything in at least one partition. }
         is_owner: { type: boolean, description: At least one rule names the caller as an approver. }

@@ -355,6 +355,16 @@
       by: [decide]
       tests: ["approvals::deciding::neither_requester_nor_subject_can_approve", "approvals::deciding::a_person_counts_once_in_any_spelling", "approvals::deciding::a_removed_owner_cannot_decide_and_stops_counting"]
       mutants: [S-approvals-owner, S-approvals-count, R-approvals-few-approvers]
+    - says: "A person with linked names counts once, and never for their own request."
+      how: "a change of a link takes the lock-out gate alone; admissions and decisions check their links under that gate"
+      by: [link, unlink, decide, admit]
+      tests: ["lockouts::links::races::a_decision_sees_a_link_that_changes_after_its_read", "lockouts::links::two_earlier_approvals_of_one_person_count_once"]
+      mutants: [S-names-gate, S-names-as-read, S-names-count-once, S-names-unlink-approvals, R-names-admission]
+    - says: "A name belongs to one person, and `offboard` and `forget` miss none."
+      how: "the name is the primary key; a link is refused for the operator's own names, and during a lock-out or `forget`"
+      by: [link, unlink, set_lockout]
+      tests: ["lockouts::links::races::of_two_links_of_one_name_the_first_wins", "lockouts::links::races::a_lockout_covers_a_new_name_or_its_link_is_refused"]
+      mutants: [R-names-own, R-names-locked, R-names-claim, S-names-forgetting]
     - says: "An approval admits the request that was shown, before its deadline, in the same transaction."
       how: "a guarded UPDATE names hash and deadline; a CHECK allows APPROVED only with a request and enough approvals"
       by: [decide]

@@ -1156,7 +1156,7 @@
 - id: R-approvals-subject
   what: "a rule names the subject"
   file: shared/src/rules/judge.rs
-  text: "self.has_subject(requester, &request.subject)"
+  text: "self.has_subject(requester, &request.subject, asked.persons)"
   replacement: "true"
   killers: [approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
 
@@ -1768,6 +1768,69 @@
   text: "WHERE person = ?"
   replacement: "WHERE person = ? AND FALSE"
   killers: [lockouts::forget_frees_the_name_and_the_account_stays_locked_out_under_the_pseudonym]
+
+- id: S-names-gate
+  what: "a link waits for the writes of callers"
+  statement: names.take_gate
+  text: "UPDATE lockout_gate SET version = version + 1 WHERE id = 1"
+  replacement: "UPDATE target SET version = version + 1 WHERE target_key = 'wiki'"
+  killers: [lockouts::links::races::a_link_waits_for_a_decision_that_has_passed_its_guard]
+
+- id: S-names-as-read
+  what: "a write fails if a link has changed since its read"
+  statement: persons.expect_read_links
+  text: "COUNT(*) = 0"
+  replacement: "COUNT(*) >= 0"
+  killers: [lockouts::links::races::a_decision_sees_a_link_that_changes_after_its_read]
+
+- id: S-names-count-once
+  what: "the database counts a person with two names once"
+  statement: decide.count_owners_approvals
+  text: "COUNT(DISTINCT "
+  replacement: "COUNT("
+  killers: [lockouts::links::two_earlier_approvals_of_one_person_count_once]
+
+- id: S-names-forgetting
+  what: "the links of a person do not change during forget"
+  statement: names.find_mark
+  text: "forgotten_as IS NOT NULL"
+  replacement: "FALSE"
+  killers: [lockouts::links::forget_waits_for_all_names_and_leaves_none_also_in_many_short_calls]
+
+- id: S-names-unlink-approvals
+  what: "unlink deletes the approvals that needed the link"
+  statement: unlink.find_approvals_through_link
+  text: "proposal.status = 1"
+  replacement: "FALSE"
+  killers: [lockouts::links::an_owner_decides_under_a_linked_name_and_unlink_deletes_only_that_approval]
+
+- id: R-names-own
+  what: "operators cannot change their own names"
+  file: shared/src/transactions/names/mod.rs
+  text: "own.contains(&Party::named(name.as_str()))"
+  replacement: "own.contains(&Party::named(name.as_str())) && false"
+  killers: [lockouts::links::an_operator_cannot_change_their_own_names]
+
+- id: R-names-locked
+  what: "the links of a person do not change during a lock-out"
+  file: shared/src/transactions/names/mod.rs
+  text: "is_any_locked(tx, &[Party::named(name.as_str())]).await?"
+  replacement: "false"
+  killers: [lockouts::links::races::a_lockout_covers_a_new_name_or_its_link_is_refused]
+
+- id: R-names-claim
+  what: "a claim takes no name of another account"
+  file: shared/src/transactions/names/link.rs
+  text: "tx.first::<(String,)>(READ_PRINCIPAL, (name.folded(),)).await?.is_some()"
+  replacement: "false"
+  killers: [lockouts::links::a_claim_links_only_a_free_name_and_no_second_account_gets_the_person]
+
+- id: R-names-admission
+  what: "an admission fails if it has used a link that has ended"
+  file: shared/src/transactions/admit/linked.rs
+  text: "!state.persons.is_empty()"
+  replacement: "false"
+  killers: [lockouts::links::races::a_request_for_an_own_name_is_refused_if_the_link_ends_after_its_read]
 
 - id: R-lock-own
   what: "an operator cannot lock themselves out"

@@ -41,6 +41,8 @@ GRANT UPDATE (needed, given, status, code, message, operation_id, ended_at, vers
 -- admit binds a person to an account at the first sign-in. It cannot change that, nor a lock-out. Older servers need UPDATE for a shared lock.
 GRANT INSERT ON muster.sign_in_account TO 'muster_admit'@'%';
 GRANT UPDATE ON muster.lockout_gate TO 'muster_admit'@'%';
+-- admit links the names that a token states. It cannot change or remove a link.
+GRANT INSERT ON muster.person_name TO 'muster_admit'@'%';
 -- admit counts merged groups in hot_row.
 GRANT INSERT, UPDATE ON muster.hot_row TO 'muster_admit'@'%';
 
@@ -87,7 +89,8 @@ GRANT UPDATE (subject_id, actor) ON muster.binding_history TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.spelling TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.change_pair TO 'muster_ops'@'%';
 
--- ops locks persons out, and changes their accounts.
+-- ops locks persons out, and changes their accounts and their names.
+GRANT INSERT, UPDATE, DELETE ON muster.person_name TO 'muster_ops'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.lockout TO 'muster_ops'@'%';
 GRANT INSERT, UPDATE ON muster.lockout_gate TO 'muster_ops'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.sign_in_account TO 'muster_ops'@'%';

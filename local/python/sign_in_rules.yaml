@@ -21,6 +21,13 @@ rules:
     callers: [everyone]
     roles: [editor]
     attributes: { desk: ["*"] }
+  - name: deploy-keys
+    actions: [grant]
+    targets: [deploy-keys]
+    callers: [operators]
+    subjects: ["*"]
+    roles: [user]
+    approvers: [bob@example.com]
   - name: production
     actions: [grant]
     targets: [prod-root]

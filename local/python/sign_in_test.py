@@ -166,6 +166,24 @@ class Story:
         bob.confirm("Withdraw")
         expect(bob.heading).to_contain_text("withdrawn")
 
+    def an_owner_cannot_approve_a_request_for_his_login(self) -> None:
+        bob, login = self.bob, "bob-gh"
+        # The operator asks, so only the link tells Muster that the subject is the owner.
+        self.installation.run(f"muster grant {login} deploy-keys --role user")
+        [proposal] = bob.api("GET", "/proposals?view=inbox")[1]["proposals"]
+        self.installation.run(f"muster link {BOB} {login} --reason 'login on GitHub'")
+        path = f"/proposals/{proposal['proposal_id']}"
+        status, answer = bob.api("POST", f"{path}/decisions", {"verdict": "approve", "hash": proposal["hash"]})
+        assert status == 403 and "the subject of a proposal cannot decide" in answer["detail"], answer
+        assert bob.api("GET", "/proposals?view=inbox")[1]["proposals"] == []
+        bob.page.goto(f"{bob.url}/#{path}")
+        bob.page.reload()
+        expect(bob.main).to_contain_text("You cannot decide on your own request.")
+        expect(bob.button("Approve")).to_have_count(0)
+        bob.button("Withdraw").click()
+        bob.confirm("Withdraw")
+        expect(bob.heading).to_contain_text("withdrawn")
+
     def the_operator_denies_an_extension(self) -> None:
         ann, olga = self.ann, self.olga
         for _ in range(2):
@@ -241,6 +259,7 @@ class Story:
             self.the_owner_sees_who_has_the_target,
             self.four_misuses_are_refused,
             self.an_owner_cannot_approve_his_own_request,
+            self.an_owner_cannot_approve_a_request_for_his_login,
             self.the_operator_denies_an_extension,
             self.the_access_expires,
             self.an_emergency_needs_no_approval,

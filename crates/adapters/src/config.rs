@@ -56,7 +56,7 @@ pub struct AdmitConfig {
     pub operators: Option<OperatorRule>,
     /// `JWT_ISSUER` is set: people of the company can call.
     pub has_company_sign_in: bool,
-    /// `PERSON_CLAIM`, `GROUPS_CLAIM` and `ASSUME_EMAIL_VERIFIED`.
+    /// `PERSON_CLAIM`, `NAMES_CLAIM`, `GROUPS_CLAIM` and `ASSUME_EMAIL_VERIFIED`.
     pub claim_names: ClaimNames,
     /// `STRICT_TARGETS`: `true` refuses requests for a target that no operator has set up.
     pub strict_targets: bool,

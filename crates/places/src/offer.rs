@@ -52,6 +52,17 @@ impl Places {
         })
     }
 
+    /// Whether a place of the target takes this name as a person.
+    pub fn allows_name(&self, access: &Access) -> bool {
+        self.scopes_of(access).iter().any(|(place, _)| self.all[*place].is_person(&access.subject))
+    }
+
+    /// Whether the same places can have these two targets.
+    pub fn have_same_places(&self, target: &str, other: &str) -> bool {
+        let has = |place: &Place, target: &str| !place.marks_of(&Access { subject: String::new(), target: target.to_owned() }).is_empty();
+        self.places().all(|place| has(place, target) == has(place, other))
+    }
+
     /// Like [`check_grant`](Self::check_grant), for a person who has the access. The entry keeps the attributes that the grant does not name.
     pub fn check_change(&self, access: &Access, attributes: &Attributes) -> Result<(), String> {
         let wanted = self.entry_attributes(access, attributes)?;
@@ -76,7 +87,7 @@ impl Places {
         if scopes.is_empty() {
             return Err(format!("no place of this partition can have the target {:?}", access.target));
         }
-        if !scopes.iter().any(|(place, _)| self.all[*place].is_person(&access.subject)) {
+        if !self.allows_name(access) {
             return Err(format!("{:?} is no person: the places have this name in \"not_persons\"", access.subject));
         }
         let mut wanted = Attributes::new();

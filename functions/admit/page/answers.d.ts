@@ -22,6 +22,7 @@ export interface Reasons {
 export interface Me {
   name: string;
   person: string | null;
+  other_names?: string[];
   is_operator: boolean;
   is_reader: boolean;
   is_owner: boolean;

@@ -212,7 +212,7 @@ function askForm(offer, current) {
   }
 
   const form = writingForm([
-    (!me.person || rules.some((rule) => rule.for_others)) && field("Person", subject),
+    (!me.person || me.other_names !== undefined || rules.some((rule) => rule.for_others)) && field("Person", subject),
     rules.some((rule) => rule.break_glass) && element("label", { class: "check" }, emergency, "This is an emergency (break-glass)"),
     roleField, field("How long", length), dayField, returnsField, reasonField, outlook, warning,
   ], [element("button", { class: "primary" }, "Send request")], async () => {

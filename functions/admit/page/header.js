@@ -27,7 +27,7 @@ export function setMe(caller) {
 
 /** @param {string | null} name @returns {boolean} */
 export function isMe(name) {
-  return name?.normalize().toLowerCase() === (me.person ?? me.name).normalize().toLowerCase();
+  return [me.person ?? me.name, ...(me.other_names ?? [])].some((own) => own.normalize().toLowerCase() === name?.normalize().toLowerCase());
 }
 
 export function seesAll() {

@@ -56,7 +56,7 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
     holds.retain(|hold| hold.operation_id.as_str() == id);
     let first = holds.first().filter(|_| holds.iter().all(|hold| is_seen(&sight, hold))).ok_or_else(|| problems::not_found("such hold"))?;
     let may_hold = |hold: &Mark| {
-        let has_subject = |rule: &Rule| rule.has_subject(sight.identity.person.as_ref(), &hold.subject_id);
+        let has_subject = |rule: &Rule| rule.has_subject(sight.identity.person.as_ref(), &hold.subject_id, &sight.persons);
         may_change(&sight, hold, |rule| rule.hold && has_subject(rule))
     };
     if !sight.identity.is_operator && !holds.iter().all(may_hold) {

@@ -7,6 +7,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Map, Value};
 use shared::ids::{Principal, SubjectId};
 use shared::rules::{Identity, Kind};
+use shared::transactions::names::NAMES_MAX;
 
 const OVERAGE: &str = "Your token lists no groups, because you are in too many groups for Microsoft Entra ID (groups overage). \
     Ask an administrator to send only the groups that are assigned to the application, or to use app roles.";
@@ -22,7 +23,9 @@ pub fn signed_in(claims: Map<String, Value>, names: &ClaimNames, operators: Opti
         _ => Vec::new(),
     };
     let is_operator = operators.is_some_and(|rule| rule.is_met_by(&claims));
-    Ok(Identity { principal, is_operator, kind: Kind::SignedIn, person: person(&claims, names).ok(), groups, claims })
+    let person = person(&claims, names).ok();
+    let claimed_names = claimed_names(&claims, names).into_iter().flatten().collect();
+    Ok(Identity { kind: Kind::SignedIn, person, claimed_names, groups, claims, ..Identity::named(principal, is_operator) })
 }
 
 /// Why the caller may have fewer rights than they expect, as sentences for the caller.
@@ -33,7 +36,9 @@ pub fn warnings(identity: &Identity, names: &ClaimNames) -> Vec<String> {
     let claims = &identity.claims;
     let no_person = person(claims, names).err().map(|why| format!("Muster does not know which person you are, because {why}."));
     let has_overage = claim(claims, "_claim_names.groups").is_some() || flag(claims, "hasgroups") == Some(true);
-    no_person.into_iter().chain(has_overage.then(|| OVERAGE.to_owned())).collect()
+    let not_linked = claimed_names(claims, names).into_iter().filter_map(Result::err);
+    let not_linked = not_linked.map(|why| format!("Muster ignores another name of yours, because {why}."));
+    no_person.into_iter().chain(not_linked).chain(has_overage.then(|| OVERAGE.to_owned())).collect()
 }
 
 /// Adds the caller's warnings to a refusal, because they may be its cause.
@@ -53,6 +58,22 @@ pub fn unverified_claims(token: &str) -> Option<Map<String, Value>> {
 fn person(claims: &Map<String, Value>, names: &ClaimNames) -> Result<SubjectId, String> {
     let name = names.person.as_deref().ok_or("the setting PERSON_CLAIM is not set")?;
     let text = claim(claims, name).and_then(Value::as_str).ok_or_else(|| format!("your token has no text in the claim {name}"))?;
+    verified_name(claims, name, text, names)
+}
+
+/// The names in the claim for other names, which is a text or a list. An error says why a name does not count.
+fn claimed_names(claims: &Map<String, Value>, names: &ClaimNames) -> Vec<Result<SubjectId, String>> {
+    let Some(name) = names.other_names.as_deref() else { return Vec::new() };
+    let values = match claim(claims, name) {
+        Some(Value::Array(values)) => values.iter().collect(),
+        other => Vec::from_iter(other),
+    };
+    let texts = values.into_iter().filter_map(Value::as_str).filter(|text| !text.is_empty());
+    texts.take(NAMES_MAX).map(|text| verified_name(claims, name, text, names)).collect()
+}
+
+/// `text` is a value of the claim `name`.
+fn verified_name(claims: &Map<String, Value>, name: &str, text: &str, names: &ClaimNames) -> Result<SubjectId, String> {
     let person = SubjectId::parse(text).map_err(|why| format!("the claim {name} of your token is not a valid name ({why})"))?;
     let verified = [flag(claims, "email_verified"), flag(claims, &format!("{name}_verified"))];
     let is_address = name.to_lowercase().ends_with("email");
@@ -83,7 +104,7 @@ mod tests {
     /// The person, the groups and the warnings of a token with these claims.
     fn read(person: Option<&str>, mut claims: Value) -> (Option<String>, Vec<String>, String) {
         claims["sub"] = json!("00ueve");
-        let names = ClaimNames { person: person.map(str::to_owned), groups: "realm_access.roles".into(), assumes_verified: false };
+        let names = ClaimNames { person: person.map(str::to_owned), groups: "realm_access.roles".into(), ..ClaimNames::default() };
         let identity = signed_in(claims.as_object().expect("an object").clone(), &names, None).expect("a caller");
         let warnings = warnings(&identity, &names).join(" ");
         (identity.person.map(|person| person.to_string()), identity.groups, warnings)
@@ -98,6 +119,20 @@ mod tests {
         );
         let unverified = json!({ "preferred_username": "eve", "email_verified": false });
         assert_eq!(read(Some("preferred_username"), unverified).0.as_deref(), Some("eve"));
+    }
+
+    #[test]
+    fn other_names_are_a_text_or_a_list_and_an_address_must_be_verified() {
+        for (name, claims, expected) in [
+            ("login", json!({ "login": "eve" }), vec!["eve"]),
+            ("login", json!({ "login": ["eve", 7, "", "..", "eve-gl"] }), vec!["eve", "eve-gl"]),
+            ("email", json!({ "email": "eve@example.com", "email_verified": true }), vec!["eve@example.com"]),
+            ("email", json!({ "email": "eve@example.com" }), vec![]),
+        ] {
+            let names = ClaimNames { other_names: Some(name.to_owned()), ..ClaimNames::default() };
+            let found = claimed_names(claims.as_object().expect("claims"), &names);
+            assert_eq!(found.iter().flatten().map(SubjectId::as_str).collect::<Vec<_>>(), expected, "{claims}");
+        }
     }
 
     #[test]

@@ -14,7 +14,7 @@ use crate::{AdmitState, problems};
 pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Answered {
     let sight = Sight::of(state, caller).await?;
     let waiting_for_me = match &caller.identity.person {
-        Some(person) => count_to_decide(&state.store, &caller.principal, person).await.map_err(|error| problems::store(&error))?,
+        Some(_) => count_to_decide(&state.store, &caller.identity).await.map_err(|error| problems::store(&error))?,
         None => 0,
     };
     let partitions = partitions(&state.store).await.map_err(|error| problems::store(&error))?;
@@ -24,6 +24,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Answered {
     answer::ok(&Me {
         name: caller.principal.to_string(),
         person: caller.identity.person.as_ref().map(ToString::to_string),
+        other_names: caller.identity.other_names.iter().map(ToString::to_string).collect(),
         is_operator: caller.is_operator,
         is_reader: sight.is_reader(),
         is_owner: sight.is_owner(),

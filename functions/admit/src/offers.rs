@@ -40,8 +40,8 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     query.end()?;
     let partitions = partitions(&state.store).await.map_err(|error| problems::store(&error))?;
     let open_partitions = partitions.into_iter().filter(|partition| partition.closed_at.is_none()).map(|partition| partition.key).collect();
-    let asking =
-        Asking { sight: Sight::of(state, caller).await?, subject, open_partitions, is_for_one_target: target.is_some(), is_for_review };
+    let sight = Sight::with_subject(state, caller, subject.as_ref()).await?;
+    let asking = Asking { sight, subject, open_partitions, is_for_one_target: target.is_some(), is_for_review };
     let creates_targets = !state.admissions.terms().strict_targets;
     let Listed { mut items, next_cursor } = if let Some(target) = target {
         let stored = read::stored(&state.store, &target).await.map_err(|error| problems::store(&error))?;
@@ -82,8 +82,10 @@ impl Asking<'_> {
         let rules: Vec<OfferedRule> =
             if takes_grants { open_to(Action::Grant).filter_map(|rule| self.offered(rule)).collect() } else { Vec::new() };
         let allows_anything = set.is_none() && caller.kind != Kind::Job;
-        let revokes =
-            |rule: &Rule| !rule.break_glass && self.for_whom().is_some_and(|subject| rule.has_subject(caller.person.as_ref(), subject));
+        let revokes = |rule: &Rule| {
+            !rule.break_glass
+                && self.for_whom().is_some_and(|subject| rule.has_subject(caller.person.as_ref(), subject, &self.sight.persons))
+        };
         let may_revoke = allows_anything || open_to(Action::Revoke).any(revokes);
         let may_revoke_others = allows_anything || open_to(Action::Revoke).any(|rule| !rule.break_glass && self.is_for_others(rule));
         let is_owner = self.sight.owns(partition.as_str(), target);
@@ -116,11 +118,12 @@ impl Asking<'_> {
     /// `None`: the rule is not for this subject, or has too few approvers who could decide.
     fn offered(&self, rule: &Rule) -> Option<OfferedRule> {
         let (caller, person) = (self.sight.identity, self.sight.identity.person.as_ref());
-        let for_self = person.is_some_and(|person| rule.has_subject(Some(person), person));
+        let persons = &self.sight.persons;
+        let for_self = person.is_some_and(|person| rule.has_subject(Some(person), person, persons));
         let for_others = self.is_for_others(rule);
-        let has_subject = self.subject.as_ref().map_or(for_self || for_others, |subject| rule.has_subject(person, subject));
+        let has_subject = self.subject.as_ref().map_or(for_self || for_others, |subject| rule.has_subject(person, subject, persons));
         let approvers =
-            self.for_whom().map_or_else(|| rule.approvers.iter().collect(), |subject| rule.approvers_of(caller.name(), subject));
+            self.for_whom().map_or_else(|| rule.approvers.iter().collect(), |subject| rule.approvers_of(caller.name(), subject, persons));
         (has_subject && approvers.len() >= usize::from(rule.needed())).then(|| OfferedRule {
             name: rule.name.clone(),
             roles: rule.roles.clone(),

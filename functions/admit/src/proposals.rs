@@ -59,11 +59,11 @@ async fn find(
         ("all", _) if caller.is_operator || sight.is_reader() || sight.is_owner() => {
             proposal_list::scan(store, status, page, |parties| sight.sees(&About::parties(parties))).await
         }
-        ("inbox", Some(person)) if status.is_none_or(|status| status == ProposalStatus::Open) => {
-            proposal_list::to_decide(store, &caller.principal, person, page).await
+        ("inbox", Some(_)) if status.is_none_or(|status| status == ProposalStatus::Open) => {
+            proposal_list::to_decide(store, caller, page).await
         }
         ("inbox", _) => Ok(Listed { items: Vec::new(), next_cursor: None }),
-        (_, person) => proposal_list::own(store, &caller.principal, person.as_ref(), status, page).await,
+        _ => proposal_list::own(store, caller, status, page).await,
     }
 }
 

@@ -8,13 +8,14 @@ use shared::ids::{SubjectId, TargetKey};
 use shared::read::access_list::AccessView;
 use shared::read::batches::{BatchView, MemberView};
 use shared::read::id_parts::RequestParties;
+use shared::read::persons::{AskedNames, persons};
 use shared::read::proposal_list::Parties;
 use shared::read::proposal_view::ProposalRow;
 use shared::read::request_search::Scanned;
 use shared::read::requests::RequestView;
 use shared::read::rules::{RuleSet, rule_sets};
 use shared::read::scope::Scope;
-use shared::rules::{Identity, Kind, Rule};
+use shared::rules::{Identity, Kind, Persons, Rule};
 use shared::state::Action;
 
 use crate::caller::Caller;
@@ -24,6 +25,8 @@ use crate::{AdmitState, problems};
 pub(crate) struct Sight<'c> {
     pub identity: &'c Identity,
     pub rule_sets: Vec<RuleSet>,
+    /// The linked names of the caller and of all approvers.
+    pub persons: Persons,
 }
 
 /// The facts of a request, an access or a proposal that decide who sees it.
@@ -72,12 +75,21 @@ impl<'r> About<'r> {
 
 impl<'c> Sight<'c> {
     pub async fn of(state: &AdmitState, caller: &'c Caller) -> Result<Self, Problem> {
-        Ok(Self { identity: &caller.identity, rule_sets: rule_sets(&state.store).await.map_err(|error| problems::store(&error))? })
+        Self::with_subject(state, caller, None).await
+    }
+
+    /// Also knows the linked names of this subject.
+    pub async fn with_subject(state: &AdmitState, caller: &'c Caller, subject: Option<&SubjectId>) -> Result<Self, Problem> {
+        let rule_sets = rule_sets(&state.store).await.map_err(|error| problems::store(&error))?;
+        let parties = caller.identity.person.iter().chain(subject).map(SubjectId::as_str);
+        let names = AskedNames::of(rule_sets.iter().flat_map(|set| set.rules.approvers()).chain(parties));
+        let persons = persons(&state.store, &names).await.map_err(|error| problems::store(&error))?;
+        Ok(Self { identity: &caller.identity, rule_sets, persons })
     }
 
     /// Needs no read, and therefore knows no owners and no readers.
     pub fn without_rules(caller: &'c Caller) -> Self {
-        Self { identity: &caller.identity, rule_sets: Vec::new() }
+        Self { identity: &caller.identity, rule_sets: Vec::new(), persons: Persons::default() }
     }
 
     pub fn rule_set(&self, partition: &str) -> Option<&RuleSet> {
@@ -151,11 +163,7 @@ impl<'c> Sight<'c> {
 
     /// [`Self::is_own`] for a list.
     pub fn own_scope(&self) -> Scope {
-        Scope {
-            requested_by: self.identity.principal.clone(),
-            subjects: self.identity.person.iter().cloned().collect(),
-            partitions: Vec::new(),
-        }
+        Scope { requested_by: self.identity.principal.clone(), subjects: self.identity.names().cloned().collect(), partitions: Vec::new() }
     }
 
     pub fn scope_of_accesses(&self, target: Option<&TargetKey>) -> Option<Scope> {

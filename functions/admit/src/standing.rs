@@ -1,11 +1,15 @@
 //! Refuses a caller who is locked out, and a token whose person belongs to another account. A first sign-in binds person and account.
+//! Links the names that the token states, and gives the caller all names of the person.
 
 use adapters::problem::Problem;
 use serde_json::Value;
+use shared::ids::SubjectId;
+use shared::read::persons::{AskedNames, persons};
 use shared::read::standing::{Account, LOCKED_OUT, Standing, standing};
 use shared::rules::Identity;
 use shared::transactions::bind::Bind;
-use shared::transactions::command::Command;
+use shared::transactions::command::{Command, CommandOutcome};
+use shared::transactions::names::{LinkNames, LinkSource};
 use shared::{Store, StoreError};
 
 use crate::problems;
@@ -17,8 +21,9 @@ use crate::problems;
 pub async fn check(store: &Store, identity: &mut Identity) -> Result<Option<String>, Problem> {
     let account = Account::new(identity.claims.get("iss").and_then(Value::as_str).unwrap_or_default(), identity.principal.clone());
     let name = identity.name().to_owned();
+    identity.other_names = other_names(store, identity).await.map_err(|error| problems::store(&error))?;
     let why = match bound(store, identity, &account).await.map_err(|error| problems::store(&error))? {
-        Standing::Good => return Ok(None),
+        Standing::Good => return link_claimed(store, identity).await.map_err(|error| problems::store(&error)),
         Standing::LockedOut => return Err(problems::refused(LOCKED_OUT)),
         Standing::Unbound => return Err(problems::try_again("another call changed your account first")),
         Standing::OtherAccount => format!("{name} is bound to another account of the sign-in service"),
@@ -30,11 +35,49 @@ pub async fn check(store: &Store, identity: &mut Identity) -> Result<Option<Stri
         return Err(problems::refused(&why));
     }
     identity.person = None;
+    identity.other_names.clear();
     Ok(Some(format!("Muster does not know which person you are, because {why}.")))
 }
 
+async fn other_names(store: &Store, identity: &Identity) -> Result<Vec<SubjectId>, StoreError> {
+    let Some(person) = &identity.person else { return Ok(Vec::new()) };
+    Ok(persons(store, &AskedNames::of([person.as_str()])).await?.other_names(person))
+}
+
+/// Returns a warning if a name cannot be linked. The caller continues without that name.
+async fn link_claimed(store: &Store, identity: &mut Identity) -> Result<Option<String>, StoreError> {
+    let new_names: Vec<SubjectId> = identity.claimed_names.iter().filter(|name| !identity.is(name.as_str())).cloned().collect();
+    let Some(person) = identity.person.clone() else { return Ok(None) };
+    if new_names.is_empty() {
+        return Ok(None);
+    }
+    let mut refused = Vec::new();
+    for name in new_names {
+        let command = Command::new("link", identity.principal.clone(), "a claim of the sign-in", false);
+        let command = Command { person: Some(person.clone()), ..command };
+        let link = LinkNames { person: person.clone(), names: vec![name.clone()], source: LinkSource::Claim, command };
+        if let CommandOutcome::Refused(_) = store.run(&link).await? {
+            refused.push(name.to_string());
+        }
+    }
+    identity.other_names = other_names(store, identity).await?;
+    let refused = refused.join(", ");
+    Ok((!refused.is_empty())
+        .then(|| format!("Your token also names you {refused}, but Muster cannot link that to you. Ask an operator to run `muster link`.")))
+}
+
 async fn bound(store: &Store, identity: &Identity, account: &Account) -> Result<Standing, StoreError> {
-    let found = standing(store, account, identity.person.as_ref()).await?;
+    let mut found = standing(store, account, identity.person.as_ref()).await?;
+    // The account of a person may be bound under another of their names. No other account gets that person by a first sign-in.
+    if matches!(found, Standing::Unbound | Standing::OtherPerson) {
+        for name in &identity.other_names {
+            match standing(store, account, Some(name)).await? {
+                decided @ (Standing::Good | Standing::LockedOut) => return Ok(decided),
+                Standing::OtherAccount => found = Standing::OtherAccount,
+                Standing::Unbound | Standing::OtherPerson => {}
+            }
+        }
+    }
     let (Standing::Unbound, Some(person)) = (found, &identity.person) else { return Ok(found) };
     let command = Command { person: Some(person.clone()), ..Command::new("bind", identity.principal.clone(), "the first sign-in", false) };
     // Another call may be faster, so the stored rows decide.

@@ -53,6 +53,9 @@ pub struct Cursor {
     target: Option<String>,
     /// Numbers of the places that have matched so far.
     matched: BTreeSet<usize>,
+    /// `offboard` reads the branch for each name of the person. This many names are done.
+    #[serde(default)]
+    pub names_done: usize,
 }
 
 /// Reads a branch part by part.

@@ -1,4 +1,7 @@
-//! forget: replaces a person's name by a pseudonym, in all tables and histories.
+//! forget: replaces each name of a person by a pseudonym, in all tables and histories.
+//!
+//! The name of the order is marked first, which stops all changes of the person's links. It is removed last, so a repeated order finds the
+//! names that are left.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,9 +14,10 @@ use shared::StoreError;
 use shared::answers::ops::persons::{ForgottenRows, Pseudonym};
 use shared::answers::ops::texts;
 use shared::decide::forgotten::Forgotten;
-use shared::ids::{OperationId, Principal, SubjectId};
+use shared::ids::{OperationId, SubjectId};
+use shared::read::persons::names_of;
 use shared::store::Store;
-use shared::transactions::command::{Change, CommandOutcome};
+use shared::transactions::command::{Change, Command, CommandOutcome};
 use shared::transactions::forget::rows::{ForgetRows, ForgetRowsOutcome, Place};
 use shared::transactions::forget::{EndForgetting, Forget, forgotten};
 use shared::transactions::proposals::{EndProposal, Ending};
@@ -25,13 +29,37 @@ use crate::rules;
 /// Requests that an answer lists.
 const SHOWN_MAX: usize = 100;
 
+/// Where a call continues.
+#[derive(Debug)]
+struct Position {
+    /// The number of names after the present one.
+    names_left: usize,
+    place: Place,
+}
+
+impl Position {
+    fn parse(text: &str) -> Option<Self> {
+        let (names_left, place) = text.strip_prefix('+').map_or(Some(("0", text)), |rest| rest.split_once(' '))?;
+        Some(Self { names_left: names_left.parse().ok()?, place: Place::parse(place)? })
+    }
+}
+
+impl std::fmt::Display for Position {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if self.names_left > 0 {
+            write!(f, "+{} ", self.names_left)?;
+        }
+        self.place.fmt(f)
+    }
+}
+
 /// The result of one call.
 #[derive(Debug, Default)]
 struct Done {
     rows: BTreeMap<&'static str, u64>,
     kept: Vec<OperationId>,
     /// Where the next call continues; `None`: all rows are done.
-    next: Option<Place>,
+    next: Option<Position>,
 }
 
 impl Done {
@@ -48,30 +76,40 @@ impl Done {
 pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("forget");
     let subject = fields.needed_id("subject_id", SubjectId::parse);
-    let place = fields.parsed("after", |text| Place::parse(text).ok_or("after must be the `next` of an earlier answer of forget"));
-    if let (Some(command), Some(subject)) = (&command, &subject) {
-        let person = Forgotten::new(subject, "-", &[], &[]);
-        if person.text(&command.reason).is_some() {
+    let from = fields.parsed("after", |text| Position::parse(text).ok_or("after must be the `next` of an earlier answer of forget"));
+    let store = &relay.store;
+    let names = match &subject {
+        Some(subject) => names_of(store, subject).await?,
+        None => Vec::new(),
+    };
+    if let Some(command) = &command {
+        let persons: Vec<Forgotten> = names.iter().map(|name| Forgotten::new(name, "-", &[], &[])).collect();
+        if persons.iter().any(|person| person.text(&command.reason).is_some()) {
             fields.wrong(
                 "reason contains the person's name, and it stays in the audit; give a reason without the name, such as a ticket number",
             );
         }
-        if person.id(command.actor.as_str()).is_some() {
+        if persons.iter().any(|person| person.id(command.actor.as_str()).is_some()) {
             fields.wrong("actor is the person to forget, and stays in the audit; another operator must order it");
         }
     }
     let (command, subject) = fields.checked(command.zip(subject))?;
-    let store = &relay.store;
-    let (dry_run, goes_on) = (command.dry_run, place.is_some());
-    let place = place.unwrap_or_default();
-    let (actor, named_in_rules) = (command.actor.clone(), texts(rules::naming(store, &subject).await?));
+    let (dry_run, goes_on) = (command.dry_run, from.is_some());
+    let named_in_rules = texts(rules::naming(store, &subject).await?);
+    if !goes_on {
+        for other in &names[1..] {
+            mark_other_name(store, other, &Command { dry_run: true, ..command.clone() }).await?;
+        }
+    }
     let begin = Forget { subject: subject.clone(), goes_on, command };
-    if !goes_on && !dry_run {
+    if !goes_on && !dry_run && names.len() == 1 {
         let (person, is_known) = forgotten(store, &subject, &begin.pseudonym()).await?;
         if !is_known {
             // No access had this name. It may still be the name of an operator or a requester, or a typing error.
-            let found = walk(store, person, place.clone(), true, &actor, stop_at).await?;
-            if found.next.is_none() && found.rows.is_empty() {
+            let mut found = Done::default();
+            let rehearsal = Command { dry_run: true, ..begin.command.clone() };
+            let next = walk(store, person, Place::default(), &rehearsal, stop_at, &mut found).await?;
+            if next.is_none() && found.rows.is_empty() {
                 return Ok(OpsAnswer::already(Value::Null).and(&found.shown(named_in_rules)));
             }
         }
@@ -89,32 +127,66 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
     };
     let answer = OpsAnswer::from_outcome(outcome, |held| OpsAnswer::refused(held, Value::Null));
     let Some(pseudonym) = pseudonym else { return Ok(answer) };
-    let (person, _) = forgotten(store, &subject, &pseudonym).await?;
-    let done = walk(store, person, place, dry_run, &actor, stop_at).await?;
-    if done.next.is_none() && !dry_run {
-        // The outcome does not matter: if another call was faster, the name is removed as well.
-        let _ = store.run(&EndForgetting { subject, pseudonym }).await?;
-    }
-    Ok(answer.and(&done.shown(named_in_rules)))
+    Ok(answer.and(&replace_names(store, &begin, &pseudonym, from, stop_at).await?.shown(named_in_rules)))
 }
 
-/// Works on one part after another until all rows are done, or the time is over.
+/// Replaces the linked names, and then the name of the order, which has this pseudonym.
+async fn replace_names(store: &Store, order: &Forget, pseudonym: &str, from: Option<Position>, stop_at: Instant) -> Answered<Done> {
+    let command = &order.command;
+    let mut done = Done::default();
+    for (names_left, name) in names_of(store, &order.subject).await?.into_iter().enumerate().rev() {
+        let place = match &from {
+            Some(from) if from.names_left == names_left => from.place.clone(),
+            // A dry run removes no name that it has finished.
+            Some(from) if command.dry_run && from.names_left < names_left => continue,
+            _ => Place::default(),
+        };
+        let pseudonym = if names_left == 0 { pseudonym.to_owned() } else { mark_other_name(store, &name, command).await? };
+        let (person, _) = forgotten(store, &name, &pseudonym).await?;
+        if let Some(place) = walk(store, person, place, command, stop_at, &mut done).await? {
+            done.next = Some(Position { names_left, place });
+            break;
+        }
+        if !command.dry_run {
+            // The outcome does not matter: if another call was faster, the name is removed as well.
+            let _ = store.run(&EndForgetting { subject: name, pseudonym }).await?;
+        }
+    }
+    Ok(done)
+}
+
+/// Returns the pseudonym of a linked name. Each name has its own, because two names may have had an access to the same target.
+async fn mark_other_name(store: &Store, name: &SubjectId, order: &Command) -> Answered<String> {
+    let begin = Forget { subject: name.clone(), goes_on: false, command: order.causing("forget", &order.reason) };
+    match store.run(&begin).await.map_err(missing_right)? {
+        CommandOutcome::Done { change, .. } | CommandOutcome::WouldDo { change } => {
+            Ok(Pseudonym::deserialize(&change.after).unwrap_or_default().pseudonym.unwrap_or_else(|| begin.pseudonym()))
+        }
+        other => {
+            let refusal = |held| OpsAnswer::refused(format!("under the linked name {name}, {held}"), Value::Null);
+            Err(Halt::Refused(OpsAnswer::from_outcome(other, refusal)))
+        }
+    }
+}
+
+/// Works on one part after another until all rows are done, or the time is over. Returns where to continue.
 async fn walk(
     store: &Store,
     person: Forgotten,
     place: Place,
-    dry_run: bool,
-    actor: &Principal,
+    command: &Command,
     stop_at: Instant,
-) -> Result<Done, StoreError> {
+    done: &mut Done,
+) -> Result<Option<Place>, StoreError> {
     let person = Arc::new(person);
-    let mut done = Done { next: Some(place), ..Done::default() };
-    while let Some(place) = done.next.clone() {
+    let dry_run = command.dry_run;
+    let mut next = Some(place);
+    while let Some(place) = next.clone() {
         match store.run(&ForgetRows { person: Arc::clone(&person), place, dry_run }).await? {
             // The same rows are tried again after these proposals have ended.
             ForgetRowsOutcome::Done(part) if !dry_run && !part.open_proposals.is_empty() => {
                 for proposal in part.open_proposals {
-                    let _ = store.run(&EndProposal { proposal, actor: actor.clone(), ending: Ending::Forgotten }).await?;
+                    let _ = store.run(&EndProposal { proposal, actor: command.actor.clone(), ending: Ending::Forgotten }).await?;
                 }
             }
             ForgetRowsOutcome::Done(part) => {
@@ -122,9 +194,9 @@ async fn walk(
                     *done.rows.entry(table).or_default() += rows;
                 }
                 done.kept.extend(part.kept);
-                done.next = part.next;
+                next = part.next;
             }
-            ForgetRowsOutcome::Over => done.next = None,
+            ForgetRowsOutcome::Over => next = None,
             // The same rows are tried again, as long as there is time.
             ForgetRowsOutcome::Preempted => {}
         }
@@ -132,7 +204,7 @@ async fn walk(
             break;
         }
     }
-    Ok(done)
+    Ok(next)
 }
 
 fn missing_right(error: StoreError) -> Halt {

@@ -18,6 +18,7 @@ mod forget;
 mod get;
 mod log;
 mod looks;
+mod names;
 mod offboard;
 mod operations;
 mod partitions;
@@ -102,6 +103,8 @@ actions! { |relay, fields, stop_at|
     Writes "offboard" => offboard::offboard(relay, fields, stop_at),
     Writes "unlock" => persons::unlock(relay, fields),
     Writes "bind" => persons::bind(relay, fields),
+    Writes "link" => names::link(relay, fields),
+    Writes "unlink" => names::unlink(relay, fields),
     Reads "drift" => drift::drift(relay, fields, stop_at),
     Writes "audit" => audit::audit(relay, fields, stop_at),
     Writes "purge" => retention::purge(relay, fields, stop_at),

@@ -17,6 +17,7 @@ use shared::ids::{OperationId, PartitionKey, RequestKey, SubjectId, TargetKey};
 use shared::read::accesses::{Unended, unended};
 use shared::read::obsolete_proposals::Obsolete;
 use shared::read::partitions::partitions;
+use shared::read::persons::names_of;
 use shared::request::Request;
 use shared::state::{Action, OperationStatus};
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_one};
@@ -65,6 +66,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         Ok(lockout) => lockout,
         Err(refusal) => return Ok(refusal),
     };
+    let names = names_of(&relay.store, &subject).await?;
     // Proposals end first. One that is approved meanwhile has become an access, which the revokes then find.
     let ended = match command.dry_run {
         true => Vec::new(),
@@ -103,14 +105,37 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         transient,
         lockout: Some(lockout),
         ended_proposals: texts(ended),
+        other_names: texts(&names[1..]),
         named_in_rules,
         next: branch::next(next),
         ended: None,
     }))
 }
 
-/// Finds and adopts the person's entries. Returns where to continue, if the time is over.
+/// Finds and adopts the entries of all names of the person. Returns where to continue, if the time is over.
 async fn read_branch(
+    relay: &Relay,
+    scope: &Scope,
+    mut cursor: Cursor,
+    command: &Command,
+    stop_at: Instant,
+    report: &mut Report,
+) -> Result<Option<Cursor>, StoreError> {
+    let subject = scope.subject.as_ref().ok_or_else(|| StoreError::corrupt("an offboarding without a person"))?;
+    // The names do not change while the person is locked out.
+    let names = names_of(&relay.store, subject).await?;
+    for (names_done, name) in names.into_iter().enumerate().skip(cursor.names_done) {
+        let of_name = Scope { subject: Some(name), ..Scope::of(scope.partition.clone()) };
+        if let Some(mut next) = read_entries(relay, &of_name, std::mem::take(&mut cursor), command, stop_at, report).await? {
+            next.names_done = names_done;
+            return Ok(Some(next));
+        }
+    }
+    Ok(None)
+}
+
+/// As [`read_branch`], for one name.
+async fn read_entries(
     relay: &Relay,
     scope: &Scope,
     cursor: Cursor,
@@ -145,7 +170,8 @@ async fn read_branch(
             unended(&relay.store, scope.subject.as_ref().ok_or_else(|| StoreError::corrupt("an offboarding without a person"))?).await?;
         let listed = report.entries.iter().filter(|entry| entry.partition == key.as_str()).map(|entry| entry.target_key.as_str());
         let unrecorded: BTreeSet<&str> = listed.filter(|target| recorded.iter().all(|access| access.target.as_str() != *target)).collect();
-        report.requests.extend(unrecorded.into_iter().map(|target| listed_revoke(key, target, None)));
+        let revokes = unrecorded.into_iter().map(|target| listed_revoke(key, target, None));
+        report.requests.extend(revokes.filter(|revoke| !report.requests.contains(revoke)).collect::<Vec<_>>());
     }
     Ok(reader.cursor().cloned())
 }

@@ -15,6 +15,7 @@ use shared::ids::{PartitionKey, SubjectId};
 use shared::read::doctor::fence::{ADD_FENCE, is_fenced};
 use shared::read::obsolete_proposals::Obsolete;
 use shared::read::partitions::{Partition, partition, partitions, unknown_partition};
+use shared::read::persons::names_of;
 use shared::read::rules::{RuleSet, rule_sets};
 use shared::read::rules_files::rules_files;
 use shared::read::siblings;
@@ -171,8 +172,8 @@ pub async fn read_after_move(relay: &Relay, key: &PartitionKey) -> Result<Option
 
 /// The partitions whose rules file names this person. Only a commit can remove the name.
 pub async fn naming(store: &Store, subject: &SubjectId) -> Result<Vec<PartitionKey>, StoreError> {
-    let person = Forgotten::new(subject, "-", &[], &[]);
+    let names: Vec<Forgotten> = names_of(store, subject).await?.iter().map(|name| Forgotten::new(name, "-", &[], &[])).collect();
     let mut sets = rule_sets(store).await?;
-    sets.retain(|set| person.json(&json!(set.rules).to_string()).is_some());
+    sets.retain(|set| names.iter().any(|name| name.json(&json!(set.rules).to_string()).is_some()));
     Ok(sets.into_iter().map(|set| set.partition).collect())
 }

@@ -8,7 +8,7 @@ use super::Cli;
 const GROUPS: [(&str, &str); 5] = [
     ("Start", "setup serve login whoami logout page init"),
     ("Deploy", "set get submit holds release"),
-    ("Access", "grant revoke accesses inbox approve deny import offboard unlock bind forget adopt drift"),
+    ("Access", "grant revoke accesses inbox approve deny import offboard unlock bind link unlink forget adopt drift"),
     ("Follow", "status list show watch why withdraw batches log"),
     (
         "Operate",
@@ -51,6 +51,8 @@ import changes.csv --dry-run
 offboard dana@example.com -m 'ticket 4711'
 unlock dana@example.com -m 'she is back'
 bind chen@example.com --issuer https://id.example.com --sub 1042 -m 'new account'
+link chen@example.com chen-gh -m 'login on GitHub'
+unlink chen-gh -m 'another person has this login'
 forget emil@example.com -m 'ticket 4712' --dry-run
 adopt -m 'people have edited the files'
 drift

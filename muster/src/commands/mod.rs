@@ -10,6 +10,7 @@ pub mod help;
 mod ids;
 mod import;
 mod init;
+mod link;
 mod lists;
 mod log;
 mod login;
@@ -187,6 +188,10 @@ pub enum ClientCommand {
     Unlock(orders::Unlock),
     /// Operators: change the sign-in account of a person
     Bind(orders::Bind),
+    /// Operators: give a person more names, such as a login
+    Link(link::Link),
+    /// Operators: take a linked name from its person
+    Unlink(link::Unlink),
     /// Operators: replace the name of a person who has left by a pseudonym
     Forget(forget::Forget),
     /// Operators: check the installation, and find stalled work
@@ -262,6 +267,8 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Offboard(offboard) => offboard::offboard(&client, offboard, screen).await,
         ClientCommand::Unlock(unlock) => operate::unlock(&client, unlock, screen).await,
         ClientCommand::Bind(bind) => operate::bind(&client, bind, screen).await,
+        ClientCommand::Link(names) => link::link(&client, names, screen).await,
+        ClientCommand::Unlink(name) => link::unlink(&client, name, screen).await,
         ClientCommand::Forget(forget) => forget::forget(&client, forget, screen).await,
         ClientCommand::Doctor(options) => trial::doctor(&client, options, screen).await,
         ClientCommand::Audit(audit) => operate::audit(&client, audit, screen).await,

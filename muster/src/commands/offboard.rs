@@ -189,6 +189,9 @@ fn show(answer: &OffboardAnswer, screen: &Screen) {
         screen.say(&format!("The person {is} locked out, {how}. `muster unlock` ends that."));
     }
     ended_proposals(&found.ended_proposals, screen);
+    if !found.other_names.is_empty() {
+        screen.say(&format!("The result also covers the linked names: {}.", found.other_names.join(", ")));
+    }
     named_in_rules(&found.named_in_rules, screen);
     sentences("not read", &found.unreadable, screen);
     sentences("not ended", &found.refused, screen);

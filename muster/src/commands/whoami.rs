@@ -30,6 +30,9 @@ pub async fn whoami(client: &Client, screen: &Screen) -> Result<(), Failure> {
     let document = Document { me: client.call(Call::get("/me")).await?, url, credentials: source.code };
     screen.typed_answer(&json!(document), |me: Me, screen| {
         screen.say(&format!("You are {} at {url}.", me.shown_name()));
+        if !me.other_names.is_empty() {
+            screen.say(&format!("Your other names: {}.", me.other_names.join(", ")));
+        }
         screen.say(&rights(&me, client));
         screen.say(source.words);
         match me.waiting_for_me {

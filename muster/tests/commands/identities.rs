@@ -119,6 +119,39 @@ async fn an_offboarded_operator_can_neither_order_nor_read_metrics_until_unlock(
 }
 
 #[tokio::test]
+async fn an_operator_links_names_one_by_one_or_from_a_file_and_a_claim_links_a_login() {
+    let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
+    let sign_in = [("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")];
+    let more = [("OPERATOR_CLAIM", "groups"), ("OPERATOR_VALUE", "ops"), ("NAMES_CLAIM", "login")];
+    let server = Server::start(&journey, &[sign_in, more].concat()).await;
+    let token = issuer.sign(&json!({ "sub": "1", "email": "ann@x.org", "login": "ann-gh", "groups": ["ops"] }));
+    let folder = tempfile::tempdir().expect("a folder");
+    let rows = "address,login\nbob@x.org,bob-gh\nann@x.org,ann-gl\ncy@x.org,cy-gh\n";
+    std::fs::write(folder.path().join("names.csv"), rows).expect("a file");
+    for (line, code, words) in [
+        ("whoami", 0, "Your other names: ann-gh."),
+        ("link bob@x.org bob-gh -m login", 0, "bob@x.org is now linked to bob-gh."),
+        ("link cy@x.org BOB-gh -m login", 1, "BOB-gh is already linked to bob@x.org"),
+        ("link cy@x.org .. -m login", 2, "reserved name"),
+        ("link --file names.csv -m logins --dry-run", 1, "would link the names in 1 row."),
+        (
+            "link --file names.csv -m logins",
+            1,
+            "Linked the names in 1 row.\nThe names in 1 row were already linked.\nRow 3 is refused: you cannot",
+        ),
+        ("offboard cy@x.org -m left --dry-run", 0, "linked names: cy-gh."),
+        ("unlink ann-gh -m mistake", 1, "ask another operator"),
+        ("unlink bob-gh -m mistake", 0, "bob-gh is no longer linked to bob@x.org."),
+        ("unlink bob-gh -m mistake", 0, "bob-gh is not linked"),
+    ] {
+        let mut command = muster(&line.split(' ').chain(["--url", &server.url]).collect::<Vec<_>>());
+        command.env("MUSTER_TOKEN", &token).current_dir(folder.path());
+        let done = run(command).await;
+        assert!(done.code == Some(code) && format!("{}{}", done.out, done.err).contains(words), "{line}: {done:?}");
+    }
+}
+
+#[tokio::test]
 async fn with_gitea_the_start_and_doctor_warn_of_a_group_that_is_no_team() {
     let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
     journey

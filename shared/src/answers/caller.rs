@@ -23,6 +23,9 @@ pub struct Me {
     /// The principal.
     pub name: String,
     pub person: Option<String>,
+    /// The names that are linked to `person`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub other_names: Vec<String>,
     pub is_operator: bool,
     /// The caller reads everything in at least one partition.
     pub is_reader: bool,

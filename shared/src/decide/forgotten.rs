@@ -30,7 +30,8 @@ const OTHER_MEMBERS: [&str; 20] = [
     "requires",
 ];
 /// Members that contain one person's name and nothing else.
-const PERSONS: [&str; 9] = ["subject_id", "requested_by", "actor", "by", "pause_by", "requester", "person", "approvers", "owners"];
+const PERSONS: [&str; 10] =
+    ["subject_id", "other_names", "requested_by", "actor", "by", "pause_by", "requester", "person", "approvers", "owners"];
 
 /// A person whose name is replaced.
 #[derive(Debug, Clone, PartialEq, Eq)]

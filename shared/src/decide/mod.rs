@@ -13,6 +13,7 @@ pub mod reserved;
 pub mod route;
 pub mod settlement;
 pub mod twins;
+pub mod used_name;
 pub mod waits;
 pub mod wanted;
 pub mod words;

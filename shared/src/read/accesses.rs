@@ -150,7 +150,7 @@ pub struct Unended {
     pub version: u64,
 }
 
-/// The accesses of a person that have not ended, in all spellings of the name.
+/// The accesses of a person that have not ended, under all names and spellings.
 pub async fn unended(store: &Store, subject: &SubjectId) -> Result<Vec<Unended>, StoreError> {
     let mut all = Vec::new();
     for spelled in super::spellings::subjects(store, subject).await? {

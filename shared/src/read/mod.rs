@@ -27,6 +27,7 @@ pub mod offers;
 pub mod ops_show;
 pub mod origin;
 pub mod partitions;
+pub mod persons;
 pub mod plan;
 pub mod proposal_list;
 pub mod proposal_view;

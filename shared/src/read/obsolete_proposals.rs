@@ -1,5 +1,7 @@
 //! Open proposals that must end without a decision.
 
+use std::collections::BTreeSet;
+
 use crate::error::StoreError;
 use crate::ids::{ProposalId, SubjectId};
 use crate::sql::sql;
@@ -14,7 +16,7 @@ pub enum Obsolete<'o> {
     TargetClosed,
     /// The partition has no rules.
     RulesOff,
-    /// This person has left, and is the subject or the requester, also under an earlier name.
+    /// This person has left, and is the subject or the requester, also under a linked or an earlier name.
     Offboarded(&'o SubjectId),
 }
 
@@ -58,6 +60,12 @@ pub async fn obsolete_proposals(store: &Store, obsolete: Obsolete<'_>) -> Result
         Obsolete::Late => store.rows(LIST_LATE, ()).await,
         Obsolete::TargetClosed => store.rows(LIST_OF_CLOSED_TARGETS, ()).await,
         Obsolete::RulesOff => store.rows(LIST_WITHOUT_RULES, ()).await,
-        Obsolete::Offboarded(person) => store.rows(LIST_OF_PERSON, (person.folded(), person.folded())).await,
+        Obsolete::Offboarded(person) => {
+            let mut all = BTreeSet::new();
+            for name in super::persons::names_of(store, person).await? {
+                all.extend(store.rows::<ProposalId>(LIST_OF_PERSON, (name.folded(), name.folded())).await?);
+            }
+            Ok(all.into_iter().collect())
+        }
     }
 }

@@ -4,8 +4,11 @@ use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;
-use crate::ids::{Principal, ProposalId, SubjectId, TargetKey};
+use crate::ids::{ProposalId, SubjectId, TargetKey};
+use crate::read::persons::{person_of, same_person};
 use crate::read::view::{Listed, Page, SCAN_MAX};
+use crate::rules::Identity;
+use crate::sql::sql;
 use crate::state::ProposalStatus;
 use crate::store::Store;
 
@@ -22,26 +25,32 @@ const LIST_OF_SUBJECT: &str = "/* proposal_list.of_subject */ \
     SELECT proposal_id FROM proposal FORCE INDEX (idx_proposal_subject) \
     WHERE folded_subject = ? AND (? IS NULL OR status = ?) AND proposal_id < ? ORDER BY proposal_id DESC LIMIT ?";
 
-/// The proposals that an owner may still decide. Parameters: the person, the status OPEN, the person's principal.
+/// The proposals that an owner may still decide. Parameters: the folded names of the person, the status OPEN, the person's principal.
 macro_rules! to_decide {
     () => {
         concat!(
-            " FROM owner FORCE INDEX (idx_owner_person) STRAIGHT_JOIN proposal FORCE INDEX (idx_proposal_rule)",
+            " FROM JSON_TABLE(?, '$[*]' COLUMNS (name {FOLDED_NAME} PATH '$')) AS own",
+            " STRAIGHT_JOIN owner FORCE INDEX (idx_owner_person) ON owner.person = own.name",
+            " STRAIGHT_JOIN proposal FORCE INDEX (idx_proposal_rule)",
             " ON proposal.partition_key = owner.partition_key AND proposal.rule_name = owner.rule_name",
-            " LEFT JOIN decision FORCE INDEX (PRIMARY) ON decision.proposal_id = proposal.proposal_id AND decision.person = owner.person",
-            " WHERE owner.person = ? AND proposal.status = ? AND proposal.deadline > CURRENT_TIMESTAMP(6) AND decision.person IS NULL",
-            " AND owner.person NOT IN (proposal.folded_requester, proposal.folded_subject) AND proposal.principal <> ?"
+            " WHERE proposal.status = ? AND proposal.deadline > CURRENT_TIMESTAMP(6) AND proposal.principal <> ? AND NOT ",
+            same_person!("owner.person", "proposal.folded_requester"),
+            " AND NOT ",
+            same_person!("owner.person", "proposal.folded_subject"),
+            " AND NOT EXISTS (SELECT 1 FROM decision FORCE INDEX (PRIMARY) WHERE decision.proposal_id = proposal.proposal_id AND ",
+            same_person!("owner.person", "decision.person"),
+            ")"
         )
     };
 }
 
-const LIST_TO_DECIDE: &str = concat!(
-    "/* proposal_list.to_decide */ SELECT proposal.proposal_id",
+const LIST_TO_DECIDE: &str = sql!(
+    "/* proposal_list.to_decide */ SELECT DISTINCT proposal.proposal_id",
     to_decide!(),
     " AND proposal.proposal_id < ? ORDER BY proposal.proposal_id DESC LIMIT ?"
 );
 
-const COUNT_TO_DECIDE: &str = concat!("/* proposal_list.count_to_decide */ SELECT COUNT(*)", to_decide!());
+const COUNT_TO_DECIDE: &str = sql!("/* proposal_list.count_to_decide */ SELECT COUNT(DISTINCT proposal.proposal_id)", to_decide!());
 
 const SCAN_ALL: &str = "/* proposal_list.scan_all */ \
     SELECT proposal_id, partition_key, rule_name, principal, subject_id, target_key FROM proposal FORCE INDEX (PRIMARY) \
@@ -65,15 +74,15 @@ pub struct Parties {
 /// The proposals that this caller sent, and those whose subject is this person.
 pub async fn own(
     store: &Store,
-    caller: &Principal,
-    person: Option<&SubjectId>,
+    caller: &Identity,
     status: Option<ProposalStatus>,
     page: &Page<ProposalId>,
 ) -> Result<Listed<ProposalId>, StoreError> {
     let statuses: Vec<i64> =
         ProposalStatus::ALL.iter().filter(|one| status.is_none_or(|only| only == **one)).map(|one| one.code()).collect();
-    let mut rows: Vec<ProposalId> = store.rows(LIST_OF_CALLER, (json!(statuses).to_string(), caller, before(page), page.limit + 1)).await?;
-    if let Some(person) = person {
+    let mut rows: Vec<ProposalId> =
+        store.rows(LIST_OF_CALLER, (json!(statuses).to_string(), &caller.principal, before(page), page.limit + 1)).await?;
+    for person in caller.names() {
         rows.extend(store.rows::<ProposalId>(LIST_OF_SUBJECT, (person.folded(), status, status, before(page), page.limit + 1)).await?);
     }
     rows.sort_unstable_by(|a, b| b.cmp(a));
@@ -81,18 +90,17 @@ pub async fn own(
     Ok(Listed::cut(rows, page.limit, ToString::to_string))
 }
 
-pub async fn to_decide(
-    store: &Store,
-    caller: &Principal,
-    person: &SubjectId,
-    page: &Page<ProposalId>,
-) -> Result<Listed<ProposalId>, StoreError> {
-    let rows = store.rows(LIST_TO_DECIDE, (person.folded(), ProposalStatus::Open, caller, before(page), page.limit + 1)).await?;
+pub async fn to_decide(store: &Store, caller: &Identity, page: &Page<ProposalId>) -> Result<Listed<ProposalId>, StoreError> {
+    let rows =
+        store.rows(LIST_TO_DECIDE, (folded_names(caller), ProposalStatus::Open, &caller.principal, before(page), page.limit + 1)).await?;
     Ok(Listed::cut(rows, page.limit, ProposalId::to_string))
 }
 
-pub async fn count_to_decide(store: &Store, caller: &Principal, person: &SubjectId) -> Result<u64, StoreError> {
-    Ok(store.first::<(u64,)>(COUNT_TO_DECIDE, (person.folded(), ProposalStatus::Open, caller)).await?.map_or(0, |(count,)| count))
+pub async fn count_to_decide(store: &Store, caller: &Identity) -> Result<u64, StoreError> {
+    Ok(store
+        .first::<(u64,)>(COUNT_TO_DECIDE, (folded_names(caller), ProposalStatus::Open, &caller.principal))
+        .await?
+        .map_or(0, |(count,)| count))
 }
 
 /// The wanted ones among the next [`SCAN_MAX`] proposals. Rules name targets by patterns, so no index finds the proposals of an owner.
@@ -109,6 +117,10 @@ pub async fn scan(
     let scanned_to = rows.get(SCAN_MAX - 1).map(|last| last.proposal_id.to_string());
     let wanted = rows.into_iter().filter(is_wanted).map(|one| one.proposal_id);
     Ok(Listed::of_scan(wanted, page.limit, scanned_to, ToString::to_string))
+}
+
+fn folded_names(caller: &Identity) -> String {
+    json!(caller.names().map(SubjectId::folded).collect::<Vec<_>>()).to_string()
 }
 
 fn before(page: &Page<ProposalId>) -> &str {

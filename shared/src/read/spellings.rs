@@ -19,6 +19,14 @@ pub const TARGET: u8 = 2;
 const READ_SUBJECTS: &str =
     sql!("/* spellings.read_subjects */ SELECT spelled FROM spelling WHERE kind = {Spelling::Subject} AND folded = ? ORDER BY twin");
 
+/// The stored spellings of a name, and of the names that are linked to it.
+const READ_OF_PERSON: &str = sql!(
+    "/* spellings.read_of_person */ SELECT twin, spelled FROM spelling FORCE INDEX (PRIMARY) WHERE kind = {Spelling::Subject} AND folded = ? \
+    UNION ALL SELECT spelling.twin, spelling.spelled FROM person_name own FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN person_name other FORCE INDEX (idx_name_person) ON other.person = own.person AND other.name <> own.name \
+    STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = other.name WHERE own.name = ?"
+);
+
 /// The target in the exact spelling, if it exists, else in the spelling that was stored first. The second column says whether any spelling
 /// is stored.
 pub(crate) const READ_TARGET: &str = sql!(
@@ -101,9 +109,11 @@ pub async fn subject(store: &Store, subject: &SubjectId) -> Result<SubjectId, St
     Ok(stored.iter().find(|one| *one == subject).or(stored.first()).unwrap_or(subject).clone())
 }
 
-/// All spellings under which requests for this person are stored.
+/// All names and spellings under which requests for this person are stored.
 pub async fn subjects(store: &Store, subject: &SubjectId) -> Result<Vec<SubjectId>, StoreError> {
-    let mut all = stored_subjects(store, subject).await?;
+    let mut stored: Vec<(u32, SubjectId)> = store.rows(READ_OF_PERSON, (subject.folded(), subject.folded())).await?;
+    stored.sort_unstable();
+    let mut all: Vec<SubjectId> = stored.into_iter().map(|(_, spelled)| spelled).collect();
     if !all.contains(subject) {
         all.push(subject.clone());
     }

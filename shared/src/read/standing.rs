@@ -43,7 +43,11 @@ const READ_STANDING: &str = sql!(
     locked_parties!()
 );
 
-const READ_PRINCIPAL: &str = "/* standing.read_principal */ SELECT principal FROM sign_in_account WHERE person = ? AND is_current = 1";
+const READ_NAMES_OF_ACCOUNT: &str =
+    "/* standing.read_names_of_account */ SELECT person FROM sign_in_account FORCE INDEX (uk_account_principal) WHERE principal = ?";
+
+pub(crate) const READ_PRINCIPAL: &str =
+    "/* standing.read_principal */ SELECT principal FROM sign_in_account WHERE person = ? AND is_current = 1";
 
 /// A folded name, or the person whom a principal is bound to.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, FromRow)]
@@ -132,7 +136,21 @@ pub async fn standing(store: &Store, account: &Account, person: Option<&SubjectI
     })
 }
 
-/// The principal of the account that the person is bound to.
+/// The principal of the account that a name of the person is bound to.
 pub async fn principal_of(store: &Store, person: &SubjectId) -> Result<Option<String>, StoreError> {
-    store.first(READ_PRINCIPAL, (person.folded(),)).await
+    for name in super::persons::names_of(store, person).await? {
+        if let Some(principal) = store.first(READ_PRINCIPAL, (name.folded(),)).await? {
+            return Ok(Some(principal));
+        }
+    }
+    Ok(None)
+}
+
+/// The statement that reads the folded names which this account has or had.
+pub(crate) fn read_names_of_account(principal: &Principal) -> Statement {
+    (READ_NAMES_OF_ACCOUNT, (principal,).into())
+}
+
+pub(crate) async fn names_of_account(tx: &mut Tx<'_>, principal: &Principal) -> Result<Vec<String>, StoreError> {
+    tx.rows(READ_NAMES_OF_ACCOUNT, (principal,)).await
 }

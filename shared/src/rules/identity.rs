@@ -17,6 +17,10 @@ pub struct Identity {
     pub kind: Kind,
     /// From the claim that identifies a person.
     pub person: Option<SubjectId>,
+    /// The stored names that are linked to `person`.
+    pub other_names: Vec<SubjectId>,
+    /// The other names that the token states. They give no right until they are linked.
+    pub claimed_names: Vec<SubjectId>,
     pub groups: Vec<String>,
     pub claims: Map<String, Value>,
 }
@@ -37,12 +41,26 @@ pub enum Kind {
 impl Identity {
     /// A caller of whom only the name is known.
     pub fn named(principal: Principal, is_operator: bool) -> Self {
-        Self { principal, is_operator, kind: Kind::Other, person: None, groups: Vec::new(), claims: Map::new() }
+        Self {
+            principal,
+            is_operator,
+            kind: Kind::Other,
+            person: None,
+            other_names: Vec::new(),
+            claimed_names: Vec::new(),
+            groups: Vec::new(),
+            claims: Map::new(),
+        }
     }
 
-    /// Whether the caller is this person, in any spelling.
+    /// Whether the caller is this person, under any name and in any spelling.
     pub fn is(&self, name: &str) -> bool {
-        self.person.as_ref().is_some_and(|person| person.folded() == edits::folded(name))
+        self.names().any(|own| own.folded() == edits::folded(name))
+    }
+
+    /// All names of the person.
+    pub fn names(&self) -> impl Iterator<Item = &SubjectId> {
+        self.person.iter().flat_map(|person| std::iter::once(person).chain(&self.other_names))
     }
 
     /// The person, or else the principal.
@@ -75,7 +93,7 @@ impl Callers {
             Self::Everyone => identity.person.is_some(),
             Self::Operators => identity.is_operator,
             Self::Owners => is_owner(),
-            Self::Person(pattern) => identity.person.as_ref().is_some_and(|person| pattern.matches_name(person.as_str())),
+            Self::Person(pattern) => identity.names().any(|name| pattern.matches_name(name.as_str())),
             Self::Group(name) => identity.groups.contains(name),
             Self::Token(name) => identity.kind == Kind::Token && identity.principal.as_str() == name,
             // A job's owner may influence its `sub`, so only its claims name it.

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use serde_json::{Map, Value};
 
 use super::identity::text_of;
-use super::{Callers, Identity, Kind, Pattern, Rule, Rules, SELF};
+use super::{Callers, Identity, Kind, Pattern, Persons, Rule, Rules, SELF, UNLINKED};
 use crate::ids::SubjectId;
 use crate::moment::Moment;
 use crate::request::Request;
@@ -20,11 +20,13 @@ const NAMED_MAX: usize = 3;
 pub struct JudgedRequest<'r> {
     pub request: &'r Request,
     pub now: Moment,
+    /// The links of the requester, the subject and the approvers.
+    pub persons: &'r Persons,
 }
 
 impl<'r> JudgedRequest<'r> {
     pub fn of(request: &'r Request, now: Moment) -> Self {
-        Self { request, now }
+        Self { request, now, persons: &UNLINKED }
     }
 }
 
@@ -60,7 +62,7 @@ impl Rules {
                 None if rule.needs_reason && request.reason.is_none() => {
                     return Err(format!("the rule {} needs a reason; say why you ask, with --reason or the member reason", rule.name));
                 }
-                None => return rule.if_decidable(identity, request),
+                None => return rule.if_decidable(identity, asked),
                 Some(Mismatch::Action | Mismatch::Target) => {}
                 Some(mismatch) => near.push((rule, mismatch)),
             }
@@ -95,7 +97,7 @@ impl Rule {
         if !self.has_target(&request.target) {
             return Some(Mismatch::Target);
         }
-        if !self.has_subject(requester, &request.subject) {
+        if !self.has_subject(requester, &request.subject, asked.persons) {
             let whom =
                 |subject: &Pattern| if subject.as_str() == SELF { "the caller's own access".to_owned() } else { subject.to_string() };
             return Some(Mismatch::Subject(format!("is only for {}", listed(self.subjects.iter().map(whom)))));
@@ -105,9 +107,11 @@ impl Rule {
         why.or_else(|| (request.action == Action::Grant).then(of_grant).flatten()).map(Mismatch::Content)
     }
 
-    pub fn has_subject(&self, requester: Option<&SubjectId>, subject: &SubjectId) -> bool {
-        let is_own = requester.is_some_and(|person| person.folded() == subject.folded());
-        self.subjects.iter().any(|pattern| if pattern.as_str() == SELF { is_own } else { pattern.matches_name(subject.as_str()) })
+    pub fn has_subject(&self, requester: Option<&SubjectId>, subject: &SubjectId, persons: &Persons) -> bool {
+        let is_own = requester.is_some_and(|person| persons.are_one(person.as_str(), subject.as_str()));
+        let names = persons.names_of(subject);
+        let has_name = |pattern: &Pattern| names.iter().any(|name| pattern.matches_name(name.as_str()));
+        self.subjects.iter().any(|pattern| if pattern.as_str() == SELF { is_own } else { has_name(pattern) })
     }
 
     pub(super) fn has_path(&self, path: &str) -> bool {
@@ -164,7 +168,8 @@ impl Rule {
     }
 
     /// Refuses at once a request that could never get its approvals, or that its requester could approve.
-    fn if_decidable(&self, identity: &Identity, request: &Request) -> Result<&Self, String> {
+    fn if_decidable(&self, identity: &Identity, asked: &JudgedRequest<'_>) -> Result<&Self, String> {
+        let request = asked.request;
         if request.action == Action::Revoke || self.needed() == 0 {
             return Ok(self);
         }
@@ -174,7 +179,7 @@ impl Rule {
         if identity.kind == Kind::SignedIn && identity.person.is_none() && !self.callers.iter().any(names_program) {
             return Err(format!("the rule {} needs approval by another person, but your token names no person", self.name));
         }
-        let possible = self.approvers_of(identity.name(), &request.subject).len();
+        let possible = self.approvers_of(identity.name(), &request.subject, asked.persons).len();
         if possible >= usize::from(self.needed()) {
             return Ok(self);
         }

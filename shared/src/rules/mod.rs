@@ -5,9 +5,10 @@ mod identity;
 mod judge;
 mod parse;
 mod pattern;
+mod persons;
 mod unmet;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +19,7 @@ pub use gitea::gitea_warnings;
 pub use identity::{Callers, Identity, Kind};
 pub use judge::{JudgedRequest, Mismatch};
 pub use pattern::Pattern;
+pub use persons::{Persons, UNLINKED};
 pub use unmet::{Reach, unmet};
 
 /// The file at the root of the target branch. No request may write it.
@@ -109,9 +111,9 @@ impl Rule {
     }
 
     /// The approvers who may decide: each person once, and neither the requester nor the subject.
-    pub fn approvers_of(&self, requester: &str, subject: &SubjectId) -> Vec<&SubjectId> {
-        let parties = [edits::folded(requester), subject.folded()];
-        distinct(self.approvers.iter().filter(|approver| !parties.contains(&approver.folded())))
+    pub fn approvers_of(&self, requester: &str, subject: &SubjectId, persons: &Persons) -> Vec<&SubjectId> {
+        let mut seen = BTreeSet::from([persons.main_name(requester), persons.main_name(subject.as_str())]);
+        self.approvers.iter().filter(|approver| seen.insert(persons.main_name(approver.as_str()))).collect()
     }
 
     pub fn clearance(&self, commit: &str, approvers: Vec<String>) -> Clearance {
@@ -128,6 +130,11 @@ impl Rules {
     /// The approvers of all rules for this target.
     pub fn owners(&self, target: &TargetKey) -> Vec<&SubjectId> {
         distinct(self.rules.iter().filter(|rule| rule.has_target(target)).flat_map(|rule| &rule.approvers))
+    }
+
+    /// The approvers of all rules.
+    pub fn approvers(&self) -> impl Iterator<Item = &str> {
+        self.rules.iter().flat_map(|rule| &rule.approvers).map(SubjectId::as_str)
     }
 
     pub fn is_owner(&self, identity: &Identity, target: &TargetKey) -> bool {
@@ -155,6 +162,6 @@ impl Rules {
 }
 
 fn distinct<'p>(persons: impl Iterator<Item = &'p SubjectId>) -> Vec<&'p SubjectId> {
-    let mut seen = std::collections::BTreeSet::new();
+    let mut seen = BTreeSet::new();
     persons.filter(|person| seen.insert(person.folded())).collect()
 }

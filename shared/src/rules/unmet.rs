@@ -72,7 +72,7 @@ fn without_approvers(rule: &Rule) -> Option<String> {
         let is_one_person = name.is_literal() && name.as_str() != SELF;
         is_one_person
             && SubjectId::parse(name.as_str())
-                .is_ok_and(|person| rule.approvers_of(name.as_str(), &person).len() < usize::from(rule.needed()))
+                .is_ok_and(|person| rule.approvers_of(name.as_str(), &person, &super::UNLINKED).len() < usize::from(rule.needed()))
     };
     let has_own_callers = rule.callers.iter().all(|callers| matches!(callers, Callers::Person(name) if leaves_too_few(name)));
     if has_own_callers || rule.subjects.iter().all(leaves_too_few) {

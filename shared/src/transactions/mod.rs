@@ -18,6 +18,7 @@ pub mod fail;
 pub mod fail_as_ordered;
 pub mod forget;
 pub mod members;
+pub mod names;
 pub mod note_checked_head;
 pub mod note_forge;
 pub mod note_head;

@@ -1,14 +1,17 @@
-//! Locks a person out, or lifts the lock-out. A new lock-out also deletes the person's approvals of open proposals.
+//! Locks a person out under all their names, or lifts the lock-out. A new lock-out also deletes the person's approvals of open proposals.
 //!
 //! Each write for a caller shares the lock-out gate until its COMMIT. So it is committed before a lock-out, or it sees the lock-out.
 //!
 //! Guard: the actor is not locked out, before and after. So one operator always remains. Refusal: `ActorLockedOut`.
 //! Locks: the lock-out gate, then only rows that no waiting transaction holds.
 
+use std::collections::BTreeSet;
+
 use serde_json::json;
 
 use crate::answers::ops::persons::LockoutState;
 use crate::ids::SubjectId;
+use crate::read::persons::names_in;
 use crate::read::standing::{Party, is_any_locked};
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
@@ -29,7 +32,7 @@ const FIND_OPEN_APPROVALS: &str = sql!(
         OR decision.principal IN (?, (SELECT account.principal FROM sign_in_account account WHERE account.person = ? AND account.is_current = 1)))"
 );
 
-const DELETE_APPROVAL: &str = "/* set_lockout.delete_approval */ DELETE FROM decision WHERE proposal_id = ? AND person = ?";
+pub(super) const DELETE_APPROVAL: &str = "/* set_lockout.delete_approval */ DELETE FROM decision WHERE proposal_id = ? AND person = ?";
 
 #[derive(Debug, Clone)]
 pub struct SetLockout {
@@ -52,13 +55,17 @@ impl Guarded for SetLockout {
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
         }
-        let (name, actor) = (self.person.folded(), Party::of_caller(&self.command.actor, None));
+        let names = names_in(tx, &self.person).await?;
+        let actor = Party::of_caller(&self.command.actor, None);
         let state = |locked_out: bool| json!(LockoutState { subject_id: self.person.to_string(), locked_out });
         let was_actor_locked = is_any_locked(tx, &actor).await?;
-        let is_changed = match self.is_locked {
-            true => matches!(tx.insert_new(INSERT_NEW_LOCKOUT, (&name,)).await?, Inserted::New(_)),
-            false => tx.write(DELETE_LOCKOUT, (&name,)).await? == 1,
-        };
+        let mut is_changed = false;
+        for name in &names {
+            is_changed |= match self.is_locked {
+                true => matches!(tx.insert_new(INSERT_NEW_LOCKOUT, (name.folded(),)).await?, Inserted::New(_)),
+                false => tx.write(DELETE_LOCKOUT, (name.folded(),)).await? == 1,
+            };
+        }
         if was_actor_locked || is_any_locked(tx, &actor).await? {
             return refuse(CommandOutcome::Refused(ActorLockedOut));
         }
@@ -67,7 +74,10 @@ impl Guarded for SetLockout {
         }
         let mut change = Change { before: state(!self.is_locked), after: state(self.is_locked) };
         if self.is_locked {
-            let approvals = tx.rows::<(String, String)>(FIND_OPEN_APPROVALS, (&name, &self.person, &name)).await?;
+            let mut approvals = BTreeSet::new();
+            for name in &names {
+                approvals.extend(tx.rows::<(String, String)>(FIND_OPEN_APPROVALS, (name.folded(), name, name.folded())).await?);
+            }
             change.after["removed_approvals"] = approvals.iter().map(|(proposal, _)| proposal.as_str()).collect();
             for approval in approvals {
                 tx.write(DELETE_APPROVAL, approval).await?;

@@ -76,6 +76,9 @@ macro_rules! commands {
             LockOut: "set_lockout",
             /// Replaces the account of a person.
             Bind: "bind",
+            Link: "link",
+            /// Of the main name of a person with three names.
+            Unlink: "unlink",
             Adopt: "adopt",
             Claim: "claim",
             RecordRender: "record_render",

@@ -139,6 +139,13 @@ impl Command {
             Self::Bind => {
                 world.sql("INSERT INTO sign_in_account (person, issuer, principal) VALUES (?, 'i', 'old')", (cast.subject("dave"),)).await;
             }
+            Self::Unlink => {
+                for name in ["erin", "erin-gh", "erin-gl"].map(|name| cast.subject(name)) {
+                    world
+                        .sql("INSERT INTO person_name (name, spelled, person) VALUES (?, ?, ?)", (&name, &name, cast.subject("erin")))
+                        .await;
+                }
+            }
             Self::AdmitAgain => {
                 let earlier = admitted(world, grant(&cast.subject("dave"), "db"), "dave", &cast.fresh).await;
                 assert_eq!(world.run(&withdraw(&earlier)).await, WithdrawOutcome::Withdrawn);

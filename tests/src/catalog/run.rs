@@ -23,6 +23,7 @@ use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseTo
 use shared::transactions::fail_as_ordered::FailAsOrdered;
 use shared::transactions::forget::rows::{ForgetRows, Place};
 use shared::transactions::forget::{EndForgetting, Forget};
+use shared::transactions::names::{LinkNames, LinkSource, UnlinkName};
 use shared::transactions::note_checked_head::NoteCheckedHead;
 use shared::transactions::note_forge::{ForgeCondition, NoteForge};
 use shared::transactions::note_head::NoteHead;
@@ -103,6 +104,11 @@ impl Command {
                 let (person, account) = (subject(&cast.subject("dave")), Account::new("i", principal(&cast.subject("new"))));
                 spawned(store, Bind { person, account, replaces: true, command: ordered("bind") })
             }
+            Self::Link => {
+                let (person, names) = (subject(&cast.subject("dave")), vec![subject(&cast.subject("dave-gh"))]);
+                spawned(store, LinkNames { person, names, source: LinkSource::Operator, command: ordered("link") })
+            }
+            Self::Unlink => spawned(store, UnlinkName { name: subject(&cast.subject("erin")), command: ordered("unlink") }),
             Self::Adopt => spawned(store, adoption(&own, &cast.subject("dave"), "db")),
             Self::Claim => spawned(store, claim(&own)),
             Self::RecordRender | Self::RenderEmptying => {

@@ -17,7 +17,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 30] = [
+const STATELESS: [&str; 32] = [
     "accept_head",
     "announce_ends",
     "begin_fail",
@@ -27,6 +27,7 @@ const STATELESS: [&str; 30] = [
     "forget",
     "forget_rows",
     "lease_deliveries",
+    "link",
     "note_checked_head",
     "note_forge",
     "note_head",
@@ -48,6 +49,7 @@ const STATELESS: [&str; 30] = [
     "set_target",
     "split_partition",
     "store_rules",
+    "unlink",
 ];
 /// These run the statements of `admit`. Their other statements change no state of a request.
 const ADMITTING: [&str; 3] = ["decide", "replace_waiting", "send_again"];

@@ -30,7 +30,7 @@ const HOUSE_ORDER: [&[&str]; 21] = [
     &["request_path"],
     &["operation"],
     &["spelling"],
-    &["lockout", "sign_in_account"],
+    &["person_name", "lockout", "sign_in_account"],
     &["binding"],
     &["merge_batch_member", "binding_history", "audit_record"],
     &["outbox"],
@@ -79,9 +79,11 @@ async fn every_transaction_locks_tables_in_the_fixed_order() {
     let mut wrong = Vec::new();
     for &command in Command::ALL {
         let mut seen = footprint(command).await;
-        // After the gate of the lock-outs, a caller's transaction only adds records. A lock-out itself takes this gate first.
+        // After the gate of the lock-outs, a caller's transaction only adds records. A lock-out or a link takes this gate first.
         let after_gate: Vec<&str> = tables(&seen).into_iter().skip_while(|table| *table != "lockout_gate").skip(1).collect();
-        if command != Command::LockOut && !after_gate.iter().all(|table| ["audit_record", "outbox"].contains(table)) {
+        if ![Command::LockOut, Command::Link, Command::Unlink].contains(&command)
+            && !after_gate.iter().all(|table| ["audit_record", "outbox"].contains(table))
+        {
             wrong.push(format!("{command:?} after the gate of the lock-outs: {after_gate:?}"));
         }
         seen.retain(|lock| lock.table != "lockout_gate");

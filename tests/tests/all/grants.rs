@@ -419,6 +419,8 @@ async fn the_database_user_of_ops_can_run_every_action() {
     for sub in ["7", "8"] {
         order(json!({"action": "bind", "subject_id": "mallory", "issuer": "https://login.example.com", "sub": sub})).await;
     }
+    order(json!({"action": "link", "subject_id": "mal", "other_names": ["mallory", "mal-gh"]})).await;
+    order(json!({"action": "unlink", "subject_id": "mal"})).await;
     order(json!({"action": "purge"})).await;
     all.journey.world.sql("UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6) WHERE delivered_at IS NULL", ()).await;
     assert_eq!(order(json!({"action": "forget", "subject_id": "mallory"})).await["outcome"], "done");

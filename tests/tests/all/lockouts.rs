@@ -1,6 +1,7 @@
 //! `offboard` locks a person out, until an operator runs `unlock`.
 
 mod accounts;
+mod links;
 mod races;
 
 use muster_tests::journey::{Journey, stop_at};

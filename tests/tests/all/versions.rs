@@ -6,7 +6,7 @@ use muster_tests::World;
 use muster_tests::catalog::Command;
 
 /// Tables with a version, and their primary keys.
-const VERSIONED: [(&str, &str); 11] = [
+const VERSIONED: [(&str, &str); 12] = [
     ("place_mark", "CONCAT_WS(' ', operation_id, HEX(path))"),
     ("merge_partition", "partition_key"),
     ("merge_batch", "id"),
@@ -16,6 +16,7 @@ const VERSIONED: [(&str, &str); 11] = [
     ("target", "target_key"),
     ("outbox", "dedup_key"),
     ("forge_circuit", "forge_key"),
+    ("person_name", "name"),
     ("proposal", "proposal_id"),
     ("rule_set", "partition_key"),
 ];

@@ -11,6 +11,8 @@ use crate::forge::ForgeKind;
 pub struct ClaimNames {
     /// `PERSON_CLAIM`. `None`: no caller is a person.
     pub person: Option<String>,
+    /// `NAMES_CLAIM`: the other names of the person.
+    pub other_names: Option<String>,
     /// `GROUPS_CLAIM`.
     pub groups: String,
     /// `ASSUME_EMAIL_VERIFIED`: an address names a person also without the claim `email_verified`.
@@ -19,7 +21,7 @@ pub struct ClaimNames {
 
 impl Default for ClaimNames {
     fn default() -> Self {
-        Self { person: None, groups: "groups".into(), assumes_verified: false }
+        Self { person: None, other_names: None, groups: "groups".into(), assumes_verified: false }
     }
 }
 
@@ -80,7 +82,12 @@ impl SignIn {
 impl Reading<'_> {
     pub fn claim_names(&mut self) -> ClaimNames {
         let groups = self.optional("GROUPS_CLAIM").unwrap_or_else(|| ClaimNames::default().groups);
-        ClaimNames { person: self.optional("PERSON_CLAIM"), groups, assumes_verified: self.switch("ASSUME_EMAIL_VERIFIED") }
+        ClaimNames {
+            person: self.optional("PERSON_CLAIM"),
+            other_names: self.optional("NAMES_CLAIM"),
+            groups,
+            assumes_verified: self.switch("ASSUME_EMAIL_VERIFIED"),
+        }
     }
 
     pub fn sign_in(&mut self) -> Option<SignIn> {

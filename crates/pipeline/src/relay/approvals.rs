@@ -6,8 +6,9 @@ use serde_json::{Value, json};
 use shared::ids::{OperationId, ProposalId};
 use shared::moment::Moment;
 use shared::read::events::{self, ProposalNow};
+use shared::read::persons::{AskedNames, persons};
 use shared::read::rules::{RuleSet, clearances, rule_sets};
-use shared::rules::Clearance;
+use shared::rules::{Clearance, Persons};
 use shared::store::Store;
 use shared::transactions::deliveries::Delivery;
 use shared::{StoreError, codes};
@@ -19,6 +20,8 @@ pub(super) struct Approvals {
     proposals: BTreeMap<ProposalId, ProposalNow>,
     clearances: BTreeMap<OperationId, Clearance>,
     rules: Vec<RuleSet>,
+    /// The linked names of the approvers.
+    persons: Persons,
 }
 
 fn proposal_of(event: &Delivery) -> Option<ProposalId> {
@@ -35,10 +38,12 @@ impl Approvals {
         let proposals: BTreeSet<ProposalId> = events.iter().filter_map(proposal_of).collect();
         let requests: Vec<OperationId> = events.iter().filter_map(request_of).collect();
         let clearances = if requests.is_empty() { Vec::new() } else { clearances(store, &requests.iter().collect::<Vec<_>>()).await? };
+        let rules = if events.iter().any(|event| event.payload["type"] == OPENED) { rule_sets(store).await? } else { Vec::new() };
         Ok(Self {
+            persons: persons(store, &AskedNames::of(rules.iter().flat_map(|set| set.rules.approvers()))).await?,
             proposals: events::proposals(store, &Vec::from_iter(proposals)).await?,
             clearances: clearances.into_iter().collect(),
-            rules: if events.iter().any(|event| event.payload["type"] == OPENED) { rule_sets(store).await? } else { Vec::new() },
+            rules,
         })
     }
 
@@ -61,7 +66,8 @@ impl Approvals {
                 let rule =
                     self.rules.iter().find(|set| set.partition == event.partition).and_then(|set| set.rules.named(&proposal.rule_name));
                 let requester = proposal.requester.as_ref().unwrap_or(&proposal.principal);
-                let owners = rule.zip(content.as_ref()).map(|(rule, content)| rule.approvers_of(requester, &content.request.subject));
+                let owners =
+                    rule.zip(content.as_ref()).map(|(rule, content)| rule.approvers_of(requester, &content.request.subject, &self.persons));
                 let shortens =
                     content.as_ref().zip(Moment::parse(&event.created_at).ok()).is_some_and(|(content, at)| content.shortens(at));
                 members.extend(shortens.then_some(("shortens", true.into())));

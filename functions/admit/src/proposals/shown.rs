@@ -1,5 +1,7 @@
 //! A proposal as one caller sees it, by the present rules.
 
+use std::collections::BTreeSet;
+
 use serde_json::json;
 use shared::answers::proposals::{CurrentAccess, Decision, OwnChange, ProposalAnswer, WholeFile};
 use shared::codes;
@@ -16,10 +18,12 @@ pub(super) fn shown(sight: &Sight<'_>, ProposalView { mut row, content, clearanc
     let (caller, is_open) = (sight.identity, row.status == ProposalStatus::Open);
     let rule = sight.rule(&row.partition, &row.rule);
     let requester = row.requester.as_ref().unwrap_or(&row.requested_by);
-    let approvers: Vec<SubjectId> = rule.iter().flat_map(|rule| rule.approvers_of(requester, &row.subject_id)).cloned().collect();
-    let counted: Vec<String> = match clearance {
-        Some(clearance) => clearance.approvers.into_iter().flat_map(SubjectId::parse).map(|person| person.folded()).collect(),
-        None => approvers.iter().map(SubjectId::folded).collect(),
+    let approvers: Vec<SubjectId> =
+        rule.iter().flat_map(|rule| rule.approvers_of(requester, &row.subject_id, &sight.persons)).cloned().collect();
+    // The first approval of each of these persons counts.
+    let mut counted: BTreeSet<String> = match clearance {
+        Some(clearance) => clearance.approvers.iter().map(|name| sight.persons.main_name(name)).collect(),
+        None => approvers.iter().map(|name| sight.persons.main_name(name.as_str())).collect(),
     };
     let may_decide = is_open
         && !row.is_late
@@ -27,7 +31,7 @@ pub(super) fn shown(sight: &Sight<'_>, ProposalView { mut row, content, clearanc
         && approvers.iter().any(|approver| caller.is(approver.as_str()))
         && !decisions.iter().any(|decision| caller.is(&decision.person));
     let count = |decision: DecisionView| Decision {
-        counts: decision.verdict == OwnerVerdict::Deny || counted.contains(&decision.person),
+        counts: decision.verdict == OwnerVerdict::Deny || counted.remove(&sight.persons.main_name(&decision.person)),
         person: decision.person,
         verdict: decision.verdict.into(),
         comment: decision.comment,

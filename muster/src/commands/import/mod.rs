@@ -5,7 +5,7 @@ mod headings;
 mod rehearse;
 mod rows;
 mod send;
-mod sheet;
+pub(super) mod sheet;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -27,8 +27,7 @@ pub struct Line {
 }
 
 pub fn read(text: &str, chosen: &[Chosen]) -> Result<Sheet, String> {
-    // Old programs end a file with Ctrl-Z.
-    let text = format!("{}\n{END}", text.trim_end_matches('\x1a').replace("\r\n", "\n").replace('\r', "\n"));
+    let text = with_end(text);
     let first = text.lines().next().unwrap_or_default().trim_matches('"').to_ascii_lowercase();
     let named = first.strip_prefix("sep=").and_then(|rest| rest.bytes().next()).filter(u8::is_ascii);
     let found = named.into_iter().chain(SEPARATORS).find_map(|separator| {
@@ -40,16 +39,33 @@ pub fn read(text: &str, chosen: &[Chosen]) -> Result<Sheet, String> {
                     or name your headings with --column HEADING=person and --column HEADING=target"
             .to_owned());
     };
-    let mut title: Vec<Line> = lines(&text, separator).collect();
-    if let Some(last) = title.pop().filter(|last| last.cells != [END]) {
-        return Err(format!("row {} has a quote (\") that is never closed", last.number));
-    }
+    let mut title = all_lines(&text, separator)?;
     let mut lines = title.split_off(at);
     let headings = lines.remove(0);
     // A file that was joined from several exports repeats its headings.
     lines.retain(|line| line.cells != headings.cells);
     title.retain(|line| named.is_none() || line.number > 1);
     Ok(Sheet { headings, columns: columns?, title, lines })
+}
+
+/// The rows that are not empty. The first row shows the separator.
+pub fn plain_lines(text: &str) -> Result<Vec<Line>, String> {
+    let text = with_end(text);
+    let divides = |separator: &u8| lines(&text, *separator).next().is_some_and(|first| first.cells.len() > 1);
+    all_lines(&text, SEPARATORS.into_iter().find(divides).unwrap_or(b','))
+}
+
+fn with_end(text: &str) -> String {
+    // Old programs end a file with Ctrl-Z.
+    format!("{}\n{END}", text.trim_end_matches('\x1a').replace("\r\n", "\n").replace('\r', "\n"))
+}
+
+fn all_lines(text_with_end: &str, separator: u8) -> Result<Vec<Line>, String> {
+    let mut all: Vec<Line> = lines(text_with_end, separator).collect();
+    match all.pop() {
+        Some(last) if last.cells != [END] => Err(format!("row {} has a quote (\") that is never closed", last.number)),
+        _ => Ok(all),
+    }
 }
 
 fn lines(text: &str, separator: u8) -> impl Iterator<Item = Line> {

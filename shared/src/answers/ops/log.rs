@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The actions that audit records have.
-pub const ACTIONS: [&str; 40] = [
+pub const ACTIONS: [&str; 42] = [
     "abort",
     "accept",
     "admit",
@@ -21,6 +21,7 @@ pub const ACTIONS: [&str; 40] = [
     "forget",
     "hold",
     "late_merge",
+    "link",
     "lock_out",
     "offboard",
     "pause",
@@ -41,6 +42,7 @@ pub const ACTIONS: [&str; 40] = [
     "supersede",
     "trial",
     "unblock",
+    "unlink",
     "unlock",
     "vanished",
     "withdraw",

@@ -1,4 +1,4 @@
-//! Answers of `offboard`, `unlock`, `bind` and `forget`.
+//! Answers of `offboard`, `unlock`, `bind`, `link`, `unlink` and `forget`.
 
 use std::collections::BTreeMap;
 
@@ -32,6 +32,9 @@ pub struct Offboarded {
     pub transient: Vec<String>,
     pub lockout: Option<Lockout>,
     pub ended_proposals: Vec<String>,
+    /// The names that are linked to the person. The order covers them, too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub other_names: Vec<String>,
     /// The partitions whose rules name the person.
     pub named_in_rules: Vec<String>,
     /// The `after` of the next order.
@@ -98,6 +101,13 @@ pub struct BoundAccount {
     pub person: String,
     pub issuer: String,
     pub sub: String,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PersonNames {
+    pub subject_id: String,
+    pub other_names: Vec<String>,
 }
 
 pub type ForgetAnswer = Changed<Pseudonym, ForgottenRows>;

@@ -1,5 +1,7 @@
 //! Applies the rules of the partition to a caller's request: it may enter, needs approval, or is refused.
 
+use std::borrow::Cow;
+
 use super::decide::Cleared;
 use super::stored_state::StoredState;
 use super::{AdmitOutcome, Member};
@@ -36,7 +38,14 @@ pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result
     if set.is_stale && request.action != Action::Revoke {
         return Err(AdmitOutcome::RulesStale);
     }
-    let rule = set.rules.judge(identity, &JudgedRequest::of(request, now)).map_err(|reason| AdmitOutcome::NotAllowed { reason })?;
+    // The guard of the admission covers only the links that it has read itself.
+    let other_names = requester.as_ref().map(|person| state.persons.other_names(person)).unwrap_or_default();
+    let mut identity = Cow::Borrowed(&**identity);
+    if identity.other_names != other_names {
+        identity.to_mut().other_names = other_names;
+    }
+    let asked = JudgedRequest { request, now, persons: &state.persons };
+    let rule = set.rules.judge(&identity, &asked).map_err(|reason| AdmitOutcome::NotAllowed { reason })?;
     if request.action == Action::Revoke || rule.needed() == 0 {
         return Ok(Clearing::Enters(Cleared { requester, clearance: Some(rule.clearance(&set.commit_sha, Vec::new())) }));
     }

@@ -159,6 +159,9 @@ fn cleared<'m>(
         return Err(outcome);
     }
     let clearing = clear(member, state, now)?;
+    if let Some(reason) = state.unclear_names.get(&member.operation) {
+        return Err(AdmitOutcome::PathRefused { problems: vec![reason.clone()] });
+    }
     if member.request.action != Action::Change {
         state.proposals.check_slot(member)?;
     }

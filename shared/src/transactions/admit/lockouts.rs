@@ -33,8 +33,11 @@ pub(super) fn check(member: &Member, state: &StoredState) -> Result<(), AdmitOut
     Err(AdmitOutcome::NotAllowed { reason })
 }
 
-/// Fails if a party was locked out after the read.
+/// Fails if a party was locked out after the read, or has lost a link.
 pub(super) fn guards(members: &[Member], state: &StoredState) -> Vec<Statement> {
     let free = &parties(members) - &state.locked;
-    if free.is_empty() { Vec::new() } else { expect_none_locked(&free).into() }
+    if free.is_empty() {
+        return Vec::new();
+    }
+    expect_none_locked(&free).into_iter().chain(super::linked::guard(state)).collect()
 }

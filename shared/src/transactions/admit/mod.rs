@@ -18,6 +18,7 @@ mod checks;
 mod clearing;
 mod decide;
 mod kept;
+mod linked;
 mod lockouts;
 mod marks;
 mod numbers;
@@ -202,7 +203,17 @@ impl Guarded for Admit<'_> {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Vec<AdmitOutcome>> {
         let mut state = read::stored_state(tx, self.members, self.has_seen_rules).await?;
-        let members = completed(self.members, &state)?;
+        let renamed = linked::with_used_names(tx, self.members, &state).await?;
+        if let Cow::Owned(members) = &renamed.members {
+            let persons = state.persons;
+            state = read::stored_state(tx, members, self.has_seen_rules).await?;
+            if state.persons != persons {
+                return rerun(vec![if tx.is_resumed() { AdmitOutcome::Unknown } else { AdmitOutcome::Preempted }; members.len()]);
+            }
+        }
+        state.unclear_names = renamed.unclear;
+        linked::read_approvers(tx, &renamed.members, &mut state).await?;
+        let members = completed(&renamed.members, &state)?;
         let decide::Decided { mut answers, admitted } = decide::decide(&members, &mut state, self.terms)?;
         if tx.is_resumed() {
             // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.

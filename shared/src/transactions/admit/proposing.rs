@@ -20,7 +20,7 @@ use crate::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
 use crate::moment::Moment;
 use crate::packet::{Statement, insert};
 use crate::request::{Change, Purpose, Request};
-use crate::rules::{Pattern, Rule};
+use crate::rules::{Pattern, Persons, Rule};
 use crate::state::{Action, OperationStatus, ProposalStatus};
 use crate::transactions::proposals::{Closing, Content, Current, Ending, Heading, access_key};
 
@@ -191,7 +191,7 @@ pub(super) fn repeated(member: &Member, state: &StoredState) -> Option<AdmitOutc
         return Some(AdmitOutcome::ProposalEnded { proposal, status });
     }
     let rules = state.route(&member.request, &member.request.target).ok().and_then(|key| state.rules.get(&key));
-    let approvers = rules.and_then(|set| set.rules.named(&rule)).map(|rule| approvers(rule, member)).unwrap_or_default();
+    let approvers = rules.and_then(|set| set.rules.named(&rule)).map(|rule| approvers(rule, member, &state.persons)).unwrap_or_default();
     // With our own id, the COMMIT without an answer took effect.
     let is_duplicate = proposal != ProposalId::from(&member.operation);
     Some(AdmitOutcome::Proposed(Proposed { proposal, is_duplicate, rule, approvers, needed, deadline, asks_round: None }))
@@ -201,8 +201,8 @@ fn requester(member: &Member) -> &str {
     member.caller.as_ref().map_or(member.principal.as_str(), |caller| caller.name())
 }
 
-fn approvers(rule: &Rule, member: &Member) -> Box<[String]> {
-    rule.approvers_of(requester(member), &member.request.subject).into_iter().map(ToString::to_string).collect()
+fn approvers(rule: &Rule, member: &Member, persons: &Persons) -> Box<[String]> {
+    rule.approvers_of(requester(member), &member.request.subject, persons).into_iter().map(ToString::to_string).collect()
 }
 
 /// Opens a proposal for a request that could be admitted now if it had its approvals.

@@ -29,7 +29,7 @@ use crate::packet::Statement;
 use crate::read::marks::READ_MARKS_OF_PATHS;
 use crate::read::siblings::{self, READ_OF_TARGETS};
 use crate::read::spellings::{self, READ_STORED};
-use crate::read::standing;
+use crate::read::{persons, standing};
 use crate::state::{Action, OperationStatus};
 use crate::tx::{Tx, typed};
 
@@ -123,7 +123,7 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
     Ok(state)
 }
 
-/// As [`rules::look_around`]. If a member has a caller, the same packet also reads the lock-outs into `state`.
+/// As [`rules::look_around`]. If a member has a caller, the same packet also reads the lock-outs and the linked names into `state`.
 async fn look_around(
     tx: &mut Tx<'_>,
     members: &[Member],
@@ -133,8 +133,11 @@ async fn look_around(
 ) -> Result<Vec<Vec<Row>>, StoreError> {
     let (parties, count) = (super::lockouts::parties(members), reads.len());
     reads.extend((!parties.is_empty()).then(|| standing::read_locked(&parties)));
+    reads.extend((!parties.is_empty()).then(|| super::linked::parties(members).statement()));
     let mut answers = rules::look_around(tx, members, targets, reads, state).await?;
-    state.locked = standing::locked_of(answers.split_off(count).pop())?;
+    let mut of_parties = answers.split_off(count).into_iter();
+    state.locked = standing::locked_of(of_parties.next())?;
+    persons::add_rows(of_parties.next().unwrap_or_default(), &mut state.persons)?;
     Ok(answers)
 }
 

@@ -17,6 +17,7 @@ use crate::moment::Moment;
 use crate::read::rules::RuleSet;
 use crate::read::standing::Party;
 use crate::request::{Change, GrantChange, Request};
+use crate::rules::Persons;
 use crate::state::{AccessStatus, Action};
 
 /// The rows that were read for the members of one transaction.
@@ -42,6 +43,10 @@ pub(super) struct StoredState {
     pub spellings: Spellings,
     /// The callers and subjects that are locked out.
     pub locked: BTreeSet<Party>,
+    /// The linked names of the callers, the subjects and some approvers.
+    pub persons: Persons,
+    /// By the member's request: why Muster cannot choose a name of its subject.
+    pub unclear_names: BTreeMap<OperationId, String>,
     pub marks: Marks,
     /// `false`: `rules` and `proposals` were not read, because the store has not met a partition with rules.
     pub has_read_rules: bool,

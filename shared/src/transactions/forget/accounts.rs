@@ -1,7 +1,9 @@
-//! Removes the name from lock-outs and accounts. A lock-out stays under the pseudonym, so Muster still refuses the person's account.
+//! Removes the name from links, lock-outs and accounts. A lock-out stays under the pseudonym, so Muster still refuses the person's account.
 
 use crate::error::StoreError;
 use crate::ids::SubjectId;
+use crate::read::persons::{AskedNames, persons_in};
+use crate::transactions::names::remove_name;
 use crate::tx::Tx;
 
 const RENAME_LOCKOUT: &str = "/* forget.rename_lockout */ UPDATE lockout SET person = ?, version = version + 1 WHERE person = ?";
@@ -14,6 +16,8 @@ const DELETE_ACCOUNTS: &str = "/* forget.delete_accounts */ DELETE FROM sign_in_
 const DELETE_NAMED_ACCOUNTS: &str = "/* forget.delete_named_accounts */ DELETE FROM sign_in_account WHERE principal IN (?, ?)";
 
 pub(super) async fn forget(tx: &mut Tx<'_>, subject: &SubjectId, pseudonym: &str) -> Result<(), StoreError> {
+    let persons = persons_in(tx, &AskedNames::of([subject.as_str()])).await?;
+    remove_name(tx, &persons, subject).await?;
     let name = subject.folded();
     tx.write(DELETE_NAMED_ACCOUNTS, (subject, &name)).await?;
     match tx.write(RENAME_LOCKOUT, (pseudonym, &name)).await? {

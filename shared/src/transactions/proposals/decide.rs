@@ -1,8 +1,8 @@
 //! Counts an owner's decision about a proposal. One denial ends the proposal. The last approval admits its request, in the same transaction.
 //!
 //! Guards: the proposal is as read, has the content that the owner saw, and is not late; the person is a present owner, has not decided,
-//! and is neither requester nor subject, by name or by account; none of the three is locked out; the rules and the other decisions are as
-//! read. Locks, in house order: the proposal, then those of an admission.
+//! and is neither requester nor subject, by any name or by account; none of the three is locked out; the rules, the links and the other
+//! decisions are as read. Locks, in house order: the proposal, then those of an admission.
 
 mod read;
 
@@ -13,6 +13,7 @@ use super::{Closing, Ending};
 use crate::error::StoreError;
 use crate::ids::{OperationId, Principal, ProposalId, SubjectId};
 use crate::packet::{Statement, guarded};
+use crate::read::persons::{person_of, same_person};
 use crate::read::rules::RuleSet;
 use crate::read::standing::{Party, expect_none_locked, is_any_locked};
 use crate::rules::{JudgedRequest, Rule};
@@ -36,11 +37,18 @@ const INSERT_OWNERS_DECISION: &str = "/* decide.insert_owners_decision */ \
     FROM proposal STRAIGHT_JOIN owner FORCE INDEX (PRIMARY) ON owner.partition_key = proposal.partition_key AND owner.rule_name = proposal.rule_name \
     WHERE proposal.proposal_id = ? AND owner.person = ?";
 
-const COUNT_OWNERS_APPROVALS: &str = "/* decide.count_owners_approvals */ \
-    UPDATE proposal SET given = (SELECT COUNT(*) FROM decision FORCE INDEX (PRIMARY) STRAIGHT_JOIN owner FORCE INDEX (PRIMARY) \
-        ON owner.partition_key = ? AND owner.rule_name = ? AND owner.person = decision.person \
-        WHERE decision.proposal_id = ? AND decision.verdict = ?) \
-    WHERE proposal_id = ?";
+/// A link can be newer than an approval. So two approvals can be of one person, and one can be of the requester or the subject.
+const COUNT_OWNERS_APPROVALS: &str = concat!(
+    "/* decide.count_owners_approvals */ UPDATE proposal SET given = (SELECT COUNT(DISTINCT ",
+    person_of!("decision.person"),
+    ") FROM decision FORCE INDEX (PRIMARY) STRAIGHT_JOIN owner FORCE INDEX (PRIMARY) ON owner.partition_key = ? AND owner.rule_name = ? AND ",
+    same_person!("owner.person", "decision.person"),
+    " WHERE decision.proposal_id = ? AND decision.verdict = ? AND NOT ",
+    same_person!("decision.person", "decision.folded_requester"),
+    " AND NOT ",
+    same_person!("decision.person", "decision.folded_subject"),
+    ") WHERE proposal_id = ?"
+);
 
 const APPROVE_COUNTED_PROPOSAL: &str = "/* decide.approve_counted_proposal */ \
     UPDATE proposal SET status = ?, operation_id = ?, ended_at = CURRENT_TIMESTAMP(6) WHERE proposal_id = ? AND given >= needed";
@@ -90,14 +98,21 @@ outcomes! {
 /// An outcome, the writes of the proposal's row, and the writes after them.
 type Step = (DecideOutcome, Vec<Statement>, Vec<Statement>);
 
+/// The present rule of a proposal, and the name under which it lists the person who decides.
+struct Allowed<'s> {
+    rules: &'s RuleSet,
+    rule: &'s Rule,
+    listed_name: &'s SubjectId,
+}
+
 impl Guarded for Decide {
     const NAME: &'static str = "decide";
     const BEGIN: Begin = Begin::WithFirst;
     type Outcome = DecideOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<DecideOutcome> {
-        let Some(state) = read::state(tx, &self.proposal).await? else { return refuse(DecideOutcome::Unknown) };
-        let (rules, rule) = match self.check(&state, tx.is_resumed()) {
+        let Some(state) = read::state(tx, self).await? else { return refuse(DecideOutcome::Unknown) };
+        let Allowed { rules, rule, listed_name } = match self.check(&state, tx.is_resumed()) {
             Ok(found) => found,
             Err(refusal) => return refuse(refusal),
         };
@@ -105,12 +120,13 @@ impl Guarded for Decide {
         if is_any_locked(tx, &parties).await? {
             return refuse(DecideOutcome::LockedOut);
         }
-        let State { heading, proposal, .. } = &state;
+        let State { heading, proposal, persons, .. } = &state;
         // A rule that now needs more approvals also applies to open proposals.
         let needed = proposal.needed.max(rule.needed());
-        let approved =
-            |owner: &&SubjectId| owner.folded() == self.person.folded() || state.verdict_of(owner) == Some(OwnerVerdict::Approve);
-        let owners = rule.approvers_of(&proposal.folded_requester, &heading.subject_id);
+        let approved = |owner: &&SubjectId| {
+            persons.are_one(owner.as_str(), self.person.as_str()) || state.verdict_of(owner) == Some(OwnerVerdict::Approve)
+        };
+        let owners = rule.approvers_of(&proposal.folded_requester, &heading.subject_id, persons);
         let approvers: Vec<String> = owners.into_iter().filter(approved).map(ToString::to_string).collect();
         let given = u8::try_from(approvers.len()).unwrap_or(u8::MAX);
         let (outcome, ending, rest) = match self.verdict {
@@ -122,7 +138,7 @@ impl Guarded for Decide {
             OwnerVerdict::Approve => self.admit(tx, &state, rules, rule, approvers).await?,
         };
         let id = &self.proposal;
-        let decision = (self.verdict, &self.comment, &rules.commit_sha, &self.actor, &self.actor, id, self.person.folded());
+        let decision = (self.verdict, &self.comment, &rules.commit_sha, &self.actor, &self.actor, id, listed_name.folded());
         let mut rows = Vec::from(guarded(TAKE_READ_PROPOSAL, (needed, id, proposal.version, &self.hash)));
         rows.extend(guarded(INSERT_OWNERS_DECISION, decision));
         rows.push((COUNT_OWNERS_APPROVALS, (&heading.partition_key, &rule.name, id, OwnerVerdict::Approve, id).into()));
@@ -133,6 +149,7 @@ impl Guarded for Decide {
         rows.push(heading.audit((self.verdict.name(), proposal.version), &self.actor, comment, ProposalStatus::Open, more));
         rows.push((EXPECT_READ_PARTITION, (&heading.partition_key, proposal.partition_version).into()));
         rows.extend(expect_none_locked(&parties));
+        rows.push(state.names.expect_as_read(persons));
         rows.push((EXPECT_READ_DECISIONS, (state.verdicts.len() + 1, id).into()));
         tx.end(rows).await?.commit_or_rerun(outcome, DecideOutcome::Preempted)
     }
@@ -150,8 +167,8 @@ impl Decide {
     }
 
     /// The present rule of the proposal, if this person may decide now. The guards refuse the same cases, but cannot name the cause.
-    fn check<'s>(&self, state: &'s State, is_resumed: bool) -> Result<(&'s RuleSet, &'s Rule), DecideOutcome> {
-        let State { heading, proposal, .. } = state;
+    fn check<'s>(&self, state: &'s State, is_resumed: bool) -> Result<Allowed<'s>, DecideOutcome> {
+        let State { heading, proposal, persons, .. } = state;
         let earlier = state.verdict_of(&self.person);
         if is_resumed && earlier == Some(self.verdict) {
             return Err(self.recorded(heading.status, proposal));
@@ -162,19 +179,25 @@ impl Decide {
         if heading.is_late {
             return Err(DecideOutcome::Ended { status: ProposalStatus::Expired });
         }
-        if [proposal.folded_requester.clone(), heading.subject_id.folded()].contains(&self.person.folded())
+        let is_decider = |name: &str| persons.are_one(name, self.person.as_str());
+        if is_decider(&proposal.folded_requester)
+            || is_decider(heading.subject_id.as_str())
             || self.actor == heading.principal
-            || state.subject_accounts.contains(&self.actor)
+            || state.account_names.iter().any(|name| persons.are_one(name, heading.subject_id.as_str()))
         {
             return Err(DecideOutcome::OwnRequest);
         }
-        let is_owners = |rule: &&Rule| rule.approvers.iter().any(|owner| owner.folded() == self.person.folded());
-        let found = state.rules.as_ref().and_then(|set| Some((set, set.rules.named(&proposal.rule_name).filter(is_owners)?)));
+        let found = state.rules.as_ref().and_then(|rules| {
+            let rule = rules.rules.named(&proposal.rule_name)?;
+            let own_names = || rule.approvers.iter().filter(|owner| is_decider(owner.as_str()));
+            let listed_name = own_names().find(|name| name.folded() == self.person.folded()).or_else(|| own_names().next())?;
+            Some(Allowed { rules, rule, listed_name })
+        });
         match found {
             None => Err(DecideOutcome::NotAnOwner),
             Some(_) if earlier.is_some() || state.has_decided(&self.actor) => Err(DecideOutcome::AlreadyDecided),
             Some(_) if self.hash != proposal.content_hash => Err(DecideOutcome::OtherContent),
-            Some((set, _)) if set.is_stale && self.verdict == OwnerVerdict::Approve => Err(DecideOutcome::RulesStale),
+            Some(Allowed { rules, .. }) if rules.is_stale && self.verdict == OwnerVerdict::Approve => Err(DecideOutcome::RulesStale),
             Some(found) => Ok(found),
         }
     }
@@ -204,13 +227,14 @@ impl Decide {
         rule: &Rule,
         approvers: Vec<String>,
     ) -> Result<Step, StoreError> {
-        let State { heading, proposal, content, now, .. } = state;
+        let State { heading, proposal, content, now, persons, .. } = state;
         let refused = |ending: Ending, message: String| {
             let closing = Closing { message: Some(message.clone()), ..Closing::new(heading.clone(), &self.actor, ending) };
             let outcome = DecideOutcome::Refused { code: closing.code.unwrap_or_default().to_owned(), message };
             (outcome, closing.guarded().into(), closing.records())
         };
-        if let Some(mismatch) = rule.mismatch(proposal.requester.as_ref(), &JudgedRequest::of(&content.request, *now)) {
+        if let Some(mismatch) = rule.mismatch(proposal.requester.as_ref(), &JudgedRequest { request: &content.request, now: *now, persons })
+        {
             return Ok(refused(Ending::RuleChanged, format!("the rule {} now {mismatch}", rule.name)));
         }
         let approved = Approved {

@@ -74,6 +74,8 @@ async fn no_function_can_change_a_proposals_content_and_admit_cannot_change_rule
             ("DELETE FROM owner", keeps_rules || user == "settle"),
             ("INSERT INTO sign_in_account SELECT * FROM sign_in_account", matches!(user, "admit" | "ops")),
             ("UPDATE sign_in_account SET is_current = NULL", user == "ops"),
+            ("INSERT INTO person_name SELECT * FROM person_name", matches!(user, "admit" | "ops")),
+            ("DELETE FROM person_name", user == "ops"),
             ("DELETE FROM lockout", user == "ops"),
             ("UPDATE owner SET person = 'eve'", false),
             ("UPDATE rule_set SET content = '{}'", keeps_rules || user == "settle"),

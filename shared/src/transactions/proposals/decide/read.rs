@@ -1,11 +1,15 @@
-//! The first trip of a decision: the proposal, its decisions and the rules of its partition.
+//! The reads of a decision: the proposal, its decisions, the rules of its partition, and the linked names of all these persons.
 
 use mysql_async::prelude::FromRow;
 
+use super::Decide;
 use crate::error::StoreError;
-use crate::ids::{OperationId, Principal, ProposalId, RequestKey, SubjectId};
+use crate::ids::{OperationId, Principal, RequestKey, SubjectId};
 use crate::moment::Moment;
+use crate::read::persons::{AskedNames, persons_in};
 use crate::read::rules::{RuleSet, rule_set_columns};
+use crate::read::standing::read_names_of_account;
+use crate::rules::Persons;
 use crate::state::OwnerVerdict;
 use crate::transactions::proposals::end::READ_HEADING;
 use crate::transactions::proposals::{Content, Heading};
@@ -21,10 +25,6 @@ const READ_PROPOSAL: &str = "/* decide.read_proposal */ \
     WHERE proposal.proposal_id = ?";
 
 const READ_VERDICTS: &str = "/* decide.read_verdicts */ SELECT person, verdict, principal FROM decision WHERE proposal_id = ?";
-
-const READ_SUBJECT_ACCOUNTS: &str = "/* decide.read_subject_accounts */ SELECT account.principal \
-    FROM proposal STRAIGHT_JOIN sign_in_account account FORCE INDEX (PRIMARY) ON account.person = proposal.folded_subject \
-    WHERE proposal.proposal_id = ?";
 
 const READ_RULES: &str = concat!(
     "/* decide.read_rules */ SELECT ",
@@ -58,15 +58,18 @@ pub(super) struct State {
     pub content: Content,
     /// By the folded person, with the account that decided.
     pub verdicts: Vec<(String, OwnerVerdict, Option<Principal>)>,
-    /// The present account of the subject, and the earlier ones.
-    pub subject_accounts: Vec<Principal>,
+    /// The folded names that the deciding account has or had.
+    pub account_names: Vec<String>,
+    /// All names whose links the decision depends on, and these links.
+    pub names: AskedNames,
+    pub persons: Persons,
     pub rules: Option<RuleSet>,
     pub now: Moment,
 }
 
 impl State {
     pub fn verdict_of(&self, person: &SubjectId) -> Option<OwnerVerdict> {
-        self.verdicts.iter().find(|(known, ..)| *known == person.folded()).map(|(_, verdict, _)| *verdict)
+        self.verdicts.iter().find(|(known, ..)| self.persons.are_one(known, person.as_str())).map(|(_, verdict, _)| *verdict)
     }
 
     pub fn has_decided(&self, account: &Principal) -> bool {
@@ -75,17 +78,25 @@ impl State {
 }
 
 /// The versions are read first, so their guards also cover the later reads.
-pub(super) async fn state(tx: &mut Tx<'_>, id: &ProposalId) -> Result<Option<State>, StoreError> {
-    let reads = [READ_PROPOSAL, READ_HEADING, READ_VERDICTS, READ_SUBJECT_ACCOUNTS, READ_RULES].map(|sql| (sql, (id,).into()));
-    let mut answers = tx.look(reads.into()).await?.into_iter();
+pub(super) async fn state(tx: &mut Tx<'_>, Decide { proposal: id, actor, person, .. }: &Decide) -> Result<Option<State>, StoreError> {
+    let mut reads = Vec::from([READ_PROPOSAL, READ_HEADING, READ_VERDICTS, READ_RULES].map(|sql| (sql, (id,).into())));
+    let (of_account, parameters) = read_names_of_account(actor);
+    reads.push((of_account, parameters));
+    let mut answers = tx.look(reads).await?.into_iter();
     let mut next = || answers.next().unwrap_or_default();
     let (proposal, heading) = (typed::<Proposal>(READ_PROPOSAL, next())?.pop(), typed::<Heading>(READ_HEADING, next())?.pop());
     let Some((proposal, heading)) = proposal.zip(heading) else { return Ok(None) };
-    let verdicts = typed(READ_VERDICTS, next())?;
-    let subject_accounts = typed::<(Principal,)>(READ_SUBJECT_ACCOUNTS, next())?.into_iter().map(|(principal,)| principal).collect();
+    let verdicts: Vec<(String, OwnerVerdict, Option<Principal>)> = typed(READ_VERDICTS, next())?;
     let rules = typed::<RuleSet>(READ_RULES, next())?.pop();
+    let account_names: Vec<String> = typed(of_account, next())?;
+    let rule = rules.as_ref().and_then(|set| set.rules.named(&proposal.rule_name));
+    let mut names = vec![person.as_str(), heading.subject_id.as_str(), &proposal.folded_requester];
+    names.extend(rule.iter().flat_map(|rule| &rule.approvers).map(SubjectId::as_str));
+    names.extend(verdicts.iter().map(|(decider, ..)| decider).chain(&account_names).map(String::as_str));
+    let names = AskedNames::of(names);
+    let persons = persons_in(tx, &names).await?;
     let content =
         serde_json::from_str(&proposal.content).map_err(|why| StoreError::corrupt(format!("the content of proposal {id}: {why}")))?;
     let now = Moment::from_sql(&proposal.now).ok_or_else(|| StoreError::corrupt(format!("the server's time reads {:?}", proposal.now)))?;
-    Ok(Some(State { heading, proposal, content, verdicts, subject_accounts, rules, now }))
+    Ok(Some(State { heading, proposal, content, verdicts, account_names, names, persons, rules, now }))
 }

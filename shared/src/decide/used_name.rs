@@ -1,0 +1,50 @@
+//! Chooses the name of a person that a place uses, by the names that the place already has.
+
+use crate::ids::SubjectId;
+
+/// The domain of an address, or `None` for a login.
+fn kind_of(name: &SubjectId) -> Option<String> {
+    name.folded().rsplit_once('@').map(|(_, domain)| domain.to_owned())
+}
+
+/// `names`: the names of the person that the place allows. `examples`: other names in the place.
+///
+/// Returns the names that fit. Several names mean that Muster cannot choose. None means that the examples do not help.
+pub fn fitting<'n>(asked: &SubjectId, names: &'n [SubjectId], examples: &[SubjectId]) -> Vec<&'n SubjectId> {
+    let kinds: Vec<Option<String>> = examples.iter().map(kind_of).collect();
+    let of_known_kind: Vec<&SubjectId> = names.iter().filter(|name| kinds.contains(&kind_of(name))).collect();
+    if let Some(name) = of_known_kind.iter().find(|name| **name == asked) {
+        return vec![name];
+    }
+    let is_listed = |name: &&SubjectId| examples.iter().any(|example| example.folded() == name.folded());
+    let listed: Vec<&SubjectId> = of_known_kind.iter().copied().filter(is_listed).collect();
+    if listed.is_empty() { of_known_kind } else { listed }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn names(list: &str) -> Vec<SubjectId> {
+        list.split_whitespace().map(|name| SubjectId::parse(name).expect("a name")).collect()
+    }
+
+    #[test]
+    fn a_name_fits_if_the_place_has_names_of_its_kind() {
+        for (own, examples, expected) in [
+            ("ann@x.org ann-gh", "bob cy", "ann-gh"),
+            ("ann-gh ann@x.org", "bob@X.org", "ann@x.org"),
+            ("ann@x.org ann-gh ann@y.org", "bob@y.org", "ann@y.org"),
+            ("ann@x.org ann-gh", "bob cy@x.org", "ann@x.org"),
+            ("ann@x.org ann-gh ann-gl", "bob", "ann-gh ann-gl"),
+            ("ann@x.org ann-gh ann-gl", "bob Ann-GL", "ann-gl"),
+            ("ann-gl ann-gh", "bob ann-gh", "ann-gl"),
+            ("ann@x.org ann-gh", "bob@z.org", ""),
+            ("ann@x.org ann-gh", "", ""),
+        ] {
+            let own = names(own);
+            let found: Vec<SubjectId> = fitting(&own[0], &own, &names(examples)).into_iter().cloned().collect();
+            assert_eq!(found, names(expected), "{own:?} among {examples}");
+        }
+    }
+}

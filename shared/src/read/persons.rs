@@ -1,0 +1,111 @@
+//! Reads which names belong to one person.
+//!
+//! A link or its removal takes the lock-out gate alone. So a transaction that holds the gate can check the links by a plain read.
+
+use std::collections::BTreeSet;
+
+use mysql_async::Row;
+use serde_json::{Value, json};
+
+use crate::error::StoreError;
+use crate::ids::SubjectId;
+use crate::packet::Statement;
+use crate::rules::Persons;
+use crate::sql::{require, sql};
+use crate::store::Store;
+use crate::tx::{Tx, typed};
+
+/// The folded main name of the person with this name. The argument is a column with a folded name.
+macro_rules! person_of {
+    ($name:literal) => {
+        concat!(
+            "COALESCE((SELECT linked.person FROM person_name linked FORCE INDEX (PRIMARY) WHERE linked.name = ",
+            $name,
+            "), ",
+            $name,
+            ")"
+        )
+    };
+}
+
+/// Whether two columns with folded names name one person. A guard with it must follow the lock on the lock-out gate.
+macro_rules! same_person {
+    ($name:literal, $other:literal) => {
+        concat!("(", person_of!($name), " = ", person_of!($other), ")")
+    };
+}
+pub(crate) use {person_of, same_person};
+
+const READ_NAMES: &str = sql!(
+    "/* persons.read_names */ SELECT other.person, other.spelled FROM JSON_TABLE(?, '$[*]' COLUMNS (name {FOLDED_NAME} PATH '$')) AS asked \
+    STRAIGHT_JOIN person_name own FORCE INDEX (PRIMARY) ON own.name = asked.name \
+    STRAIGHT_JOIN person_name other FORCE INDEX (idx_name_person) ON other.person = own.person"
+);
+
+const EXPECT_READ_LINKS: &str = sql!(
+    "/* persons.expect_read_links */ SELECT ",
+    require!("COUNT(*) = 0"),
+    " FROM JSON_TABLE(?, '$[*]' COLUMNS (name {FOLDED_NAME} PATH '$.name', person {FOLDED_NAME} PATH '$.person')) AS asked \
+    WHERE asked.person <> ",
+    person_of!("asked.name")
+);
+
+/// The folded forms of some names, each once.
+#[derive(Debug, Default)]
+pub struct AskedNames(BTreeSet<String>);
+
+impl AskedNames {
+    pub fn of<'n>(names: impl IntoIterator<Item = &'n str>) -> Self {
+        Self(names.into_iter().map(edits::folded).collect())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The statement whose rows [`add_rows`] takes.
+    pub(crate) fn statement(&self) -> Statement {
+        (READ_NAMES, (json!(self.0).to_string(),).into())
+    }
+
+    /// Fails if one of these names, or of the names in `persons`, has got or lost a link to another of them since the read.
+    pub(crate) fn expect_as_read(&self, persons: &Persons) -> Statement {
+        let names: BTreeSet<&str> = self.0.iter().map(String::as_str).chain(persons.linked_names()).collect();
+        let read: Value = names.into_iter().map(|name| json!({ "name": name, "person": persons.main_name(name) })).collect();
+        (EXPECT_READ_LINKS, (read.to_string(),).into())
+    }
+}
+
+pub(crate) fn add_rows(rows: Vec<Row>, persons: &mut Persons) -> Result<(), StoreError> {
+    for (main_name, name) in typed(READ_NAMES, rows)? {
+        persons.add(main_name, name);
+    }
+    Ok(())
+}
+
+/// The persons who have these names, with all their names.
+pub async fn persons(store: &Store, names: &AskedNames) -> Result<Persons, StoreError> {
+    let mut persons = Persons::default();
+    if !names.is_empty() {
+        let (sql, parameters) = names.statement();
+        add_rows(store.rows(sql, parameters).await?, &mut persons)?;
+    }
+    Ok(persons)
+}
+
+/// As [`persons`], in a transaction.
+pub(crate) async fn persons_in(tx: &mut Tx<'_>, names: &AskedNames) -> Result<Persons, StoreError> {
+    let mut persons = Persons::default();
+    add_rows(tx.look(vec![names.statement()]).await?.pop().unwrap_or_default(), &mut persons)?;
+    Ok(persons)
+}
+
+/// This name, then the other names of the person.
+pub async fn names_of(store: &Store, name: &SubjectId) -> Result<Vec<SubjectId>, StoreError> {
+    Ok(persons(store, &AskedNames::of([name.as_str()])).await?.names_of(name))
+}
+
+/// As [`names_of`], in a transaction.
+pub(crate) async fn names_in(tx: &mut Tx<'_>, name: &SubjectId) -> Result<Vec<SubjectId>, StoreError> {
+    Ok(persons_in(tx, &AskedNames::of([name.as_str()])).await?.names_of(name))
+}

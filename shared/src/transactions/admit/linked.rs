@@ -1,0 +1,138 @@
+//! The linked names of callers and subjects. A caller's grant or revoke gets the name of its subject that the target uses.
+//!
+//! Guard: the links that were read still exist.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use places::{Access, Places};
+
+use super::Member;
+use super::stored_state::StoredState;
+use crate::decide::used_name::fitting;
+use crate::error::StoreError;
+use crate::ids::{OperationId, SubjectId, TargetKey};
+use crate::packet::Statement;
+use crate::read::persons::{AskedNames, add_rows};
+use crate::read::spellings::TARGET;
+use crate::request::Request;
+use crate::sql::sql;
+use crate::state::Action;
+use crate::tx::{Tx, typed};
+
+const FIND_UNENDED_ACCESS: &str = sql!(
+    "/* admit.find_unended_access_of_name */ SELECT binding.subject_id FROM spelling FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = spelling.spelled AND binding.target_key = ? \
+    WHERE spelling.kind = {Spelling::Subject} AND spelling.folded = ? AND binding.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed})"
+);
+
+/// Accesses that the branch has or had, next to a target in the order of names. Targets of one place usually have similar names.
+macro_rules! examples {
+    ($name:literal, $comparison:literal, $order:literal) => {
+        concat!(
+            "/* admit.read_examples_",
+            $name,
+            " */ SELECT near.subject_id, near.target_key FROM (SELECT subject_id, target_key FROM binding FORCE INDEX (idx_target_subject) \
+                WHERE target_key ",
+            $comparison,
+            " ? AND granted_by_operation_id IS NOT NULL ORDER BY ",
+            $order,
+            " LIMIT 200) AS near \
+            STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = near.target_key WHERE target.partition_key = ?"
+        )
+    };
+}
+
+const READ_EXAMPLES_FROM: &str = examples!("from", ">=", "target_key, subject_id");
+const READ_EXAMPLES_BEFORE: &str = examples!("before", "<", "target_key DESC, subject_id DESC");
+
+/// The names of the callers and of their subjects. Muster's own requests name their accesses exactly.
+pub(super) fn parties(members: &[Member]) -> AskedNames {
+    let of_callers = members.iter().filter_map(|member| Some([member.caller.as_ref()?.name(), member.request.subject.as_str()]));
+    AskedNames::of(of_callers.flatten())
+}
+
+/// A link that is new after the read only gives rights, and a decision checks the links again. So only links that were read need a guard.
+pub(super) fn guard(state: &StoredState) -> Option<Statement> {
+    (!state.persons.is_empty()).then(|| AskedNames::default().expect_as_read(&state.persons))
+}
+
+/// A rule that needs several approvals must have that many persons, so the links of its approvers count, too.
+pub(super) async fn read_approvers(tx: &mut Tx<'_>, members: &[Member], state: &mut StoredState) -> Result<(), StoreError> {
+    let rules = state.rules.values().flat_map(|set| &set.rules.rules).filter(|rule| rule.needed() > 1);
+    let of_members = rules.filter(|rule| members.iter().any(|member| member.caller.is_some() && rule.has_target(&member.request.target)));
+    let approvers = AskedNames::of(of_members.flat_map(|rule| &rule.approvers).map(SubjectId::as_str));
+    if approvers.is_empty() {
+        return Ok(());
+    }
+    add_rows(tx.look(vec![approvers.statement()]).await?.pop().unwrap_or_default(), &mut state.persons)
+}
+
+/// The members with the names that their targets use.
+pub(super) struct Renamed<'m> {
+    pub members: Cow<'m, [Member]>,
+    /// The grants for which Muster cannot choose a name, each with the reason.
+    pub unclear: BTreeMap<OperationId, String>,
+}
+
+pub(super) async fn with_used_names<'m>(tx: &mut Tx<'_>, members: &'m [Member], state: &StoredState) -> Result<Renamed<'m>, StoreError> {
+    let mut renamed = Renamed { members: Cow::Borrowed(members), unclear: BTreeMap::new() };
+    for (at, Member { request, caller, operation, .. }) in members.iter().enumerate() {
+        // A request's own change has its names in its text.
+        if caller.is_none() || request.change.is_some() || !state.persons.is_linked(request.subject.as_str()) {
+            continue;
+        }
+        match &used_names(tx, request, state).await?[..] {
+            [name] if *name != request.subject => {
+                renamed.members.to_mut()[at].request = request.spelled(name.clone(), request.target.clone());
+            }
+            names @ [_, _, ..] if request.action == Action::Grant => {
+                let names = names.iter().map(SubjectId::as_str).collect::<Vec<_>>().join(" or ");
+                let reason =
+                    format!("Muster cannot tell which name of {} the target {} uses; ask for {names}", request.subject, request.target);
+                renamed.unclear.insert(operation.clone(), reason);
+            }
+            _ => {}
+        }
+    }
+    Ok(renamed)
+}
+
+/// The name under which the person has the access, or else the names that fit the target's places.
+async fn used_names(tx: &mut Tx<'_>, request: &Request, state: &StoredState) -> Result<Vec<SubjectId>, StoreError> {
+    let target = stored_target(request, state)?;
+    let Some((key, partition)) = state.route(request, &target).ok().and_then(|key| state.partitions.get_key_value(&key)) else {
+        return Ok(Vec::new());
+    };
+    let mut names = state.persons.names_of(&request.subject);
+    let mut reads = Vec::from([READ_EXAMPLES_FROM, READ_EXAMPLES_BEFORE].map(|sql| (sql, (&target, key).into())));
+    reads.extend(names.iter().map(|name| (FIND_UNENDED_ACCESS, (&target, name.folded()).into())));
+    let mut answers = tx.look(reads).await?;
+    let accesses = answers.split_off(2);
+    if let Some((name, _)) = names.iter().zip(accesses).find(|(_, rows)| !rows.is_empty()) {
+        return Ok(vec![name.clone()]);
+    }
+    let places = partition.layout.places();
+    names.retain(|name| places.allows_name(&Access { subject: name.to_string(), target: target.to_string() }));
+    let near: Vec<(SubjectId, TargetKey)> = typed(READ_EXAMPLES_FROM, answers.concat())?;
+    let found = fitting(&request.subject, &names, &examples(&places, &target, &near));
+    if found.is_empty() && !names.contains(&request.subject) {
+        return Ok(names);
+    }
+    Ok(found.into_iter().cloned().collect())
+}
+
+fn stored_target(request: &Request, state: &StoredState) -> Result<TargetKey, StoreError> {
+    let is_exact = state.targets.get(&request.target).is_some_and(|target| !target.is_new);
+    match state.spellings.of_name(TARGET, request.target.folded()).next() {
+        Some(first) if !is_exact => Ok(TargetKey::parse(first)?),
+        _ => Ok(request.target.clone()),
+    }
+}
+
+/// The names that the target has. For an empty target: those of other targets with the same places.
+fn examples(places: &Places, target: &TargetKey, near: &[(SubjectId, TargetKey)]) -> Vec<SubjectId> {
+    let has_own = near.iter().any(|(_, other)| other == target);
+    let is_example = |other: &TargetKey| if has_own { other == target } else { places.have_same_places(target.as_str(), other.as_str()) };
+    near.iter().filter(|(_, other)| is_example(other)).map(|(subject, _)| subject.clone()).collect()
+}

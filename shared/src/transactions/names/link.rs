@@ -1,0 +1,122 @@
+//! Gives a person more names.
+//!
+//! Guards: no name belongs to another person, is locked out or is being forgotten; an operator is not this person; a claim takes no name
+//! of another account. Refusals: [`NamesRefused`]. Locks: the lock-out gate, then new rows.
+
+use std::collections::BTreeSet;
+
+use super::{NamesRefused, TAKE_GATE, check_changeable, check_operator, state};
+use crate::error::StoreError;
+use crate::ids::SubjectId;
+use crate::read::persons::{AskedNames, persons_in};
+use crate::read::standing::READ_PRINCIPAL;
+use crate::rules::Persons;
+use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
+use crate::tx::{Guarded, Tx, TxResult, refuse};
+
+/// Most names of one person.
+pub const NAMES_MAX: usize = 20;
+
+const INSERT_NEW_NAME: &str = "/* link.insert_new_name */ INSERT INTO person_name (name, spelled, person) VALUES (?, ?, ?)";
+
+#[derive(Debug, Clone)]
+pub struct LinkNames {
+    /// Any name of the person.
+    pub person: SubjectId,
+    pub names: Vec<SubjectId>,
+    pub source: LinkSource,
+    pub command: Command,
+}
+
+/// Who says that the names belong to the person.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LinkSource {
+    Operator,
+    /// The sign-in service, in a token of the person.
+    Claim,
+}
+
+type Outcome = CommandOutcome<NamesRefused>;
+
+/// The present links, and the names that the person does not have yet.
+struct Plan {
+    persons: Persons,
+    new_names: Vec<SubjectId>,
+}
+
+impl Guarded for LinkNames {
+    const NAME: &'static str = "link";
+    type Outcome = Outcome;
+
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Outcome> {
+        // Each call of the person repeats a claim that is refused. It must not stop all other callers each time.
+        if self.source == LinkSource::Claim
+            && let Err(outcome) = self.plan(tx).await?
+        {
+            return refuse(outcome);
+        }
+        tx.write_exactly(1, TAKE_GATE, ()).await?;
+        if let Some(done) = self.command.done_before(tx).await? {
+            return refuse(done);
+        }
+        let Plan { mut persons, mut new_names } = match self.plan(tx).await? {
+            Ok(plan) => plan,
+            Err(outcome) => return refuse(outcome),
+        };
+        let before = state(&self.person, &persons.other_names(&self.person));
+        if !persons.is_linked(self.person.as_str()) {
+            new_names.push(self.person.clone());
+        }
+        let main_name = persons.main_name(self.person.as_str());
+        for name in new_names {
+            tx.write(INSERT_NEW_NAME, (name.folded(), &name, &main_name)).await?;
+            persons.add(main_name.clone(), name);
+        }
+        let after = state(&self.person, &persons.other_names(&self.person));
+        self.command.conclude_unguarded(tx, &Concerns::default(), Change { before, after }).await
+    }
+}
+
+impl LinkNames {
+    async fn plan(&self, tx: &mut Tx<'_>) -> Result<Result<Plan, Outcome>, StoreError> {
+        let persons = persons_in(tx, &AskedNames::of(self.names.iter().chain([&self.person]).map(SubjectId::as_str))).await?;
+        let present = persons.names_of(&self.person);
+        let mut seen: BTreeSet<String> = present.iter().map(SubjectId::folded).collect();
+        let new_names: Vec<SubjectId> = self.names.iter().filter(|name| seen.insert(name.folded())).cloned().collect();
+        if new_names.is_empty() {
+            return Ok(Err(CommandOutcome::Already { state: state(&self.person, &persons.other_names(&self.person)) }));
+        }
+        let plan = Plan { persons, new_names };
+        Ok(match self.check(tx, &plan, &present).await? {
+            Some(refusal) => Err(CommandOutcome::Refused(refusal)),
+            None => Ok(plan),
+        })
+    }
+
+    async fn check(&self, tx: &mut Tx<'_>, plan: &Plan, present: &[SubjectId]) -> Result<Option<NamesRefused>, StoreError> {
+        let all = [present, &plan.new_names].concat();
+        if all.len() > NAMES_MAX {
+            return Ok(Some(NamesRefused::TooMany));
+        }
+        let of_source = match self.source {
+            LinkSource::Operator => check_operator(tx, &self.command, &all).await?,
+            LinkSource::Claim => check_claim(tx, &plan.new_names).await?,
+        };
+        if of_source.is_some() {
+            return Ok(of_source);
+        }
+        if let Some(name) = plan.new_names.iter().find(|name| plan.persons.is_linked(name.as_str())) {
+            return Ok(Some(NamesRefused::Taken { name: name.clone(), linked_to: plan.persons.other_names(name) }));
+        }
+        check_changeable(tx, &all).await
+    }
+}
+
+async fn check_claim(tx: &mut Tx<'_>, new_names: &[SubjectId]) -> Result<Option<NamesRefused>, StoreError> {
+    for name in new_names {
+        if tx.first::<(String,)>(READ_PRINCIPAL, (name.folded(),)).await?.is_some() {
+            return Ok(Some(NamesRefused::HasAccount(name.clone())));
+        }
+    }
+    Ok(None)
+}

@@ -1,0 +1,229 @@
+//! A person with several names is one person: for rules, approvals, lists, `offboard` and `forget`.
+
+mod places;
+mod races;
+
+use std::time::Instant;
+
+use muster_tests::journey::{Journey, stop_at};
+use muster_tests::rules::person;
+use muster_tests::*;
+use serde_json::{Value, json};
+use shared::rules::Identity;
+use shared::transactions::command::{Command, CommandOutcome};
+use shared::transactions::names::{LinkNames, LinkSource, UnlinkName};
+use shared::transactions::proposals::DecideOutcome;
+
+use super::{ANN, BOB, CY, DANA, approve, ask, assert_refused, company, done, me, operator, renamed};
+use crate::places::{finish, order};
+
+fn linking(name: &str, other: &str) -> LinkNames {
+    let command = Command::new("link", principal(OPERATOR), "a login", false);
+    LinkNames { person: subject(name), names: vec![subject(other)], source: LinkSource::Operator, command }
+}
+
+fn unlinking(name: &str) -> UnlinkName {
+    UnlinkName { name: subject(name), command: Command::new("unlink", principal(OPERATOR), "a mistake", false) }
+}
+
+async fn link(world: &World, name: &str, other: &str) {
+    let outcome = world.run(&linking(name, other)).await;
+    assert!(matches!(outcome, CommandOutcome::Done { .. }), "{outcome:?}");
+}
+
+async fn order_link(journey: &Journey, name: &str, others: &[&str]) -> Value {
+    order(journey, "link", json!({ "subject_id": name, "other_names": others })).await
+}
+
+#[track_caller]
+fn assert_order_refused(answer: &Value, cause: &str) {
+    assert!(answer["outcome"] == "refused" && answer["reason"].to_string().contains(cause), "{answer} instead of {cause:?}");
+}
+
+#[tokio::test]
+async fn a_name_belongs_to_one_person_and_the_others_stay_linked_without_the_first() {
+    let (journey, api) = company().await;
+    assert_eq!(order_link(&journey, "ann-gh", &[ANN, "Ann-GL"]).await["after"]["other_names"], json!(["Ann-GL", ANN]));
+    assert_eq!(order_link(&journey, "ANN-gl", &["ANN@example.com"]).await["outcome"], "already");
+    let before = journey.world.snapshot().await;
+    for taken in ["ANN-GH", "ann-gl"] {
+        assert_order_refused(&order_link(&journey, BOB, &["bob-gh", taken]).await, "is already linked to");
+    }
+    let many: Vec<String> = (0..18).map(|number| format!("ann-{number}")).collect();
+    assert_order_refused(&order_link(&journey, ANN, &many.iter().map(String::as_str).collect::<Vec<_>>()).await, "at most 20");
+    assert_eq!(journey.world.snapshot().await, before);
+
+    done(&journey, "unlink", "ann-gh").await;
+    link(&journey.world, "ann-gh", BOB).await;
+    assert_eq!(me(&api, &person(ANN)).await.body["other_names"], json!(["Ann-GL"]));
+    done(&journey, "unlink", "ann-gl").await;
+    assert_eq!(journey.world.count("person_name").await, 2, "only those of Bob");
+}
+
+#[tokio::test]
+async fn an_operator_cannot_change_their_own_names() {
+    let (journey, api) = company().await;
+    assert_eq!(me(&api, &operator(DANA)).await.status, 200);
+    link(&journey.world, DANA, "dana-gh").await;
+    let before = journey.world.snapshot().await;
+    for actor in [person(DANA).principal.as_str(), DANA, "Dana-GH", "arn:aws:sts::123456789012:assumed-role/ops/dana-gh"] {
+        for mut event in [
+            json!({ "action": "link", "subject_id": "dana-gh", "other_names": [BOB] }),
+            json!({ "action": "link", "subject_id": BOB, "other_names": [DANA] }),
+            json!({ "action": "unlink", "subject_id": "dana-gh" }),
+            json!({ "action": "offboard", "subject_id": "dana-gh" }),
+        ] {
+            event["actor"] = json!(actor);
+            event["reason"] = json!("a test");
+            assert_order_refused(&ops::handle(&journey.relay, event, stop_at()).await.expect("an answer"), "another operator");
+        }
+    }
+    assert_eq!(journey.world.snapshot().await, before);
+}
+
+#[tokio::test]
+async fn an_owner_cannot_decide_for_their_other_name_as_subject_or_requester() {
+    let (journey, api) = company().await;
+    let world = &journey.world;
+    let for_login = world.proposed(&person(ANN), grant("Bob-GH", "db")).await;
+    let by_login = world.proposed(&person("bob-gh"), grant(CY, "db")).await;
+    assert_eq!(me(&api, &person(BOB)).await.body["waiting_for_me"], 2);
+    link(world, BOB, "bob-gh").await;
+    assert_eq!(me(&api, &person(BOB)).await.body["waiting_for_me"], 0);
+    for proposal in [&for_login, &by_login] {
+        assert_refused(&approve(world, &api, &person(BOB), proposal).await, "cannot decide");
+        let shown = api.call(&person(BOB), "GET", &format!("/proposals/{proposal}"), None).await.body;
+        assert_eq!((&shown["may_decide"], &shown["approvers"]), (&json!(false), &json!([DANA])));
+    }
+    assert_eq!(api.call(&person(BOB), "GET", "/proposals?view=mine", None).await.each("proposals", "subject_id"), ["Bob-GH"]);
+    assert!(matches!(world.approve(&for_login, DANA).await, DecideOutcome::Approved(_)));
+}
+
+#[tokio::test]
+async fn a_link_makes_two_approvals_one_and_voids_that_of_the_subject() {
+    let (journey, api) = company().await;
+    let world = &journey.world;
+    let (of_ann, of_login) =
+        (world.proposed(&person(ANN), grant(ANN, "vault")).await, world.proposed(&person(ANN), grant("cy-gh", "vault")).await);
+    assert_eq!(world.approve(&of_ann, BOB).await, DecideOutcome::Counted { given: 1, needed: 2 });
+    assert_eq!(world.approve(&of_login, CY).await, DecideOutcome::Counted { given: 1, needed: 2 });
+    link(world, BOB, DANA).await;
+    link(world, CY, "cy-gh").await;
+    assert_eq!(world.approve(&of_ann, DANA).await, DecideOutcome::AlreadyDecided);
+    assert_eq!(me(&api, &person(DANA)).await.body["waiting_for_me"], 1);
+    assert_eq!(world.approve(&of_login, BOB).await, DecideOutcome::Counted { given: 1, needed: 2 });
+    assert_eq!(world.scalar::<u8>("SELECT given FROM proposal WHERE proposal_id = ?", (&of_login,)).await, 1);
+    assert_refused(&ask(&api, &person(CY), "grant", "eve", "vault").await, "too few approvers");
+    assert!(matches!(world.approve(&of_ann, CY).await, DecideOutcome::Approved(_)));
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn two_earlier_approvals_of_one_person_count_once() {
+    let (journey, api) = company().await;
+    let world = &journey.world;
+    world.set_rules(&super::RULES.replace("approvals: 2", "approvals: 3")).await;
+    let proposal = world.proposed(&person(ANN), grant(ANN, "vault")).await;
+    for name in [BOB, DANA] {
+        assert_eq!(approve(world, &api, &person(name), &proposal).await.status, 200);
+    }
+    link(world, BOB, DANA).await;
+    let shown = approve(world, &api, &person(CY), &proposal).await.body;
+    assert_eq!((&shown["status"], &shown["given"]), (&json!("OPEN"), &json!(2)), "{shown}");
+    assert_eq!(world.count("proposal WHERE given = 2").await, 1);
+}
+
+#[tokio::test]
+async fn an_owner_decides_under_a_linked_name_and_unlink_deletes_only_that_approval() {
+    let (journey, api) = company().await;
+    let world = &journey.world;
+    let (first, second) =
+        (world.proposed(&person(ANN), grant(ANN, "vault")).await, world.proposed(&person(ANN), grant("fay", "vault")).await);
+    assert_eq!(approve(world, &api, &person(CY), &second).await.status, 200);
+    link(world, CY, "cy-gh").await;
+    link(world, BOB, "eve").await;
+    assert_eq!(api.call(&person("eve"), "GET", "/proposals?view=inbox", None).await.each("proposals", "subject_id"), ["fay", ANN]);
+    assert_eq!(approve(world, &api, &person("eve"), &first).await.body["given"], 1);
+    assert_eq!(done(&journey, "unlink", "cy-gh").await["after"]["removed_approvals"], json!([]));
+    assert_eq!(done(&journey, "unlink", "eve").await["after"]["removed_approvals"], json!([first]));
+    assert_eq!(world.approve(&first, DANA).await, DecideOutcome::Counted { given: 1, needed: 2 });
+    assert!(matches!(world.approve(&second, DANA).await, DecideOutcome::Approved(_)));
+}
+
+#[tokio::test]
+async fn offboard_locks_all_names_out_and_ends_their_proposals_and_approvals() {
+    let (journey, api) = company().await;
+    let world = &journey.world;
+    link(world, DANA, "dana-gh").await;
+    let (own, approved) = (world.proposed(&person(ANN), grant(DANA, "db")).await, world.proposed(&person(ANN), grant(ANN, "vault")).await);
+    assert_eq!(approve(world, &api, &person(DANA), &approved).await.status, 200);
+    let answer = done(&journey, "offboard", "dana-gh").await;
+    assert_eq!((&answer["ended_proposals"], &answer["named_in_rules"]), (&json!([own]), &json!(["default"])));
+    assert_eq!(answer["lockout"]["sub"], json!(person(DANA).principal));
+    assert_eq!(world.approve(&approved, BOB).await, DecideOutcome::Counted { given: 1, needed: 2 });
+    assert_refused(&me(&api, &person(DANA)).await, "locked out");
+    assert_refused(&ask(&api, &person(ANN), "grant", DANA, "wiki").await, "only an operator");
+    assert_order_refused(&order(&journey, "unlink", json!({ "subject_id": DANA })).await, "is locked out");
+    assert_order_refused(&order_link(&journey, DANA, &["dana-gl"]).await, "is locked out");
+    done(&journey, "unlock", DANA).await;
+    assert_eq!(ask(&api, &person(ANN), "grant", "dana-gh", "wiki").await.status, 201);
+}
+
+#[tokio::test]
+async fn forget_waits_for_all_names_and_leaves_none_also_in_many_short_calls() {
+    let (journey, api) = company().await;
+    let world = &journey.world;
+    for name in ["zoe", "zoe@example.com"] {
+        assert_eq!(ask(&api, &person(ANN), "grant", name, "wiki").await.status, 201);
+    }
+    assert_eq!(order_link(&journey, "zoe", &["zoe@example.com", "z0e-gl"]).await["outcome"], "done");
+    finish(&journey).await;
+    assert_order_refused(&order(&journey, "forget", json!({ "subject_id": "z0e-gl" })).await, "under the linked name zoe");
+    assert_eq!(world.count("spelling WHERE forgotten_as IS NOT NULL").await, 0);
+    done(&journey, "offboard", "z0e-gl").await;
+    finish(&journey).await;
+    done(&journey, "unlock", "zoe").await;
+    world.sql("UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6) WHERE delivered_at IS NULL", ()).await;
+    for dry_run in [true, false] {
+        let mut after = Value::Null;
+        loop {
+            let event = journey::order("forget", json!({ "subject_id": "z0e-gl", "after": after, "dry_run": dry_run }));
+            let answer = ops::handle(&journey.relay, event, Instant::now()).await.expect("an answer");
+            assert_ne!(answer["outcome"], "refused", "{answer}");
+            if !dry_run && after.is_null() {
+                assert_order_refused(&order_link(&journey, "z0e-gl", &["another"]).await, "has begun");
+            }
+            after = answer["next"].clone();
+            if after.is_null() {
+                break;
+            }
+        }
+    }
+    let columns = [
+        "person_name WHERE name",
+        "spelling WHERE folded",
+        "binding WHERE subject_id",
+        "audit_record WHERE CONCAT_WS(' ', before_state, after_state)",
+    ];
+    for column in columns {
+        assert_eq!(world.count(&format!("{column} REGEXP 'z[o0]e'")).await, 0, "{column}");
+    }
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_claim_links_only_a_free_name_and_no_second_account_gets_the_person() {
+    let (journey, api) = company().await;
+    link(&journey.world, CY, "cy-gh").await;
+    done(&journey, "offboard", DANA).await;
+    assert_eq!(me(&api, &person(BOB)).await.status, 200);
+    let ann = Identity { claimed_names: [BOB, "cy-gh", DANA, "ann-gh"].map(subject).into(), ..person(ANN) };
+    let shown = me(&api, &ann).await.body;
+    assert_eq!((&shown["other_names"], &shown["is_owner"]), (&json!(["ann-gh"]), &json!(false)));
+    assert!(shown["warnings"].to_string().contains(&format!("{BOB}, cy-gh, {DANA}, but")), "{shown}");
+    let before = journey.world.snapshot().await;
+    assert_eq!(me(&api, &ann).await.body, shown);
+    assert_refused(&me(&api, &person("ann-gh")).await, "bound to another account");
+    assert_eq!(me(&api, &renamed(ANN, "ann-gh")).await.body["other_names"], json!([ANN]));
+    assert_eq!(journey.world.snapshot().await, before);
+}
