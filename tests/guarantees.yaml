@@ -364,7 +364,7 @@
       how: "the name is the primary key; a link is refused for the operator's own names, and during a lock-out or `forget`"
       by: [link, unlink, set_lockout]
       tests: ["lockouts::links::races::of_two_links_of_one_name_the_first_wins", "lockouts::links::races::a_lockout_covers_a_new_name_or_its_link_is_refused"]
-      mutants: [R-names-own, R-names-locked, R-names-claim, S-names-forgetting]
+      mutants: [R-names-main, R-names-own, R-names-locked, R-names-claim, S-names-forgetting]
     - says: "An approval admits the request that was shown, before its deadline, in the same transaction."
       how: "a guarded UPDATE names hash and deadline; a CHECK allows APPROVED only with a request and enough approvals"
       by: [decide]

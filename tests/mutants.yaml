@@ -1804,6 +1804,13 @@
   replacement: "FALSE"
   killers: [lockouts::links::an_owner_decides_under_a_linked_name_and_unlink_deletes_only_that_approval]
 
+- id: R-names-main
+  what: "the main name of a person has a row, so no other person gets it"
+  file: shared/src/transactions/names/link.rs
+  text: "!persons.is_linked(self.person.as_str())"
+  replacement: "false"
+  killers: [lockouts::links::a_name_belongs_to_one_person_and_the_others_stay_linked_without_the_first]
+
 - id: R-names-own
   what: "operators cannot change their own names"
   file: shared/src/transactions/names/mod.rs

@@ -17,7 +17,11 @@ use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
 
+const USAGE: &str = "muster link [OPTIONS] --reason <TEXT> <PERSON> <NAME>...
+       muster link [OPTIONS] --reason <TEXT> --file <FILE>";
+
 #[derive(Debug, Args)]
+#[command(override_usage = USAGE)]
 pub struct Link {
     /// A name of the person, such as the address of the sign-in
     #[arg(value_name = "PERSON", required_unless_present = "file")]

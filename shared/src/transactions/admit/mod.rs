@@ -38,6 +38,7 @@ use std::sync::atomic::AtomicBool;
 
 use serde::{Deserialize, Serialize};
 
+use self::stored_state::StoredState;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
 use crate::request::Request;
@@ -205,11 +206,8 @@ impl Guarded for Admit<'_> {
         let mut state = read::stored_state(tx, self.members, self.has_seen_rules).await?;
         let renamed = linked::with_used_names(tx, self.members, &state).await?;
         if let Cow::Owned(members) = &renamed.members {
-            let persons = state.persons;
-            state = read::stored_state(tx, members, self.has_seen_rules).await?;
-            if state.persons != persons {
-                return rerun(vec![if tx.is_resumed() { AdmitOutcome::Unknown } else { AdmitOutcome::Preempted }; members.len()]);
-            }
+            // The links of the first read have chosen the names, so the guard must cover these.
+            state = StoredState { persons: state.persons, ..read::stored_state(tx, members, self.has_seen_rules).await? };
         }
         state.unclear_names = renamed.unclear;
         linked::read_approvers(tx, &renamed.members, &mut state).await?;
@@ -249,7 +247,7 @@ impl Guarded for Admit<'_> {
 }
 
 /// The members with the stored spellings of their names, and with the values that their accesses keep.
-fn completed<'m>(members: &'m [Member], state: &stored_state::StoredState) -> Result<Cow<'m, [Member]>, StoreError> {
+fn completed<'m>(members: &'m [Member], state: &StoredState) -> Result<Cow<'m, [Member]>, StoreError> {
     Ok(kept::with_kept(spelled::as_stored(members, state)?, state))
 }
 

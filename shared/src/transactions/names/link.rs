@@ -99,7 +99,10 @@ impl LinkNames {
             return Ok(Some(NamesRefused::TooMany));
         }
         let of_source = match self.source {
-            LinkSource::Operator => check_operator(tx, &self.command, &all).await?,
+            LinkSource::Operator => {
+                let concerned: Vec<SubjectId> = all.iter().flat_map(|name| plan.persons.names_of(name)).collect();
+                check_operator(tx, &self.command, &concerned).await?
+            }
             LinkSource::Claim => check_claim(tx, &plan.new_names).await?,
         };
         if of_source.is_some() {

@@ -42,9 +42,9 @@ async fn each_file_gets_its_kind_of_name_and_the_person_sees_and_revokes_all() {
     }
     finish(&journey).await;
     assert_eq!(file(&journey, "teams/core.yaml"), "members: [cy-gh, Ann-GH]\n");
-    assert_eq!(file(&journey, "teams/empty.yaml"), "members: [Ann-GH]\n");
+    assert_eq!(file(&journey, "teams/empty.yaml"), "members:\n  - Ann-GH\n");
     assert_eq!(file(&journey, "groups/all.yaml"), "members: [cy@example.com, ann@example.com]\n");
-    assert_eq!(file(&journey, "bots.yaml"), "members: [Ann-GH]\n");
+    assert_eq!(file(&journey, "bots.yaml"), "members:\n  - Ann-GH\n");
     for path in ["/accesses", "/accesses?subject=ann@example.com"] {
         assert_eq!(
             api.call(&ann, "GET", path, None).await.each("accesses", "target_key"),
