@@ -14,6 +14,7 @@ pub mod reserved;
 pub mod route;
 pub mod settlement;
 pub mod twins;
+pub mod used_name;
 pub mod values;
 pub mod waits;
 pub mod wanted;

@@ -28,6 +28,7 @@ const STATELESS: [&str; 32] = [
     "forget",
     "forget_rows",
     "lease_deliveries",
+    "link",
     "note_checked_head",
     "note_forge",
     "note_head",
@@ -50,6 +51,7 @@ const STATELESS: [&str; 32] = [
     "set_target",
     "split_partition",
     "store_rules",
+    "unlink",
 ];
 /// These run the statements of `admit`. Their other statements change no state of a request.
 const ADMITTING: [&str; 3] = ["decide", "replace_waiting", "send_again"];

@@ -17,6 +17,7 @@ const VERSIONED: [(&str, &str); 12] = [
     ("apply_state", "operation_id"),
     ("outbox", "dedup_key"),
     ("forge_circuit", "forge_key"),
+    ("person_name", "name"),
     ("proposal", "proposal_id"),
     ("rule_set", "partition_key"),
 ];

@@ -1,4 +1,4 @@
-//! Answers of `offboard`, `unlock`, `bind` and `forget`.
+//! Answers of `offboard`, `unlock`, `bind`, `link`, `unlink` and `forget`.
 
 use std::collections::BTreeMap;
 
@@ -36,6 +36,9 @@ pub struct Offboarded {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_applied: Vec<UnappliedRevoke>,
     pub ended_proposals: Vec<String>,
+    /// The names that are linked to the person. The order covers them, too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub other_names: Vec<String>,
     /// The partitions whose rules name the person.
     pub named_in_rules: Vec<String>,
     /// The `after` of the next order.
@@ -102,6 +105,13 @@ pub struct BoundAccount {
     pub person: String,
     pub issuer: String,
     pub sub: String,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PersonNames {
+    pub subject_id: String,
+    pub other_names: Vec<String>,
 }
 
 pub type ForgetAnswer = Changed<Pseudonym, ForgottenRows>;

@@ -33,10 +33,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V33__the_checked_head_of_a_branch.sql"),
     include_str!("../../../../migrations/V34__the_history_of_values.sql"),
     include_str!("../../../../migrations/V35__checks_that_apply.sql"),
+    include_str!("../../../../migrations/V36__names_of_a_person.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 35;
+pub const VERSION: i64 = 36;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

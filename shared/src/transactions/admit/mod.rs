@@ -18,6 +18,7 @@ mod checks;
 mod clearing;
 mod decide;
 mod kept;
+mod linked;
 mod lockouts;
 mod marks;
 mod numbers;
@@ -37,6 +38,7 @@ use std::sync::atomic::AtomicBool;
 
 use serde::{Deserialize, Serialize};
 
+use self::stored_state::StoredState;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
 use crate::request::Request;
@@ -202,7 +204,14 @@ impl Guarded for Admit<'_> {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Vec<AdmitOutcome>> {
         let mut state = read::stored_state(tx, self.members, self.has_seen_rules).await?;
-        let members = completed(self.members, &state)?;
+        let renamed = linked::with_used_names(tx, self.members, &state).await?;
+        if let Cow::Owned(members) = &renamed.members {
+            // The links of the first read have chosen the names, so the guard must cover these.
+            state = StoredState { persons: state.persons, ..read::stored_state(tx, members, self.has_seen_rules).await? };
+        }
+        state.unclear_names = renamed.unclear;
+        linked::read_approvers(tx, &renamed.members, &mut state).await?;
+        let members = completed(&renamed.members, &state)?;
         let decide::Decided { mut answers, admitted } = decide::decide(&members, &mut state, self.terms)?;
         if tx.is_resumed() {
             // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
@@ -238,7 +247,7 @@ impl Guarded for Admit<'_> {
 }
 
 /// The members with the stored spellings of their names, and with the values that their accesses keep.
-fn completed<'m>(members: &'m [Member], state: &stored_state::StoredState) -> Result<Cow<'m, [Member]>, StoreError> {
+fn completed<'m>(members: &'m [Member], state: &StoredState) -> Result<Cow<'m, [Member]>, StoreError> {
     Ok(kept::with_kept(spelled::as_stored(members, state)?, state))
 }
 
