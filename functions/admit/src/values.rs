@@ -6,7 +6,7 @@ pub(crate) mod rollback;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lambda_http::Request;
+use adapters::Request;
 use shared::StoreError;
 use shared::answers::deploys::{HoldOfValue, PresentValue, ValuePage, ValueRow, WaitingValue};
 use shared::decide::order::{Mark, Place, Stage};

@@ -16,6 +16,7 @@ mod examples;
 mod failover;
 mod forges;
 mod guides;
+mod hidden_rights;
 mod histories;
 mod identities;
 mod importing;

@@ -21,6 +21,7 @@ const OTHER_MEMBERS: [&str; 21] = [
     "path_template",
     "entry_template",
     "places",
+    "no_access",
     "allowed_prefixes",
     "message_template",
     "required_checks",

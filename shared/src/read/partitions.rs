@@ -65,6 +65,7 @@ macro_rules! select_partition {
             " */ SELECT partition_key, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, message_template, \
              required_checks, freeze_windows, freeze_time_zone, COALESCE(labels, '[]') AS labels, COALESCE(reviewers, '[]') AS reviewers, \
              COALESCE(generated_paths, '[]') AS generated_paths, COALESCE(apply_checks, '[]') AS apply_checks, \
+             COALESCE(no_access, '[]') AS no_access, \
              JSON_OBJECT('max_requests', max_requests, 'max_bytes', max_bytes, 'min_requests', min_requests, \
                  'max_wait_s', max_wait_s, 'not_started_s', not_started_s, 'no_progress_s', no_progress_s, 'total_s', total_s, \
                  'content_attempts', content_attempts, 'infra_attempts', infra_attempts, 'job_retries', job_retries, 'convictions', convictions, \
@@ -106,6 +107,7 @@ pub(crate) struct Row {
     generated_paths: Vec<String>,
     #[mysql(json)]
     apply_checks: Vec<String>,
+    no_access: Vec<String>,
     freeze_windows: Option<String>,
     freeze_time_zone: Option<String>,
     #[mysql(json)]
@@ -164,6 +166,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             reviewers: row.reviewers,
             generated_paths: row.generated_paths,
             apply_checks: row.apply_checks,
+            no_access: row.no_access,
             freeze: Freeze { windows: row.freeze_windows, time_zone: row.freeze_time_zone },
             limits: row.limits,
             closed: row.closed_at.is_some(),
@@ -197,6 +200,7 @@ impl Partition {
             reviewers: settings.reviewers,
             generated_paths: settings.generated_paths,
             apply_checks: settings.apply_checks,
+            no_access: settings.no_access,
             freeze_windows: texts(settings.freeze.listed()),
             freeze_time_zone: settings.freeze.time_zone,
             paused: self.pause.as_ref().map(Pause::view),

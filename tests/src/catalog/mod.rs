@@ -80,6 +80,7 @@ macro_rules! commands {
             /// Of the main name of a person with three names.
             Unlink: "unlink",
             Adopt: "adopt",
+            EndAbsent: "end_absent",
             Claim: "claim",
             RecordRender: "record_render",
             /// Expels all members.

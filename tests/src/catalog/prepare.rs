@@ -51,6 +51,7 @@ impl Command {
             | Self::SucceedChange
             | Self::AnnounceEnds
             | Self::RecordApply
+            | Self::EndAbsent
             | Self::Purge
             | Self::PurgeDated
             | Self::PurgeContents

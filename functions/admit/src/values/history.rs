@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lambda_http::Request;
+use adapters::Request;
 use shared::answers::deploys::{ChangedValue, HistoryEntry, HistoryPage};
 use shared::decide::values::Kept;
 use shared::read::values::{Branches, Landed};

@@ -1,7 +1,7 @@
 //! `GET /values/rollback`: the change that undoes an earlier one. It changes nothing: the caller sends it as an ordinary request.
 
+use adapters::Request;
 use adapters::problem::Problem;
-use lambda_http::Request;
 use serde_json::json;
 use shared::StoreError;
 use shared::answers::deploys::{ChangedValue, Rollback};

@@ -75,14 +75,7 @@ impl Options {
     }
 
     /// Sends the request. `asked` describes the change for a person. `expected` has the keys that should exist on the target branch.
-    async fn send(
-        &self,
-        client: &Client,
-        body: &NewRequest,
-        asked: &str,
-        expected: &[FileEdit],
-        screen: &Screen,
-    ) -> Result<(), Failure> {
+    async fn send(&self, client: &Client, body: &NewRequest, asked: &str, expected: &[FileEdit], screen: &Screen) -> Result<(), Failure> {
         let admitted = self.post(client, body, screen).await.map_err(|failure| self.explained(failure, body, screen))?;
         let mut notes = Vec::from_iter(self.sending.stop(client, &admitted, screen).await);
         // With --wait, the result names a wrong key. A job with --sequence would spend calls of the forge on the same keys in each build.

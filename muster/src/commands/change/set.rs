@@ -12,8 +12,8 @@ use super::assignment::{Assignment, place, text_value};
 use super::location::Location;
 use super::operands::Reading;
 use super::{Options, diff, show_dry_run, wrong};
-use crate::client::{Client, Connection};
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Client, Connection};
 use crate::commands::options;
 use crate::screen::Screen;
 

@@ -10,8 +10,8 @@ use shared::request::BODY_BYTES_MAX;
 use super::location::Location;
 use super::working_tree::{Changed, changed_files};
 use super::{Options, diff, show_dry_run, wrong};
-use crate::client::{Client, Connection};
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Client, Connection};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]

@@ -34,10 +34,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V34__the_history_of_values.sql"),
     include_str!("../../../../migrations/V35__checks_that_apply.sql"),
     include_str!("../../../../migrations/V36__names_of_a_person.sql"),
+    include_str!("../../../../migrations/V39__paths_that_give_no_access.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 36;
+pub const VERSION: i64 = 39;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {
