@@ -190,7 +190,7 @@ Parameters:
       function notify.
   NotifyEvents:
     Type: String
-    Default: request.merged,request.rejected,request.failed,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending
+    Default: request.merged,request.rejected,request.failed,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending,review.overdue
     Description: Event types to send, separated by commas. docs/reference/EVENTS.md lists them. Only with NotifyForm.
   PublicUrl:
     Type: String
@@ -718,6 +718,33 @@ Resources:
     Properties:
       ApiId: !Ref HttpApi
       RouteKey: POST /proposals/{proposal_id}/decisions
+      Target: !Sub integrations/${AdmitIntegration}
+      AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
+      AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
+      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+  ListReviewsRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties:
+      ApiId: !Ref HttpApi
+      RouteKey: GET /reviews
+      Target: !Sub integrations/${AdmitIntegration}
+      AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
+      AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
+      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+  ListReviewDecisionsRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties:
+      ApiId: !Ref HttpApi
+      RouteKey: GET /reviews/decisions
+      Target: !Sub integrations/${AdmitIntegration}
+      AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
+      AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
+      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+  PostReviewDecisionsRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties:
+      ApiId: !Ref HttpApi
+      RouteKey: POST /reviews/decisions
       Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: !If [IsLocal, !If [CallersHaveTokens, JWT, NONE], !If [CallersHaveTokens, JWT, AWS_IAM]]
       AuthorizerId: !If [CallersHaveTokens, !Ref Authorizer, !Ref AWS::NoValue]
@@ -1572,6 +1599,8 @@ Resources:
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/offers
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/me
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/accesses
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/reviews
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/*/reviews/decisions
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/batches
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/batches/*
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/status

@@ -651,8 +651,8 @@ paths:
         - name: at
           in: query
           description: >-
-            The accesses at this time. A day means its end in UTC. Muster keeps the history of all accesses for ever, but not the
-            `attributes` of accesses that have ended.
+            The accesses at this time. A day means its end in UTC. Muster keeps the history of all accesses for ever. Of the
+            `attributes` of a grant that has ended, it keeps only the role.
           schema: { type: string }
           example: "2026-03-01T12:00:00Z"
         - name: format
@@ -681,6 +681,135 @@ paths:
                   next_cursor: { type: [string, "null"] }
             text/csv:
               schema: { type: string }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /reviews:
+    get:
+      operationId: listReviews
+      summary: The accesses whose review is due, by target and person
+      parameters:
+        - name: view
+          in: query
+          description: "`inbox`: those that the caller may decide. `all`: those that it may see as an owner, a reader or an operator."
+          schema: { enum: [inbox, all], default: inbox }
+        - name: target
+          in: query
+          schema: { $ref: "#/components/schemas/RelationshipId" }
+        - name: cursor
+          in: query
+          description: "`next_cursor` of the previous page."
+          schema: { type: string, pattern: "^[0-9a-f]+$" }
+        - name: limit
+          in: query
+          schema: { type: integer, minimum: 1, maximum: 100, default: 50 }
+      responses:
+        "200":
+          description: A page.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [reviews, next_cursor]
+                properties:
+                  reviews:
+                    type: array
+                    items: { $ref: "#/components/schemas/DueReview" }
+                  next_cursor: { type: [string, "null"] }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /reviews/decisions:
+    get:
+      operationId: listReviewDecisions
+      summary: The decisions of reviews, the oldest first
+      description: For owners, readers and operators. A table ignores `limit`. If it is not complete, its last line says so.
+      parameters:
+        - name: format
+          in: query
+          schema: { enum: [json, csv] }
+        - name: target
+          in: query
+          schema: { $ref: "#/components/schemas/RelationshipId" }
+        - name: cursor
+          in: query
+          description: "`next_cursor` of the previous page."
+          schema: { $ref: "#/components/schemas/OperationId" }
+        - name: limit
+          in: query
+          schema: { type: integer, minimum: 1, maximum: 100, default: 50 }
+      responses:
+        "200":
+          description: A page.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [decisions, next_cursor]
+                properties:
+                  decisions:
+                    type: array
+                    items: { $ref: "#/components/schemas/ReviewDecision" }
+                  next_cursor: { type: [string, "null"] }
+            text/csv:
+              schema: { type: string }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+    post:
+      operationId: postReviewDecisions
+      summary: Keep or remove accesses that are due
+      description: Only a signed-in person can decide. A removal admits its revoke in the same transaction.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [verdict, accesses]
+              properties:
+                verdict: { enum: [keep, remove] }
+                comment: { type: [string, "null"], maxLength: 1000 }
+                accesses:
+                  type: array
+                  minItems: 1
+                  maxItems: 100
+                  items:
+                    type: object
+                    additionalProperties: false
+                    required: [subject_id, target_key, version]
+                    properties:
+                      subject_id: { $ref: "#/components/schemas/RelationshipId" }
+                      target_key: { $ref: "#/components/schemas/RelationshipId" }
+                      version: { type: integer, minimum: 0, description: As `GET /reviews` has shown it. }
+      responses:
+        "200":
+          description: One result for each access, in their order. Only `kept` and `removed` store a decision.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [results]
+                properties:
+                  results:
+                    type: array
+                    items:
+                      type: object
+                      required: [subject_id, target_key, result]
+                      properties:
+                        subject_id: { $ref: "#/components/schemas/RelationshipId" }
+                        target_key: { $ref: "#/components/schemas/RelationshipId" }
+                        result:
+                          enum: [kept, removed, changed, not_due, own_access, not_a_reviewer, locked_out, rules_stale, not_removed, preempted]
+                        refusal: { type: string, description: Why the access got no decision. }
+                        operation_id: { $ref: "#/components/schemas/OperationId" }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403": { $ref: "#/components/responses/NotAllowed" }
@@ -1636,6 +1765,7 @@ components:
         is_reader: { type: boolean, description: The caller reads everything in at least one partition. }
         is_owner: { type: boolean, description: At least one rule names the caller as an approver. }
         has_sign_in: { type: boolean, description: Muster has a company sign-in. }
+        has_reviews: { type: boolean, description: "The caller is an owner, a reader or an operator, and a rule asks for reviews." }
         warnings: { type: array, items: { type: string }, description: Sentences about the caller's token and about the rules. }
         waiting_for_me: { type: integer, description: Number of proposals that the caller may decide now. }
     Origin:
@@ -1805,6 +1935,38 @@ components:
           description: The request that granted it.
           $ref: "#/components/schemas/OperationId"
         merge_request: { $ref: "#/components/schemas/MergeRequestOrNull" }
+    DueReview:
+      type: object
+      required: [access, version, due_at, deadline, is_overdue, kept_at, may_decide]
+      properties:
+        access: { $ref: "#/components/schemas/Access" }
+        version: { type: integer, description: A decision counts only while the access has this version. }
+        due_at: { $ref: "#/components/schemas/Time" }
+        deadline: { $ref: "#/components/schemas/Time" }
+        is_overdue: { type: boolean, description: The deadline has passed. }
+        kept_at: { $ref: "#/components/schemas/TimeOrNull" }
+        may_decide: { type: boolean }
+    ReviewDecision:
+      type: object
+      required:
+        [review_id, subject_id, target_key, partition, granted_by, attributes, reviewer, reviewer_is, verdict, comment, due_at, decided_at,
+         revoke_status, removed_at, merge_sha]
+      properties:
+        review_id: { type: string, description: A removal has the id of its revoke. }
+        subject_id: { $ref: "#/components/schemas/RelationshipId" }
+        target_key: { $ref: "#/components/schemas/RelationshipId" }
+        partition: { $ref: "#/components/schemas/PartitionKey" }
+        granted_by: { type: string, description: The grant that the reviewer saw. }
+        attributes: { type: [object, "null"], additionalProperties: true }
+        reviewer: { type: string }
+        reviewer_is: { enum: [owner, operator] }
+        verdict: { enum: [keep, remove] }
+        comment: { $ref: "#/components/schemas/TextOrNull" }
+        due_at: { $ref: "#/components/schemas/Time" }
+        decided_at: { $ref: "#/components/schemas/Time" }
+        revoke_status: { $ref: "#/components/schemas/TextOrNull" }
+        removed_at: { $ref: "#/components/schemas/TimeOrNull" }
+        merge_sha: { $ref: "#/components/schemas/TextOrNull" }
     Batch:
       type: object
       required:

@@ -25,6 +25,16 @@
       by: [admit]
       tests: ["admit_races::one_of_64_requests_with_the_same_key_is_admitted", "admit_races::one_of_32_bodies_with_the_same_key_is_admitted", "admit::a_repeated_request_with_the_same_key_is_replayed"]
       mutants: [R-admit-hash, S-admit-key-principal]
+    - says: "A review confirms only the access that its reviewer saw, and never the reviewer's own."
+      how: "the decision raises the version that the reviewer saw; a CHECK compares reviewer and subject"
+      by: [review, ck_review_other]
+      tests: ["reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen", "reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read", "reviews::guards::two_hundred_races_of_keep_and_a_new_role_confirm_only_what_was_seen"]
+      mutants: [S-review-version, S-review-names, S-review-underway]
+    - says: "The list of accesses at a past moment has the persons and roles that Git had after the last settlement."
+      how: "a merged grant counts until its access ends or begins anew; the purge keeps its role"
+      by: [purge_contents]
+      tests: ["places::moments::the_list_of_each_past_moment_is_what_git_had", "accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access"]
+      mutants: [S-accesses-never-granted-then]
     - says: "A group of requests is admitted by one transaction as its members would be one after another, each with its own answer."
       how: "one decision on what was read without a lock; whatever changed since fails a guard of the write, and is read again; what the database refuses is found by halving"
       by: [admit]

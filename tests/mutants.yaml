@@ -964,6 +964,76 @@
   replacement: "? IS NOT NULL"
   killers: [who::log::the_log_names_and_finds_the_person_behind_each_actor]
 
+- id: S-review-version
+  what: "a kept access has the version that the reviewer saw"
+  statement: review.keep_seen_bindings
+  text: "binding.version = seen.version"
+  replacement: "TRUE"
+  killers: [reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen]
+
+- id: R-review-version-of-removal
+  what: "a removed access has the version that the reviewer saw"
+  file: shared/src/transactions/admit/reviewed.rs
+  text: "one.version != *seen"
+  replacement: "one.version < *seen"
+  killers: [reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen]
+
+- id: R-review-rules
+  what: "the rules that name the reviewer are as read"
+  file: shared/src/transactions/review.rs
+  text: "state.partitions.iter()"
+  replacement: "state.partitions.iter().take(0)"
+  killers: [reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
+
+- id: R-review-locked-out
+  what: "the reviewer is not locked out at the commit"
+  file: shared/src/transactions/review.rs
+  text: "rows.extend(expect_none_locked(&parties));"
+  replacement: "rows.extend(expect_none_locked(&Vec::<Party>::new()));"
+  killers: [reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
+
+- id: S-review-overdue-week
+  what: "an overdue review is announced again in the next week"
+  statement: announce_overdue.read_week
+  text: "YEARWEEK(CURRENT_TIMESTAMP(6), 3)"
+  replacement: "1"
+  killers: [reviews::records::an_overdue_review_sends_one_event_a_week_and_revokes_nothing]
+
+- id: S-review-names
+  what: "the reviewer has got no other name since the read"
+  statement: reviews.expect_read_names
+  text: "COUNT(*) = ?"
+  replacement: "COUNT(*) >= ?"
+  killers: [reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
+
+- id: S-review-underway
+  what: "an access with a change underway gets no decision"
+  statement: reviews.read_due_of_keys
+  text: "latest.action = 1"
+  replacement: "FALSE"
+  killers: [reviews::deciding::an_access_is_due_after_its_time_and_again_after_it_was_kept]
+
+- id: S-review-kept
+  what: "a kept access is not due"
+  statement: reviews.read_due_of_keys
+  text: "kept.verdict = 1"
+  replacement: "FALSE"
+  killers: [reviews::deciding::an_access_is_due_after_its_time_and_again_after_it_was_kept]
+
+- id: S-review-removal-keeps
+  what: "a removal that did not merge confirms nothing"
+  statement: reviews.list_due_of_target
+  text: "kept.verdict = 1"
+  replacement: "TRUE"
+  killers: [reviews::deciding::a_removal_admits_its_revoke_and_the_access_is_due_again_if_that_does_not_merge]
+
+- id: S-accesses-never-granted-then
+  what: "the grant of an ended access does not count for a later moment"
+  statement: access_list.at_of_all
+  text: "ended.id < h.id"
+  replacement: "FALSE"
+  killers: [accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access]
+
 - id: S-who-end-not-early
   what: "an end is announced only in its last days"
   statement: announce_ends.find_unannounced
@@ -3667,8 +3737,8 @@
 - id: S-accesses-failed-grant-then
   what: "nor one whose grant had failed"
   statement: access_list.at_of_target
-  text: "NOT (h.to_status = 5 AND h.from_status = 1)"
-  replacement: "TRUE"
+  text: "ended.id < h.id"
+  replacement: "FALSE"
   killers: [accesses::a_failed_grant_is_not_listed_as_an_access]
 
 - id: S-accesses-moment

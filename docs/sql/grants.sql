@@ -38,6 +38,8 @@ GRANT INSERT, UPDATE ON muster.change_pair TO 'muster_admit'@'%';
 GRANT INSERT ON muster.proposal TO 'muster_admit'@'%';
 GRANT INSERT ON muster.decision TO 'muster_admit'@'%';
 GRANT UPDATE (needed, given, status, code, message, operation_id, ended_at, version) ON muster.proposal TO 'muster_admit'@'%';
+-- admit stores the decisions of reviews, and cannot change them.
+GRANT INSERT ON muster.review TO 'muster_admit'@'%';
 -- admit binds a person to an account at the first sign-in. It cannot change that, nor a lock-out. Older servers need UPDATE for a shared lock.
 GRANT INSERT ON muster.sign_in_account TO 'muster_admit'@'%';
 GRANT UPDATE ON muster.lockout_gate TO 'muster_admit'@'%';
@@ -84,6 +86,8 @@ GRANT UPDATE (status, code, message, ended_at, version) ON muster.proposal TO 'm
 -- ops replaces a person's name by a pseudonym.
 GRANT UPDATE (actor, person, reason, before_state, after_state) ON muster.audit_record TO 'muster_ops'@'%';
 GRANT UPDATE (subject_id, actor) ON muster.binding_history TO 'muster_ops'@'%';
+GRANT UPDATE (folded_subject, reviewer, comment) ON muster.review TO 'muster_ops'@'%';
+GRANT UPDATE (role) ON muster.grant_role TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.spelling TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.change_pair TO 'muster_ops'@'%';
 
@@ -108,4 +112,5 @@ GRANT INSERT ON muster.merge_partition TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.idempotency_record TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.operation_content TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.request_path TO 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.grant_role TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT DELETE ON muster.outbox TO 'muster_sweep'@'%', 'muster_ops'@'%';

@@ -28,6 +28,15 @@ rules:
     roles: [admin]
     longest: 8h
     approvers: [bob@example.com]
+  - name: payroll
+    actions: [grant]
+    targets: [payroll]
+    callers: [operators]
+    subjects: ["*"]
+    roles: [reader, admin]
+    approvers: [bob@example.com]
+    approvals: 0
+    review_every: 90d
   - name: give-back
     actions: [revoke]
     targets: ["*"]

@@ -18,6 +18,7 @@ from chromium import look
 from company import EMPLOYEE, OPERATOR, OWNER, REPOSITORY, Company, Person
 from install_guide import DATABASE, Installation, free_address, sql, wait_for
 from intruders import Intruders
+from review_story import review_a_target
 
 ANN, BOB = f"{EMPLOYEE}@example.com", f"{OWNER}@example.com"
 ENTRY = "access/billing-db/ann%40example.com.json"
@@ -197,6 +198,9 @@ class Story:
         expect(ann.rows.first).to_contain_text("denied by olga@example.com: One day is enough.")
         look(ann.page, "my requests")
 
+    def the_owner_reviews_a_target(self) -> None:
+        review_a_target(self.company, self.bob, self.olga)
+
     def the_access_expires(self) -> None:
         assert ENTRY in self.company.files()
         sql(f"UPDATE {DATABASE}.binding SET expires_at = expires_at - INTERVAL 8 HOUR")
@@ -244,6 +248,7 @@ class Story:
             self.the_operator_denies_an_extension,
             self.the_access_expires,
             self.an_emergency_needs_no_approval,
+            self.the_owner_reviews_a_target,
             self.the_employee_gives_up_and_signs_out,
             self.intruders.an_own_organization_gives_no_right,
             self.intruders.an_offboarded_owner_can_do_nothing,

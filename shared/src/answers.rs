@@ -14,6 +14,7 @@ pub mod ops;
 pub mod problems;
 pub mod proposals;
 pub mod requests;
+pub mod reviews;
 pub mod values;
 
 use serde::{Deserialize, Serialize};

@@ -7,7 +7,8 @@ use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal, Prop
 use crate::moment::Moment;
 use crate::outbox::LeaseToken;
 use crate::state::{
-    AccessStatus, Action, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus, Trigger,
+    AccessStatus, Action, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus, ReviewVerdict,
+    Trigger,
 };
 
 macro_rules! columns {
@@ -56,6 +57,7 @@ columns! {
     OperationStatus: |value| Self::from_code(read(value)?).ok(),
     ProposalStatus: |value| Self::from_code(read(value)?).ok(),
     OwnerVerdict: |value| Self::from_code(read(value)?).ok(),
+    ReviewVerdict: |value| Self::from_code(read(value)?).ok(),
     AccessStatus: |value| Self::from_code(read(value)?).ok(),
     BatchStatus: |value| Self::from_code(read(value)?).ok(),
     FailCause: |value| Self::from_code(read(value)?).ok(),

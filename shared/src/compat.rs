@@ -7,6 +7,16 @@ use mysql_async::prelude::FromRow;
 use serde::Serialize;
 
 use crate::hot_row::{Merging, Mode};
+use crate::rules::Rules;
+
+/// Release 2a794981 fails on stored rules with a key that it does not know. So `rule_set.content` gets the rules without such keys.
+pub(crate) fn rules_of_last_release(rules: &Rules) -> Rules {
+    let mut known = rules.clone();
+    for rule in &mut known.rules {
+        rule.review_every = None;
+    }
+    known
+}
 
 /// Releases up to 2a794981 store a row of `request_path` with this path for each change with edits or entries. It names no file.
 pub const EDITS_MARKER: &str = "/an entry of a file, which this version of Muster cannot undo; send the request again later";

@@ -3,6 +3,7 @@
 //! This crate has no dependency on AWS or HTTP, so a transaction cannot wait for a forge or a queue while it holds a lock. An intended
 //! effect is an outbox row, written in the transaction that causes it.
 
+pub mod access;
 pub mod answers;
 pub mod audit;
 pub mod codes;

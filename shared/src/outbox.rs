@@ -160,6 +160,11 @@ impl Effect {
         Self { dedup_key, kind: kind::PUBLISH, partition, batch: None, operation: Some(grant), payload, due_in_s: 0 }
     }
 
+    /// Domain event `review.*`, which is about a target.
+    pub fn publish_review(dedup_key: String, partition: PartitionKey, payload: Value) -> Self {
+        Self { dedup_key, kind: kind::PUBLISH, partition, batch: None, operation: None, payload, due_in_s: 0 }
+    }
+
     /// Adds the reason to an event.
     pub fn because(mut self, reason: Option<&str>) -> Self {
         if let Some(reason) = reason {

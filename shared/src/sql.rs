@@ -4,7 +4,7 @@
 
 use crate::decide::settlement::Overdue;
 use crate::state::{
-    AccessStatus, Action, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus,
+    AccessStatus, Action, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus, ReviewVerdict,
 };
 
 /// A constant text of these parts, with each name of [`NAMES`] replaced. An unknown name does not compile.
@@ -76,6 +76,7 @@ pub const NAMES: &[(&str, &str)] = names! {
     ForgeState: Closed | Limited | Down,
     ProposalStatus: Open | Approved | Denied | Withdrawn | Expired | Refused,
     OwnerVerdict: Approve | Deny,
+    ReviewVerdict: Keep | Remove,
 };
 
 /// Writes the text with its names replaced, as far as it fits, and returns its whole length.

@@ -127,6 +127,14 @@ states!(
 );
 
 states!(
+    /// A reviewer's decision about an access.
+    ReviewVerdict {
+        Keep = 1 "keep",
+        Remove = 2 "remove",
+    }
+);
+
+states!(
     /// A batch's state. RUNNING and BLOCKED hold the slot.
     BatchStatus {
         Running = 1 "RUNNING",

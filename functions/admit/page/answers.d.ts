@@ -27,6 +27,7 @@ export interface Me {
   is_owner: boolean;
   warnings: string[];
   waiting_for_me: number;
+  has_reviews?: boolean;
   /** `muster page` adds it if it gives orders with the caller's AWS credentials. */
   invokes_functions?: boolean;
 }
@@ -134,6 +135,15 @@ export interface Access {
   merge_request: MergeRequest | null;
 }
 
+export interface DueReview {
+  access: Access;
+  version: number;
+  deadline: string;
+  is_overdue: boolean;
+  kept_at: string | null;
+  may_decide: boolean;
+}
+
 export interface Rule {
   name: string;
   roles: string[];
@@ -236,6 +246,7 @@ export interface Reads {
   history: History;
   holds: { holds: Hold[] };
   accesses: Listed<"accesses", Access>;
+  reviews: Listed<"reviews", DueReview>;
   batches: Listed<"batches", Batch>;
   offers: Listed<"offers", Offer>;
   proposals: Listed<"proposals", Proposal>;
@@ -249,6 +260,7 @@ export interface Reads {
 export interface Writes {
   requests: { operation_id?: string; proposal_id?: string; notice?: string };
   ops: { outcome: "refused"; reason: string } | { outcome: "done" | "already" | "dry_run" };
+  "reviews/decisions": { results: { subject_id: string; refusal?: string }[] };
   [path: `proposals/${string}/decisions`]: Proposal;
 }
 

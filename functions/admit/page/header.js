@@ -40,6 +40,7 @@ function ownViews() {
   const views = [
     [true, "", "Overview"],
     [me.is_owner, "decisions", "Decisions", me.waiting_for_me],
+    [Boolean(me.has_reviews), "reviews", "Reviews"],
     [true, "ask", "Ask for access"],
     [me.person !== null, "accesses", "My accesses"],
     [me.person !== null, "requests", "My requests"],

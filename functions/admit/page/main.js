@@ -13,6 +13,7 @@ import { partitionView } from "muster/partitions.js";
 import { personView } from "muster/persons.js";
 import { decisionsView, openProposalsView, proposalView } from "muster/proposals.js";
 import { batchView, requestView } from "muster/requests.js";
+import { reviewsView, reviewView } from "muster/reviews.js";
 import { findView } from "muster/search.js";
 import { comeBackFromSignIn, SETTINGS, signInView } from "muster/sign_in.js";
 import { askOtherTabs } from "muster/tabs.js";
@@ -38,6 +39,7 @@ async function view() {
   const id = decodeURIComponent(encoded);
   if (kind === "decisions") return decisionsView(query);
   if (kind === "proposals") return id ? proposalView(id) : openProposalsView(query);
+  if (kind === "reviews") return id ? reviewView(id, query) : reviewsView(query);
   if (kind === "ask") return id ? askView(id) : offersView(query);
   if (kind === "accesses") return myAccessesView(query);
   if (kind === "requests") return myRequestsView(query);

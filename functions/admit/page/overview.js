@@ -10,6 +10,7 @@ import { askButton, mayAsk } from "muster/offers.js";
 import { installation } from "muster/partitions.js";
 import { inbox, inboxRow, quoted } from "muster/proposals.js";
 import { requestState } from "muster/requests.js";
+import { reviewPanel } from "muster/reviews.js";
 import { requestLink } from "muster/titles.js";
 
 /** Entries of each list in the first view. */
@@ -45,8 +46,9 @@ async function undecided() {
 }
 
 export async function overview() {
-  const [waiting, open, urgent, whole, own] = await Promise.all([
+  const [waiting, due, open, urgent, whole, own] = await Promise.all([
     me.is_owner && read("proposals", { view: "inbox", limit: String(FEW) }),
+    reviewPanel(),
     seesAll() && undecided(),
     (me.is_owner || seesAll()) && emergencies(),
     seesAll() || me.invokes_functions || !me.person ? installation(FEW) : null,
@@ -54,5 +56,5 @@ export async function overview() {
   ]);
   return screenOf("Overview", me.person && askButton(),
     waiting && panel("Waiting for my decision", waiting.next_cursor && link("#/decisions", "All that wait"), inbox(waiting.proposals)),
-    open, urgent, whole?.now, own, whole?.lastDays);
+    due, open, urgent, whole?.now, own, whole?.lastDays);
 }

@@ -8,6 +8,7 @@ import { commentInput, confirmThen, field, writingForm } from "muster/forms.js";
 import { isMe, seesAll } from "muster/header.js";
 import { pauseInWords, reasonOf } from "muster/reasons.js";
 import { requestState, timeline } from "muster/requests.js";
+import { reviewPanel } from "muster/reviews.js";
 import { personLink, targetLink, titleOf } from "muster/titles.js";
 import { withdrawProposal } from "muster/withdraw.js";
 import { approversInWords, attributesInWords, label, mergeRequestLink, period, PROPOSAL_STATES } from "muster/words.js";
@@ -51,7 +52,8 @@ export function inbox(proposals) {
 /** @param {URLSearchParams} query */
 export async function decisionsView(query) {
   const { proposals, next_cursor } = await read("proposals", { view: "inbox", cursor: query.get("cursor") });
-  return screenOf("Waiting for my decision", null, inbox(proposals), nextPage("Older requests", next_cursor && { cursor: next_cursor }));
+  return screenOf("Waiting for my decision", null, inbox(proposals), nextPage("Older requests", next_cursor && { cursor: next_cursor }),
+    await reviewPanel());
 }
 
 /** All open proposals that the caller may see. @param {URLSearchParams} query */

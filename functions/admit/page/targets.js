@@ -55,12 +55,23 @@ export async function targetsView(query) {
   return screenOf("Who has access", seesAll() && csvButton(null), nameSearch("#/targets", "Target or person", query), found, more);
 }
 
-/** A link cannot carry the token, so the page fetches the file and gives it to the browser. @param {string | null} target */
+/** @param {string | null} target */
 function csvButton(target) {
-  return button(target ? "Download CSV" : "Download all as CSV", { id: "csv" }, async () => {
+  const address = withQuery("accesses", { target, format: "csv" });
+  return downloadButton(target ? "Download CSV" : "Download all as CSV", address, `accesses${target ? `-${target}` : ""}.csv`);
+}
+
+/**
+ * A link cannot carry the token, so the page fetches the file and gives it to the browser.
+ * @param {string} text
+ * @param {string} address below the API's root
+ * @param {string} name of the file
+ */
+export function downloadButton(text, address, name) {
+  return button(text, { id: "csv" }, async () => {
     try {
-      const file = URL.createObjectURL(await (await call(withQuery("accesses", { target, format: "csv" }))).blob());
-      link(file, "", { download: `accesses${target ? `-${target}` : ""}.csv` }).click();
+      const file = URL.createObjectURL(await (await call(address)).blob());
+      link(file, "", { download: name }).click();
       setTimeout(() => URL.revokeObjectURL(file), KEPT_MS);
     } catch (error) {
       fill("#done", problem(error));
@@ -69,12 +80,12 @@ function csvButton(target) {
 }
 
 /** A further line of a cell. @param {Part | Part[]} content */
-function below(content) {
+export function below(content) {
   return content && element("div", { class: "quiet" }, content);
 }
 
 /** Who approved the present grant, and the earlier ones that it has changed. @param {Access} access */
-function approval(access) {
+export function approval(access) {
   const approvers = access.approvers ?? [];
   const none = access.rule ? "not needed" : access.adopted && access.since === access.first_since && "adopted";
   const earlier = (access.earlier_approvers ?? []).filter((name) => !approvers.includes(name)).join(", ");
@@ -85,13 +96,13 @@ function approval(access) {
 }
 
 /** The day on which the access began, as a link to its present grant. @param {Access} access */
-function since(access) {
+export function since(access) {
   const day = new Date(access.first_since).toLocaleDateString(undefined, { dateStyle: "medium" });
   return link(`#/request/${access.operation_id}`, `${access.adopted ? "before " : ""}${day}`, { class: "unbroken" });
 }
 
 /** @param {Access} access */
-function reasons(access) {
+export function reasons(access) {
   const earlier = (access.earlier_reasons ?? []).filter((text) => text !== access.reason);
   return [access.reason ? quoted(access.reason) : null, ...earlier.map((text) => below(["earlier: ", quoted(text)]))];
 }

@@ -23,9 +23,9 @@ const KNOWN: [&str; 11] =
     ["subject", "subject_id", "target", "target_key", "status", "partition", "expires_before", "at", "format", "cursor", "limit"];
 /// Most rows and bytes of a table in one answer. Lambda escapes the quotes of an answer again, and allows 6 MB after that.
 const TABLE_ROWS_MAX: u32 = 10_000;
-const TABLE_BYTES_MAX: usize = 3 * 1024 * 1024;
+pub(crate) const TABLE_BYTES_MAX: usize = 3 * 1024 * 1024;
 /// Rows of a table that are read at once.
-const TABLE_PAGE: u32 = 500;
+pub(crate) const TABLE_PAGE: u32 = 500;
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &KNOWN);
@@ -90,7 +90,7 @@ async fn table(state: &AdmitState, sight: &Sight<'_>, filter: &AccessFilter, mut
         rows = rows.saturating_sub(TABLE_PAGE);
         let Some(next) = listed.next_cursor else { break };
         if rows == 0 || table.len() > TABLE_BYTES_MAX || begun.elapsed() > state.call_limit / 2 {
-            table += &csv::unfinished(&next);
+            table += &csv::unfinished(&next, "accesses");
             break;
         }
         after = Some(Place::parse(&next).map_err(|why| problems::internal(&why))?);
@@ -105,6 +105,6 @@ fn moment(text: &str, time_of_day: &str) -> Result<Moment, String> {
         .map_err(|_| format!("{text:?} is neither a day such as 2027-01-31 nor a time such as 2027-01-31T09:00:00Z"))
 }
 
-fn accepts_csv(request: &Request) -> bool {
+pub(crate) fn accepts_csv(request: &Request) -> bool {
     request.headers().get_all(ACCEPT).iter().filter_map(|value| value.to_str().ok()).any(|value| value.contains("text/csv"))
 }

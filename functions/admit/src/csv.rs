@@ -31,6 +31,24 @@ const COLUMNS: [Column; 22] = [
     ("earlier_reasons", "/earlier_reasons"),
     ("earlier_break_glass", "/earlier_break_glass"),
 ];
+/// The decisions of reviews.
+pub const DECISIONS: [Column; 15] = [
+    ("subject_id", "/subject_id"),
+    ("target_key", "/target_key"),
+    ("attributes", "/attributes"),
+    ("decision", "/verdict"),
+    ("reviewer", "/reviewer"),
+    ("reviewer_is", "/reviewer_is"),
+    ("decided_at (UTC)", "/decided_at"),
+    ("due_at (UTC)", "/due_at"),
+    ("comment", "/comment"),
+    ("revoke_status", "/revoke_status"),
+    ("removed_at (UTC)", "/removed_at"),
+    ("merge_commit", "/merge_sha"),
+    ("partition", "/partition"),
+    ("granted_by", "/granted_by"),
+    ("review_id", "/review_id"),
+];
 /// Makes spreadsheets read the file as UTF-8.
 const BYTE_ORDER_MARK: char = '\u{feff}';
 /// A cell that begins with one of these characters is read as a formula. The last four are the full-width forms.
@@ -64,8 +82,8 @@ pub fn cells(columns: &[Column], entry: &Value) -> String {
 }
 
 /// The last line of an incomplete table, which says how to get the rest.
-pub(crate) fn unfinished(cursor: &str) -> String {
-    line([format!("THERE ARE MORE: call again with cursor={cursor}, or run muster accesses --csv")].into_iter())
+pub(crate) fn unfinished(cursor: &str, command: &str) -> String {
+    line([format!("THERE ARE MORE: call again with cursor={cursor}, or run muster {command} --csv")].into_iter())
 }
 
 fn line(cells: impl Iterator<Item = String>) -> String {

@@ -26,6 +26,7 @@ mod query;
 mod redact;
 mod request_list;
 mod requests;
+mod reviews;
 mod route;
 mod sight;
 mod sign_in;

@@ -28,6 +28,8 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Answered {
         is_reader: sight.is_reader(),
         is_owner: sight.is_owner(),
         has_sign_in: state.has_company_sign_in,
+        has_reviews: (caller.is_operator || sight.is_reader() || sight.is_owner())
+            && sight.rule_sets.iter().any(|set| set.rules.has_reviews()),
         warnings,
         waiting_for_me,
     })

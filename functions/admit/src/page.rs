@@ -29,7 +29,7 @@ macro_rules! modules {
 /// Name and text of each module. Other modules import it as `muster/NAME.js`.
 const MODULES: &[(&str, &str)] = &modules!(
     accesses address api ask changes charts elements forms header main my_requests offers orders overview partitions
-    persons problems proposals reasons requests search sign_in tabs targets titles withdraw words
+    persons problems proposals reasons requests reviews search sign_in tabs targets titles withdraw words
 );
 
 static PAGE: LazyLock<String> = LazyLock::new(|| {

@@ -8,7 +8,7 @@ use percent_encoding::percent_decode_str;
 use crate::answer::Answered;
 use crate::caller::Caller;
 use crate::{AdmitState, accesses, batches, decisions, history, holds, me, offers, page};
-use crate::{post_batch, post_request, problems, proposals, requests, sign_in};
+use crate::{post_batch, post_request, problems, proposals, requests, reviews, sign_in};
 
 /// Makes the list of routes and the function that calls their handlers from the same lines. `{id}` stands for any part of a path.
 macro_rules! routes {
@@ -43,6 +43,9 @@ routes! { |state, caller, id, request|
     "GET" "/offers" => offers::list(state, caller, request),
     "GET" "/me" => me::show(state, caller),
     "GET" "/accesses" => accesses::list(state, caller, request),
+    "GET" "/reviews" => reviews::list(state, caller, request),
+    "GET" "/reviews/decisions" => reviews::decisions(state, caller, request),
+    "POST" "/reviews/decisions" => reviews::decide(state, caller, request),
     "GET" "/batches" => batches::list(state, caller, request),
     "GET" "/batches/{id}" => batches::show(state, caller, id),
     "GET" "/status" => batches::status(state, caller),

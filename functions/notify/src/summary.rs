@@ -139,6 +139,11 @@ fn sentence(event: &Value, escape: Escape, value_bytes_max: usize) -> String {
         ("access.ending", _) => {
             return format!("The grant of {target} for {subject} ends on {}.", approvals::minute(field(event, "expires_at")));
         }
+        ("review.overdue", _) => {
+            let count = &event["count"];
+            let accesses = if *count == 1 { "access" } else { "accesses" };
+            return format!("The review of {count} {accesses} to {target} is overdue. Its owners decide with: muster review");
+        }
         ("request.merged", "revoke") => format!("{subject} no longer has access to {target}"),
         ("request.merged", "grant") => format!("{subject} has access to {target}"),
         ("request.admitted", "revoke") => format!("{subject} is to lose access to {target}"),
@@ -199,6 +204,8 @@ mod tests {
         let mut ending = request("access.ending", "", "ACTIVE");
         ending["expires_at"] = json!("2027-01-31T09:00:00.000000Z");
         assert_eq!(said(&ending), "The grant of db for ann ends on 2027-01-31 09:00 UTC.");
+        let overdue = json!({ "type": "review.overdue", "target_key": "db", "count": 2 });
+        assert_eq!(said(&overdue), "The review of 2 accesses to db is overdue. Its owners decide with: muster review");
         let blocked = json!({ "type": "batch.blocked", "batch_id": "7", "partition": "default", "status": "BLOCKED",
             "requested_by": "schedule", "reason": "a foreign commit" });
         assert_eq!(said(&blocked), "Batch 7 of default is BLOCKED: a foreign commit.");

@@ -6,6 +6,7 @@ mod expiry;
 mod orphans;
 mod pages;
 mod retries;
+mod reviews;
 mod rules;
 mod seen;
 
@@ -43,6 +44,7 @@ pub struct SweepReport {
     pub expired_requests: u32,
     pub expiry_revokes: u32,
     pub announced_ends: usize,
+    pub overdue_targets: usize,
     pub retried_revokes: u32,
     pub retried_grants: u32,
     pub changed_rules: u32,
@@ -69,7 +71,7 @@ pub struct Batches {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Extent {
     Full,
-    /// It looks only at batches whose step is young, and searches no orphans.
+    /// It looks only at batches whose step is young, and searches neither orphans nor overdue reviews.
     Light,
 }
 
@@ -125,6 +127,8 @@ async fn passes(relay: &Relay, extent: Extent, report: &mut SweepReport, stop_at
     if extent == Extent::Full {
         let withdrawn = orphans::withdraw_orphans(relay, report, until(CLOSED)).await;
         report.orphans_withdrawn = noted(withdrawn, report)?;
+        let announced = reviews::announce_overdue(relay, until(CLOSED)).await;
+        report.overdue_targets = noted(announced, report)?;
     }
     if relay.budget_forbids(Trigger::FollowUp).await?.is_none() && Instant::now() < until(CLOSED) {
         noted(pipeline::known_targets::refresh(&relay.within(until(CLOSED))).await, report)?;

@@ -104,15 +104,20 @@ fn with_options(failure: Failure) -> Failure {
     Failure::new(failure.kind(), message.replace("expires_before", "--expires-before")).with(failure.to_json())
 }
 
-fn row_for_people(access: &Access) -> [String; 7] {
+/// The role, and then the other attributes.
+pub(super) fn role(access: &Access) -> String {
     let mut attributes = access.attributes.clone().unwrap_or_default();
     let role = attributes.remove("role").map(|role| csv::words(&role));
     let others = (!attributes.is_empty()).then(|| csv::words(&attributes.into()));
+    role.into_iter().chain(others).collect::<Vec<_>>().join(", ")
+}
+
+fn row_for_people(access: &Access) -> [String; 7] {
     [
         access.subject_id.clone(),
         access.target_key.clone(),
         access.status.clone(),
-        role.into_iter().chain(others).collect::<Vec<_>>().join(", "),
+        role(access),
         access.expires_at.as_deref().map_or_else(|| "never".to_owned(), minute),
         approvers(access),
         reasons(access),
@@ -141,7 +146,7 @@ fn minute(time: &str) -> String {
     time.chars().take(16).collect::<String>().replace('T', " ")
 }
 
-fn approvers(access: &Access) -> String {
+pub(super) fn approvers(access: &Access) -> String {
     const BREAK_GLASS: &str = "BREAK-GLASS";
     let present = if access.break_glass { BREAK_GLASS.to_owned() } else { access.approvers.join(", ") };
     let mut earlier = access.earlier_approvers.clone();
@@ -151,7 +156,7 @@ fn approvers(access: &Access) -> String {
     with_earlier(&present, &earlier.join(", "))
 }
 
-fn reasons(access: &Access) -> String {
+pub(super) fn reasons(access: &Access) -> String {
     with_earlier(access.reason.as_deref().unwrap_or_default(), &access.earlier_reasons.join(", "))
 }
 

@@ -8,7 +8,7 @@ use super::Cli;
 const GROUPS: [(&str, &str); 5] = [
     ("Start", "setup serve login whoami logout page init"),
     ("Deploy", "set get submit holds release"),
-    ("Access", "grant revoke accesses inbox approve deny import offboard unlock bind forget adopt drift"),
+    ("Access", "grant revoke accesses inbox approve deny review import offboard unlock bind forget adopt drift"),
     ("Follow", "status list show watch why withdraw batches log"),
     (
         "Operate",
@@ -47,6 +47,7 @@ accesses --target billing-db
 inbox
 approve 4acf1b2e --yes
 deny 4acf1b2e -m 'use the dashboard' --yes
+review billing-db
 import changes.csv --dry-run
 offboard dana@example.com -m 'ticket 4711'
 unlock dana@example.com -m 'she is back'

@@ -21,6 +21,7 @@ mod orders;
 mod outage;
 mod paged;
 mod proposals;
+mod review;
 mod rules;
 mod setup;
 mod spelling;
@@ -147,6 +148,8 @@ pub enum ClientCommand {
     Approve(proposals::Decide),
     /// Read a proposal, and deny it
     Deny(proposals::Decide),
+    /// Keep or remove the accesses that are due for your review
+    Review(review::Review),
     /// Show waiting requests, active batches and delays
     Status,
     /// List batches, newest first
@@ -242,6 +245,7 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Inbox(inbox) => proposals::inbox(&client, &inbox, screen).await,
         ClientCommand::Approve(decide) => proposals::approve(&client, decide, screen).await,
         ClientCommand::Deny(decide) => proposals::deny(&client, decide, screen).await,
+        ClientCommand::Review(review) => review::review(&client, &review, screen).await,
         ClientCommand::Status => status::status(&client, screen).await,
         ClientCommand::Batches(batches) => look::batches(&client, batches, screen).await,
         ClientCommand::Whoami => whoami::whoami(&client, screen).await,

@@ -152,7 +152,7 @@ async fn every_route_responds_as_the_api_description_says() {
 async fn call_with_rules(contract: &mut Contract, server: &Server, journey: &Journey) {
     let rules = json!({ "rules": [{
         "name": "billing", "actions": ["grant", "revoke"], "targets": ["billing-db"], "callers": ["operators"], "subjects": ["*"],
-        "longest": "1d", "approvers": ["bob@example.com", "cem@example.com"], "approvals": 2,
+        "longest": "1d", "approvers": ["bob@example.com", "cem@example.com"], "approvals": 2, "review_every": "1d",
     }] });
     journey.world.set_rules(&rules.to_string()).await;
     let mut post = async |body: Value, status| contract.call(server, Method::POST, "/requests", "/requests", Some(body), status).await;
@@ -172,10 +172,26 @@ async fn call_with_rules(contract: &mut Contract, server: &Server, journey: &Jou
     contract.call(server, Method::DELETE, route, &one, None, 200).await;
     contract.call(server, Method::DELETE, route, &one, None, 409).await;
     contract.call(server, Method::GET, "/me", "/me", None, 200).await;
+    call_reviews(contract, server, journey).await;
     for list in ["proposals", "offers"] {
         let page = contract.call(server, Method::GET, &format!("/{list}"), &format!("/{list}"), None, 200).await;
         assert_eq!(page[list][0]["target_key"], "billing-db", "{page}");
     }
+}
+
+async fn call_reviews(contract: &mut Contract, server: &Server, journey: &Journey) {
+    journey.world.admitted(muster_tests::grant("fay@example.com", "billing-db")).await;
+    let has_merged = "operation WHERE subject_id = 'fay@example.com' AND status = 3";
+    muster_tests::deadline::until("the merge", async || (journey.world.count(has_merged).await == 1).then_some(())).await;
+    journey.world.sql("UPDATE operation SET settled_at = '2020-01-01' WHERE subject_id = 'fay@example.com'", ()).await;
+    let due = contract.call(server, Method::GET, "/reviews", "/reviews?view=all", None, 200).await;
+    let seen = json!({ "subject_id": "fay@example.com", "target_key": "billing-db", "version": due["reviews"][0]["version"] });
+    let route = "/reviews/decisions";
+    contract.call(server, Method::POST, route, route, Some(json!({ "verdict": "keep", "accesses": [seen] })), 403).await;
+    let keep = "INSERT INTO review (review_id, began_by, granted_by, target_key, folded_subject, reviewer, is_owner, verdict, commit_sha, due_at) \
+        SELECT ?, operation_id, operation_id, target_key, subject_id, 'bob', 1, 1, 'c1', settled_at FROM ";
+    journey.world.sql(&format!("{keep}{has_merged}"), (shared::ids::OperationId::new(),)).await;
+    assert_eq!(contract.call(server, Method::GET, route, route, None, 200).await["decisions"][0]["verdict"], "keep");
 }
 
 #[test]

@@ -14,7 +14,7 @@ use crate::running::{Done, Server, muster, run};
 const RULES: &str = "readers: ['person:rita@x.org']
 rules:
   - {name: two, actions: grant, targets: db, callers: everyone, roles: reader, longest: 8h, approvers: [ann@x.org, Bob@x.org, cy@x.org], approvals: 2}
-  - {name: one, actions: grant, targets: 'wiki*', callers: everyone, approvers: bob@x.org}
+  - {name: one, actions: grant, targets: 'wiki*', callers: everyone, approvers: bob@x.org, review_every: 90d}
   - {name: deploy, actions: change, targets: default, callers: everyone, subjects: '*', paths: access/, approvers: bob@x.org}
   - {name: fire, actions: grant, targets: db, callers: 'person:ann@x.org', roles: admin, longest: 1h, break_glass: true}
   - {name: give-up, actions: revoke, targets: '*', callers: everyone}
@@ -277,4 +277,31 @@ async fn the_doctor_warns_if_no_owner_would_be_told() {
     journey.world.set_rules(RULES).await;
     let server = Server::start(&journey, &[]).await;
     has(&server.run(&["doctor"]).await.out, &["tells no owner", "NOTIFY_URL"]);
+}
+
+#[tokio::test]
+async fn an_owner_reviews_a_target_with_the_command() {
+    let company = Company::start("slack").await;
+    let world = &company.journey.world;
+    for name in ["ann", "bob", "cy", "dee"] {
+        world.admitted(muster_tests::with_role(&format!("{name}@x.org"), "wiki", "editor")).await;
+    }
+    until("the merge", async || (world.count("binding WHERE status = 2").await == 4).then_some(())).await;
+    world.sql("UPDATE operation SET settled_at = settled_at - INTERVAL 100 DAY", ()).await;
+    company.journey.sweep().await;
+    assert!(company.run("bob", "inbox", 0).await.err.contains("muster review"));
+    let listed = company.run("bob", "review", 0).await.out;
+    assert!(listed.contains("dee@x.org") && listed.contains("overdue") && !listed.contains("bob@x.org"), "{listed}");
+
+    company.run("bob", "review wiki --keep-rest", 2).await;
+    company.run("bob", "review wiki --keep cy@x.org --remove cy@x.org --yes", 2).await;
+    let misspelt = company.run("bob", "review wiki --remove ce@x.org --keep-rest --yes", 1).await;
+    assert!(misspelt.err.contains("nothing was done") && world.count("review").await == 0, "{misspelt:?}");
+    let decided = company.run("bob", "review wiki --remove CY@x.org --keep-rest -m quarterly --yes", 0).await;
+    assert!(decided.out.contains("You kept 2, and removed 1."), "{decided:?}");
+    company.told("cy@x.org no longer has access to wiki").await;
+    let table = company.run("rita", "review --csv", 0).await.out;
+    assert!(table.lines().count() == 4 && table.contains(r#""cy@x.org","wiki","role: editor","remove","bob@x.org""#), "{table}");
+    assert!(company.run("rita", "log --action keep", 0).await.out.contains("quarterly"));
+    assert!(company.run("rita", "review --all", 0).await.out.contains("bob@x.org"));
 }

@@ -29,6 +29,8 @@ pub struct Me {
     /// At least one rule names the caller as an approver.
     pub is_owner: bool,
     pub has_sign_in: bool,
+    /// The caller is an owner, a reader or an operator, and a rule asks for reviews.
+    pub has_reviews: bool,
     /// Sentences about the caller's token and about the rules.
     pub warnings: Vec<String>,
     /// Number of proposals that the caller may decide now.

@@ -35,7 +35,7 @@ pub struct AccessView {
     pub partition: String,
     #[serde(deserialize_with = "by_code")]
     pub status: AccessStatus,
-    /// Its role and other attributes. `None`: the grant's change contains no attributes, or is not stored any more.
+    /// Its role and other attributes. `None`: the grant's change contains none. After the purge, only the role is left.
     #[serde(skip_deserializing)]
     pub attributes: Option<Map<String, Value>>,
     /// After a return to an earlier state, this, `origin` and `approval_ref` belong to the grant of that state.
@@ -136,7 +136,8 @@ impl Place {
 /// Accesses in one statement, if the caller filters them further.
 const READ_AT_ONCE: u32 = 500;
 
-type Columns = (String, Option<String>, Option<String>);
+/// The access, its merge request, the content of its grant, and the role that the purge has kept.
+type Columns = (String, Option<String>, Option<String>, Option<String>);
 
 /// Whether this moment is more than a day in the future, by the database's clock. The end of the present day is allowed.
 pub async fn is_to_come(store: &Store, at: Moment) -> Result<bool, StoreError> {
@@ -182,6 +183,16 @@ pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<Place>) 
     let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
     grants::complete(store, &mut items).await?;
     Ok(Listed::cut(items, page.limit, Place::cursor))
+}
+
+/// Those of these accesses that are in force.
+pub(super) async fn of_keys(store: &Store, keys: &[(&SubjectId, &TargetKey)]) -> Result<Vec<AccessView>, StoreError> {
+    let listed: Value = keys.iter().map(|(subject, target)| json!({ "s": subject, "t": target })).collect();
+    let rows =
+        AccessFilter::default().rows(store, &[], (OF_KEYS, AT_OF_KEYS), Some(listed.to_string().into()), Vec::new(), u32::MAX).await?;
+    let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
+    grants::complete(store, &mut items).await?;
+    Ok(items)
 }
 
 /// A page of the wanted ones among the accesses of one person. It may read all of them, so that its cursor names a wanted access.
@@ -232,10 +243,22 @@ impl AccessFilter {
     }
 }
 
-fn view_from((access, merge_request, content): Columns) -> Result<AccessView, StoreError> {
+fn view_from((access, merge_request, content, role): Columns) -> Result<AccessView, StoreError> {
     let mut access: AccessView = from_json("access_list", &access)?;
     access.merge_request = from_optional_json("access_list", merge_request)?;
-    let granted: Option<GrantChange> = from_optional_json("access_list", content)?;
-    access.attributes = granted.and_then(|change| attributes(&change, access.subject_id.as_str(), access.target_key.as_str()));
+    access.attributes = attributes_of(&access.subject_id, &access.target_key, content, role)?;
     Ok(access)
+}
+
+/// The attributes of a grant, from its content. After the purge, only its role is known.
+pub(super) fn attributes_of(
+    subject: &SubjectId,
+    target: &TargetKey,
+    content: Option<String>,
+    role: Option<String>,
+) -> Result<Option<Map<String, Value>>, StoreError> {
+    if let Some(change) = from_optional_json::<GrantChange>("access_list", content)? {
+        return Ok(attributes(&change, subject.as_str(), target.as_str()));
+    }
+    Ok(from_optional_json("access_list", role)?.map(|role| Map::from_iter([("role".to_owned(), role)])))
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
+use crate::access::{has_open_grant, in_force};
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::request::{GrantChange, OFFBOARD_REASON};
@@ -45,10 +46,11 @@ const COUNT_ACTIVE: &str = sql!(
 
 const LIST_ACTIVE: &str = sql!(
     "/* accesses.list_active */ SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, c.content FROM ( \
-        SELECT subject_id, target_key, granted_by_operation_id FROM binding FORCE INDEX (idx_status_expires) \
+        SELECT subject_id, target_key, status, granted_by_operation_id FROM binding FORCE INDEX (idx_status_expires) \
         WHERE status = {AccessStatus::Active} ORDER BY expires_at, subject_id, target_key LIMIT ? OFFSET ?) AS b \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.granted_by_operation_id \
-    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id"
+    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id WHERE ",
+    in_force!("b", "o")
 );
 
 /// Accesses of these targets after the given one, by target and subject.
@@ -58,7 +60,9 @@ const LIST_ACTIVE_OF_TARGETS: &str = sql!(
     STRAIGHT_JOIN binding b FORCE INDEX (idx_target_status) ON b.target_key = j.target_key AND b.status = {AccessStatus::Active} \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.granted_by_operation_id \
     STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id \
-    WHERE b.target_key > ? OR (b.target_key = ? AND b.subject_id > ?) ORDER BY b.target_key, b.subject_id LIMIT ?"
+    WHERE ",
+    in_force!("b", "o"),
+    " AND (b.target_key > ? OR (b.target_key = ? AND b.subject_id > ?)) ORDER BY b.target_key, b.subject_id LIMIT ?"
 );
 
 /// Accesses of one person that have not ended, each with its last request.
@@ -85,8 +89,8 @@ const READ_NEWER_OFFBOARD: &str = sql!(
 const READ_STILL_ACTIVE: &str = sql!(
     "/* accesses.read_still_active */ SELECT 1 FROM binding FORCE INDEX (PRIMARY) \
     WHERE subject_id = ? AND target_key = ? AND status = {AccessStatus::Active} AND granted_by_operation_id = ? \
-      AND NOT EXISTS (SELECT 1 FROM operation o WHERE o.operation_id = binding.operation_id AND o.changes = 1 \
-      AND o.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}))"
+      AND NOT ",
+    has_open_grant!("binding")
 );
 
 const READ_ACCESSES: &str = sql!(

@@ -35,6 +35,7 @@ pub mod rejected;
 pub mod request_search;
 pub mod requesters;
 pub mod requests;
+pub mod reviews;
 pub mod rewritten;
 pub mod rules;
 pub mod rules_files;

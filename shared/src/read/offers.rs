@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
+use crate::access::in_force;
 use crate::error::StoreError;
 use crate::ids::{PartitionKey, TargetKey};
 use crate::read::view::{Listed, Page, SCAN_MAX};
@@ -32,15 +33,21 @@ const FIND_UNSTORED: &str = sql!(
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = COALESCE(spelling.spelled, j.name) WHERE target.target_key IS NULL"
 );
 
-/// A FAILED relationship is an access only if its grant was merged, and its revoke failed.
+/// The index counts the ACTIVE rows. Only one that has expired can lack a merged grant, so only these and the other states read their grants.
 const COUNT_ACCESSES: &str = sql!(
     "/* offers.count_accesses */ SELECT j.name, \
         (SELECT COUNT(*) FROM binding FORCE INDEX (idx_target_status) \
-            WHERE binding.target_key = j.name AND binding.status IN ({AccessStatus::Active}, {AccessStatus::Revoking})), \
-        (SELECT COUNT(*) FROM binding failed FORCE INDEX (idx_target_status) \
-            STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = failed.granted_by_operation_id \
-            WHERE failed.target_key = j.name AND failed.status = {AccessStatus::Failed} AND granted.status = {OperationStatus::Merged}) \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$')) AS j"
+            WHERE binding.target_key = j.name AND binding.status = {AccessStatus::Active}) \
+        + (SELECT COUNT(*) FROM binding ending FORCE INDEX (idx_target_status) \
+            STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = ending.granted_by_operation_id \
+            WHERE ending.target_key = j.name AND ending.status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) AND ",
+    in_force!("ending", "granted"),
+    ") - (SELECT COUNT(*) FROM binding expired FORCE INDEX (idx_status_expires) \
+            STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = expired.granted_by_operation_id \
+            WHERE expired.status = {AccessStatus::Active} AND expired.expires_at <= CURRENT_TIMESTAMP(6) AND expired.target_key = j.name \
+                AND NOT (",
+    in_force!("expired", "granted"),
+    ")) FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$')) AS j"
 );
 
 #[derive(Debug, Clone, FromRow)]
@@ -78,8 +85,8 @@ pub async fn stored(store: &Store, name: &TargetKey) -> Result<Option<Candidate>
 
 /// The number of accesses in force to each of these targets.
 pub async fn access_counts(store: &Store, targets: &[&TargetKey]) -> Result<BTreeMap<TargetKey, u64>, StoreError> {
-    let rows = store.rows::<(TargetKey, u64, u64)>(COUNT_ACCESSES, (json!(targets).to_string(),)).await?;
-    Ok(rows.into_iter().map(|(target, present, not_revoked)| (target, present + not_revoked)).collect())
+    let rows = store.rows::<(TargetKey, u64)>(COUNT_ACCESSES, (json!(targets).to_string(),)).await?;
+    Ok(rows.into_iter().collect())
 }
 
 /// The offers for the next [`SCAN_MAX`] open targets whose names contain `search`, by name. `named`: the targets that rules name.

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use crate::access::{has_open_grant, in_force, shown_status, state_of};
 use crate::decide::words::asked;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, branch_name};
@@ -92,10 +93,9 @@ const READ_OPERATION: &str = "/* ops_show.read_operation */ SELECT JSON_OBJECT('
      'settled_at', DATE_FORMAT(settled_at, '%Y-%m-%dT%H:%i:%s.%fZ')), subject_id, target_key FROM operation WHERE operation_id = ?";
 
 const READ_BINDING: &str = sql!(
-    "/* ops_show.read_binding */ SELECT JSON_OBJECT('status', IF(status = {AccessStatus::Active} AND EXISTS (SELECT 1 FROM operation o \
-             WHERE o.operation_id = binding.operation_id AND o.changes = 1 \
-                 AND o.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch})), 'CHANGING', \
-         ELT(status, 'APPLYING', 'ACTIVE', 'REVOKING', 'REJECTED', 'FAILED', 'CLOSED')), 'operation_id', operation_id, \
+    "/* ops_show.read_binding */ SELECT JSON_OBJECT('status', ",
+    state_of!("binding"),
+    ", 'operation_id', operation_id, \
      'granted_by_operation_id', granted_by_operation_id, 'expiry_rejections', expiry_rejections, 'version', version, \
      'expires_at', DATE_FORMAT(expires_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'updated_at', DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ')) \
      FROM binding WHERE subject_id = ? AND target_key = ?"
@@ -155,7 +155,10 @@ pub async fn operation(store: &Store, operation: &OperationId) -> Result<Option<
     // A change may have the subject and the target of an access, but has nothing to do with it.
     (shown["binding"], shown["history"]) = (Value::Null, json!([]));
     if shown["action"] != "change" {
-        shown["binding"] = store.first::<Value>(READ_BINDING, (&subject, &target)).await?.unwrap_or_default();
+        if let Some(mut binding) = store.first::<Value>(READ_BINDING, (&subject, &target)).await? {
+            binding["status"] = json!(shown_status(&binding["status"])?);
+            shown["binding"] = binding;
+        }
         shown["history"] = Value::Array(store.rows(READ_HISTORY, (&subject, &target, EFFECTS_MAX)).await?);
     }
     shown["changes"] = json!(plan::asked(store, operation).await?);

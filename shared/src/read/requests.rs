@@ -3,6 +3,7 @@
 use mysql_async::Value as Sql;
 use serde::Deserialize;
 
+use crate::access::{has_open_grant, in_force, shown_status, state_of};
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
 use crate::read::origin::Origin;
@@ -62,7 +63,7 @@ pub struct RequestView {
 
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct BindingView {
-    #[serde(deserialize_with = "by_code")]
+    #[serde(deserialize_with = "shown_status")]
     pub status: AccessStatus,
     /// The last request for it.
     pub operation_id: OperationId,
@@ -161,10 +162,9 @@ macro_rules! select_requests {
                     AND EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (PRIMARY) WHERE mark.operation_id = o.operation_id AND mark.may_return = 1)), \
             CASE WHEN m.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(m.mr_iid AS CHAR), 'url', m.mr_url) END, \
             CASE WHEN b.operation_id IS NOT NULL \
-                THEN JSON_OBJECT('status', IF(b.status = {AccessStatus::Active} AND EXISTS (SELECT 1 FROM operation l \
-                    WHERE l.operation_id = b.operation_id AND l.changes = 1 \
-                        AND l.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch})), {AccessStatus::Changing}, b.status), \
-                'operation_id', b.operation_id, \
+                THEN JSON_OBJECT('status', ",
+            state_of!("b"),
+            ", 'operation_id', b.operation_id, \
                 'expires_at', DATE_FORMAT(b.expires_at, '%Y-%m-%dT%H:%i:%s.%fZ')) END \
             FROM (SELECT * FROM operation ",
             $rows,

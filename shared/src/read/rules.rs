@@ -14,7 +14,8 @@ use crate::store::Store;
 macro_rules! rule_set_columns {
     () => {
         concat!(
-            "rule_set.partition_key, rule_set.commit_sha, rule_set.blob_id, rule_set.content, rule_set.problem, rule_set.version, \
+            "rule_set.partition_key, rule_set.commit_sha, rule_set.blob_id, rule_set.problem, rule_set.version, \
+         IF(rule_set.full_blob_id = rule_set.blob_id, rule_set.full_content, rule_set.content) AS content, \
          rule_set.targets, rule_set.targets_source, \
          DATE_FORMAT(rule_set.confirmed_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS confirmed_at, \
          TIMESTAMPDIFF(SECOND, rule_set.confirmed_at, CURRENT_TIMESTAMP(6)) AS unconfirmed_s"
@@ -23,7 +24,8 @@ macro_rules! rule_set_columns {
 }
 pub(crate) use rule_set_columns;
 
-const READ_RULE_SETS: &str = concat!("/* rules.read_all */ SELECT ", rule_set_columns!(), " FROM rule_set ORDER BY partition_key");
+pub(crate) const READ_RULE_SETS: &str =
+    concat!("/* rules.read_all */ SELECT ", rule_set_columns!(), " FROM rule_set ORDER BY partition_key");
 
 const READ_CLEARANCES: &str = sql!(
     "/* rules.read_clearances */ \

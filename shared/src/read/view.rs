@@ -79,7 +79,7 @@ pub(crate) fn truth<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, 
 }
 
 /// A state, or an optional one, by its number in the database.
-pub(super) fn by_code<'de, D: Deserializer<'de>, State: FromValue>(deserializer: D) -> Result<State, D::Error> {
+pub(crate) fn by_code<'de, D: Deserializer<'de>, State: FromValue>(deserializer: D) -> Result<State, D::Error> {
     State::from_value_opt(Option::<i64>::deserialize(deserializer)?.into()).map_err(D::Error::custom)
 }
 

@@ -69,6 +69,9 @@ pub struct Rule {
     pub approvals: Option<u8>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub decide_within: Option<Span>,
+    /// How often the accesses of its targets must be confirmed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub review_every: Option<Span>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub break_glass: bool,
     /// A change may hold its places, and the callers may release such holds.
@@ -132,6 +135,10 @@ impl Rules {
 
     pub fn is_owner(&self, identity: &Identity, target: &TargetKey) -> bool {
         self.owners(target).iter().any(|owner| identity.is(owner.as_str()))
+    }
+
+    pub fn has_reviews(&self) -> bool {
+        self.rules.iter().any(|rule| rule.review_every.is_some())
     }
 
     pub fn is_reader(&self, identity: &Identity) -> bool {

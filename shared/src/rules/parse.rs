@@ -93,6 +93,7 @@ fn rule(written: Value) -> (Option<Rule>, Vec<String>) {
         approvers: members.optional("approvers", |value| list(value, approver)).unwrap_or_default(),
         approvals: members.optional("approvals", approvals),
         decide_within: members.optional("decide_within", span),
+        review_every: members.optional("review_every", span),
         break_glass: members.optional("break_glass", flag).unwrap_or_default(),
         hold: members.optional("hold", flag).unwrap_or_default(),
     };

@@ -7,10 +7,11 @@
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
+use crate::access::{self, Asked};
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::outbox::{Effect, PublishedRequest};
 use crate::sql::sql;
-use crate::state::{AccessStatus, Action, OperationStatus};
+use crate::state::{Action, OperationStatus};
 use crate::transactions::seats;
 use crate::tx::{Guarded, Tx, TxResult, outcomes, refuse, rerun};
 
@@ -30,7 +31,7 @@ outcomes! {
 }
 
 const READ_FAILED_REQUEST: &str = sql!(
-    "/* close_failed.read_failed_request */ SELECT partition_key, subject_id, target_key, action, version, batch_id FROM operation \
+    "/* close_failed.read_failed_request */ SELECT partition_key, subject_id, target_key, action, changes, version, batch_id FROM operation \
     WHERE operation_id = ? AND status = {OperationStatus::Failed} AND withdraw_requested_at IS NOT NULL"
 );
 
@@ -71,6 +72,7 @@ struct FailedRequest {
     subject_id: String,
     target_key: String,
     action: Action,
+    changes: bool,
     version: u64,
     #[mysql(rename = "batch_id")]
     batch: Option<u64>,
@@ -79,11 +81,8 @@ struct FailedRequest {
 impl FailedRequest {
     /// `None`: the request has no access.
     fn access_transition(&self) -> Option<seats::Transition<'_>> {
-        match self.action {
-            Action::Grant => Some((self.target_key.as_str(), AccessStatus::Failed, AccessStatus::Closed)),
-            Action::Revoke => Some((self.target_key.as_str(), AccessStatus::Failed, AccessStatus::Active)),
-            Action::Change => None,
-        }
+        let (from, to) = access::transition(Asked::of(self.action, self.changes)?, OperationStatus::Failed, OperationStatus::Closed);
+        Some((self.target_key.as_str(), from, to))
     }
 }
 

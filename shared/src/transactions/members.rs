@@ -12,6 +12,7 @@ use mysql_async::Row;
 use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
+use crate::access::{self, Asked};
 use crate::decide::order::HELD;
 use crate::decide::render::Idle;
 use crate::decide::settlement::{MEMBER_WITHDRAWN, PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED, VALUE_REPLACED};
@@ -144,25 +145,21 @@ pub fn found(rows: Option<Vec<Row>>) -> Result<Vec<Member>, StoreError> {
 
 /// The states after one end: that of the operation, and those of the binding before and after it (`None`: unchanged).
 fn transition(member: &Member, outcome: MemberOutcome) -> (OperationStatus, Option<(AccessStatus, AccessStatus)>) {
-    use AccessStatus::{Active, Applying, Changing, Closed, Failed, Rejected, Revoking};
-    let (to, grant, revoke) = match outcome {
+    let to = match outcome {
         MemberOutcome::Requeued => return (OperationStatus::Waiting, None),
-        MemberOutcome::Merged => (OperationStatus::Merged, Active, Closed),
-        MemberOutcome::Rejected | MemberOutcome::Expelled => (OperationStatus::Rejected, Rejected, Active),
-        MemberOutcome::Withdrawn => (OperationStatus::Withdrawn, Closed, Active),
-        MemberOutcome::Failed => (OperationStatus::Failed, Failed, Failed),
-    };
-    match member.action {
+        MemberOutcome::Merged => OperationStatus::Merged,
+        MemberOutcome::Rejected | MemberOutcome::Expelled => OperationStatus::Rejected,
+        MemberOutcome::Withdrawn => OperationStatus::Withdrawn,
         // The access is in force with or without the change, so no operator has to look at a change that failed.
         // A grant that a revoke has overtaken must not be tried again.
-        Action::Grant if member.changes || member.is_overtaken => {
-            let to = if to == OperationStatus::Failed { OperationStatus::Rejected } else { to };
-            (to, (!member.is_overtaken).then_some((Changing, Active)))
-        }
-        Action::Grant => (to, Some((Applying, grant))),
-        Action::Revoke => (to, Some((Revoking, revoke))),
-        Action::Change => (to, None),
+        MemberOutcome::Failed if member.changes || member.is_overtaken => OperationStatus::Rejected,
+        MemberOutcome::Failed => OperationStatus::Failed,
+    };
+    if member.is_overtaken {
+        // The access belongs to the revoke.
+        return (to, None);
     }
+    (to, Asked::of(member.action, member.changes).map(|asked| access::transition(asked, OperationStatus::InBatch, to)))
 }
 
 /// An expiry revoke that is rejected for the third time becomes FAILED, so the sweep tries it again only after growing delays.

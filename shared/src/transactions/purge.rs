@@ -2,10 +2,11 @@
 //!
 //! Rows are found by plain reads and deleted through their primary keys. A removable row stays removable, so the delete needs no
 //! further check. Two purges at the same time remove each row once.
-//! Locks, in house order: waiting rows, contents, paths, outbox, idempotency records, proposals, decisions, their marks.
+//! Locks, in house order: waiting rows, contents, paths, roles, outbox, idempotency records, proposals, decisions, their marks.
 //! Histories, audit, members, operations and batches are never removed.
 
 pub(super) mod proposals;
+pub(super) mod roles;
 
 use serde_json::json;
 
@@ -231,9 +232,13 @@ async fn contents_after(tx: &mut Tx<'_>, after: &str) -> Result<Purged, StoreErr
     let next = if is_full { operations.last().cloned() } else { end_of_window(tx, after).await? };
     let next = next.map(OperationId::parse).transpose()?;
     kept_rows.sort_unstable();
+    let roles = roles::keep_roles(tx, &operations).await?;
     let waiting_rows = tx.write_list(DELETE_KEPT_ROWS, &kept_rows).await?;
     let contents = tx.write_list(DELETE_CONTENTS, &operations).await?;
     let paths = tx.write_list(DELETE_PATHS, &operations).await?;
+    for (sql, params) in roles {
+        tx.write(sql, params).await?;
+    }
     Ok(Purged { waiting_rows, contents, paths, next, ..Purged::default() })
 }
 

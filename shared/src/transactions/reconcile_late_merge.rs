@@ -10,6 +10,7 @@
 use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
+use crate::access::Asked;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
 use crate::outbox::{CausingBatch, Effect, PublishedRequest};
@@ -116,8 +117,9 @@ struct GoneMember {
 impl GoneMember {
     /// The transition of its access: state before, state after, version. `None`: the access belongs to another request, or has this state already.
     fn access_move(&self) -> Option<(AccessStatus, AccessStatus, u64)> {
-        let to = if self.action == Action::Grant { AccessStatus::Active } else { AccessStatus::Closed };
-        let from = if self.changes { AccessStatus::Changing } else { self.access_status? };
+        let asked = Asked::of(self.action, self.changes)?;
+        let to = asked.status(OperationStatus::Merged);
+        let from = if self.changes { asked.status(OperationStatus::Waiting) } else { self.access_status? };
         (self.is_last_request && from != to).then_some((from, to, self.access_version?))
     }
 

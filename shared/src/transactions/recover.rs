@@ -13,6 +13,7 @@ mod rejected;
 use mysql_async::prelude::FromRow;
 
 use self::order::Obstacle;
+use crate::access::Asked;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::outbox::{Effect, PublishedRequest};
@@ -49,17 +50,6 @@ impl RecoverTo {
             Self::Closed | Self::Outdated { .. } => OperationStatus::Closed,
             Self::Merged { .. } => OperationStatus::Merged,
         }
-    }
-
-    /// State of the access afterwards. `None`: the request has no access.
-    fn access_status(&self, action: Action) -> Option<AccessStatus> {
-        Some(match (self, action) {
-            (_, Action::Change) => return None,
-            (Self::Waiting | Self::Retried, Action::Grant) => AccessStatus::Applying,
-            (Self::Waiting | Self::Retried, Action::Revoke) => AccessStatus::Revoking,
-            (Self::Closed | Self::Outdated { .. }, Action::Grant) | (Self::Merged { .. }, Action::Revoke) => AccessStatus::Closed,
-            (Self::Closed | Self::Outdated { .. }, Action::Revoke) | (Self::Merged { .. }, Action::Grant) => AccessStatus::Active,
-        })
     }
 }
 
@@ -190,7 +180,8 @@ impl Guarded for Recover {
 
 impl Recover {
     async fn move_all(&self, tx: &mut Tx<'_>, failed: &Known) -> TxResult<RecoverOutcome> {
-        let (status, access) = (self.to.status(), self.to.access_status(failed.action));
+        let status = self.to.status();
+        let access = Asked::of(failed.action, failed.changes).map(|asked| asked.status(status));
         if !self.leave_row(tx).await? || !self.move_operation(tx, failed.version).await? {
             return rerun(RecoverOutcome::Preempted); // The sweep closed it, or another operator recovered it first.
         }

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use crate::answers::ops::rules::RulesState;
+use crate::compat::rules_of_last_release;
 use crate::error::StoreError;
 use crate::ids::{PartitionKey, Principal};
 use crate::rules::Rules;
@@ -53,11 +54,12 @@ const LOCK_RULES: &str = "/* store_rules.lock_rules */ SELECT commit_sha, blob_i
 const RAISE_READ_PARTITION: &str = "/* store_rules.raise_read_partition */ \
     UPDATE merge_partition SET updated_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE partition_key = ? AND version = ?";
 
-const INSERT_ABSENT_RULES: &str =
-    "/* store_rules.insert_absent_rules */ INSERT INTO rule_set (commit_sha, blob_id, content, partition_key) VALUES (?, ?, ?, ?)";
+const INSERT_ABSENT_RULES: &str = "/* store_rules.insert_absent_rules */ \
+    INSERT INTO rule_set (commit_sha, blob_id, content, full_blob_id, full_content, partition_key) VALUES (?, ?, ?, ?, ?, ?)";
 
 const REPLACE_READ_RULES: &str = "/* store_rules.replace_read_rules */ \
-    UPDATE rule_set SET commit_sha = ?, blob_id = ?, content = ?, confirmed_at = CURRENT_TIMESTAMP(6), problem = NULL, version = version + 1 \
+    UPDATE rule_set SET commit_sha = ?, blob_id = ?, content = ?, full_blob_id = ?, full_content = ?, \
+        confirmed_at = CURRENT_TIMESTAMP(6), problem = NULL, version = version + 1 \
     WHERE partition_key = ? AND version = ?";
 
 const DELETE_READ_RULES: &str = "/* store_rules.delete_read_rules */ DELETE FROM rule_set WHERE partition_key = ? AND version = ?";
@@ -120,10 +122,14 @@ impl StoreRules {
         let Some(new) = &self.snapshot else {
             return tx.write_exactly(1, DELETE_READ_RULES, (partition, read_version)).await;
         };
-        let content = serde_json::to_string(&new.rules)?;
+        let Snapshot { commit_sha, blob_id, rules } = new;
+        let content = serde_json::to_string(&rules_of_last_release(rules))?;
+        let full = serde_json::to_string(rules)?;
         match read_version {
-            Some(version) => tx.write_exactly(1, REPLACE_READ_RULES, (&new.commit_sha, &new.blob_id, content, partition, version)).await,
-            None => tx.write_exactly(1, INSERT_ABSENT_RULES, (&new.commit_sha, &new.blob_id, content, partition)).await,
+            Some(version) => {
+                tx.write_exactly(1, REPLACE_READ_RULES, (commit_sha, blob_id, content, blob_id, full, partition, version)).await
+            }
+            None => tx.write_exactly(1, INSERT_ABSENT_RULES, (commit_sha, blob_id, content, blob_id, full, partition)).await,
         }
     }
 

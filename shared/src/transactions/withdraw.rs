@@ -8,11 +8,12 @@
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
+use crate::access::{self, Asked};
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
 use crate::outbox::{Effect, PublishedRequest};
 use crate::sql::sql;
-use crate::state::{AccessStatus, Action, OperationStatus};
+use crate::state::{Action, OperationStatus};
 use crate::transactions::seats;
 use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 
@@ -150,9 +151,9 @@ impl Withdraw {
     }
 
     async fn end_waiting(&self, tx: &mut Tx<'_>, operation: &Operation) -> TxResult<WithdrawOutcome> {
-        let (to, code, grant_to, action) = match self.ending {
-            WaitingEnd::Withdrawn => (OperationStatus::Withdrawn, None, AccessStatus::Closed, "withdraw"),
-            WaitingEnd::Expired => (OperationStatus::Rejected, Some("expired"), AccessStatus::Rejected, "expire"),
+        let (to, code, action) = match self.ending {
+            WaitingEnd::Withdrawn => (OperationStatus::Withdrawn, None, "withdraw"),
+            WaitingEnd::Expired => (OperationStatus::Rejected, Some("expired"), "expire"),
         };
         let Some((row,)) = tx.first::<(u64,)>(READ_WAITING_ROW, (&self.operation,)).await? else {
             return rerun(WithdrawOutcome::Preempted);
@@ -168,13 +169,10 @@ impl Withdraw {
         if tx.write(END_WAITING_OPERATION, (to, code, &self.operation, operation.version)).await? == 0 {
             return rerun(WithdrawOutcome::Preempted);
         }
-        let access = match operation.action {
-            Action::Grant if operation.changes => Some((AccessStatus::Changing, AccessStatus::Active)),
-            Action::Grant => Some((AccessStatus::Applying, grant_to)),
-            Action::Revoke if overtaken.is_some() => Some((AccessStatus::Revoking, AccessStatus::Changing)),
-            Action::Revoke => Some((AccessStatus::Revoking, AccessStatus::Active)),
-            Action::Change => None,
-        };
+        let access = Asked::of(operation.action, operation.changes).map(|asked| match overtaken {
+            Some(_) => (asked.status(OperationStatus::Waiting), Asked::Change.status(OperationStatus::InBatch)),
+            None => access::transition(asked, OperationStatus::Waiting, to),
+        });
         if let Some((before, after)) = access {
             let moved = (after.stored(), operation.changes, overtaken, subject, target, &self.operation, before.stored());
             tx.write_exactly(1, MOVE_APPLIED_BINDING, moved).await?;

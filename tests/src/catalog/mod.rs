@@ -12,9 +12,9 @@ pub use run::Running;
 /// A partition without any request, with one target.
 const IDLE: &str = "idle";
 
-/// Each person may ask for `db`, and needs the approval of one of these two owners.
+/// Each person may ask for `db`, and needs the approval of one of these two owners. They review each access once a week.
 fn rules(owner: &str) -> String {
-    format!("rules: [{{name: db, actions: [grant], targets: [db], callers: [everyone], approvers: [{owner}, otto]}}]")
+    format!("rules: [{{name: db, actions: [grant], targets: [db], callers: [everyone], approvers: [{owner}, otto], review_every: 7d}}]")
 }
 
 #[macro_export]
@@ -73,6 +73,10 @@ macro_rules! commands {
             NoteRules: "note_rules",
             NoteTargets: "note_targets",
             AnnounceEnds: "announce_ends",
+            AnnounceOverdue: "announce_overdue",
+            ReviewKeeping: "review",
+            /// Admits the revoke.
+            ReviewRemoving: "review",
             LockOut: "set_lockout",
             /// Replaces the account of a person.
             Bind: "bind",

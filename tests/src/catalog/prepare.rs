@@ -50,6 +50,9 @@ impl Command {
             | Self::AdmitOvertaking
             | Self::SucceedChange
             | Self::AnnounceEnds
+            | Self::AnnounceOverdue
+            | Self::ReviewKeeping
+            | Self::ReviewRemoving
             | Self::Purge
             | Self::PurgeDated
             | Self::PurgeContents
@@ -136,6 +139,10 @@ impl Command {
                 cast.hash = world.hash_of(&cast.proposal()).await;
             }
             Self::AnnounceEnds => world.sql("UPDATE binding SET expires_at = created_at + INTERVAL 2 DAY WHERE status = 2", ()).await,
+            Self::AnnounceOverdue | Self::ReviewKeeping | Self::ReviewRemoving => {
+                world.sql("UPDATE operation SET settled_at = settled_at - INTERVAL ? DAY", (LONG_AGO_DAYS,)).await;
+                world.set_rules(&rules("olga")).await;
+            }
             Self::Bind => {
                 world.sql("INSERT INTO sign_in_account (person, issuer, principal) VALUES (?, 'i', 'old')", (cast.subject("dave"),)).await;
             }

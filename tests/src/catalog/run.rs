@@ -12,8 +12,14 @@ use shared::settings::PartitionWish;
 use shared::state::{FailCause, ForgeState, OwnerVerdict};
 use shared::transactions::accept_head::AcceptHead;
 use shared::transactions::admit::{Member, ReplaceWaiting, SendAgain};
+use shared::moment::Span;
+use shared::read::reviews::Reviewed;
+use shared::read::reviews::persons::Reviewer;
+use shared::state::ReviewVerdict;
+use shared::transactions::review::{Review, Seen};
 use shared::transactions::adopt::{Adopt, Present};
 use shared::transactions::announce_ends::AnnounceEnds;
+use shared::transactions::announce_overdue::AnnounceOverdue;
 use shared::transactions::begin_fail::BeginFail;
 use shared::transactions::bind::Bind;
 use shared::transactions::close_failed::CloseFailed;
@@ -179,6 +185,9 @@ impl Command {
                 spawned(store, NoteTargets { partition: partition_key("default"), read_version: 1, source, targets })
             }
             Self::AnnounceEnds => spawned(store, AnnounceEnds),
+            Self::AnnounceOverdue => spawned(store, overdue()),
+            Self::ReviewKeeping => spawned(store, review(cast, &own, ReviewVerdict::Keep)),
+            Self::ReviewRemoving => spawned(store, review(cast, &own, ReviewVerdict::Remove)),
             Self::Purge => spawned(store, Purge),
             Self::PurgeDated => spawned(store, PurgeDated { dry_run: false }),
             Self::PurgeContents => spawned(store, PurgeContents { after: None, dry_run: false }),
@@ -195,6 +204,25 @@ impl Command {
 
 fn admission(own: &str, request: Request) -> Admit {
     Admit { operation: operation_of(own), key: key(own), ..admit(request) }
+}
+
+/// Olga's decision about the access of alice, which one request has admitted and one batch has merged.
+fn review(cast: &Cast, own: &str, verdict: ReviewVerdict) -> Review {
+    let Request { subject: alice, target, .. } = grant(&cast.subject("alice"), "db");
+    Review {
+        accesses: vec![Seen { subject: alice, target, version: 2, id: operation_of(own) }],
+        verdict,
+        reviewer: Reviewer { person: subject("olga"), is_operator: false },
+        actor: crate::rules::person("olga").principal,
+        comment: None,
+        terms: shared::transactions::admit::Terms::default(),
+    }
+}
+
+fn overdue() -> AnnounceOverdue {
+    let target = crate::commands::target("db");
+    let db = Reviewed { target, partition: partition_key("default"), every: Span(1), within: Span(1), owners: Vec::new() };
+    AnnounceOverdue { targets: vec![db] }
 }
 
 fn adoption(own: &str, subject: &str, on: &str) -> Adopt {

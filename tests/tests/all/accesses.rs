@@ -129,6 +129,45 @@ async fn a_failed_grant_is_not_listed_as_an_access() {
 }
 
 #[tokio::test]
+async fn a_grant_that_is_revoked_before_its_merge_never_was_an_access() {
+    let scene = Scene::new().await;
+    scene.api.grant(ALICE, "ann").await;
+    scene.land("first").await;
+    scene.revoke(ALICE, "ann").await;
+    scene.land("revoke").await;
+    let again = scene.world.admitted(grant("ann", "db")).await;
+    let revoke = scene.world.admitted(revoke("ann", "db")).await;
+    let revoking = scene.now().await;
+    let _ = scene.world.run(&withdraw(&revoke)).await;
+    for query in ["target=db".to_owned(), format!("at={revoking}"), format!("at={}", scene.now().await)] {
+        assert_eq!(scene.subjects(OLGA, &query).await, [""; 0], "{query}");
+    }
+    // The row is ACTIVE until the sweep revokes it again, but no reader takes it for an access.
+    assert_eq!(scene.api.get(OLGA, &format!("/requests/{again}")).await.body["binding"]["status"], "REVOKING");
+    let store = scene.world.store();
+    assert!(shared::read::accesses::some(&store, 10).await.expect("a sample").accesses.is_empty());
+    assert_eq!(shared::read::offers::access_counts(&store, &[&target("db")]).await.expect("counts")[&target("db")], 0);
+}
+
+#[tokio::test]
+async fn an_access_that_ends_without_a_revoke_is_listed_until_then() {
+    let scene = Scene::new().await;
+    scene.api.grant(ALICE, "ann").await;
+    scene.land("first").await;
+    let before = scene.now().await;
+    let end = "INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) \
+        SELECT subject_id, target_key, operation_id, 2, 6, 'olga' FROM binding";
+    scene.world.sql(end, ()).await;
+    scene.world.sql("UPDATE binding SET status = 6", ()).await;
+    let after = scene.now().await;
+    scene.world.admitted(grant("ann", "db")).await;
+    scene.world.admitted(revoke("ann", "db")).await;
+    for (moment, count) in [(before, 1), (after, 0), (scene.now().await, 0)] {
+        assert_eq!(scene.subjects(OLGA, &format!("at={moment}")).await.len(), count, "{moment}");
+    }
+}
+
+#[tokio::test]
 async fn the_history_shows_who_had_access_at_a_given_time() {
     let scene = Scene::new().await;
     let mut moments = vec![scene.now().await];

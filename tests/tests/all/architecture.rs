@@ -17,9 +17,10 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 30] = [
+const STATELESS: [&str; 31] = [
     "accept_head",
     "announce_ends",
+    "announce_overdue",
     "begin_fail",
     "bind",
     "end_forgetting",
@@ -50,7 +51,7 @@ const STATELESS: [&str; 30] = [
     "store_rules",
 ];
 /// These run the statements of `admit`. Their other statements change no state of a request.
-const ADMITTING: [&str; 3] = ["decide", "replace_waiting", "send_again"];
+const ADMITTING: [&str; 4] = ["decide", "replace_waiting", "review", "send_again"];
 
 /// The common part of a row in the table and an observed transition.
 type Edge = (String, String, String, String);

@@ -16,18 +16,20 @@ use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseTo
 use shared::transactions::purge::PurgeDated;
 
 /// The order of locks; all histories share one place.
-const HOUSE_ORDER: [&[&str]; 21] = [
+const HOUSE_ORDER: [&[&str]; 23] = [
     &["merge_partition"],
     &["rule_set"],
     &["owner"],
     &["proposal"],
     &["decision"],
+    &["review"],
     &["merge_batch"],
     &["change_pair"],
     &["place_mark"],
     &["merge_batch_request"],
     &["operation_content"],
     &["request_path"],
+    &["grant_role"],
     &["operation"],
     &["spelling"],
     &["lockout", "sign_in_account"],

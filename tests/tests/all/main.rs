@@ -74,6 +74,7 @@ mod red_target;
 mod relay_reads;
 mod releases;
 mod restores;
+mod reviews;
 mod revokes;
 mod rewrites;
 mod rounds;

@@ -3,6 +3,7 @@
 mod cases;
 mod chains;
 mod histories;
+mod moments;
 mod offboarding;
 mod reading;
 mod returning;

@@ -4,7 +4,7 @@ use super::reading::{Reading, is_web};
 use super::{ConfigError, Lookup, Secret};
 
 /// Events that are sent by default: how requests and proposals end, and what needs an operator or an owner.
-pub const USUAL_EVENTS: [&str; 12] = [
+pub const USUAL_EVENTS: [&str; 13] = [
     "request.merged",
     "request.rejected",
     "request.failed",
@@ -17,6 +17,7 @@ pub const USUAL_EVENTS: [&str; 12] = [
     "proposal.expired",
     "proposal.refused",
     "access.ending",
+    "review.overdue",
 ];
 /// All other events that Muster publishes.
 pub const OTHER_EVENTS: [&str; 6] =

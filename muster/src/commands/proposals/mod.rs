@@ -52,6 +52,9 @@ pub async fn inbox(client: &Client, inbox: &Inbox, screen: &Screen) -> Result<()
             _ => {}
         }
     });
+    if !inbox.mine && !screen.is_json() && super::review::is_any_due(client).await {
+        crate::screen::tell("Accesses wait for your review. List them: muster review");
+    }
     Ok(())
 }
 

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The actions that audit records have.
-pub const ACTIONS: [&str; 40] = [
+pub const ACTIONS: [&str; 41] = [
     "abort",
     "accept",
     "admit",
@@ -20,6 +20,7 @@ pub const ACTIONS: [&str; 40] = [
     "expire",
     "forget",
     "hold",
+    "keep",
     "late_merge",
     "lock_out",
     "offboard",

@@ -1,5 +1,6 @@
 //! The SQL of the lists: one statement for each index by which a list can be read, for now and for an earlier moment.
 
+use crate::access::in_force;
 use crate::sql::sql;
 
 /// For each chosen access, the joins read one row by a unique key. A content of more than 16 KiB is not read, because it contains more than
@@ -16,7 +17,7 @@ macro_rules! shown {
                 'changes_access', a.changes, 'requester', a.requester, 'reason', a.reason, 'clearance', a.clearance, \
                 'proposal_id', proposal.proposal_id), \
             CASE WHEN m.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(m.mr_iid AS CHAR), 'url', m.mr_url) END, \
-            CASE WHEN LENGTH(c.content) <= 16384 THEN c.content END \
+            CASE WHEN LENGTH(c.content) <= 16384 THEN c.content END, grant_role.role \
             FROM (SELECT b.subject_id, b.target_key, g.operation_id, g.partition_key, g.requested_by, g.approval_ref, g.settled_at, \
                 g.batch_id, g.changes, g.requester, g.reason, g.clearance, "
         )
@@ -29,14 +30,14 @@ macro_rules! a_page {
             " AND (? IS NULL OR g.partition_key = ?) AND (? IS NULL OR JSON_CONTAINS(?, JSON_QUOTE(b.subject_id)) OR g.requested_by = ? \
                 OR FIND_IN_SET(g.partition_key, ?)) ORDER BY b.subject_id, b.target_key LIMIT ?) a ",
             "LEFT JOIN merge_batch m ON m.id = a.batch_id LEFT JOIN operation_content c ON c.operation_id = a.operation_id \
+                LEFT JOIN grant_role FORCE INDEX (PRIMARY) ON grant_role.operation_id = a.operation_id \
                 LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = a.operation_id \
                 ORDER BY a.subject_id, a.target_key"
         )
     };
 }
 
-/// A relationship without a merged grant is no access. So a FAILED relationship is an access only if its revoke failed.
-macro_rules! in_force {
+macro_rules! listed_now {
     ($name:literal, $bindings:literal, $where:literal) => {
         sql!(
             shown!($name),
@@ -44,16 +45,17 @@ macro_rules! in_force {
             $bindings,
             " STRAIGHT_JOIN operation g FORCE INDEX (PRIMARY) ON g.operation_id = b.granted_by_operation_id WHERE ",
             $where,
-            " AND g.status = {OperationStatus::Merged} AND b.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
-                AND (? IS NULL OR b.status = ?) AND (? IS NULL OR b.expires_at < ?)",
+            " AND ",
+            in_force!("b", "g"),
+            " AND (? IS NULL OR b.status = ?) AND (? IS NULL OR b.expires_at < ?)",
             a_page!()
         )
     };
 }
 
 /// The last history row at that moment gives the state. An access that was being changed counts as ACTIVE. The last grant that was merged
-/// by then gives all other data.
-macro_rules! in_force_at {
+/// by then gives all other data. It counts only if the access has neither ended nor begun anew since its merge.
+macro_rules! listed_at {
     ($name:literal, $bindings:literal, $where:literal) => {
         sql!(
             shown!($name),
@@ -67,7 +69,9 @@ macro_rules! in_force_at {
                 AND o.status = {OperationStatus::Merged} AND o.settled_at <= ? ORDER BY o.operation_id DESC LIMIT 1) WHERE ",
             $where,
             " AND b.created_at <= ? AND h.to_status NOT IN ({AccessStatus::Applying}, {AccessStatus::Rejected}, {AccessStatus::Closed}) \
-                AND NOT (h.to_status = {AccessStatus::Failed} AND h.from_status = {AccessStatus::Applying}) \
+                AND NOT EXISTS (SELECT 1 FROM binding_history ended FORCE INDEX (idx_relationship) \
+                    WHERE ended.subject_id = b.subject_id AND ended.target_key = b.target_key AND ended.id < h.id \
+                    AND ended.at > g.settled_at AND ended.to_status IN ({AccessStatus::Applying}, {AccessStatus::Closed})) \
               AND (? IS NULL OR IF(h.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, h.to_status) = ?) \
               AND (? IS NULL OR g.expires_at < ?)",
             a_page!()
@@ -75,16 +79,16 @@ macro_rules! in_force_at {
     };
 }
 
-pub const OF_SUBJECT: &str = in_force!(
+pub const OF_SUBJECT: &str = listed_now!(
     "access_list.of_subject",
     "binding b FORCE INDEX (PRIMARY)",
     "b.subject_id = ? AND b.target_key > ? AND (? IS NULL OR b.target_key = ?)"
 );
 pub const OF_TARGET: &str =
-    in_force!("access_list.of_target", "binding b FORCE INDEX (idx_target_subject)", "b.target_key = ? AND b.subject_id > ?");
+    listed_now!("access_list.of_target", "binding b FORCE INDEX (idx_target_subject)", "b.target_key = ? AND b.subject_id > ?");
 pub const OF_ALL: &str =
-    in_force!("access_list.of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
-pub const OF_KEYS: &str = in_force!(
+    listed_now!("access_list.of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
+pub const OF_KEYS: &str = listed_now!(
     "access_list.of_keys",
     "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
         target_key {NAME} PATH '$.t')) AS j \
@@ -92,16 +96,16 @@ pub const OF_KEYS: &str = in_force!(
     "TRUE"
 );
 
-pub const AT_OF_SUBJECT: &str = in_force_at!(
+pub const AT_OF_SUBJECT: &str = listed_at!(
     "access_list.at_of_subject",
     "binding b FORCE INDEX (PRIMARY)",
     "b.subject_id = ? AND b.target_key > ? AND (? IS NULL OR b.target_key = ?)"
 );
 pub const AT_OF_TARGET: &str =
-    in_force_at!("access_list.at_of_target", "binding b FORCE INDEX (idx_target_subject)", "b.target_key = ? AND b.subject_id > ?");
+    listed_at!("access_list.at_of_target", "binding b FORCE INDEX (idx_target_subject)", "b.target_key = ? AND b.subject_id > ?");
 pub const AT_OF_ALL: &str =
-    in_force_at!("access_list.at_of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
-pub const AT_OF_KEYS: &str = in_force_at!(
+    listed_at!("access_list.at_of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
+pub const AT_OF_KEYS: &str = listed_at!(
     "access_list.at_of_keys",
     "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
         target_key {NAME} PATH '$.t')) AS j \

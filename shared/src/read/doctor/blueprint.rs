@@ -31,10 +31,12 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V31__marks_of_stored_changes.sql"),
     include_str!("../../../../migrations/V32__labels_reviewers_and_generated_paths.sql"),
     include_str!("../../../../migrations/V33__the_checked_head_of_a_branch.sql"),
+    include_str!("../../../../migrations/V37__the_roles_of_ended_grants.sql"),
+    include_str!("../../../../migrations/V38__reviews_of_accesses.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 33;
+pub const VERSION: i64 = 38;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {
@@ -140,7 +142,7 @@ mod tests {
         assert_eq!((token.table, token.kind.as_str(), token.collation), ("merge_batch", "BINARY(16)", None));
         let target = all.columns.iter().find(|column| column.table == "target" && column.name == "target_key").unwrap();
         assert_eq!((target.kind.as_str(), target.collation), ("VARCHAR(128)", Some("utf8mb4_bin")));
-        assert_eq!(all.tables.len(), 30);
+        assert_eq!(all.tables.len(), 32);
         let of_each = |table: &&str| all.keys.iter().any(|key| key.table == *table && key.name == "PRIMARY");
         assert!(all.tables.iter().all(of_each));
     }

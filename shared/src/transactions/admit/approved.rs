@@ -57,7 +57,7 @@ impl Approved<'_> {
     }
 }
 
-fn because(refusal: AdmitOutcome) -> String {
+pub(super) fn because(refusal: AdmitOutcome) -> String {
     match refusal {
         AdmitOutcome::SeatsExhausted { capacity, used } => format!("the target has {capacity} seats, and {used} are used"),
         AdmitOutcome::PathRefused { problems } => problems.join("; "),

@@ -7,6 +7,7 @@ use super::clearing::{Clearing, clear};
 use super::marks::Position;
 use super::stored_state::{Access, StoredState, moment};
 use super::{Admission, AdmitOutcome, Member, Terms, proposing};
+use crate::access::Asked;
 use crate::decide::order::Mark;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
@@ -70,12 +71,7 @@ impl Admitted<'_> {
 
     /// Status of the access after this request. `None`: the request has no access.
     pub fn to(&self) -> Option<AccessStatus> {
-        match self.member.request.action {
-            Action::Grant if self.changes() => Some(AccessStatus::Changing),
-            Action::Grant => Some(AccessStatus::Applying),
-            Action::Revoke => Some(AccessStatus::Revoking),
-            Action::Change => None,
-        }
+        Asked::of(self.member.request.action, self.changes()).map(|asked| asked.status(OperationStatus::Waiting))
     }
 }
 

@@ -26,6 +26,7 @@ mod proposing;
 mod read;
 mod replace;
 mod replace_waiting;
+mod reviewed;
 pub(crate) mod spelled;
 mod stored_state;
 mod supersede;
@@ -48,6 +49,7 @@ pub use admissions::{Admissions, MemberAnswer, admit_all, admit_one};
 pub use again::{SendAgain, SendAgainOutcome};
 pub(crate) use approved::Approved;
 pub use replace_waiting::{ReplaceWaiting, ReplaceWaitingOutcome};
+pub(crate) use reviewed::{Revokes, reviewed_revokes};
 pub(crate) use write::EXPECT_READ_PARTITION;
 
 /// Members of one transaction, at most.

@@ -13,6 +13,7 @@ use crate::error::StoreError;
 use crate::ids::pair_key;
 use crate::packet::{Statement, in_chunks};
 use crate::sql::sql;
+use crate::transactions::purge::roles::keep_roles;
 use crate::transactions::purge::{DELETE_CONTENTS, DELETE_KEPT_ROWS, DELETE_PATHS};
 use crate::tx::{Tx, typed};
 
@@ -74,6 +75,7 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     writes.extend(in_chunks(DELETE_KEPT_ROWS, &kept, |rows| (rows,), None));
     writes.extend(in_chunks(DELETE_CONTENTS, &ids, |ids| (ids,), None));
     writes.extend(in_chunks(DELETE_PATHS, &ids, |ids| (ids,), None));
+    writes.extend(keep_roles(tx, &ids).await?);
     writes.extend(in_chunks(RENAME_REQUESTS, &ids, |ids| (ids, pseudonym), None));
     writes.push((RENAME_ACCESSES, (pseudonym, name, target, last).into()));
     writes.extend(history.iter().map(|(entry,)| (RENAME_ENTRY, (pseudonym, entry).into())));

@@ -11,6 +11,7 @@ use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::OperationId;
 use crate::sql::sql;
+use crate::transactions::purge::roles::keep_roles;
 use crate::transactions::purge::{DELETE_CONTENTS, DELETE_KEPT_ROWS, DELETE_PATHS};
 use crate::tx::Tx;
 
@@ -71,8 +72,10 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     waiting.sort_unstable();
     let counts = [("operation_content", ended.len() as u64), ("request_path", paths), ("merge_batch_request", waiting.len() as u64)];
     found.rows = counts.into();
+    let roles = keep_roles(tx, &ended).await?;
     let ended = json!(ended).to_string();
     found.writes.push((DELETE_KEPT_ROWS, (json!(waiting).to_string(),).into()));
     found.writes.extend([DELETE_CONTENTS, DELETE_PATHS].map(|sql| (sql, (&ended,).into())));
+    found.writes.extend(roles);
     Ok(found)
 }

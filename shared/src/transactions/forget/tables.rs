@@ -100,7 +100,7 @@ macro_rules! rows_of {
     };
 }
 
-pub(super) const TABLES: [Table; 9] = [
+pub(super) const TABLES: [Table; 11] = [
     Table {
         name: "operation",
         columns: &[Id, Id, Text, Text, Id, Text, Json],
@@ -173,6 +173,22 @@ pub(super) const TABLES: [Table; 9] = [
         window: numbers_of!("binding_history", "id", "2000"),
         find: rows_of!("binding_history", "subject_id, actor", "id", "id"),
         rewrite: "/* forget.rewrite_history */ UPDATE binding_history SET subject_id = ?, actor = ? WHERE id = ?",
+    },
+    Table {
+        name: "grant_role",
+        columns: &[Json],
+        first: "",
+        window: window_of!("grant_role", "operation_id"),
+        find: rows_of!("grant_role", "role", "operation_id", "operation_id"),
+        rewrite: "/* forget.rewrite_role */ UPDATE grant_role SET role = ? WHERE operation_id = ?",
+    },
+    Table {
+        name: "review",
+        columns: &[Id, Id, Text],
+        first: "",
+        window: window_of!("review", "review_id"),
+        find: rows_of!("review", "folded_subject, reviewer, comment", "review_id", "review_id"),
+        rewrite: "/* forget.rewrite_review */ UPDATE review SET folded_subject = ?, reviewer = ?, comment = LEFT(?, 1000) WHERE review_id = ?",
     },
     Table {
         name: "outbox",

@@ -4,11 +4,12 @@
 //! request has changed its access since. For a grant, the target is open and has a free seat, and the partition is open.
 
 use super::{Known, Recover, RecoverOutcome};
+use crate::access::{self, Asked};
 use crate::error::StoreError;
 use crate::ids::folded;
 use crate::request::Change;
 use crate::sql::sql;
-use crate::state::{AccessStatus, Action};
+use crate::state::{Action, OperationStatus};
 use crate::tx::{Inserted, Tx, TxResult, commit, refuse, rerun};
 
 /// Contents are purged 30 days after the rejection. A request can wait again until the day before, so that no running
@@ -78,12 +79,8 @@ pub(super) async fn reopen(transaction: &Recover, tx: &mut Tx<'_>, known: &Known
     if !tx.exists(HOLD_REMEMBERED_SUBJECT, (folded(&known.subject_id),)).await? {
         return refuse(RecoverOutcome::TooLate);
     }
-    let access = match known.action {
-        Action::Grant if known.changes => Some((AccessStatus::Active, AccessStatus::Changing)),
-        Action::Grant => Some((AccessStatus::Rejected, AccessStatus::Applying)),
-        Action::Revoke => Some((AccessStatus::Active, AccessStatus::Revoking)),
-        Action::Change => None,
-    };
+    let asked = Asked::of(known.action, known.changes);
+    let access = asked.map(|asked| access::transition(asked, OperationStatus::Rejected, OperationStatus::Waiting));
     if let Some((from, to)) = access {
         let moved = if known.changes {
             tx.write(CHANGE_UNCHANGED_BINDING, (operation, &known.subject_id, &known.target_key, operation)).await?

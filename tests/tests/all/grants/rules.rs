@@ -44,6 +44,19 @@ async fn each_function_has_its_rights_for_rules_and_proposals() {
 }
 
 #[tokio::test]
+async fn each_function_has_its_rights_for_reviews() {
+    let all = Divided::new().await;
+    for user in USERS {
+        let store = all.store(user).await;
+        let may = async |statement: &'static str| store.rows::<mysql_async::Row>(statement, ()).await.is_ok();
+        assert_eq!(may("INSERT INTO review SELECT * FROM review").await, user == "admit", "{user}");
+        assert_eq!(may("UPDATE review SET reviewer = reviewer").await, user == "ops", "{user}");
+        assert_eq!(may("INSERT INTO grant_role SELECT * FROM grant_role").await, matches!(user, "sweep" | "ops"), "{user}");
+        assert!(!may("UPDATE review SET verdict = 1").await && !may("DELETE FROM review").await, "{user}");
+    }
+}
+
+#[tokio::test]
 async fn no_function_can_change_a_proposals_content_and_admit_cannot_change_rules() {
     const ENDING: [&str; 5] = ["code", "ended_at", "message", "status", "version"];
     const DECIDING: [&str; 8] = ["code", "ended_at", "given", "message", "needed", "operation_id", "status", "version"];

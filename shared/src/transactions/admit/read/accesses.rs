@@ -9,6 +9,7 @@ use serde_json::json;
 use super::names::Names;
 use super::of_list;
 use super::statements::{READ_BINDINGS, READ_GRANTS};
+use crate::access::{Facts, State};
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::packet::Statement;
@@ -50,6 +51,8 @@ struct AccessRow {
     requested_until: Option<String>,
     row_id: Option<u64>,
     is_claimed: bool,
+    granted_by_operation_id: Option<OperationId>,
+    in_force: bool,
 }
 
 #[derive(FromRow)]
@@ -57,8 +60,6 @@ struct GrantRow {
     /// The version of the access.
     version: u64,
     content: Option<String>,
-    operation_id: Option<OperationId>,
-    status: Option<OperationStatus>,
     is_gone: bool,
     subject_id: String,
     target_key: String,
@@ -121,8 +122,9 @@ impl AccessRow {
             (AccessStatus::Failed, Some(version), Some(row), Some(partition)) => Some(FailedGrant { version, row, partition }),
             _ => None,
         };
+        let state = State::from(Facts { stored: self.status, in_force: self.in_force, has_open_grant: underway.is_some() });
         Ok(Access {
-            status: if self.status == AccessStatus::Active && underway.is_some() { AccessStatus::Changing } else { self.status },
+            status: state.recorded(),
             operation: self.operation_id.clone(),
             version: self.version,
             expires_at: self.expires_at.clone(),
@@ -130,7 +132,7 @@ impl AccessRow {
             failed_grant,
             granted: GrantChange::default(),
             is_gone: false,
-            unmerged_grant: None,
+            unmerged_grant: if state.must_go { self.granted_by_operation_id.clone() } else { None },
         })
     }
 
@@ -151,8 +153,6 @@ impl GrantRow {
         if let Some(content) = self.content.as_deref().filter(|_| needs_content) {
             access.granted = serde_json::from_str(content).map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?;
         }
-        let is_unmerged = stored == AccessStatus::Active && self.status != Some(OperationStatus::Merged);
-        access.unmerged_grant = self.operation_id.clone().filter(|_| is_unmerged);
         access.is_gone = self.is_gone;
         Ok(())
     }

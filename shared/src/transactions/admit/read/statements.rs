@@ -1,5 +1,6 @@
 //! The reads of an admission. Lists are sent as JSON, so that the statements are the same for any number of members.
 
+use crate::access::in_force;
 use crate::read::rules::rule_set_columns;
 use crate::sql::sql;
 
@@ -82,10 +83,12 @@ pub(super) const READ_BINDINGS: &str = sql!(
         request.action, request.status AS request_status, request.version AS request_version, request.partition_key, request.requested_by, \
         DATE_FORMAT(request.created_at, '%Y-%m-%d %H:%i:%s.%f') AS requested_at, \
         DATE_FORMAT(request.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS requested_until, \
-        waiting.id AS row_id, waiting.batch_id IS NOT NULL AS is_claimed \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target')) AS asked \
+        waiting.id AS row_id, waiting.batch_id IS NOT NULL AS is_claimed, binding.granted_by_operation_id, COALESCE(",
+    in_force!("binding", "granted"),
+    ", FALSE) AS in_force FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target')) AS asked \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key \
     LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = binding.operation_id \
+    LEFT JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
     LEFT JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = request.operation_id"
 );
 
@@ -93,11 +96,10 @@ pub(super) const READ_BINDINGS: &str = sql!(
 /// or FAILED, the content is that of the last request.
 pub(super) const READ_GRANTS: &str = sql!(
     "/* admit.read_grants */ \
-    SELECT binding.subject_id, binding.target_key, binding.version, granted.operation_id, granted.status, operation_content.content, \
+    SELECT binding.subject_id, binding.target_key, binding.version, operation_content.content, \
         vanished.dedup_key IS NOT NULL AS is_gone \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target')) AS asked \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key \
-    LEFT JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
     LEFT JOIN operation_content FORCE INDEX (PRIMARY) ON operation_content.operation_id \
         = IF(binding.status IN ({AccessStatus::Applying}, {AccessStatus::Failed}), binding.operation_id, binding.granted_by_operation_id) \
     LEFT JOIN audit_record vanished FORCE INDEX (PRIMARY) ON vanished.dedup_key \

@@ -1,0 +1,60 @@
+//! Reviews of accesses: which are due, who may decide them, and what was decided.
+//!
+//! No row stands for an open review. An access is due if it began, and was last kept, longer ago than its rule allows.
+
+pub mod decisions;
+pub(crate) mod due;
+pub mod persons;
+
+use crate::error::StoreError;
+use crate::ids::{PartitionKey, SubjectId, TargetKey};
+use crate::moment::Span;
+use crate::read::rules::RuleSet;
+use crate::read::spellings;
+use crate::store::Store;
+pub use due::{Due, DueRow, Position, due};
+
+const LIST_TARGETS: &str = "/* reviews.list_targets */ \
+    SELECT target_key, partition_key FROM target FORCE INDEX (PRIMARY) WHERE target_key >= ? ORDER BY target_key";
+
+const READ_TARGET: &str = "/* reviews.read_target */ SELECT target_key, partition_key FROM target WHERE target_key = ?";
+
+/// A target whose accesses must be confirmed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Reviewed {
+    pub target: TargetKey,
+    pub partition: PartitionKey,
+    pub every: Span,
+    /// A review is overdue this long after it became due.
+    pub within: Span,
+    pub owners: Vec<SubjectId>,
+}
+
+impl Reviewed {
+    /// `None`: no rule asks for reviews of this target. Of several rules, the one with the shortest time counts.
+    pub fn of(set: &RuleSet, target: &TargetKey) -> Option<Self> {
+        let rules = set.rules.rules.iter().filter(|rule| rule.has_target(target));
+        let (every, rule) = rules.filter_map(|rule| Some((rule.review_every?, rule))).min_by_key(|(every, _)| *every)?;
+        let owners = set.rules.owners(target).into_iter().cloned().collect();
+        Some(Self { target: target.clone(), partition: set.partition.clone(), every, within: rule.decide_within(), owners })
+    }
+}
+
+/// The reviewed targets in the order of their names: all from this position on, or only one.
+pub async fn reviewed_targets(
+    store: &Store,
+    sets: &[RuleSet],
+    only: Option<&TargetKey>,
+    from: Option<&Position>,
+) -> Result<Vec<Reviewed>, StoreError> {
+    if !sets.iter().any(|set| set.rules.has_reviews()) {
+        return Ok(Vec::new());
+    }
+    let targets: Vec<(TargetKey, PartitionKey)> = match only {
+        Some(target) => store.rows(READ_TARGET, (spellings::target(store, target).await?,)).await?,
+        None => store.rows(LIST_TARGETS, (from.map_or("", |from| from.target.as_str()),)).await?,
+    };
+    let reviewed =
+        |(target, partition): &(TargetKey, PartitionKey)| Reviewed::of(sets.iter().find(|set| set.partition == *partition)?, target);
+    Ok(targets.iter().filter_map(reviewed).collect())
+}

@@ -1,0 +1,117 @@
+//! Who may review an access. Lists and decisions both ask this file.
+
+use std::collections::BTreeSet;
+
+use mysql_async::Row;
+use serde_json::json;
+
+use super::Reviewed;
+use crate::error::StoreError;
+use crate::ids::SubjectId;
+use crate::packet::Statement;
+use crate::read::standing::{Party, locked_of, read_locked};
+use crate::sql::{require, sql};
+use crate::store::Store;
+use crate::tx::typed;
+
+/// The other names of the persons in a list: `other.person` is a name of `asked.person`. Two names belong to one person if one account
+/// has had both.
+macro_rules! from_other_names {
+    () => {
+        concat!(
+            " FROM JSON_TABLE(?, '$[*]' COLUMNS (person {FOLDED_NAME} PATH '$')) AS asked \
+            STRAIGHT_JOIN sign_in_account account FORCE INDEX (PRIMARY) ON account.person = asked.person \
+            STRAIGHT_JOIN sign_in_account other FORCE INDEX (uk_account_principal) \
+                ON other.principal = account.principal AND other.person <> asked.person"
+        )
+    };
+}
+
+const READ_OTHER_NAMES: &str = sql!("/* reviews.read_other_names */ SELECT asked.person, other.person", from_other_names!());
+
+const EXPECT_READ_NAMES: &str = sql!("/* reviews.expect_read_names */ SELECT ", require!("COUNT(*) = ?"), from_other_names!());
+
+/// A signed-in person.
+#[derive(Debug, Clone)]
+pub struct Reviewer {
+    pub person: SubjectId,
+    pub is_operator: bool,
+}
+
+/// Whether a person may decide about one access.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Authority {
+    Owner,
+    /// No owner can decide: there is none, or each is the subject or is locked out.
+    Operator,
+    OwnAccess,
+    None,
+}
+
+impl Authority {
+    pub fn may_decide(self) -> bool {
+        matches!(self, Self::Owner | Self::Operator)
+    }
+}
+
+/// What is stored about a reviewer and the owners of some targets.
+#[derive(Debug, Default)]
+pub struct Persons {
+    /// Folded names.
+    asked: BTreeSet<String>,
+    other_names: Vec<(String, String)>,
+    locked: BTreeSet<Party>,
+}
+
+impl Persons {
+    pub async fn read(store: &Store, reviewer: &Reviewer, targets: &[Reviewed]) -> Result<Self, StoreError> {
+        let persons = Self::of(reviewer, targets);
+        let mut answers = Vec::new();
+        for (sql, params) in persons.reads() {
+            answers.push(store.rows::<Row>(sql, params).await?);
+        }
+        persons.with(answers)
+    }
+
+    /// The persons before [`Self::reads`] have run.
+    pub(crate) fn of(reviewer: &Reviewer, targets: &[Reviewed]) -> Self {
+        let persons = targets.iter().flat_map(|one| &one.owners).chain([&reviewer.person]);
+        Self { asked: persons.map(SubjectId::folded).collect(), ..Self::default() }
+    }
+
+    pub(crate) fn reads(&self) -> Vec<Statement> {
+        let parties: Vec<Party> = self.asked.iter().map(|name| Party::named(name)).collect();
+        vec![(READ_OTHER_NAMES, (json!(self.asked).to_string(),).into()), read_locked(&parties)]
+    }
+
+    /// Takes the answers to [`Self::reads`].
+    pub(crate) fn with(self, mut answers: Vec<Vec<Row>>) -> Result<Self, StoreError> {
+        let locked = locked_of(answers.pop())?;
+        let other_names = typed(READ_OTHER_NAMES, answers.pop().unwrap_or_default())?;
+        Ok(Self { other_names, locked, ..self })
+    }
+
+    /// Fails if one of the persons has got another name since the read.
+    pub(crate) fn guard(&self) -> Statement {
+        (EXPECT_READ_NAMES, (self.other_names.len(), json!(self.asked).to_string()).into())
+    }
+
+    /// Whether `name` is a name of this reviewer or owner.
+    fn is_same(&self, person: &SubjectId, name: &SubjectId) -> bool {
+        let pair = (person.folded(), name.folded());
+        pair.0 == pair.1 || self.other_names.contains(&pair)
+    }
+
+    pub fn authority(&self, reviewer: &Reviewer, of: &Reviewed, subject: &SubjectId) -> Authority {
+        let can_decide = |owner: &SubjectId| !self.is_same(owner, subject) && !self.locked.contains(&Party::named(owner.as_str()));
+        if self.is_same(&reviewer.person, subject) {
+            Authority::OwnAccess
+        } else if of.owners.iter().any(|owner| owner.folded() == reviewer.person.folded()) {
+            Authority::Owner
+        } else if reviewer.is_operator && !of.owners.iter().any(can_decide) {
+            Authority::Operator
+        } else {
+            Authority::None
+        }
+    }
+}
