@@ -16,6 +16,7 @@ pub mod ops;
 pub mod problems;
 pub mod proposals;
 pub mod requests;
+pub mod reviews;
 pub mod values;
 mod why;
 

@@ -8,7 +8,7 @@ use crate::moment::Moment;
 use crate::outbox::LeaseToken;
 use crate::state::{
     AccessStatus, Action, ApplyStatus, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus,
-    Trigger,
+    ReviewVerdict, Trigger,
 };
 
 macro_rules! columns {
@@ -57,6 +57,7 @@ columns! {
     OperationStatus: |value| Self::from_code(read(value)?).ok(),
     ProposalStatus: |value| Self::from_code(read(value)?).ok(),
     OwnerVerdict: |value| Self::from_code(read(value)?).ok(),
+    ReviewVerdict: |value| Self::from_code(read(value)?).ok(),
     AccessStatus: |value| Self::from_code(read(value)?).ok(),
     BatchStatus: |value| Self::from_code(read(value)?).ok(),
     ApplyStatus: |value| Self::from_code(read(value)?).ok(),

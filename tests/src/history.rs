@@ -22,7 +22,7 @@ const OPERATION: &str = "CONCAT('01880000-0000-7000-8000-', LPAD(LOWER(HEX(n)), 
 const AT: &str = "TIMESTAMP'2025-01-01 00:00:00' + INTERVAL n SECOND";
 
 /// Half of the accesses were revoked since; the last state of their bindings is CLOSED.
-const PARTS: [Part; 21] = [
+const PARTS: [Part; 22] = [
     Part {
         table: "merge_batch",
         columns: "id, partition_key, status, claim_token, trigger_kind, requested_by, mr_iid, mr_url, start_sha, head_sha, merge_sha, code, \

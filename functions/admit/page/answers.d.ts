@@ -30,6 +30,7 @@ export interface Me {
   is_owner: boolean;
   warnings: string[];
   waiting_for_me: number;
+  has_reviews?: boolean;
   /** `muster page` adds it if it gives orders with the caller's AWS credentials. */
   invokes_functions?: boolean;
 }
@@ -141,6 +142,15 @@ export interface Access {
   merge_request: MergeRequest | null;
 }
 
+export interface DueReview {
+  access: Access;
+  version: number;
+  deadline: string;
+  is_overdue: boolean;
+  kept_at: string | null;
+  may_decide: boolean;
+}
+
 export interface Rule {
   name: string;
   roles: string[];
@@ -245,6 +255,7 @@ export interface WaitingValue {
 }
 
 export interface PresentValue {
+  apply?: Apply;
   path: string;
   key: string;
   target_key: string;
@@ -265,6 +276,7 @@ export interface ValueRow {
 }
 
 export interface HistoryEntry extends ChangedValue {
+  apply?: Apply;
   operation_id: string | null;
   at: string;
   by: string | null;
@@ -307,6 +319,7 @@ export interface Reads {
   "values/history": Listed<"changes", HistoryEntry> & { present: PresentValue[] };
   "values/rollback": { values: ChangedValue[]; subject_id: string; target_key: string; change: string };
   accesses: Listed<"accesses", Access>;
+  reviews: Listed<"reviews", DueReview>;
   batches: Listed<"batches", Batch>;
   offers: Listed<"offers", Offer>;
   proposals: Listed<"proposals", Proposal>;
@@ -320,6 +333,7 @@ export interface Reads {
 export interface Writes {
   requests: { operation_id?: string; proposal_id?: string; notice?: string };
   ops: { outcome: "refused"; reason: string } | { outcome: "done" | "already" | "dry_run" };
+  "reviews/decisions": { results: { subject_id: string; refusal?: string }[] };
   [path: `proposals/${string}/decisions`]: Proposal;
 }
 

@@ -2,6 +2,7 @@
 
 import { nextPage, withQuery } from "muster/address.js";
 import { read } from "muster/api.js";
+import { applyInWords } from "muster/apply.js";
 import { arrow, code } from "muster/changes.js";
 import { ago, element, empty, link, linked, panel, row, rows, screenOf, table } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
@@ -32,6 +33,7 @@ function valueDetails(value) {
   return [
     element("div", { class: "quiet" }, value.by ? [ago(value.since), ` by ${value.by}`] : ["found on the branch ", ago(value.since)],
       value.target_key !== "default" && ` (${value.target_key})`),
+    value.apply && element("div", { class: "quiet" }, applyInWords(value.apply).label),
     hold && element("div", { class: "quiet" }, state("held", "bad"), ` by ${hold.holder}`, hold.reason && [": ", linked(hold.reason)]),
     ...value.waiting.map(waitingLine),
   ];
@@ -96,7 +98,7 @@ function historyRow(entry, present) {
   return row(element("a", { href: `#/request/${entry.operation_id}` }, title), [
     ago(entry.at), `by ${entry.by}`, entry.sequence !== null && `build ${entry.sequence}`,
     entry.merge_sha && element("code", { title: entry.merge_sha }, entry.merge_sha.slice(0, 8)), linked(entry.reason),
-  ], entry.is_hold && state("with a hold", "none"), back);
+  ], entry.apply && applyInWords(entry.apply).label, entry.is_hold && state("with a hold", "none"), back);
 }
 
 /** @param {URLSearchParams} query */

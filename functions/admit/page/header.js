@@ -41,6 +41,7 @@ function ownViews() {
     [true, "", "Overview"],
     [true, "deploys", "Deploys"],
     [me.is_owner, "decisions", "Decisions", me.waiting_for_me],
+    [Boolean(me.has_reviews), "reviews", "Reviews"],
     [true, "ask", "Ask for access"],
     [me.person !== null, "accesses", "My accesses"],
     [me.person !== null, "requests", "My requests"],

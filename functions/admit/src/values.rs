@@ -8,12 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use adapters::Request;
 use shared::StoreError;
+use shared::answers::apply::Apply;
 use shared::answers::deploys::{HoldOfValue, PresentValue, ValuePage, ValueRow, WaitingValue};
 use shared::decide::order::{Mark, Place, Stage};
 use shared::decide::values::Kept;
 use shared::decide::values::environments::{Family, families};
-use shared::read::marks;
+use shared::ids::OperationId;
 use shared::read::values::{self as read, Branches, KnownKey, Landed, Present};
+use shared::read::{apply, marks};
 use shared::store::Store;
 
 use crate::answer::{self, Answered};
@@ -62,7 +64,8 @@ async fn page(store: &Store, sight: &Sight<'_>, search: Option<&str>, skipped: u
     let rows: Vec<_> = rows.into_iter().skip(skipped).take(limit).collect();
     let shown: Vec<&KnownKey> = rows.iter().flat_map(|(_, keys)| keys).copied().collect();
     let present = Present::read(store, &branches, &shown).await?;
-    let open = Open::read(store, &shown.iter().map(|key| key.path.as_str()).collect()).await?;
+    let newest = shown.iter().filter_map(|key| present.get(branches.of(&key.partition_key), &key.path, &key.key_name));
+    let open = Open::read(store, &newest.collect::<Vec<_>>()).await?;
     let row = |((family, key, branch), keys): &(RowName<'_>, Vec<&KnownKey>)| {
         let value_in = |folder: &&str| {
             let path = &keys.iter().find(|key| families[key.path.as_str()].1 == *folder)?.path;
@@ -79,18 +82,21 @@ async fn page(store: &Store, sight: &Sight<'_>, search: Option<&str>, skipped: u
     Ok(ValuePage { rows: rows.iter().map(row).filter(|row| row.values.iter().any(Option::is_some)).collect(), next_cursor })
 }
 
-/// The changes that wait for some files, and all holds.
+/// What has not ended for some merged changes: the changes that wait for their files, all holds, and the checks that apply them.
 struct Open {
     waiting: Vec<Mark>,
     holds: Vec<Mark>,
+    applies: BTreeMap<OperationId, Apply>,
 }
 
 impl Open {
-    async fn read(store: &Store, paths: &BTreeSet<&str>) -> Result<Self, StoreError> {
-        let mut waiting = marks::of_paths(store, paths).await?;
+    async fn read(store: &Store, changes: &[&Landed]) -> Result<Self, StoreError> {
+        let mut waiting = marks::of_paths(store, &changes.iter().map(|change| change.path.as_str()).collect()).await?;
         waiting.retain(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch));
         waiting.sort_by_key(|mark| mark.created_at);
-        Ok(Self { waiting, holds: marks::holds(store).await? })
+        let requests: BTreeSet<&OperationId> = changes.iter().map(|change| &change.operation_id).collect();
+        let applies = apply::of_requests(store, &Vec::from_iter(requests)).await?;
+        Ok(Self { waiting, holds: marks::holds(store).await?, applies })
     }
 
     fn shown(&self, sight: &Sight<'_>, branches: &Branches, landed: &Landed) -> PresentValue {
@@ -116,6 +122,7 @@ impl Open {
             waiting: self.waiting.iter().filter(is_in_file).filter(touches).map(waiting).collect(),
             holds: self.holds.iter().filter(is_in_file).filter(touches).map(|hold| self.hold(sight, hold, landed)).collect(),
             may_hold: sight.may_change(&landed.partition_key, &landed.target_key, &landed.path, |rule| rule.hold),
+            apply: self.applies.get(&landed.operation_id).cloned(),
         }
     }
 

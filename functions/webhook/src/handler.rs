@@ -110,7 +110,7 @@ mod tests {
     use aws_sdk_sqs::config::retry::RetryConfig;
     use aws_sdk_sqs::config::{BehaviorVersion, Credentials, Region, SharedCredentialsProvider};
 
-    use adapters::Request;
+    use lambda_http::{Body, Request};
 
     use super::*;
 

@@ -9,8 +9,8 @@ use shared::answers::ops::orders;
 use super::operate::words::{counted, form, partition_option, sentences};
 use super::orders::WhichPartition;
 use super::paged::{InParts, all_parts, join};
+use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::client::{Answer, Client};
 use crate::screen::Screen;
 pub use adopt::{Adopt, adopt, adopt_all, adoption_verdict, show_unadopted};
 

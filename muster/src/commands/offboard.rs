@@ -66,7 +66,7 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
     let OffboardAnswer { outcome, more: ordered, .. } = ordered.typed;
     let ended = wait(client, &ordered.requests, timeout, screen).await?;
     let mut confirmed = order(client, &subject, &Signed { dry_run: true, ..signed }, screen).await?;
-    let not_applied = unapplied::wait(client, &confirmed.answer.more.not_applied, timeout, screen).await?;
+    let not_applied = unapplied::wait(client, &confirmed.typed.more.not_applied, timeout, screen).await?;
     confirmed.update(|answer| {
         answer.more.not_applied = not_applied;
         answer.outcome = outcome;

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::apply::Apply;
+
 /// What a request or a proposal does to one key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -58,6 +60,9 @@ pub struct PresentValue {
     pub holds: Vec<HoldOfValue>,
     /// The caller may roll it back, hold it and release it.
     pub may_hold: bool,
+    /// Only if a check applies the request's files.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub apply: Option<Apply>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -122,6 +127,9 @@ pub struct HistoryEntry {
     pub sequence: Option<u64>,
     pub merge_sha: Option<String>,
     pub is_hold: bool,
+    /// Only if a check applies the request's files.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub apply: Option<Apply>,
 }
 
 /// The answer of `GET /values/rollback`: the request that rolls back. The caller sends it with a hold.

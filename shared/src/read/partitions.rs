@@ -107,6 +107,7 @@ pub(crate) struct Row {
     generated_paths: Vec<String>,
     #[mysql(json)]
     apply_checks: Vec<String>,
+    #[mysql(json)]
     no_access: Vec<String>,
     freeze_windows: Option<String>,
     freeze_time_zone: Option<String>,

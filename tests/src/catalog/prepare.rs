@@ -52,6 +52,9 @@ impl Command {
             | Self::AnnounceEnds
             | Self::RecordApply
             | Self::EndAbsent
+            | Self::AnnounceOverdue
+            | Self::ReviewKeeping
+            | Self::ReviewRemoving
             | Self::Purge
             | Self::PurgeDated
             | Self::PurgeContents
@@ -141,6 +144,10 @@ impl Command {
             Self::RecordApply => {
                 let row = "INSERT INTO apply_state (operation_id, partition_key, expected, digest, check_name) VALUES (?, 'default', ?, '', 'apply')";
                 world.sql(row, (&cast.member, r#"{"files":[],"passed":[]}"#)).await;
+            }
+            Self::AnnounceOverdue | Self::ReviewKeeping | Self::ReviewRemoving => {
+                world.sql("UPDATE operation SET settled_at = settled_at - INTERVAL ? DAY", (LONG_AGO_DAYS,)).await;
+                world.set_rules(&rules("olga")).await;
             }
             Self::Bind => {
                 world.sql("INSERT INTO sign_in_account (person, issuer, principal) VALUES (?, 'i', 'old')", (cast.subject("dave"),)).await;

@@ -6,7 +6,7 @@ use muster_tests::World;
 use muster_tests::catalog::Command;
 
 /// Tables with a version, and their primary keys.
-const VERSIONED: [(&str, &str); 12] = [
+const VERSIONED: [(&str, &str); 13] = [
     ("place_mark", "CONCAT_WS(' ', operation_id, HEX(path))"),
     ("merge_partition", "partition_key"),
     ("merge_batch", "id"),

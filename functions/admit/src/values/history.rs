@@ -26,9 +26,9 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, request: &Request)
     let (store, sight) = (&state.store, Sight::of(state, caller).await?);
     let branches = Branches::read(store).await.map_err(|error| problems::store(&error))?;
     let history = file.history(store, &sight, &branches).await?;
-    let open = Open::read(store, &[file.path.as_str()].into()).await.map_err(|error| problems::store(&error))?;
+    let open = Open::read(store, &Vec::from_iter(&history)).await.map_err(|error| problems::store(&error))?;
     let newest: BTreeMap<&str, &Landed> = history.iter().rev().map(|change| (change.key.as_str(), change)).collect();
-    let entries = entries(&history);
+    let entries = entries(&history, &open);
     answer::ok(&HistoryPage {
         present: newest.into_values().take(PRESENT_MAX).map(|change| open.shown(&sight, &branches, change)).collect(),
         next_cursor: next_cursor(skipped + limit, entries.len()),
@@ -37,7 +37,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, request: &Request)
 }
 
 /// If a change has found another value than the change before it left, another commit has changed the key in between.
-fn entries(history: &[Landed]) -> Vec<HistoryEntry> {
+fn entries(history: &[Landed], open: &Open) -> Vec<HistoryEntry> {
     let (mut entries, mut left) = (Vec::new(), BTreeMap::<&str, &Kept>::new());
     for change in history.iter().rev() {
         let entry = |old: &Kept, new: &Kept| HistoryEntry {
@@ -65,6 +65,7 @@ fn entries(history: &[Landed]) -> Vec<HistoryEntry> {
             sequence: change.sequence,
             merge_sha: change.merge_sha.clone(),
             is_hold: change.is_hold,
+            apply: open.applies.get(&change.operation_id).cloned(),
             ..entry(&change.old, &change.new)
         });
     }

@@ -10,6 +10,7 @@ use super::location::Location;
 use super::{assignment, wrong};
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
+use crate::commands::apply;
 use crate::commands::lists::PAGE;
 use crate::moment::since;
 use crate::screen::Screen;
@@ -102,5 +103,6 @@ fn notes(present: &PresentValue, screen: &Screen) -> Vec<String> {
         let state = if one.is_proposal { "waits for approval" } else { "is not merged yet" };
         format!("{key} → {} {state}: {} by {}.", one.value.as_deref().unwrap_or("a new value"), screen.id(&one.id), one.by)
     });
-    holds.chain(waiting).collect()
+    let applied = present.apply.iter().map(|state| format!("{key}: {}.", apply::in_words(state)));
+    applied.chain(holds).chain(waiting).collect()
 }

@@ -102,7 +102,7 @@ async fn link_file(client: &Client, path: &Path, signed: &Signed, screen: &Scree
     let mut done = FileResult::default();
     for file::Row { number, person, other_names } in rows {
         match order(client, &orders::Link { subject_id: person, other_names }, signed).await {
-            Ok(answered) if answered.answer.outcome == Outcome::Already => done.already += 1,
+            Ok(answered) if answered.typed.outcome == Outcome::Already => done.already += 1,
             Ok(_) => done.linked += 1,
             Err(failure) if failure.kind() == Kind::No => {
                 done.refused.push(RefusedRow { row: number, reason: failure.message().to_owned() })

@@ -34,6 +34,8 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V34__the_history_of_values.sql"),
     include_str!("../../../../migrations/V35__checks_that_apply.sql"),
     include_str!("../../../../migrations/V36__names_of_a_person.sql"),
+    include_str!("../../../../migrations/V37__the_roles_of_ended_grants.sql"),
+    include_str!("../../../../migrations/V38__reviews_of_accesses.sql"),
     include_str!("../../../../migrations/V39__paths_that_give_no_access.sql"),
 ];
 

@@ -102,7 +102,7 @@ macro_rules! rows_of {
     };
 }
 
-pub(super) const TABLES: [Table; 10] = [
+pub(super) const TABLES: [Table; 13] = [
     Table {
         name: "operation",
         columns: &[Id, Id, Text, Text, Id, Text, Json],
@@ -195,6 +195,22 @@ pub(super) const TABLES: [Table; 10] = [
         rewrite: "/* forget.rewrite_apply_state */ \
             UPDATE apply_state SET expected = ?, check_name = LEFT(?, 1024), check_url = LEFT(?, 1024), version = version + 1 \
             WHERE operation_id = ? AND version = ?",
+    },
+    Table {
+        name: "grant_role",
+        columns: &[Json],
+        first: "",
+        window: window_of!("grant_role", "operation_id"),
+        find: rows_of!("grant_role", "role", "operation_id", "operation_id"),
+        rewrite: "/* forget.rewrite_role */ UPDATE grant_role SET role = ? WHERE operation_id = ?",
+    },
+    Table {
+        name: "review",
+        columns: &[Id, Id, Text],
+        first: "",
+        window: window_of!("review", "review_id"),
+        find: rows_of!("review", "folded_subject, reviewer, comment", "review_id", "review_id"),
+        rewrite: "/* forget.rewrite_review */ UPDATE review SET folded_subject = ?, reviewer = ?, comment = LEFT(?, 1000) WHERE review_id = ?",
     },
     Table {
         name: "outbox",

@@ -2,11 +2,13 @@
 
 use local::gitlab::PipelineStatus::{Failed, Running, Skipped, Success};
 use muster_tests::journey::Journey;
+use muster_tests::rules::person;
 use muster_tests::{request, set};
 use serde_json::json;
 use shared::request::Request;
 
 use super::{LIMIT_S, PAUSE_S, after, events, head, land, report, set_checks, states};
+use crate::http::Api;
 use crate::places::push;
 
 const SHOP: &str = "access/apps/shop.yaml";
@@ -43,6 +45,13 @@ async fn a_later_success_mends_a_failure_and_a_silence_of_its_own_application() 
     report(&journey, &second, "cd/mail/1", Success);
     after(&journey, PAUSE_S).await;
     assert_eq!(events(&journey, &shop), ["request.apply_failed", "request.applied"]);
+    land(&journey, tag("shop", "v2")).await;
+    let (api, ann) = (Api::of(&journey.world), person("ann"));
+    let history = api.call(&ann, "GET", &format!("/values/history?path={SHOP}"), None).await.body;
+    let changes = history["changes"].as_array().expect("a list").iter().map(|one| json!([one["new"], one["apply"]["status"]]));
+    assert_eq!(changes.collect::<Vec<_>>(), [json!(["v2", "PENDING"]), json!(["v1", "APPLIED"])]);
+    let present = api.call(&ann, "GET", "/values?search=mail", None).await.body;
+    assert_eq!(present["rows"][0]["values"][0]["apply"]["status"], "APPLIED");
     assert_eq!(events(&journey, &mail), ["request.apply_not_confirmed", "request.applied"]);
     journey.world.assert_invariants().await;
 }
