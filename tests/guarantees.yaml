@@ -27,7 +27,7 @@
       mutants: [R-admit-hash, S-admit-key-principal]
     - says: "A review confirms only the access that its reviewer saw, and never the reviewer's own."
       how: "the decision raises the version that the reviewer saw; a CHECK compares reviewer and subject"
-      by: [review, ck_review_other]
+      by: [review]
       tests: ["reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen", "reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read", "reviews::guards::two_hundred_races_of_keep_and_a_new_role_confirm_only_what_was_seen"]
       mutants: [S-review-version, S-review-names, S-review-underway]
     - says: "The list of accesses at a past moment has the persons and roles that Git had after the last settlement."

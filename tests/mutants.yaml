@@ -1835,7 +1835,7 @@
 - id: R-entries-unmerged
   what: "a grant that never merged is not undone"
   file: shared/src/transactions/admit/read/accesses.rs
-  text: "self.status != Some(OperationStatus::Merged)"
+  text: "state.must_go"
   replacement: "false"
   killers: [places::revoking::the_sweep_does_not_undo_a_grant_that_never_merged]
 
@@ -3758,8 +3758,8 @@
 - id: S-chain-offboarded
   what: "an offboard ends the access that a grant in a batch requires"
   statement: accesses.read_newer_offboard
-  text: "o.reason = ?"
-  replacement: "o.reason <> ?"
+  text: "o.reason LIKE ?"
+  replacement: "o.reason NOT LIKE ?"
   killers: [places::chains::an_offboard_also_ends_the_access_that_a_grant_in_a_batch_requires]
 
 - id: R-chain-empty-item

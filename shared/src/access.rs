@@ -127,12 +127,13 @@ macro_rules! in_force {
 }
 
 /// The condition that the last request for the row with this alias is a grant that waits or is in a batch.
+/// With EXISTS instead of the count, MySQL can read all requests.
 macro_rules! has_open_grant {
     ($binding:literal) => {
         concat!(
-            "EXISTS (SELECT 1 FROM operation latest WHERE latest.operation_id = ",
+            "(0 < (SELECT COUNT(*) FROM operation latest WHERE latest.operation_id = ",
             $binding,
-            ".operation_id AND latest.action = {Action::Grant} AND latest.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}))"
+            ".operation_id AND latest.action = {Action::Grant} AND latest.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch})))"
         )
     };
 }

@@ -117,7 +117,7 @@ async fn removed_accounts_and_unreadable_files_are_named_and_no_file_is_replaced
         "files: 2, targets: 2, entries: 3",
         "not read: teams/broken.yaml",
         "too few names in \"shadows\"",
-        "people/cy.toml: known persons are named",
+        "people/cy.toml and 1 more: known persons are named",
         "Place 1 is not taken: it cannot read all of teams/broken.yaml",
         "\"alumni\" looks",
         "\"banned_users\" looks",

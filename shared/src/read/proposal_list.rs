@@ -26,6 +26,7 @@ const LIST_OF_SUBJECT: &str = "/* proposal_list.of_subject */ \
     WHERE folded_subject = ? AND (? IS NULL OR status = ?) AND proposal_id < ? ORDER BY proposal_id DESC LIMIT ?";
 
 /// The proposals that an owner may still decide. Parameters: the folded names of the person, the status OPEN, the person's principal.
+/// With NOT EXISTS instead of the count, MySQL reads all decisions.
 macro_rules! to_decide {
     () => {
         concat!(
@@ -37,7 +38,7 @@ macro_rules! to_decide {
             same_person!("owner.person", "proposal.folded_requester"),
             " AND NOT ",
             same_person!("owner.person", "proposal.folded_subject"),
-            " AND NOT EXISTS (SELECT 1 FROM decision FORCE INDEX (PRIMARY) WHERE decision.proposal_id = proposal.proposal_id AND ",
+            " AND 0 = (SELECT COUNT(*) FROM decision FORCE INDEX (PRIMARY) WHERE decision.proposal_id = proposal.proposal_id AND ",
             same_person!("owner.person", "decision.person"),
             ")"
         )

@@ -108,6 +108,8 @@ const WRONG_ROWS: &[Wrong] = &[
     ("ck_log_applied", "hot_log", &[("verdict", "1")]),
     ("ck_log_applied", "hot_log", &[("sequence", "1"), ("after_value", "1")]),
     ("ck_log_applied", "hot_log", &[("verdict", "1"), ("sequence", "1")]),
+    ("ck_review_verdict", "review", &[("verdict", "3")]),
+    ("ck_review_other", "review", &[("reviewer", "'s'")]),
     ("ck_apply_status", "apply_state", &[("status", "6")]),
     ("ck_apply_final", "apply_state", &[("status", "2"), ("result_sha", "'a'")]),
     ("ck_apply_result", "apply_state", &[("status", "2"), ("expected", "NULL")]),

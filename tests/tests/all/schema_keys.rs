@@ -98,9 +98,11 @@ async fn every_table_has_a_version_except_append_only_tables() {
                      SELECT 1 FROM information_schema.columns c WHERE c.table_schema = t.table_schema \
                        AND c.table_name = t.table_name AND c.column_name = 'version') ORDER BY 1";
     let append_only = [
+        "apply_look",
         "audit_record",
         "binding_history",
         "decision",
+        "grant_role",
         "hot_intent",
         "hot_log",
         "hot_permit",
@@ -110,6 +112,7 @@ async fn every_table_has_a_version_except_append_only_tables() {
         "operation_content",
         "owner",
         "request_path",
+        "review",
         "spelling",
         "value_change",
     ];

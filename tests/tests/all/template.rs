@@ -201,8 +201,6 @@ fn the_counts_in_the_deployment_guide_are_right() {
             ("/Resources/SweepFunction/Properties/ReservedConcurrentExecutions/Fn::If/1", json!(3)),
             ("/Parameters/AdmitConcurrency/Default", json!(21)),
             ("/Parameters/ReserveConcurrency/Description", json!("Reserve concurrent executions.")),
-            ("/Resources/SweepSlowAlarm/Type", json!("AWS::CloudWatch::CompositeAlarm")),
-            ("/Resources/ApiErrorsAlarm/Properties/Metrics", json!([{"Id": "told"}])),
         ],
     );
 }

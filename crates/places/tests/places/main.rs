@@ -5,6 +5,7 @@ mod batches;
 mod blocks;
 mod cases;
 mod chains;
+mod file_kinds;
 mod language;
 mod refusals;
 mod repository;

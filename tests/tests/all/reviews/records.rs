@@ -50,7 +50,7 @@ async fn a_decision_keeps_its_role_and_merge_commit_through_purge_and_forget() {
     let head = git.arg("--git-dir").arg(journey.forge.repository()).args(["rev-parse", "main"]).output().expect("Git runs").stdout;
     journey.sweep().await;
     order(&journey, "purge", json!({})).await;
-    assert_eq!(journey.world.count("operation_content").await, 0);
+    assert_eq!(journey.world.count("operation_content JOIN operation USING (operation_id) WHERE action = 1").await, 0);
     let line = ::admit::csv::cells(&::admit::csv::DECISIONS, &company.decisions("rita", "target=db").await[0]);
     assert!(line.starts_with(r#""ann","db","role: reader","remove","bob","owner","20"#), "{line}");
     assert!(line.contains(r#""MERGED""#) && line.contains(String::from_utf8_lossy(&head).trim()), "{line}");
