@@ -45,14 +45,22 @@ fn next_cursor(end: usize, entries: usize) -> Option<String> {
     (end < entries).then(|| end.to_string())
 }
 
+/// Several targets and partitions can change one key. A caller who reads it by one of them gets all, or it would see an outdated value.
+fn readable<'k>(known: &'k [KnownKey], sight: &Sight<'_>, branches: &'k Branches) -> Vec<&'k KnownKey> {
+    let name = |key: &'k KnownKey| (branches.of(&key.partition_key), key.path.as_str(), key.key_name.as_str());
+    let names: BTreeSet<_> =
+        known.iter().filter(|key| sight.reads_values(&key.partition_key, &key.target_key, &key.path)).map(name).collect();
+    known.iter().filter(|&key| names.contains(&name(key))).collect()
+}
+
 /// Files that stand side by side can be far apart in the index. So this reads the names of all keys, and then the values of one page.
 async fn page(store: &Store, sight: &Sight<'_>, search: Option<&str>, skipped: usize, limit: usize) -> Result<ValuePage, StoreError> {
-    let (mut keys, branches) = (read::keys(store).await?, Branches::read(store).await?);
-    keys.retain(|key| sight.reads_values(&key.partition_key, &key.target_key, &key.path));
+    let (known, branches) = (read::keys(store).await?, Branches::read(store).await?);
+    let keys = readable(&known, sight, &branches);
     let paths: BTreeSet<&str> = keys.iter().map(|key| key.path.as_str()).collect();
     let families = families(&Vec::from_iter(paths));
     let mut rows = BTreeMap::<RowName<'_>, Vec<&KnownKey>>::new();
-    for key in &keys {
+    for &key in &keys {
         rows.entry((&families[key.path.as_str()].0, &key.key_name, branches.of(&key.partition_key))).or_default().push(key);
     }
     if let Some(part) = search {

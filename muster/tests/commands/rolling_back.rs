@@ -14,7 +14,7 @@ use crate::running::{Done, Server, muster, run};
 const SHOP: &str = "access/apps/shop.yaml";
 const RULES: &str = "rules:
   - {name: on-call, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:olga@x.org', hold: true}
-  - {name: reviewed, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:ann@x.org', approvers: bob@x.org}
+  - {name: reviewed, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:ann@x.org', approvers: bob@x.org, hold: true}
   - {name: jobs, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:job@x.org'}
 ";
 
@@ -125,4 +125,5 @@ async fn a_release_is_rolled_back_as_a_whole_and_its_approver_reads_the_present_
     let second = propose("5").await;
     shop.expect("ann", &format!("show {second}"), 0, "FILE replicas 7 → 5\n").await;
     shop.expect("bob", "history FILE replicas", 0, "replicas\t2\t3\t").await;
+    shop.expect("ann", "rollback FILE replicas --yes", 0, "The hold begins only with the approval").await;
 }

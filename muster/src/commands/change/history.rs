@@ -5,6 +5,7 @@ use std::path::Path;
 use clap::Args;
 use edits::Format;
 use shared::answers::deploys::{HistoryEntry, HistoryPage, PresentValue};
+use shared::decide::route::NO_TARGET;
 
 use super::location::Location;
 use super::{assignment, wrong};
@@ -74,10 +75,19 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
         screen.table(&["MERGED", "KEY", "VALUE", "BY", "REASON", "ID"], changes.iter().map(row));
         screen.say("");
         present.iter().flat_map(|value| notes(value, screen)).for_each(|note| screen.say(&note));
-        let words = [Some(&history.file), history.key.as_ref()].into_iter().flatten().map(|word| for_shell(word));
-        screen.say(&format!("Go back: muster rollback {}", words.collect::<Vec<_>>().join(" ")));
+        screen.say(&format!("Go back: {}", rollback_command(&history)));
     });
     Ok(())
+}
+
+/// Without the target, the command would roll back the file with this path in another repository or branch.
+fn rollback_command(history: &History) -> String {
+    let mut words = vec![history.file.as_str()];
+    words.extend(history.key.as_deref());
+    if history.target != NO_TARGET {
+        words.extend(["--target", history.target.as_str()]);
+    }
+    format!("muster rollback {}", words.into_iter().map(for_shell).collect::<Vec<_>>().join(" "))
 }
 
 fn for_shell(word: &str) -> String {
@@ -105,4 +115,16 @@ fn notes(present: &PresentValue, screen: &Screen) -> Vec<String> {
     });
     let applied = present.apply.iter().map(|state| format!("{key}: {}.", apply::in_words(state)));
     applied.chain(holds).chain(waiting).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{History, rollback_command};
+
+    #[test]
+    fn the_suggested_rollback_stays_in_the_repository_of_the_history() {
+        let of = |target: &str| History { file: "shop.yaml".to_owned(), key: Some("tag".to_owned()), target: target.to_owned(), limit: 1 };
+        assert_eq!(rollback_command(&of("default")), "muster rollback shop.yaml tag");
+        assert_eq!(rollback_command(&of("europe")), "muster rollback shop.yaml tag --target europe");
+    }
 }

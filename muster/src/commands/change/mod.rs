@@ -78,6 +78,9 @@ impl Options {
     async fn send(&self, client: &Client, body: &NewRequest, asked: &str, expected: &[FileEdit], screen: &Screen) -> Result<(), Failure> {
         let admitted = self.post(client, body, screen).await.map_err(|failure| self.explained(failure, body, screen))?;
         let mut notes = Vec::from_iter(self.sending.stop(client, &admitted, screen).await);
+        if self.hold && matches!(admitted.typed, Admitted::Proposal(_)) {
+            notes.push("The hold begins only with the approval. Until then, jobs can change these keys.".to_owned());
+        }
         // With --wait, the result names a wrong key. A job with --sequence would spend calls of the forge on the same keys in each build.
         if !self.sending.wait && self.sequence.is_none() && !screen.is_json() {
             let missing = get::first_missing(client, &self.target, expected).await;

@@ -75,7 +75,7 @@ pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> R
         agreed("this rolls back", async || Ok("Roll back, and hold these keys against jobs".to_owned())).await?;
     }
     options.send(client, &body, &asked, &[], screen).await?;
-    screen.say("The hold stops other changes of these keys. End it: muster release FILE");
+    screen.say("A hold stops other changes of its keys. End it: muster release FILE");
     Ok(())
 }
 

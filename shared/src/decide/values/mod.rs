@@ -8,11 +8,14 @@ use edits::{Action, Edit, Step};
 use places::Places;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 
 use crate::request::{Writes, place_of};
 
 /// A longer value is not kept.
 const VALUE_BYTES_MAX: usize = 1_000;
+/// Hex digits that keep two shortened values apart.
+const HASH_DIGITS: usize = 8;
 /// What people read for a key that the file does not have.
 pub const NO_VALUE: &str = "(none)";
 
@@ -61,7 +64,7 @@ impl Kept {
         match self {
             Self::Unknown => None,
             Self::Missing => Some(NO_VALUE.to_owned()),
-            Self::Value(value) => Some(edits::in_words(value)),
+            Self::Value(value) => Some(distinct_words(value)),
         }
     }
 
@@ -71,13 +74,24 @@ impl Kept {
     }
 }
 
+/// A shortened value ends with a hash of the whole. Otherwise a change of its end would read as "stays", and `--to` would fit both values.
+fn distinct_words(value: &Value) -> String {
+    let words = edits::in_words(value);
+    if !words.ends_with('…') {
+        return words;
+    }
+    format!("{words}~{}", &hex::encode(Sha256::digest(value.to_string()))[..HASH_DIGITS])
+}
+
 /// Whether the key would be the data of a Kubernetes Secret, if its file has one.
 pub fn may_be_secret(edit: &Edit) -> bool {
     matches!(edit.at.first(), Some(Step::Key(key)) if key == "data" || key == "stringData")
 }
 
 pub fn has_secret(path: &str, text: &str, edit: &Edit) -> bool {
-    edits::documents(path, text, edit.format).is_ok_and(|all| all.iter().any(|one| one["kind"] == "Secret"))
+    // One value can be read even if the aliases of the whole file exceed the limits.
+    let documents = edits::documents(path, text, edit.format).or_else(|_| edits::documents_as_written(path, text, edit.format));
+    documents.is_ok_and(|all| all.iter().any(|one| one["kind"] == "Secret"))
 }
 
 pub fn is_encrypted(value: &Value) -> bool {
@@ -113,4 +127,28 @@ pub fn found(layout: &Places, path: &str, text: Option<&str>, keys: &[&Edit]) ->
         value.map_or(Kept::Unknown, Kept::of)
     };
     keys.iter().zip(edits::values_at(path, text, keys)).map(kept).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use edits::Edit;
+    use serde_json::json;
+
+    use super::{Kept, has_secret};
+
+    #[test]
+    fn long_values_that_differ_only_at_their_ends_read_differently() {
+        let [one, other] = ["1", "2"].map(|end| Kept::Value(json!("a".repeat(300) + end)));
+        let words = one.in_words().expect("a known value");
+        assert!(one.is_named(&words) && !other.is_named(&words), "{words}");
+    }
+
+    #[test]
+    fn a_secret_is_found_in_a_file_with_too_many_aliases() {
+        let levels: Vec<String> = (1..=150).map(|level| format!("a{level}: &a{level} [*a{}]", level - 1)).collect();
+        let text = format!("kind: Secret\ndata: {{password: old}}\na0: &a0 [x]\n{}\n", levels.join("\n"));
+        let edit: Edit = serde_json::from_value(json!({ "at": ["data", "password"], "unset": true })).expect("an edit");
+        assert!(edits::documents("a.yaml", &text, None).is_err());
+        assert!(has_secret("a.yaml", &text, &edit));
+    }
 }

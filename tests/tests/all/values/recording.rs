@@ -81,6 +81,18 @@ async fn a_history_follows_a_split_and_a_rollback_counts_after_an_early_release(
 }
 
 #[tokio::test]
+async fn the_view_has_the_newest_value_also_if_another_target_has_set_it() {
+    let journey = shop().await;
+    landed(&journey, job(41, &[("tag", "v41")])).await;
+    let newest = landed(&journey, job(42, &[("tag", "v42")])).await;
+    journey.world.sql(&format!("UPDATE value_change SET target_key = 'other' WHERE operation_id = '{newest}'"), ()).await;
+    let rules = "rules: [{name: ann, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:ann@x.org'}]";
+    journey.world.set_rules(rules).await;
+    let page = get(&journey.world, "/values", "").await;
+    assert_eq!(page["rows"][0]["values"][0]["value"], "v42", "{page}");
+}
+
+#[tokio::test]
 async fn secrets_and_forgotten_names_are_not_kept_and_not_rolled_back() {
     let journey = shop().await;
     push(&journey, &[(SHOP, "kind: Secret\ndata: old-password\ntoken: none\nowner: zara@x.org\ntag: v1\n")]).await;
