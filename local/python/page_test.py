@@ -192,6 +192,7 @@ def rolls_back_releases_and_holds(page: Page) -> None:
     expect(history.get_by_role("link")).to_have_text(["v11 → v12", "v10 → v11"])
     now.get_by_role("button", name="Roll back").click()
     expect(dialog).to_contain_text("v12 → v11")
+    expect(dialog).to_contain_text("If this change needs an approval, nothing is held before it is approved.")
     dialog.get_by_label("Reason").fill("the cart is empty")
     look(page, "rollback")
     dialog.get_by_role("button", name="Roll back").click()

@@ -36,7 +36,8 @@ async function confirmPlan(verb, query) {
   }
   const { values, subject_id, target_key, change } = plan;
   const reason = textInput("reason", "", { required: "", maxlength: "1000" });
-  const effect = element("p", {}, "This change lands first. Its hold stops other changes of these keys until it is released.");
+  const effect = element("p", {}, "If this change needs an approval, nothing is held before it is approved. ",
+    "Its hold puts it first in the queue, and stops other changes of these keys until it is released.");
   confirmThen(`${verb}?`, [valueList(values), effect, field("Reason", reason, "(jobs that the hold stops show it)")], verb, async () => {
     const request = { action: "change", subject_id, target_key, hold: true, sequence_of_place: true, reason: reason.value.trim() };
     const answer = await postRequest(request, change);

@@ -20,7 +20,7 @@ use crate::answer::{self, Answered};
 use crate::caller::Caller;
 use crate::query::Query;
 use crate::sight::{About, Sight};
-use crate::{AdmitState, outcomes, problems};
+use crate::{AdmitState, outcomes, problems, redact};
 use shown::shown;
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
@@ -38,12 +38,12 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     };
     let Listed { items, next_cursor } = proposal_view::page(&state.store, ids).await.map_err(|error| problems::store(&error))?;
     let mut proposals: Vec<_> = items.into_iter().map(|proposal| shown(&sight, proposal)).collect();
-    add_values(state, &mut proposals).await?;
+    add_values(state, &sight, &mut proposals).await?;
     answer::ok(&ProposalPage { proposals, next_cursor })
 }
 
 /// An approved proposal has the values of its request.
-async fn add_values(state: &AdmitState, proposals: &mut [ProposalAnswer]) -> Result<(), Problem> {
+async fn add_values(state: &AdmitState, sight: &Sight<'_>, proposals: &mut [ProposalAnswer]) -> Result<(), Problem> {
     fn id(proposal: &ProposalAnswer) -> &str {
         proposal.operation_id.as_deref().unwrap_or(&proposal.proposal_id)
     }
@@ -51,6 +51,7 @@ async fn add_values(state: &AdmitState, proposals: &mut [ProposalAnswer]) -> Res
     let mut found = values::of_requests(&state.store, &changes).await.map_err(|error| problems::store(&error))?;
     for proposal in proposals {
         proposal.values = found.remove(id(proposal)).unwrap_or_default();
+        redact::values_of_proposal(sight, proposal);
     }
     Ok(())
 }
@@ -86,7 +87,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     let sight = Sight::of(state, caller).await?;
     let mut proposal = shown(&sight, seen(state, &sight, id).await?);
     proposal.waits = proposal_waits_for(&state.store, &proposal).await.map_err(|error| problems::store(&error))?;
-    add_values(state, std::slice::from_mut(&mut proposal)).await?;
+    add_values(state, &sight, std::slice::from_mut(&mut proposal)).await?;
     answer::ok(&proposal)
 }
 

@@ -1,8 +1,11 @@
 //! Removes from an answer what its caller may not read of other callers' requests.
 
 use adapters::problem::Problem;
+use shared::answers::deploys::ChangedValue;
+use shared::answers::proposals::ProposalAnswer;
 use shared::answers::requests::{Details, RequestAnswer};
 use shared::answers::{FailedJob, Paused, StatusView};
+use shared::ids::{PartitionKey, TargetKey};
 use shared::read::access_list::{AccessView, EarlierGrants};
 use shared::read::batches::BatchView;
 use shared::read::requests::{self, RequestView};
@@ -67,6 +70,32 @@ pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView, mut details: 
         request.binding = request.binding.filter(|binding| binding.operation_id == request.operation_id);
     }
     RequestAnswer::of(request, details, may_withdraw)
+}
+
+/// Its requester and its approvers read the old values of a request. Others read them only in the files whose history they read.
+pub(crate) fn values_of_request(sight: &Sight<'_>, request: &mut RequestAnswer) {
+    let is_named = request.requester.iter().chain(&request.approvers).any(|name| sight.identity.is(name));
+    if !is_named && !sight.has_sent(&request.requested_by) {
+        old_values(sight, &request.partition, &request.target_key, &mut request.values);
+    }
+}
+
+/// As [`values_of_request`].
+pub(crate) fn values_of_proposal(sight: &Sight<'_>, proposal: &mut ProposalAnswer) {
+    let is_named = proposal.requester.iter().chain(&proposal.approvers).any(|name| sight.identity.is(name));
+    if !is_named && !sight.has_sent(&proposal.requested_by) {
+        old_values(sight, &proposal.partition, &proposal.target_key, &mut proposal.values);
+    }
+}
+
+fn old_values(sight: &Sight<'_>, partition: &str, target: &str, values: &mut [ChangedValue]) {
+    let names = PartitionKey::parse(partition).ok().zip(TargetKey::parse(target).ok());
+    for value in values {
+        if !names.as_ref().is_some_and(|(partition, target)| sight.reads_values(partition, target, &value.path)) {
+            value.old = None;
+            value.old_since = None;
+        }
+    }
 }
 
 /// As [`request`], for the access that such a grant has changed.

@@ -38,15 +38,16 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
 
 async fn page_of(state: &AdmitState, sight: &Sight<'_>, items: Vec<RequestView>, next_cursor: Option<String>) -> Answered {
     let mut requests: Vec<_> = items.into_iter().map(|request| redact::request(sight, request, Details::default())).collect();
-    add_values(state, &mut requests).await?;
+    add_values(state, sight, &mut requests).await?;
     answer::ok(&RequestPage { requests, next_cursor })
 }
 
-async fn add_values(state: &AdmitState, requests: &mut [RequestAnswer]) -> Result<(), Problem> {
+async fn add_values(state: &AdmitState, sight: &Sight<'_>, requests: &mut [RequestAnswer]) -> Result<(), Problem> {
     let changes = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
     let mut found = values::of_requests(&state.store, &changes).await.map_err(|error| problems::store(&error))?;
     for request in requests {
         request.values = found.remove(&request.operation_id).unwrap_or_default();
+        redact::values_of_request(sight, request);
     }
     Ok(())
 }
@@ -72,7 +73,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     }
     let details = details(state, &request).await?;
     let mut shown = redact::request(&sight, request, details);
-    add_values(state, std::slice::from_mut(&mut shown)).await?;
+    add_values(state, &sight, std::slice::from_mut(&mut shown)).await?;
     answer::ok(&shown)
 }
 

@@ -153,7 +153,7 @@ impl<'c> Sight<'c> {
         self.rule_set(about.partition).is_none() || self.is_concerned(about) || is_own()
     }
 
-    fn has_sent(&self, requested_by: &str) -> bool {
+    pub fn has_sent(&self, requested_by: &str) -> bool {
         self.identity.principal.as_str() == requested_by
     }
 

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Edit;
 
+use crate::decide::values::without_secret;
 use crate::ids::OperationId;
 use crate::paths;
 use crate::request::{Change, FileChange, FileEdit, GrantChange, RevokeChange, ValueChange, blob_id, tells_its_opposite};
@@ -231,7 +232,7 @@ fn edit(members: &[&(OperationId, Change)], base: &BaseFiles) -> Edited {
                 }
                 Ok(_) => {}
                 Err(refusal) => {
-                    edited.refused.insert(operation.clone(), refusal.to_string());
+                    edited.refused.insert(operation.clone(), without_secret(refusal, text.unwrap_or_default(), &edits).to_string());
                 }
             }
         }

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use crate::decide::order::Mark;
+use crate::decide::values::may_be_secret;
 use crate::ids::OperationId;
 use crate::sql::sql;
 use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
@@ -26,12 +27,14 @@ const NOTE_FIRST_HEAD: &str = sql!(
     SET mark.head_sha = ?, mark.version = mark.version + 1 WHERE mark.head_sha IS NULL"
 );
 
+/// The admission has stored the new values, except those that might have been the data of a Secret.
 const NOTE_OLD_VALUES: &str = sql!(
     "/* note_head.note_old_values */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', path {FILE_PATH} PATH '$.path', \
-        old_values LONGTEXT CHARACTER SET utf8mb4 PATH '$.old')) AS asked \
+        old_values LONGTEXT CHARACTER SET utf8mb4 PATH '$.old', new_values LONGTEXT CHARACTER SET utf8mb4 PATH '$.new')) AS asked \
     STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = asked.operation_id AND mark.path = asked.path \
-    SET mark.old_values = asked.old_values, mark.version = mark.version + 1"
+    SET mark.old_values = asked.old_values, mark.new_values = COALESCE(asked.new_values, mark.new_values), \
+        mark.version = mark.version + 1"
 );
 
 impl Guarded for NoteHead {
@@ -45,7 +48,10 @@ impl Guarded for NoteHead {
         }
         let mut proposed: Vec<&Mark> = self.proposed.iter().collect();
         proposed.sort_by_key(|mark| (&mark.operation_id, &mark.path));
-        let values = |mark: &Mark| json!({ "id": mark.operation_id, "path": mark.path, "old": json!(mark.old_values).to_string() });
+        let values = |mark: &Mark| {
+            let new = mark.places.iter().flatten().any(may_be_secret).then(|| json!(mark.new_values).to_string());
+            json!({ "id": mark.operation_id, "path": mark.path, "old": json!(mark.old_values).to_string(), "new": new })
+        };
         tx.write_list(NOTE_OLD_VALUES, &proposed.into_iter().map(values).collect::<Vec<_>>()).await?;
         commit(())
     }

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use shared::StoreError;
 use shared::decide::order::{Mark, Stage};
+use shared::decide::render::BaseFiles;
 use shared::decide::values::recording::{ValueChange, in_base};
-use shared::ids::{OperationId, PartitionKey};
+use shared::decide::values::{asked_over, may_be_secret};
+use shared::ids::{OperationId, PartitionKey, ProposalId};
 use shared::read::values::{Branches, Present};
-use shared::read::{marks, partitions};
+use shared::read::{marks, partitions, proposal_view};
 use shared::request::{Change, FileEdit, Writes};
 use shared::state::Action;
 
@@ -40,8 +42,27 @@ impl Relay {
         };
         for mark in &mut proposed {
             mark.old_values = in_base(&places, &files, &mark.path, &mark.places.iter().flatten().collect::<Vec<_>>());
+            self.add_hidden_values(mark, &files).await?;
         }
         Ok(proposed)
+    }
+
+    /// The admission has not read the file. So it has left out each new value that might have been the data of a Secret.
+    async fn add_hidden_values(&self, mark: &mut Mark, files: &BaseFiles) -> Result<(), StoreError> {
+        let places = mark.places.as_deref().unwrap_or_default();
+        if !places.iter().any(may_be_secret) {
+            return Ok(());
+        }
+        let text = match files.get(&mark.path).map(|file| &file.text) {
+            None => None,
+            Some(Some(Ok(text))) => Some(text.as_str()),
+            Some(None | Some(Err(_))) => return Ok(()),
+        };
+        let proposal = proposal_view::proposal(&self.store, &ProposalId::from(&mark.operation_id)).await?;
+        if let Some(change) = proposal.and_then(|proposal| proposal.content.request.change) {
+            mark.new_values = asked_over(change.writes(), &mark.path, places, text);
+        }
+        Ok(())
     }
 
     /// Leaves out the changes that only repeat the newest value of the history. So a value keeps its age and its author.

@@ -4,7 +4,7 @@ use adapters::problem::Problem;
 use shared::StoreError;
 use shared::decide::route::NO_TARGET;
 use shared::ids::{PartitionKey, TargetKey};
-use shared::read::values::{self as read, Branches, Landed};
+use shared::read::values::{self as read, Branches, KnownKey, Landed};
 use shared::read::{spellings, targets};
 use shared::store::Store;
 
@@ -61,9 +61,19 @@ impl NamedFile {
         };
         let mut keys = read::keys_of_files(store, &[self.path.as_str()].into()).await?;
         keys.retain(|key| branches.of(&key.partition_key) == branches.of(&home) && self.names(&key.key_name));
-        if !keys.iter().any(|key| sight.reads_values(&key.partition_key, &key.target_key, &key.path)) {
-            return Ok(Vec::new());
+        // A key that has a history under exactly this name does not stand for the same key in other documents.
+        let exact: Vec<KnownKey> = keys.iter().filter(|key| self.key.as_ref() == Some(&key.key_name)).cloned().collect();
+        let history = readable_history(store, sight, &exact).await?;
+        if !history.is_empty() || exact.len() == keys.len() {
+            return Ok(history);
         }
-        read::history(store, &keys).await
+        readable_history(store, sight, &keys).await
     }
+}
+
+async fn readable_history(store: &Store, sight: &Sight<'_>, keys: &[KnownKey]) -> Result<Vec<Landed>, StoreError> {
+    if !keys.iter().any(|key| sight.reads_values(&key.partition_key, &key.target_key, &key.path)) {
+        return Ok(Vec::new());
+    }
+    read::history(store, keys).await
 }

@@ -40,16 +40,10 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, request: &Request)
 fn entries(history: &[Landed], open: &Open) -> Vec<HistoryEntry> {
     let (mut entries, mut left) = (Vec::new(), BTreeMap::<&str, &Kept>::new());
     for change in history.iter().rev() {
-        let entry = |old: &Kept, new: &Kept| HistoryEntry {
-            value: ChangedValue {
-                path: change.path.clone(),
-                key: change.key.clone(),
-                old: old.in_words(),
-                new: new.in_words(),
-                old_since: None,
-            },
-            at: change.merged_at.to_rfc3339(),
-            ..HistoryEntry::default()
+        let entry = |old: &Kept, new: &Kept| {
+            let (old, new) = Kept::pair_in_words(old, new);
+            let value = ChangedValue { path: change.path.clone(), key: change.key.clone(), old, new, old_since: None };
+            HistoryEntry { value, at: change.merged_at.to_rfc3339(), ..HistoryEntry::default() }
         };
         if let Some(before) = left.insert(&change.key, &change.new)
             && before.is_known()

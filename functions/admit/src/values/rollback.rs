@@ -5,6 +5,7 @@ use adapters::problem::Problem;
 use serde_json::json;
 use shared::StoreError;
 use shared::answers::deploys::{ChangedValue, Rollback};
+use shared::decide::values::Kept;
 use shared::decide::values::rollback::{self, Obstacle, Step};
 use shared::ids::{OperationId, TargetKey};
 use shared::read::values::{self as read, Branches, Landed, Present};
@@ -54,12 +55,10 @@ async fn of_request(store: &Store, branches: &Branches, operation: &OperationId)
 
 fn planned(steps: &[Step<'_>], target: &TargetKey) -> Answered {
     let edits: Vec<FileEdit> = steps.iter().filter_map(Step::edit).collect();
-    let value = |Step { present, to }: &Step<'_>| ChangedValue {
-        path: present.path.clone(),
-        key: present.key.clone(),
-        old: present.new.in_words(),
-        new: to.in_words(),
-        old_since: (present.old != present.new).then(|| present.merged_at.to_rfc3339()),
+    let value = |Step { present, to }: &Step<'_>| {
+        let (old, new) = Kept::pair_in_words(&present.new, to);
+        let old_since = (present.old != present.new).then(|| present.merged_at.to_rfc3339());
+        ChangedValue { path: present.path.clone(), key: present.key.clone(), old, new, old_since }
     };
     answer::ok(&Rollback {
         values: steps.iter().map(value).collect(),

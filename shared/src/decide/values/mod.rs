@@ -4,7 +4,7 @@ pub mod environments;
 pub mod recording;
 pub mod rollback;
 
-use edits::{Action, Edit, Step};
+use edits::{Action, Cause, Edit, Refusal, Step};
 use places::Places;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -68,9 +68,25 @@ impl Kept {
         }
     }
 
+    /// An old and a new value for a person. If they differ but read the same, as the text `"3"` and the number `3` do, the text gets quotes.
+    pub fn pair_in_words(old: &Self, new: &Self) -> (Option<String>, Option<String>) {
+        if old != new && old.in_words() == new.in_words() {
+            return (old.quoted().or_else(|| old.in_words()), new.quoted().or_else(|| new.in_words()));
+        }
+        (old.in_words(), new.in_words())
+    }
+
+    /// `None`: it is no text.
+    fn quoted(&self) -> Option<String> {
+        match self {
+            Self::Value(value) if value.is_string() => Some(value.to_string()),
+            _ => None,
+        }
+    }
+
     /// Whether a person who types this text means this value.
     pub fn is_named(&self, text: &str) -> bool {
-        matches!(self, Self::Value(value) if value == text) || self.in_words().as_deref() == Some(text)
+        matches!(self, Self::Value(value) if value == text) || [self.in_words(), self.quoted()].iter().flatten().any(|words| words == text)
     }
 }
 
@@ -83,15 +99,39 @@ fn distinct_words(value: &Value) -> String {
     format!("{words}~{}", &hex::encode(Sha256::digest(value.to_string()))[..HASH_DIGITS])
 }
 
-/// Whether the key would be the data of a Kubernetes Secret, if its file has one.
+/// Whether the key would be the data of a Kubernetes Secret, if its file has one. A Secret is a document, or an item as in `kind: List`.
 pub fn may_be_secret(edit: &Edit) -> bool {
-    matches!(edit.at.first(), Some(Step::Key(key)) if key == "data" || key == "stringData")
+    let is_data = |step: &Step| matches!(step, Step::Key(key) if key == "data" || key == "stringData");
+    edit.at.first().is_some_and(is_data) || edit.at.windows(2).any(|pair| matches!(pair[0], Step::Item(_)) && is_data(&pair[1]))
 }
 
 pub fn has_secret(path: &str, text: &str, edit: &Edit) -> bool {
     // One value can be read even if the aliases of the whole file exceed the limits.
     let documents = edits::documents(path, text, edit.format).or_else(|_| edits::documents_as_written(path, text, edit.format));
-    documents.is_ok_and(|all| all.iter().any(|one| one["kind"] == "Secret"))
+    documents.is_ok_and(|all| all.iter().any(|one| one["kind"] == "Secret" || contains_secret(one)))
+}
+
+/// A reference to a Secret also has this kind, but none of these keys. The items of a `SecretList` need no kind.
+fn contains_secret(value: &Value) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(contains_secret),
+        Value::Object(pairs) => {
+            let is_secret = value["kind"] == "Secret" && ["metadata", "data", "stringData"].iter().any(|key| pairs.contains_key(*key));
+            is_secret || value["kind"] == "SecretList" || pairs.values().any(contains_secret)
+        }
+        _ => false,
+    }
+}
+
+/// The refusal of these edits, without a present value that may be a secret. A whole list or map may contain one.
+pub fn without_secret(mut refusal: Refusal, text: &str, edits: &[Edit]) -> Refusal {
+    if let Cause::Changed { found, .. } | Cause::OtherValues { found, .. } = &mut refusal.cause {
+        let may_be_data = found.starts_with(['{', '[']) || edits.iter().any(may_be_secret);
+        if found.contains("ENC[") || may_be_data && edits.first().is_some_and(|edit| has_secret(&refusal.file, text, edit)) {
+            "another one (not shown)".clone_into(found);
+        }
+    }
+    refusal
 }
 
 pub fn is_encrypted(value: &Value) -> bool {
@@ -105,9 +145,25 @@ pub fn is_single(value: &Value) -> bool {
 
 /// The values that a change asks for in one file, one for each edit. The file has not been read, so it may have a Secret.
 pub fn asked(writes: &Writes, path: &str, places: &[Edit]) -> Vec<Kept> {
+    asked_except(writes, path, places, may_be_secret)
+}
+
+/// As [`asked`], after the file was read. `text` is `None` if it does not exist. The change itself may make a Secret.
+pub fn asked_over(writes: &Writes, path: &str, places: &[Edit], text: Option<&str>) -> Vec<Kept> {
+    let own = writes.edits.iter().filter(|file| file.path == path).map(|file| Edit { was: None, ..file.edit.clone() });
+    let applied = edits::apply(path, text, &[own.collect()]);
+    let is_refused = applied.outcomes.iter().any(Result::is_err);
+    let is_in_secret = |edit: &Edit| [text, applied.text.as_deref()].into_iter().flatten().any(|text| has_secret(path, text, edit));
+    if is_refused || places.iter().find(|place| may_be_secret(place)).is_some_and(is_in_secret) {
+        return asked(writes, path, places);
+    }
+    asked_except(writes, path, places, |_| false)
+}
+
+fn asked_except(writes: &Writes, path: &str, places: &[Edit], is_hidden: fn(&Edit) -> bool) -> Vec<Kept> {
     let edits: Vec<&Edit> = writes.edits.iter().filter(|file| file.path == path).map(|file| &file.edit).collect();
     let value = |(place, edit): (&Edit, &Edit)| match &edit.action {
-        _ if may_be_secret(edit) || *place != place_of(edit.clone()) => Kept::Unknown,
+        _ if is_hidden(edit) || *place != place_of(edit.clone()) => Kept::Unknown,
         Action::Set(value) => Kept::of(Some(value.clone())),
         Action::Unset => Kept::Missing,
         Action::Add { .. } | Action::Remove { .. } => Kept::Unknown,
@@ -141,6 +197,16 @@ mod tests {
         let [one, other] = ["1", "2"].map(|end| Kept::Value(json!("a".repeat(300) + end)));
         let words = one.in_words().expect("a known value");
         assert!(one.is_named(&words) && !other.is_named(&words), "{words}");
+    }
+
+    #[test]
+    fn a_text_has_quotes_beside_another_value_that_reads_the_same() {
+        for (text, other) in [("3", Kept::Value(json!(3))), ("true", Kept::Value(json!(true))), ("(none)", Kept::Missing)] {
+            let (old, quoted) = (Kept::Value(json!(text)), format!("{text:?}"));
+            assert!(old.is_named(&quoted) && !other.is_named(&quoted), "{text}");
+            assert_eq!(Kept::pair_in_words(&old, &other), (Some(quoted), Some(text.to_owned())));
+            assert_eq!(Kept::pair_in_words(&old, &old), (Some(text.to_owned()), Some(text.to_owned())));
+        }
     }
 
     #[test]

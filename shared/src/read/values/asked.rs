@@ -46,7 +46,7 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
         return Ok(found);
     }
     for row in store.rows::<RenderedRow>(READ_RENDERED, (json!(ids).to_string(),)).await? {
-        let (old, new) = (row.old_value.in_words(), row.new_value.in_words());
+        let (old, new) = Kept::pair_in_words(&row.old_value, &row.new_value);
         found.entry(row.operation_id).or_default().push(ChangedValue { path: row.path, key: row.key_name, old, new, old_since: None });
     }
     let others: Vec<&str> = ids.iter().copied().filter(|id| !found.contains_key(*id)).collect();
@@ -75,20 +75,20 @@ async fn of_marks(store: &Store, marks: &[Mark]) -> Result<Vec<(String, ChangedV
         }
         let landed = if is_open(mark) { present.get(branches.of(&mark.partition_key), &mark.path, &key) } else { None };
         let (old, old_since) = old_value(mark, at, landed);
-        let new = mark.new_values.get(at).and_then(Kept::in_words);
+        let (old, new) = Kept::pair_in_words(old, mark.new_values.get(at).unwrap_or(&Kept::Unknown));
         values.push((mark.operation_id.to_string(), ChangedValue { path: mark.path.clone(), key, old, new, old_since }));
     }
     Ok(values)
 }
 
 /// What Muster has seen last: the value on the branch when the change was proposed, or that of a later merge. Only a merge has a time.
-fn old_value(mark: &Mark, at: usize, landed: Option<&Landed>) -> (Option<String>, Option<String>) {
+fn old_value<'v>(mark: &'v Mark, at: usize, landed: Option<&'v Landed>) -> (&'v Kept, Option<String>) {
     let noted = mark.old_values.get(at).unwrap_or(&Kept::Unknown);
     match landed {
         Some(landed) if !noted.is_known() || landed.new == *noted || landed.merged_at > mark.created_at => {
             let has_time = landed.new.is_known() && landed.old != landed.new;
-            (landed.new.in_words(), has_time.then(|| landed.merged_at.to_rfc3339()))
+            (&landed.new, has_time.then(|| landed.merged_at.to_rfc3339()))
         }
-        _ => (noted.in_words(), None),
+        _ => (noted, None),
     }
 }

@@ -10,14 +10,18 @@ use shared::ids::OperationId;
 use shared::state::FailCause;
 use shared::transactions::purge::PurgeDated;
 
-use super::incidents::{assert_ends, by_hand, sent, shop, text};
+use super::incidents::{assert_ends, by_hand, prepare, sent, shop, text};
 use super::{SHOP, by_person, end_by, hold, job};
-use crate::places::push;
+use crate::places::{end_of, push};
 
 /// The answer to a GET by a caller without rules.
 async fn get(world: &World, path: &str, query: &str) -> Value {
+    get_as(world, "ann@x.org", path, query).await
+}
+
+async fn get_as(world: &World, name: &str, path: &str, query: &str) -> Value {
     let state = admit::AdmitState { call_limit: deadline::DEADLINE, ..admit::AdmitState::on(world.store()) };
-    let request = lambda_http::http::Request::get(format!("{path}?{query}")).extension(std::sync::Arc::new(rules::person("ann@x.org")));
+    let request = lambda_http::http::Request::get(format!("{path}?{query}")).extension(std::sync::Arc::new(rules::person(name)));
     let request = request.body(lambda_http::Body::Empty).expect("a request").with_raw_http_path(path);
     serde_json::from_slice(admit::handle(&state, request).await.expect("an answer").body()).expect("JSON")
 }
@@ -110,6 +114,78 @@ async fn secrets_and_forgotten_names_are_not_kept_and_not_rolled_back() {
     assert_eq!(forgotten["outcome"], "done", "{forgotten}");
     assert_eq!(history(&journey).await[2], "owner null ben@x.org");
     assert_eq!(get(&journey.world, "/values/rollback", &format!("path={SHOP}&key=owner")).await["status"], 404);
+}
+
+/// A change of the shop's file.
+fn edit(subject: &str, mut edit: Value) -> shared::request::Request {
+    edit["path"] = json!(SHOP);
+    request(&json!({ "subject_id": subject, "target_key": "production", "action": "change", "change": { "edits": [edit] } }))
+}
+
+#[tokio::test]
+async fn neither_the_history_nor_a_rejection_has_the_data_of_a_secret_in_a_list() {
+    let journey = shop().await;
+    push(&journey, &[(SHOP, "kind: List\nitems:\n  - kind: Secret\n    data:\n      key: hunter2\n")]).await;
+    let key = json!(["items", { "kind": "Secret" }, "data", "key"]);
+    for at in [key.clone(), json!(["items"])] {
+        let operation = sent(&journey, edit("shop", json!({ "at": at, "set": "x", "was": "guess" }))).await;
+        assert_ends(&journey, &operation, "REJECTED edit_refused").await;
+        let end = end_of(&journey, &operation).await;
+        assert!(end.contains("(not shown), not guess") && !end.contains("hunter2"), "{end}");
+    }
+    landed(&journey, edit("shop", json!({ "at": key, "set": "hunter3" }))).await;
+    assert_eq!(history(&journey).await, ["items[kind=Secret].data.key null null"]);
+}
+
+const OWNERS: &str = "rules:
+  - {name: shop, actions: change, targets: production, subjects: '*', paths: 'access/apps/*', callers: 'person:ann', approvers: bob}
+  - {name: other, actions: change, targets: production, subjects: '*', paths: 'access/other/*', callers: 'person:ann', approvers: olga}
+";
+
+#[tokio::test]
+async fn an_approver_reads_both_values_of_a_config_map_but_none_of_a_secret() {
+    let journey = shop().await;
+    journey.world.set_rules(OWNERS).await;
+    for (kind, expected) in [("ConfigMap", json!(["info", "debug"])), ("Secret", json!([null, null]))] {
+        push(&journey, &[(SHOP, &format!("kind: {kind}\ndata:\n  {kind}: info\n"))]).await;
+        let proposal = journey.world.proposed(&rules::person("ann"), edit(kind, json!({ "at": ["data", kind], "set": "debug" }))).await;
+        prepare(&journey).await;
+        let shown = get_as(&journey.world, "bob", &format!("/proposals/{proposal}"), "").await;
+        assert_eq!(shown["status"], "OPEN", "{shown}");
+        assert_eq!(json!([shown["values"][0]["old"], shown["values"][0]["new"]]), expected, "{shown}");
+    }
+}
+
+#[tokio::test]
+async fn an_owner_of_other_files_reads_no_old_value() {
+    let journey = shop().await;
+    let operation = landed(&journey, by_person(&[("replicas", "two")])).await;
+    journey.world.set_rules(OWNERS).await;
+    let proposal = journey.world.proposed(&rules::person("ann"), by_person(&[("tag", "v41")])).await;
+    prepare(&journey).await;
+    for (path, query, pointer, old) in [
+        (format!("/requests/{operation}"), "", "/values/0/old", "one"),
+        ("/requests".to_owned(), "target=production", "/requests/0/values/0/old", "one"),
+        (format!("/proposals/{proposal}"), "", "/values/0/old", "v40"),
+        ("/proposals".to_owned(), "", "/proposals/0/values/0/old", "v40"),
+    ] {
+        for (name, expected) in [("bob", json!(old)), ("olga", Value::Null)] {
+            let answer = get_as(&journey.world, name, &path, query).await;
+            assert_eq!(answer.pointer(pointer), Some(&expected), "{name} {path}: {answer}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_rollback_of_a_key_without_a_document_leaves_the_key_of_another_document() {
+    let journey = shop().await;
+    landed(&journey, by_person(&[("tag", "v41")])).await;
+    push(&journey, &[(SHOP, "tag: v41\n---\ntag: w1\n")]).await;
+    landed(&journey, edit("second", json!({ "at": ["tag"], "document": 1, "set": "w2" }))).await;
+    for (document, expected) in [("", json!(["tag", "v40"])), ("&document=1", json!(["#1 tag", "w1"]))] {
+        let plan = get(&journey.world, "/values/rollback", &format!("path={SHOP}&key=tag{document}")).await;
+        assert_eq!(json!([plan["values"][0]["key"], plan["values"][0]["new"]]), expected, "{plan}");
+    }
 }
 
 #[tokio::test]

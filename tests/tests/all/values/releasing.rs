@@ -108,7 +108,17 @@ rules:
 ";
     let values = "tag: v1\npassword: ENC[x]\n";
     let secret = ("apps/staging/secret.yaml", "kind: Secret\ndata: {key: eA==}\n");
-    let files = [("apps/staging/a.yaml", values), ("apps/prod.yaml", values), ("private.yaml", values), (CORE, "admin: [ben]\n"), secret];
+    let list = ("apps/staging/list.yaml", "kind: List\nitems:\n  - {kind: Secret, data: {key: eA==}}\n");
+    let reference = ("apps/staging/map.yaml", "kind: ConfigMap\ndata: {key: plain}\nfrom: [{kind: Secret, name: db}]\n");
+    let files = [
+        ("apps/staging/a.yaml", values),
+        ("apps/prod.yaml", values),
+        ("private.yaml", values),
+        (CORE, "admin: [ben]\n"),
+        secret,
+        list,
+        reference,
+    ];
     let journey = with_places(teams(), &files).await;
     journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["teams/", "apps/"]'"#, ()).await;
     journey.world.set_rules(rules).await;
@@ -118,6 +128,8 @@ rules:
         ("ann", "apps/staging/none.yaml", json!(["tag"]), "not_found"),
         ("ann", "apps/staging/a.yaml", json!(["password"]), "forbidden"),
         ("ann", secret.0, json!(["data", "key"]), "forbidden"),
+        ("ann", list.0, json!(["items", { "kind": "Secret" }, "data", "key"]), "forbidden"),
+        ("ann", reference.0, json!(["data", "key"]), "plain"),
         ("ann", "apps/prod.yaml", json!(["tag"]), "forbidden"),
         ("ann", CORE, json!(["admin", { "^": "b" }]), "forbidden"),
         ("eve", "apps/staging/a.yaml", json!(["tag"]), "forbidden"),
