@@ -4,15 +4,18 @@ pub mod environments;
 pub mod recording;
 pub mod rollback;
 
-use edits::{Action, Edit, Step};
+use edits::{Action, Cause, Edit, Refusal, Step};
 use places::Places;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 
 use crate::request::{Writes, place_of};
 
 /// A longer value is not kept.
 const VALUE_BYTES_MAX: usize = 1_000;
+/// Hex digits that keep two shortened values apart.
+const HASH_DIGITS: usize = 8;
 /// What people read for a key that the file does not have.
 pub const NO_VALUE: &str = "(none)";
 
@@ -61,23 +64,74 @@ impl Kept {
         match self {
             Self::Unknown => None,
             Self::Missing => Some(NO_VALUE.to_owned()),
-            Self::Value(value) => Some(edits::in_words(value)),
+            Self::Value(value) => Some(distinct_words(value)),
+        }
+    }
+
+    /// An old and a new value for a person. If they differ but read the same, as the text `"3"` and the number `3` do, the text gets quotes.
+    pub fn pair_in_words(old: &Self, new: &Self) -> (Option<String>, Option<String>) {
+        if old != new && old.in_words() == new.in_words() {
+            return (old.quoted().or_else(|| old.in_words()), new.quoted().or_else(|| new.in_words()));
+        }
+        (old.in_words(), new.in_words())
+    }
+
+    /// `None`: it is no text.
+    fn quoted(&self) -> Option<String> {
+        match self {
+            Self::Value(value) if value.is_string() => Some(value.to_string()),
+            _ => None,
         }
     }
 
     /// Whether a person who types this text means this value.
     pub fn is_named(&self, text: &str) -> bool {
-        matches!(self, Self::Value(value) if value == text) || self.in_words().as_deref() == Some(text)
+        matches!(self, Self::Value(value) if value == text) || [self.in_words(), self.quoted()].iter().flatten().any(|words| words == text)
     }
 }
 
-/// Whether the key would be the data of a Kubernetes Secret, if its file has one.
+/// A shortened value ends with a hash of the whole. Otherwise a change of its end would read as "stays", and `--to` would fit both values.
+fn distinct_words(value: &Value) -> String {
+    let words = edits::in_words(value);
+    if !words.ends_with('…') {
+        return words;
+    }
+    format!("{words}~{}", &hex::encode(Sha256::digest(value.to_string()))[..HASH_DIGITS])
+}
+
+/// Whether the key would be the data of a Kubernetes Secret, if its file has one. A Secret is a document, or an item as in `kind: List`.
 pub fn may_be_secret(edit: &Edit) -> bool {
-    matches!(edit.at.first(), Some(Step::Key(key)) if key == "data" || key == "stringData")
+    let is_data = |step: &Step| matches!(step, Step::Key(key) if key == "data" || key == "stringData");
+    edit.at.first().is_some_and(is_data) || edit.at.windows(2).any(|pair| matches!(pair[0], Step::Item(_)) && is_data(&pair[1]))
 }
 
 pub fn has_secret(path: &str, text: &str, edit: &Edit) -> bool {
-    edits::documents(path, text, edit.format).is_ok_and(|all| all.iter().any(|one| one["kind"] == "Secret"))
+    // One value can be read even if the aliases of the whole file exceed the limits.
+    let documents = edits::documents(path, text, edit.format).or_else(|_| edits::documents_as_written(path, text, edit.format));
+    documents.is_ok_and(|all| all.iter().any(|one| one["kind"] == "Secret" || contains_secret(one)))
+}
+
+/// A reference to a Secret also has this kind, but none of these keys. The items of a `SecretList` need no kind.
+fn contains_secret(value: &Value) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(contains_secret),
+        Value::Object(pairs) => {
+            let is_secret = value["kind"] == "Secret" && ["metadata", "data", "stringData"].iter().any(|key| pairs.contains_key(*key));
+            is_secret || value["kind"] == "SecretList" || pairs.values().any(contains_secret)
+        }
+        _ => false,
+    }
+}
+
+/// The refusal of these edits, without a present value that may be a secret. A whole list or map may contain one.
+pub fn without_secret(mut refusal: Refusal, text: &str, edits: &[Edit]) -> Refusal {
+    if let Cause::Changed { found, .. } | Cause::OtherValues { found, .. } = &mut refusal.cause {
+        let may_be_data = found.starts_with(['{', '[']) || edits.iter().any(may_be_secret);
+        if found.contains("ENC[") || may_be_data && edits.first().is_some_and(|edit| has_secret(&refusal.file, text, edit)) {
+            "another one (not shown)".clone_into(found);
+        }
+    }
+    refusal
 }
 
 pub fn is_encrypted(value: &Value) -> bool {
@@ -91,9 +145,25 @@ pub fn is_single(value: &Value) -> bool {
 
 /// The values that a change asks for in one file, one for each edit. The file has not been read, so it may have a Secret.
 pub fn asked(writes: &Writes, path: &str, places: &[Edit]) -> Vec<Kept> {
+    asked_except(writes, path, places, may_be_secret)
+}
+
+/// As [`asked`], after the file was read. `text` is `None` if it does not exist. The change itself may make a Secret.
+pub fn asked_over(writes: &Writes, path: &str, places: &[Edit], text: Option<&str>) -> Vec<Kept> {
+    let own = writes.edits.iter().filter(|file| file.path == path).map(|file| Edit { was: None, ..file.edit.clone() });
+    let applied = edits::apply(path, text, &[own.collect()]);
+    let is_refused = applied.outcomes.iter().any(Result::is_err);
+    let is_in_secret = |edit: &Edit| [text, applied.text.as_deref()].into_iter().flatten().any(|text| has_secret(path, text, edit));
+    if is_refused || places.iter().find(|place| may_be_secret(place)).is_some_and(is_in_secret) {
+        return asked(writes, path, places);
+    }
+    asked_except(writes, path, places, |_| false)
+}
+
+fn asked_except(writes: &Writes, path: &str, places: &[Edit], is_hidden: fn(&Edit) -> bool) -> Vec<Kept> {
     let edits: Vec<&Edit> = writes.edits.iter().filter(|file| file.path == path).map(|file| &file.edit).collect();
     let value = |(place, edit): (&Edit, &Edit)| match &edit.action {
-        _ if may_be_secret(edit) || *place != place_of(edit.clone()) => Kept::Unknown,
+        _ if is_hidden(edit) || *place != place_of(edit.clone()) => Kept::Unknown,
         Action::Set(value) => Kept::of(Some(value.clone())),
         Action::Unset => Kept::Missing,
         Action::Add { .. } | Action::Remove { .. } => Kept::Unknown,
@@ -113,4 +183,38 @@ pub fn found(layout: &Places, path: &str, text: Option<&str>, keys: &[&Edit]) ->
         value.map_or(Kept::Unknown, Kept::of)
     };
     keys.iter().zip(edits::values_at(path, text, keys)).map(kept).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use edits::Edit;
+    use serde_json::json;
+
+    use super::{Kept, has_secret};
+
+    #[test]
+    fn long_values_that_differ_only_at_their_ends_read_differently() {
+        let [one, other] = ["1", "2"].map(|end| Kept::Value(json!("a".repeat(300) + end)));
+        let words = one.in_words().expect("a known value");
+        assert!(one.is_named(&words) && !other.is_named(&words), "{words}");
+    }
+
+    #[test]
+    fn a_text_has_quotes_beside_another_value_that_reads_the_same() {
+        for (text, other) in [("3", Kept::Value(json!(3))), ("true", Kept::Value(json!(true))), ("(none)", Kept::Missing)] {
+            let (old, quoted) = (Kept::Value(json!(text)), format!("{text:?}"));
+            assert!(old.is_named(&quoted) && !other.is_named(&quoted), "{text}");
+            assert_eq!(Kept::pair_in_words(&old, &other), (Some(quoted), Some(text.to_owned())));
+            assert_eq!(Kept::pair_in_words(&old, &old), (Some(text.to_owned()), Some(text.to_owned())));
+        }
+    }
+
+    #[test]
+    fn a_secret_is_found_in_a_file_with_too_many_aliases() {
+        let levels: Vec<String> = (1..=150).map(|level| format!("a{level}: &a{level} [*a{}]", level - 1)).collect();
+        let text = format!("kind: Secret\ndata: {{password: old}}\na0: &a0 [x]\n{}\n", levels.join("\n"));
+        let edit: Edit = serde_json::from_value(json!({ "at": ["data", "password"], "unset": true })).expect("an edit");
+        assert!(edits::documents("a.yaml", &text, None).is_err());
+        assert!(has_secret("a.yaml", &text, &edit));
+    }
 }
