@@ -12,6 +12,7 @@ use std::time::Instant;
 use shared::StoreError;
 use shared::decide::apply::expected_of;
 use shared::decide::render::{BaseFiles, Members, Rendered};
+use shared::decide::values::recording::{self, ValueChange};
 use shared::ids::OperationId;
 use shared::read::apply::{self, Backlog, PAGE_ROWS};
 use shared::read::batch::Batch;
@@ -35,9 +36,18 @@ pub(crate) async fn expect(
     if entries.is_empty() {
         return Ok(());
     }
-    let idle: BTreeSet<&OperationId> = rendered.idle.iter().map(|idle| &idle.operation).collect();
+    let places = batch.layout.places();
+    let mut idle: BTreeSet<&OperationId> = rendered.idle.iter().map(|idle| &idle.operation).collect();
+    if !idle.is_empty() {
+        // If a person has brought an earlier value back, the checks of its first deploy say nothing about the present.
+        let mut unchanged = recording::of_batch(&places, members, base, rendered);
+        unchanged.retain(ValueChange::changes_nothing);
+        for by_hand in relay.without_repeats(&batch.partition, unchanged).await? {
+            idle.remove(&by_hand.operation);
+        }
+    }
     let mut transaction = ExpectApply { batch: batch.id, members: Vec::new() };
-    let all = expected_of(&batch.layout.places(), members, base, rendered);
+    let all = expected_of(&places, members, base, rendered);
     for (operation, expected, digest) in all {
         let Some(check) = expected.checks(&entries).pop_first() else { continue };
         // A job that runs again changes nothing, so no check reports on it. The checks of its first run count.

@@ -103,10 +103,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?
     };
     let named_in_rules = texts(rules::naming(&relay.store, &subject).await?);
-    let mut not_applied = Vec::new();
-    for name in &names {
-        not_applied.extend(shared::read::apply::unapplied_revokes(&relay.store, name).await?);
-    }
+    let not_applied = shared::read::apply::unapplied_revokes(&relay.store, &subject).await?;
     Ok(OpsAnswer::of_record(outcome).and(&Offboarded {
         requests,
         entries,

@@ -118,7 +118,7 @@ pub async fn of_requests(store: &Store, requests: &[&OperationId]) -> Result<BTr
     Ok(all)
 }
 
-/// The merged revokes of a person that no check has confirmed.
+/// The merged revokes of a person, under any name, that no check has confirmed.
 pub async fn unapplied_revokes(store: &Store, person: &SubjectId) -> Result<Vec<UnappliedRevoke>, StoreError> {
     let mut all = Vec::new();
     for subject in spellings::subjects(store, person).await? {

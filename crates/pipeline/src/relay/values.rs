@@ -45,7 +45,7 @@ impl Relay {
     }
 
     /// Leaves out the changes that only repeat the newest value of the history. So a value keeps its age and its author.
-    pub(super) async fn without_repeats(&self, key: &PartitionKey, mut changes: Vec<ValueChange>) -> Result<Vec<ValueChange>, StoreError> {
+    pub(crate) async fn without_repeats(&self, key: &PartitionKey, mut changes: Vec<ValueChange>) -> Result<Vec<ValueChange>, StoreError> {
         let idle: BTreeSet<(&str, &str)> =
             changes.iter().filter(|change| change.changes_nothing()).map(|change| (change.path.as_str(), change.key.as_str())).collect();
         if idle.is_empty() {

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::decide::render::{BaseFiles, Listed, Members, Rendered, texts_of};
+use crate::decide::values::{is_encrypted, is_single, may_be_secret};
 use crate::ids::OperationId;
-use crate::request::{Change, blob_id, canonical};
+use crate::request::{Change, blob_id, canonical, place_of};
 
 /// The column `apply_state.expected`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,6 +48,11 @@ enum Content {
     ResultOf(Vec<Edit>),
     /// This edit would remove an entry.
     EntryOf(Box<Edit>),
+    /// The values at these places have this hash. They may be secret, so they are not stored.
+    Hashed {
+        places: Vec<Edit>,
+        hash: String,
+    },
 }
 
 /// A file at a commit. It has a text if that was needed and can be read.
@@ -66,7 +72,7 @@ impl ExpectedFile {
     }
 
     pub fn needs_text(&self) -> bool {
-        matches!(self.content, Content::ResultOf(_) | Content::EntryOf(_))
+        matches!(self.content, Content::ResultOf(_) | Content::EntryOf(_) | Content::Hashed { .. })
     }
 
     pub(super) fn is_in(&self, files: &FilesAt) -> bool {
@@ -81,8 +87,40 @@ impl ExpectedFile {
             // If the file or the list is gone, so is the entry.
             Content::ResultOf(edits) => holds(edits).unwrap_or_else(|| edits.iter().all(removes)),
             Content::EntryOf(removal) => holds(std::slice::from_ref(&**removal)) == Some(false),
+            Content::Hashed { places, hash } => {
+                hash_at(&self.path, file.and_then(|file| file.text.as_deref()), places).is_some_and(|found| found == *hash)
+            }
         }
     }
+
+    /// Replaces the values that may be secret by their hash. `text` is the file after the batch.
+    fn without_secrets(self, text: Option<&str>) -> Vec<Self> {
+        let Content::ResultOf(all) = &self.content else { return vec![self] };
+        let (secret, plain): (Vec<Edit>, Vec<Edit>) = all.iter().cloned().partition(may_set_secret);
+        if secret.is_empty() {
+            return vec![self];
+        }
+        let places: Vec<Edit> = secret.into_iter().map(place_of).collect();
+        // No file has the empty hash, so only the request's own commit counts then.
+        let hash = hash_at(&self.path, text, &places).unwrap_or_default();
+        let mut files = vec![Self { path: self.path.clone(), content: Content::Hashed { places, hash } }];
+        if !plain.is_empty() {
+            files.push(Self { path: self.path, content: Content::ResultOf(plain) });
+        }
+        files
+    }
+}
+
+/// A list or a map can contain a secret.
+fn may_set_secret(edit: &Edit) -> bool {
+    matches!(&edit.action, Action::Set(value) if may_be_secret(edit) || is_encrypted(value) || !is_single(value))
+}
+
+/// `None`: the file or one of the places cannot be read.
+fn hash_at(path: &str, text: Option<&str>, places: &[Edit]) -> Option<String> {
+    let places: Vec<&Edit> = places.iter().collect();
+    let values = edits::values_at(path, text?, &places).into_iter().collect::<Result<Vec<_>, _>>().ok()?;
+    Some(hex::encode(canonical::hash(&json!(values))))
 }
 
 /// For each member of a rendered batch: its files, and a hash of their paths and contents after the batch.
@@ -101,12 +139,23 @@ pub fn expected_of(places: &Places, members: &Members, base: &BaseFiles, rendere
     let end = Listed::read(places, &texts);
     let learnt: BTreeMap<&OperationId, &Change> = rendered.learnt.iter().map(|(operation, change)| (operation, change)).collect();
     let of_member = |(operation, change): &(OperationId, Change)| {
-        let files = files_of(learnt.get(operation).copied().unwrap_or(change), &start, &end);
+        let mut files = Vec::new();
+        for file in files_of(learnt.get(operation).copied().unwrap_or(change), &start, &end) {
+            let text = text_after(&file.path, base, rendered);
+            files.extend(file.without_secrets(text));
+        }
         let contents: BTreeMap<&str, _> = files.iter().map(|file| (file.path.as_str(), blobs.get(file.path.as_str()))).collect();
         let digest = hex::encode(canonical::hash(&json!(contents)));
         (operation.clone(), Expected { files, passed: Vec::new() }, digest)
     };
     members.iter().map(of_member).collect()
+}
+
+fn text_after<'t>(path: &str, base: &'t BaseFiles, rendered: &'t Rendered) -> Option<&'t str> {
+    match rendered.files.iter().find(|file| file.path == path) {
+        Some(written) => written.content.as_deref(),
+        None => base.get(path)?.text.as_ref()?.as_deref().ok(),
+    }
 }
 
 /// The entries of an access show whether it is there. Without entries, the named files and edits do.

@@ -62,3 +62,13 @@ async fn an_access_is_applied_only_if_the_applied_commit_agrees_with_its_request
         ["APPLIED terraform", "REPLACED terraform", "APPLIED terraform", "REPLACED terraform"]
     );
 }
+
+#[tokio::test]
+async fn offboard_lists_a_revoke_once_for_a_person_with_two_names() {
+    let journey = team().await;
+    assert_eq!(order(&journey, "link", json!({ "subject_id": "quentin", "other_names": ["quillon"] })).await["outcome"], "done");
+    order(&journey, "offboard", json!({ "subject_id": "quentin" })).await;
+    finish(&journey).await;
+    let found = order(&journey, "offboard", json!({ "subject_id": "quentin", "dry_run": true })).await;
+    assert_eq!(found["not_applied"].as_array().map(Vec::len), Some(1), "{found}");
+}

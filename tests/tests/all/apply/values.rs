@@ -132,3 +132,35 @@ async fn a_broken_job_costs_few_calls_however_often_muster_sweeps() {
     after(&journey, PAUSE_S).await;
     assert_eq!(states(&journey, [&shop]).await, ["APPLIED cd/shop/1"]);
 }
+
+#[tokio::test]
+async fn a_value_that_a_person_brought_back_does_not_share_the_success_of_its_first_deploy() {
+    let journey = applications().await;
+    for value in ["v1", "v2"] {
+        let (_, commit) = land(&journey, tag("shop", value)).await;
+        report(&journey, &commit, "cd/shop/1", Success);
+    }
+    push(&journey, &[(SHOP, "tag: v1\n")]).await;
+    report(&journey, &head(&journey), "cd/shop/1", Failed);
+    after(&journey, PAUSE_S).await;
+    let (again, _) = land(&journey, tag("shop", "v1")).await;
+    after(&journey, PAUSE_S).await;
+    assert_eq!(states(&journey, [&again]).await, ["FAILED cd/shop/1"]);
+}
+
+#[tokio::test]
+async fn the_data_of_a_secret_is_followed_but_not_stored() {
+    let journey = applications().await;
+    push(&journey, &[(SHOP, "kind: Secret\nstringData:\n  password: none\n")]).await;
+    let password = |value: &str| {
+        let edits = json!([{ "path": SHOP, "at": ["stringData", "password"], "set": value }]);
+        request(&json!({ "subject_id": "shop", "target_key": "production", "action": "change", "change": { "edits": edits } }))
+    };
+    let (replaced, _) = land(&journey, password("hunter-one")).await;
+    let (last, _) = land(&journey, password("hunter-two")).await;
+    assert_eq!(journey.world.count("apply_state WHERE expected LIKE '%hunter%'").await, 0);
+    push(&journey, &[("README.md", "later")]).await;
+    report(&journey, &head(&journey), "cd/shop/1", Success);
+    after(&journey, PAUSE_S).await;
+    assert_eq!(states(&journey, [&replaced, &last]).await, ["REPLACED cd/shop/1", "APPLIED cd/shop/1"]);
+}

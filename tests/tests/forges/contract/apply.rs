@@ -35,7 +35,7 @@ pub async fn each_check_of_a_commit_on_the_target_has_its_newest_result(kind: Fo
     match kind {
         ForgeKind::GitHub => tested.github().await.report_job(&commit, "plan", Some("SUCCESS")).event = "merge_group",
         ForgeKind::GitLab => tested.gitlab().report_status("feature", &commit, "plan", PipelineStatus::Success),
-        ForgeKind::Gitea => {}
+        ForgeKind::Gitea => report(&tested, kind, &commit, "CD / plan (pull_request)", Passed).await,
     }
     let checks = tested.forge.branch_checks(&tested.project, &commit).await.expect("an answer");
     let mut found: Vec<(&str, CheckResult)> = checks.iter().map(|check| (check.name.as_str(), check.result)).collect();

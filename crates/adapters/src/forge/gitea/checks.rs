@@ -91,6 +91,11 @@ fn of_push(pattern: &str) -> String {
     parts.join("/").replace("(pull_request)", "(push)")
 }
 
+/// After a fast-forward, a commit of the target branch also has the checks of its pull request. They apply nothing.
+fn is_of_pull_request(name: &str) -> bool {
+    name.contains("/woodpecker/pr/") || ["(pull_request)", "(pull_request_target)", "/drone/pr"].iter().any(|end| name.ends_with(end))
+}
+
 impl Repository<'_> {
     pub async fn checks(&self, commit: &str, patterns: &[String]) -> ForgeResult<Checks> {
         if commit.is_empty() {
@@ -102,7 +107,9 @@ impl Repository<'_> {
     }
 
     pub async fn branch_checks(&self, commit: &str) -> ForgeResult<Vec<BranchCheck>> {
-        Ok(self.checks(commit, &[]).await?.optional.into_iter().map(BranchCheck::from).collect())
+        let mut checks = self.checks(commit, &[]).await?.optional;
+        checks.retain(|check| !is_of_pull_request(&check.name));
+        Ok(checks.into_iter().map(BranchCheck::from).collect())
     }
 
     pub async fn target_health(&self, commit: &str) -> ForgeResult<TargetHealth> {
