@@ -17,7 +17,7 @@ use shared::ids::OperationId;
 use shared::read::apply::{self, Backlog, PAGE_ROWS};
 use shared::read::batch::Batch;
 use shared::read::partitions::partition;
-use shared::state::Trigger;
+use shared::state::{ApplyStatus, Trigger};
 use shared::transactions::expect_apply::{ExpectApply, ExpectedMember};
 use shared::transactions::record_apply::RecordApply;
 
@@ -83,5 +83,22 @@ pub async fn look(relay: &Relay, backlog: &Backlog, until: Instant) -> Result<us
     let pause_s = schedule::pause_after(forge.calls().saturating_sub(calls_before));
     let progress = serde_json::json!(look.progress).to_string();
     let transaction = RecordApply { partition: key.clone(), requests: look.changes(), progress, pause_s };
-    relay.store.run(&transaction).await
+    let changed = relay.store.run(&transaction).await?;
+    tell_of_undone_revokes(relay, &transaction).await?;
+    Ok(changed)
+}
+
+/// A replaced revoke is final, so it never becomes overdue. It raises its alarm once.
+async fn tell_of_undone_revokes(relay: &Relay, recorded: &RecordApply) -> Result<(), StoreError> {
+    let mut replaced = Vec::new();
+    for judged in &recorded.requests {
+        if judged.state.as_ref().is_some_and(|(verdict, _)| verdict.status == ApplyStatus::Replaced) {
+            replaced.push(&judged.operation);
+        }
+    }
+    let partition = recorded.partition.as_str();
+    for operation in apply::undone_revokes(&relay.store, &replaced).await? {
+        tracing::error!(event = "alarm", alarm = "revoke_not_applied", partition, %operation, revokes = 1);
+    }
+    Ok(())
 }

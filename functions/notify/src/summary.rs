@@ -45,6 +45,7 @@ fn urgency(event: &Value) -> Urgency {
         "batch.blocked" | "request.break_glass" => Urgency::Alarm,
         "batch.failed" | "request.failed" | "request.rejected" => Urgency::Failure,
         "request.apply_failed" | "request.apply_not_confirmed" => Urgency::Failure,
+        "request.apply_replaced" if field(event, "action") == "revoke" => Urgency::Failure,
         _ => Urgency::News,
     }
 }

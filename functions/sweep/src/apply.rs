@@ -4,14 +4,14 @@ use std::time::Instant;
 
 use pipeline::relay::Relay;
 use shared::StoreError;
-use shared::read::apply::backlogs;
+use shared::read::apply::{backlogs, backlogs_to_look_at};
 use shared::store::Store;
 
 use super::{SweepReport, noted};
 
 /// Looks at the partitions one after the other, so that each look counts its own calls. Returns how many requests have changed.
 pub(super) async fn look_at_checks(relay: &Relay, report: &mut SweepReport, until: Instant) -> Result<usize, StoreError> {
-    let mut backlogs = noted(backlogs(&relay.store).await, report)?;
+    let mut backlogs = noted(backlogs_to_look_at(&relay.store).await, report)?;
     // Begins at a random partition, so that a slow one does not use up the time of the others in each sweep.
     let begin = rand::random_range(0..backlogs.len().max(1));
     backlogs.rotate_left(begin);

@@ -64,9 +64,11 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
         return verdict(obstacles(&ordered.typed.more), &format!("Muster cannot remove {subject} everywhere"));
     }
     let OffboardAnswer { outcome, more: ordered, .. } = ordered.typed;
+    let started = Instant::now();
     let ended = wait(client, &ordered.requests, timeout, screen).await?;
     let mut confirmed = order(client, &subject, &Signed { dry_run: true, ..signed }, screen).await?;
-    let not_applied = unapplied::wait(client, &confirmed.typed.more.not_applied, timeout, screen).await?;
+    let time_left = timeout.map(|limit| limit.saturating_sub(started.elapsed()));
+    let not_applied = unapplied::wait(client, &confirmed.typed.more.not_applied, time_left, screen).await?;
     confirmed.update(|answer| {
         answer.more.not_applied = not_applied;
         answer.outcome = outcome;

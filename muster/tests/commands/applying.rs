@@ -34,6 +34,7 @@ async fn the_exit_code_says_whether_a_request_is_applied() {
     run("offboard ann -m left --no-wait", 0, "revoking").await;
     muster_tests::deadline::until("the revoke", async || (journey.world.count("operation WHERE status < 3").await == 0).then_some(()))
         .await;
+    run("offboard ann -m left --timeout 1s", 1, "not applied yet: Muster waits for the check apply").await;
 
     report(&journey, Failed).await;
     run(&format!("watch {first} --applied"), 9, "failed to apply: the check apply has failed").await;

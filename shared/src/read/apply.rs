@@ -1,6 +1,6 @@
 //! Whether merged requests are applied, and the work that this leaves for the sweep.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use mysql_async::prelude::FromRow;
 use serde_json::json;
@@ -71,6 +71,26 @@ const READ_OPEN: &str = sql!(
     ORDER BY request.settled_at DESC, state.operation_id LIMIT ? OFFSET ?"
 );
 
+/// Only a merged request leaves the first status.
+const READ_NEVER_MERGED: &str = sql!(
+    "/* apply.read_never_merged */ SELECT state.partition_key FROM apply_state state FORCE INDEX (idx_apply_open) \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = state.operation_id \
+    WHERE state.status = {ApplyStatus::Pending} AND request.status <> {OperationStatus::Merged} \
+        AND request.settled_at < CURRENT_TIMESTAMP(6) - INTERVAL 7 DAY"
+);
+
+const READ_UNDONE_REVOKES: &str = sql!(
+    "/* apply.read_undone_revokes */ SELECT request.operation_id \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
+    STRAIGHT_JOIN apply_state state FORCE INDEX (PRIMARY) ON state.operation_id = asked.operation_id \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = state.operation_id \
+    LEFT JOIN operation later FORCE INDEX (idx_subject_target) ON later.subject_id = request.subject_id \
+        AND later.target_key = request.target_key AND later.action = {Action::Grant} AND later.status = {OperationStatus::Merged} \
+        AND later.settled_at > request.settled_at \
+    WHERE state.status = {ApplyStatus::Replaced} AND (request.action = {Action::Revoke} OR request.requested_by = 'muster:expiry') \
+        AND later.operation_id IS NULL"
+);
+
 const READ_LOOK: &str = "/* apply.read_look */ \
     SELECT GREATEST(0, TIMESTAMPDIFF(SECOND, looked_at, CURRENT_TIMESTAMP(6))) AS age_s, pause_s, progress \
     FROM apply_look WHERE partition_key = ?";
@@ -130,6 +150,15 @@ pub async fn unapplied_revokes(store: &Store, person: &SubjectId) -> Result<Vec<
     Ok(all)
 }
 
+/// The replaced revokes among these requests, unless a later grant has given the access again.
+pub async fn undone_revokes(store: &Store, requests: &[&OperationId]) -> Result<Vec<OperationId>, StoreError> {
+    let mut all = Vec::new();
+    for chunk in requests.chunks(CHUNK) {
+        all.extend(store.rows::<OperationId>(READ_UNDONE_REVOKES, (json!(chunk).to_string(),)).await?);
+    }
+    Ok(all)
+}
+
 /// A partition with merged requests that are neither applied nor replaced.
 #[derive(Debug, FromRow)]
 pub struct Backlog {
@@ -157,6 +186,27 @@ impl Backlog {
 
 pub async fn backlogs(store: &Store) -> Result<Vec<Backlog>, StoreError> {
     store.rows(COUNT_OPEN, ()).await
+}
+
+/// The backlogs, and an empty one for each other partition with rows of requests that never merged. A look deletes such rows.
+pub async fn backlogs_to_look_at(store: &Store) -> Result<Vec<Backlog>, StoreError> {
+    let mut all = backlogs(store).await?;
+    let others: BTreeSet<PartitionKey> = store.rows::<PartitionKey>(READ_NEVER_MERGED, ()).await?.into_iter().collect();
+    for partition_key in others {
+        if all.iter().all(|backlog| backlog.partition_key != partition_key) {
+            all.push(Backlog {
+                partition_key,
+                pending: 0,
+                failed: 0,
+                not_confirmed: 0,
+                overdue_revokes: 0,
+                first_overdue_revoke: None,
+                oldest_age_s: 0,
+                quiet_s: 0,
+            });
+        }
+    }
+    Ok(all)
 }
 
 /// A row of `apply_state` that is not final.

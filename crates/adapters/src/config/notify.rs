@@ -4,12 +4,13 @@ use super::reading::{Reading, is_web};
 use super::{ConfigError, Lookup, Secret};
 
 /// Events that are sent by default: how requests and proposals end, and what needs an operator or an owner.
-pub const USUAL_EVENTS: [&str; 15] = [
+pub const USUAL_EVENTS: [&str; 16] = [
     "request.merged",
     "request.rejected",
     "request.failed",
     "request.apply_failed",
     "request.apply_not_confirmed",
+    "request.apply_replaced",
     "batch.blocked",
     "request.break_glass",
     "proposal.opened",
@@ -22,16 +23,8 @@ pub const USUAL_EVENTS: [&str; 15] = [
     "review.overdue",
 ];
 /// All other events that Muster publishes.
-pub const OTHER_EVENTS: [&str; 8] = [
-    "request.admitted",
-    "request.withdrawn",
-    "request.superseded",
-    "request.applied",
-    "request.apply_replaced",
-    "batch.claimed",
-    "batch.succeeded",
-    "batch.failed",
-];
+pub const OTHER_EVENTS: [&str; 7] =
+    ["request.admitted", "request.withdrawn", "request.superseded", "request.applied", "batch.claimed", "batch.succeeded", "batch.failed"];
 
 /// Form of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -75,10 +75,16 @@ impl ExpectedFile {
         matches!(self.content, Content::ResultOf(_) | Content::EntryOf(_) | Content::Hashed { .. })
     }
 
+    /// Whether the file exists, and may still have an entry that must be gone, because that part cannot be read.
+    pub(super) fn may_hide_entry(&self, files: &FilesAt) -> bool {
+        let Content::ResultOf(all) = &self.content else { return false };
+        let Some(file) = files.get(&self.path) else { return false };
+        all.iter().all(removes) && file.text.as_deref().is_none_or(|text| edits::holds(&self.path, Some(text), all).is_err())
+    }
+
     pub(super) fn is_in(&self, files: &FilesAt) -> bool {
         let file = files.get(&self.path);
         let holds = |edits: &[Edit]| edits::holds(&self.path, file.and_then(|file| file.text.as_deref()), edits).ok();
-        let removes = |edit: &Edit| matches!(edit.action, Action::Remove { .. } | Action::Unset);
         match &self.content {
             Content::Any => true,
             Content::Present => file.is_some(),
@@ -109,6 +115,10 @@ impl ExpectedFile {
         }
         files
     }
+}
+
+fn removes(edit: &Edit) -> bool {
+    matches!(edit.action, Action::Remove { .. } | Action::Unset)
 }
 
 /// A list or a map can contain a secret.

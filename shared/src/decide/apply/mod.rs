@@ -91,29 +91,40 @@ impl<'a> Awaited<'a> {
         read.filter_map(|(commit, checks)| Some((commit.as_str(), deciding(checks, pattern)?))).collect()
     }
 
-    fn first_success<'s>(&self, pattern: &str, seen: &'s Seen) -> Option<(&'s str, &'s BranchCheck)> {
-        self.reports(pattern, seen).into_iter().find(|(_, check)| check.result == CheckResult::Passed)
+    /// The first success. If that is on a later commit, whose files may be unreadable, also the newest one.
+    fn successes<'s>(&self, pattern: &str, seen: &'s Seen) -> Vec<(&'s str, &'s BranchCheck)> {
+        let mut all = self.reports(pattern, seen).into_iter().filter(|(_, check)| check.result == CheckResult::Passed);
+        let Some(first) = all.next() else { return Vec::new() };
+        let mut successes = vec![first];
+        if first.0 != self.commit {
+            successes.extend(all.next_back());
+        }
+        successes
     }
 
     /// A success on a later commit counts only after a look at the files there. Returns each such commit with a file.
     pub fn files_to_read(&self, seen: &Seen) -> Vec<(String, &'a ExpectedFile)> {
         let mut wanted = Vec::new();
         for pattern in self.expected.missing(self.entries) {
-            if let Some((commit, _)) = self.first_success(&pattern, seen)
-                && commit != self.commit
-            {
-                wanted.extend(self.expected.files_of(&pattern, self.entries).into_iter().map(|file| (commit.to_owned(), file)));
+            for (commit, _) in self.successes(&pattern, seen) {
+                if commit != self.commit {
+                    wanted.extend(self.expected.files_of(&pattern, self.entries).into_iter().map(|file| (commit.to_owned(), file)));
+                }
             }
         }
         wanted
     }
 
     fn passed(&self, pattern: &str, seen: &Seen) -> Option<Passed> {
-        let (commit, check) = self.first_success(pattern, seen)?;
+        let files = self.expected.files_of(pattern, self.entries);
+        let is_unclear = |commit: &str| {
+            commit != self.commit && seen.files.get(commit).is_some_and(|there| files.iter().any(|file| file.may_hide_entry(there)))
+        };
+        let (commit, check) = self.successes(pattern, seen).into_iter().find(|&(commit, _)| !is_unclear(commit))?;
         let mut is_replaced = false;
         if commit != self.commit {
             let there = seen.files.get(commit)?;
-            is_replaced = !self.expected.files_of(pattern, self.entries).iter().all(|file| file.is_in(there));
+            is_replaced = !files.iter().all(|file| file.is_in(there));
         }
         // Its own commit may have been applied before the later one.
         if is_replaced && self.before.status == ApplyStatus::Pending && !seen.checks.contains_key(self.commit) {
@@ -131,7 +142,7 @@ impl<'a> Awaited<'a> {
     /// A failure counts unless the check still runs on an earlier commit, or has passed on another one.
     fn failure(&self, pattern: &str, seen: &Seen) -> Option<Verdict> {
         let (commit, check) = self.reports(pattern, seen).into_iter().find(|(_, check)| check.result != CheckResult::NotRun)?;
-        if check.result != CheckResult::Failed || self.first_success(pattern, seen).is_some() {
+        if check.result != CheckResult::Failed || !self.successes(pattern, seen).is_empty() {
             return None;
         }
         Some(Verdict { status: ApplyStatus::Failed, check: check.name.clone(), url: check.url.clone(), commit: Some(commit.to_owned()) })

@@ -5,8 +5,8 @@
 //! row, and does nothing if the row has a pseudonym. So a simultaneous grant is either admitted first, and the person is not forgotten, or
 //! it is refused.
 //!
-//! Guards: the name is locked, and the person has no access, no open request and no undelivered effect; the name is removed only if it
-//! still has the same pseudonym. Refusals: `Held`, `Over`.
+//! Guards: the name is locked, and the person has no access, no open request, no revoke that waits for a check and no undelivered effect;
+//! the name is removed only if it still has the same pseudonym. Refusals: `Held`, `Over`.
 
 mod accesses;
 mod accounts;
@@ -52,13 +52,15 @@ pub struct Held {
     pub accesses: Vec<(String, AccessStatus)>,
     /// Requests under way that the person asked for.
     pub requests: Vec<String>,
+    /// Merged revokes that wait for a check. Without the name, Muster cannot see whether a later commit has the entry.
+    pub unapplied: Vec<String>,
     /// Effects and events that are not delivered, with the moment from which each is due.
     pub undelivered: Vec<(String, String)>,
 }
 
 impl Held {
     fn is_nothing(&self) -> bool {
-        self.accesses.is_empty() && self.requests.is_empty() && self.undelivered.is_empty()
+        self.accesses.is_empty() && self.requests.is_empty() && self.unapplied.is_empty() && self.undelivered.is_empty()
     }
 }
 
@@ -76,6 +78,12 @@ impl fmt::Display for Held {
             reasons.push(format!(
                 "requests of the person have not ended: {}; withdraw them, or wait until they have ended",
                 self.requests.join(", ")
+            ));
+        }
+        if !self.unapplied.is_empty() {
+            reasons.push(format!(
+                "revokes of the person are not applied: {}; wait until their checks have passed, or correct the setting apply_checks",
+                self.unapplied.join(", ")
             ));
         }
         if !self.undelivered.is_empty() {
@@ -140,6 +148,15 @@ const FIND_OPEN_CHANGES: &str = sql!(
     STRAIGHT_JOIN operation o FORCE INDEX (idx_subject_target) ON o.subject_id = z.spelled AND o.action = {Action::Change} \
         AND (o.settled_at IS NULL OR EXISTS (SELECT 1 FROM place_mark mark WHERE mark.operation_id = o.operation_id AND mark.may_return = 1)) \
     WHERE z.kind = {Spelling::Subject} AND z.folded = ? LIMIT ?"
+);
+
+const FIND_UNAPPLIED_REVOKES: &str = sql!(
+    "/* forget.find_unapplied_revokes */ SELECT request.operation_id FROM spelling FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN operation request FORCE INDEX (idx_subject_target) ON request.subject_id = spelling.spelled \
+    STRAIGHT_JOIN apply_state state FORCE INDEX (PRIMARY) ON state.operation_id = request.operation_id \
+    WHERE spelling.kind = {Spelling::Subject} AND spelling.folded = ? \
+        AND request.action = {Action::Revoke} AND request.status = {OperationStatus::Merged} \
+        AND state.status IN ({ApplyStatus::Pending}, {ApplyStatus::Failed}, {ApplyStatus::NotConfirmed}) LIMIT ?"
 );
 
 /// To perform the effects of a batch, the relay may ask the forge about the files of its members.
@@ -221,6 +238,7 @@ impl Forget {
         Ok(Held {
             accesses,
             requests: open.into_iter().take(NAMED_MAX as usize).collect(),
+            unapplied: tx.rows(FIND_UNAPPLIED_REVOKES, (name, NAMED_MAX)).await?,
             undelivered: tx.rows(FIND_UNDELIVERED, (name, NAMED_MAX)).await?,
         })
     }

@@ -35,15 +35,15 @@ async fn a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists
     let status = shared::read::status::status(&journey.relay.store).await.expect("the database answers");
     assert_eq!(status.partitions[0].not_applied.map(|backlog| (backlog.failed, backlog.overdue_revokes)), Some((1, 1)));
 
-    // The stored entry has the name, which must go. The revoke is still followed.
-    let with_name = "apply_state WHERE expected LIKE '%quillon%'";
-    assert_eq!(journey.world.count(with_name).await, 1);
-    let forgotten = order(&journey, "forget", json!({ "subject_id": "quillon" })).await;
-    assert_eq!(journey.world.count(with_name).await, 0, "{forgotten}");
+    // Muster needs the name to follow the revoke.
+    let forget = async || order(&journey, "forget", json!({ "subject_id": "quillon" })).await;
+    let refused = forget().await;
+    assert!(refused["outcome"] == "refused" && refused.to_string().contains("revokes of the person are not applied"), "{refused}");
     push(&journey, &[("README.md", "the repair")]).await;
     report(&journey, &head(&journey), "terraform", Success);
     after(&journey, PAUSE_S).await;
     assert_eq!((lines.alarms("revoke_not_applied").len(), journey.world.count("apply_state WHERE status = 2").await), (1, 1));
+    assert_eq!(forget().await["outcome"], "done");
 }
 
 #[tokio::test]
@@ -71,4 +71,34 @@ async fn offboard_lists_a_revoke_once_for_a_person_with_two_names() {
     finish(&journey).await;
     let found = order(&journey, "offboard", json!({ "subject_id": "quentin", "dry_run": true })).await;
     assert_eq!(found["not_applied"].as_array().map(Vec::len), Some(1), "{found}");
+}
+
+#[tokio::test]
+async fn a_success_on_a_commit_whose_file_cannot_be_read_does_not_apply_a_revoke() {
+    let journey = team().await;
+    assert_eq!(order(&journey, "adopt", json!({ "partition": "default" })).await["outcome"], "done");
+    let (revoked, _) = land(&journey, revoke("quillon", "core")).await;
+    for (text, state) in [("reader: [zoe, quillon\n", "PENDING terraform"), ("reader: [zoe]\n", "APPLIED terraform")] {
+        push(&journey, &[(CORE, text)]).await;
+        report(&journey, &head(&journey), "terraform", Success);
+        after(&journey, PAUSE_S).await;
+        assert_eq!(states(&journey, [&revoked]).await, [state]);
+    }
+}
+
+#[tokio::test]
+async fn a_replaced_revoke_raises_one_alarm_unless_a_grant_gave_the_access_again() {
+    let (lines, _guard) = Lines::gathered();
+    let journey = team().await;
+    assert_eq!(order(&journey, "adopt", json!({ "partition": "default" })).await["outcome"], "done");
+    let (back_by_hand, _) = land(&journey, revoke("zoe", "core")).await;
+    let (granted_again, _) = land(&journey, revoke("quillon", "core")).await;
+    land(&journey, with_role("quillon", "core", "reader")).await;
+    push(&journey, &[(CORE, "reader:\n  - quillon\n  - zoe\nadmin:\n  - olga\n")]).await;
+    report(&journey, &head(&journey), "terraform", Success);
+    after(&journey, PAUSE_S).await;
+    assert_eq!(states(&journey, [&back_by_hand, &granted_again]).await, ["REPLACED terraform"; 2]);
+    after(&journey, PAUSE_S).await;
+    let alarms = lines.alarms("revoke_not_applied");
+    assert_eq!(alarms.iter().map(|alarm| alarm["operation"].as_str()).collect::<Vec<_>>(), [Some(back_by_hand.as_str())]);
 }

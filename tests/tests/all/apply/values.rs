@@ -3,13 +3,13 @@
 use local::gitlab::PipelineStatus::{Failed, Running, Skipped, Success};
 use muster_tests::journey::Journey;
 use muster_tests::rules::person;
-use muster_tests::{request, set};
+use muster_tests::{request, set, withdraw};
 use serde_json::json;
 use shared::request::Request;
 
 use super::{LIMIT_S, PAUSE_S, after, events, head, land, report, set_checks, states};
 use crate::http::Api;
-use crate::places::push;
+use crate::places::{order, push};
 
 const SHOP: &str = "access/apps/shop.yaml";
 
@@ -163,4 +163,28 @@ async fn the_data_of_a_secret_is_followed_but_not_stored() {
     report(&journey, &head(&journey), "cd/shop/1", Success);
     after(&journey, PAUSE_S).await;
     assert_eq!(states(&journey, [&replaced, &last]).await, ["REPLACED cd/shop/1", "APPLIED cd/shop/1"]);
+}
+
+#[tokio::test]
+async fn the_values_of_a_request_that_never_merged_go_after_a_week() {
+    let journey = applications().await;
+    let withdrawn = journey.world.admitted(tag("shop", "v1")).await;
+    // A round has left this row, and its batch has failed.
+    let row = "INSERT INTO apply_state (operation_id, partition_key, expected, digest, check_name) VALUES (?, 'default', ?, '', 'cd')";
+    journey.world.sql(row, (&withdrawn, json!({ "files": [], "passed": [] }).to_string())).await;
+    let _ = journey.world.run(&withdraw(&withdrawn)).await;
+    for (days, rows) in [(6, 1), (2, 0)] {
+        after(&journey, days * 86_400).await;
+        assert_eq!(journey.world.count("apply_state").await, rows);
+    }
+}
+
+#[tokio::test]
+async fn forget_removes_a_name_from_a_value_that_waits_for_its_check() {
+    let journey = applications().await;
+    land(&journey, tag("shop", "quillon")).await;
+    let with_name = "apply_state WHERE expected LIKE '%quillon%'";
+    assert_eq!(journey.world.count(with_name).await, 1);
+    let forgotten = order(&journey, "forget", json!({ "subject_id": "quillon" })).await;
+    assert_eq!(journey.world.count(with_name).await, 0, "{forgotten}");
 }
