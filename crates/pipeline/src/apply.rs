@@ -12,11 +12,12 @@ use std::time::Instant;
 use shared::StoreError;
 use shared::decide::apply::expected_of;
 use shared::decide::render::{BaseFiles, Members, Rendered};
+use shared::decide::values::recording::{self, ValueChange};
 use shared::ids::OperationId;
 use shared::read::apply::{self, Backlog, PAGE_ROWS};
 use shared::read::batch::Batch;
 use shared::read::partitions::partition;
-use shared::state::Trigger;
+use shared::state::{ApplyStatus, Trigger};
 use shared::transactions::expect_apply::{ExpectApply, ExpectedMember};
 use shared::transactions::record_apply::RecordApply;
 
@@ -35,9 +36,18 @@ pub(crate) async fn expect(
     if entries.is_empty() {
         return Ok(());
     }
-    let idle: BTreeSet<&OperationId> = rendered.idle.iter().map(|idle| &idle.operation).collect();
+    let places = batch.layout.places();
+    let mut idle: BTreeSet<&OperationId> = rendered.idle.iter().map(|idle| &idle.operation).collect();
+    if !idle.is_empty() {
+        // If a person has brought an earlier value back, the checks of its first deploy say nothing about the present.
+        let mut unchanged = recording::of_batch(&places, members, base, rendered);
+        unchanged.retain(ValueChange::changes_nothing);
+        for by_hand in relay.without_repeats(&batch.partition, unchanged).await? {
+            idle.remove(&by_hand.operation);
+        }
+    }
     let mut transaction = ExpectApply { batch: batch.id, members: Vec::new() };
-    let all = expected_of(&batch.layout.places(), members, base, rendered);
+    let all = expected_of(&places, members, base, rendered);
     for (operation, expected, digest) in all {
         let Some(check) = expected.checks(&entries).pop_first() else { continue };
         // A job that runs again changes nothing, so no check reports on it. The checks of its first run count.
@@ -73,5 +83,22 @@ pub async fn look(relay: &Relay, backlog: &Backlog, until: Instant) -> Result<us
     let pause_s = schedule::pause_after(forge.calls().saturating_sub(calls_before));
     let progress = serde_json::json!(look.progress).to_string();
     let transaction = RecordApply { partition: key.clone(), requests: look.changes(), progress, pause_s };
-    relay.store.run(&transaction).await
+    let changed = relay.store.run(&transaction).await?;
+    tell_of_undone_revokes(relay, &transaction).await?;
+    Ok(changed)
+}
+
+/// A replaced revoke is final, so it never becomes overdue. It raises its alarm once.
+async fn tell_of_undone_revokes(relay: &Relay, recorded: &RecordApply) -> Result<(), StoreError> {
+    let mut replaced = Vec::new();
+    for judged in &recorded.requests {
+        if judged.state.as_ref().is_some_and(|(verdict, _)| verdict.status == ApplyStatus::Replaced) {
+            replaced.push(&judged.operation);
+        }
+    }
+    let partition = recorded.partition.as_str();
+    for operation in apply::undone_revokes(&relay.store, &replaced).await? {
+        tracing::error!(event = "alarm", alarm = "revoke_not_applied", partition, %operation, revokes = 1);
+    }
+    Ok(())
 }
