@@ -210,7 +210,7 @@ impl Request {
             sequence: parsed.sequence,
             order: parsed.order,
             duration_s: parsed.duration_s,
-            reason: parsed.reason.map(|reason| if reason.starts_with(OFFBOARD_REASON) { format!("{reason:?}") } else { reason }),
+            reason: parsed.reason.map(Self::callers_reason),
             is_break_glass: parsed.break_glass,
             ordered_by: None,
             asked: None,
@@ -230,6 +230,11 @@ impl Request {
     pub fn offboarding(subject: SubjectId, target: TargetKey, by_places: bool) -> Self {
         let change = by_places.then(|| Change::Revoke(RevokeChange { removes_entries: true, ..RevokeChange::default() }));
         Self { change, reason: Some(OFFBOARD_REASON.to_owned()), ..Self::expiry_revoke(subject, target) }
+    }
+
+    /// A caller's text as a `reason`. It must not look like that of an offboard, and must still fit with its quotes.
+    pub(crate) fn callers_reason(reason: String) -> String {
+        if reason.starts_with(OFFBOARD_REASON) { format!("{reason:?}").chars().take(REASON_MAX).collect() } else { reason }
     }
 
     /// The `reason` of an offboard's revoke, with as much of the operator's reason as fits.

@@ -16,20 +16,25 @@ use crate::sql::{require, sql};
 use crate::store::Store;
 use crate::tx::typed;
 
-/// The other names of the persons in a list: `other.person` is a name of `asked.person`. Two names belong to one person if one account
-/// has had both.
+/// The other names of the persons in a list. Two names belong to one person if one account has had both. A link on either side counts,
+/// too: the account may be bound under a linked name, and its earlier name may have links of its own.
 macro_rules! from_other_names {
     () => {
         concat!(
             " FROM JSON_TABLE(?, '$[*]' COLUMNS (person {FOLDED_NAME} PATH '$')) AS asked \
-            STRAIGHT_JOIN sign_in_account account FORCE INDEX (PRIMARY) ON account.person = asked.person \
+            LEFT JOIN person_name asked_row FORCE INDEX (PRIMARY) ON asked_row.name = asked.person \
+            LEFT JOIN person_name asked_link FORCE INDEX (idx_name_person) ON asked_link.person = asked_row.person \
+            STRAIGHT_JOIN sign_in_account account FORCE INDEX (PRIMARY) ON account.person = COALESCE(asked_link.name, asked.person) \
             STRAIGHT_JOIN sign_in_account other FORCE INDEX (uk_account_principal) \
-                ON other.principal = account.principal AND other.person <> asked.person"
+                ON other.principal = account.principal AND other.person <> account.person \
+            LEFT JOIN person_name other_row FORCE INDEX (PRIMARY) ON other_row.name = other.person \
+            LEFT JOIN person_name other_link FORCE INDEX (idx_name_person) ON other_link.person = other_row.person"
         )
     };
 }
 
-const READ_OTHER_NAMES: &str = sql!("/* reviews.read_other_names */ SELECT asked.person, other.person", from_other_names!());
+const READ_OTHER_NAMES: &str =
+    sql!("/* reviews.read_other_names */ SELECT asked.person, COALESCE(other_link.name, other.person)", from_other_names!());
 
 const EXPECT_READ_NAMES: &str = sql!("/* reviews.expect_read_names */ SELECT ", require!("COUNT(*) = ?"), from_other_names!());
 

@@ -78,6 +78,23 @@ async fn an_access_under_an_earlier_name_of_the_account_is_the_reviewers_own() {
 }
 
 #[tokio::test]
+async fn an_access_is_the_reviewers_own_through_an_earlier_name_and_a_link_together() {
+    let company = Company::with(&[("robert-gh", "vault"), ("cyril", "db")], 400).await;
+    let links = "INSERT INTO person_name (name, spelled, person) \
+        VALUES ('robert', 'robert', 'robert'), ('robert-gh', 'robert-gh', 'robert'), ('cy', 'cy', 'cy'), ('cy-gh', 'cy-gh', 'cy')";
+    company.world.sql(links, ()).await;
+    // Bob's earlier name has a link. Cy's account is bound under a linked name.
+    let account = "INSERT INTO sign_in_account (person, issuer, principal, is_current) VALUES (?, '', ?, ?)";
+    for (bound_name, name, is_current) in [("robert", "bob", None), ("cyril", "cy", None), ("cy-gh", "cy", Some(1_u8))] {
+        company.world.sql(account, (bound_name, who(name).principal, is_current)).await;
+    }
+    assert_eq!(company.decide("bob", "keep", &[("robert-gh", "vault")]).await, ["own_access"]);
+    assert_eq!(company.decide("cy", "keep", &[("cyril", "db")]).await, ["own_access"]);
+    assert_eq!(company.due("bob", "").await, ["cyril db"]);
+    assert_eq!(company.due("olga", "").await, ["robert-gh vault"]);
+}
+
+#[tokio::test]
 async fn a_removal_admits_its_revoke_and_the_access_is_due_again_if_that_does_not_merge() {
     let company = Company::with(&[("ann", "db"), ("ben", "db")], 100).await;
     let proposal = company.world.proposed(&who("ann"), with_role("ann", "db", "admin")).await;
@@ -101,6 +118,17 @@ async fn a_removal_admits_its_revoke_and_the_access_is_due_again_if_that_does_no
         company.decisions("bob", "").await.iter().map(|one| json!([one["revoke_status"], one["merge_sha"].is_string()])).collect();
     assert_eq!(ends, [json!(["MERGED", true]), json!(["WITHDRAWN", false])]);
     company.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn no_comment_makes_a_removal_look_like_an_offboard() {
+    let company = Company::with(&[("ann", "db")], 100).await;
+    let comment = format!("{:x<1000}", "muster offboard");
+    let body = json!({ "verdict": "remove", "accesses": [company.seen("ann", "db").await], "comment": comment });
+    let answer = company.send("bob", body).await;
+    assert_eq!(answer.each("results", "result"), ["removed"]);
+    let revoke = company.get("ann", &format!("/requests/{}", answer.each("results", "operation_id")[0])).await;
+    assert!(revoke["reason"].as_str().expect("a reason").starts_with("\"muster offboard"), "{revoke}");
 }
 
 #[tokio::test]
