@@ -34,7 +34,21 @@ macro_rules! same_person {
         concat!("(", person_of!($name), " = ", person_of!($other), ")")
     };
 }
-pub(crate) use {person_of, same_person};
+
+/// Whether the account behind a row of `decision` belongs to the subject: by a name that it has or had, or by its `sub`.
+macro_rules! by_subjects_account {
+    () => {
+        concat!(
+            "(EXISTS (SELECT 1 FROM sign_in_account account FORCE INDEX (uk_account_principal) \
+                WHERE account.principal = decision.principal AND ",
+            same_person!("account.person", "decision.folded_subject"),
+            ") OR ",
+            same_person!("COALESCE(LOWER(decision.principal), '')", "decision.folded_subject"),
+            ")"
+        )
+    };
+}
+pub(crate) use {by_subjects_account, person_of, same_person};
 
 const READ_NAMES: &str = sql!(
     "/* persons.read_names */ SELECT other.person, other.spelled FROM JSON_TABLE(?, '$[*]' COLUMNS (name {FOLDED_NAME} PATH '$')) AS asked \

@@ -25,7 +25,8 @@ const LIST_OF_SUBJECT: &str = "/* proposal_list.of_subject */ \
     SELECT proposal_id FROM proposal FORCE INDEX (idx_proposal_subject) \
     WHERE folded_subject = ? AND (? IS NULL OR status = ?) AND proposal_id < ? ORDER BY proposal_id DESC LIMIT ?";
 
-/// The proposals that an owner may still decide. Parameters: the folded names of the person, the status OPEN, the person's principal.
+/// The proposals that an owner may still decide. Parameters: the folded names of the person, the status OPEN, the person's principal, and
+/// its folded form.
 macro_rules! to_decide {
     () => {
         concat!(
@@ -33,7 +34,8 @@ macro_rules! to_decide {
             " STRAIGHT_JOIN owner FORCE INDEX (idx_owner_person) ON owner.person = own.name",
             " STRAIGHT_JOIN proposal FORCE INDEX (idx_proposal_rule)",
             " ON proposal.partition_key = owner.partition_key AND proposal.rule_name = owner.rule_name",
-            " WHERE proposal.status = ? AND proposal.deadline > CURRENT_TIMESTAMP(6) AND proposal.principal <> ? AND NOT ",
+            " WHERE proposal.status = ? AND proposal.deadline > CURRENT_TIMESTAMP(6) AND proposal.principal <> ?",
+            " AND proposal.folded_subject <> ? AND NOT ",
             same_person!("owner.person", "proposal.folded_requester"),
             " AND NOT ",
             same_person!("owner.person", "proposal.folded_subject"),
@@ -91,16 +93,15 @@ pub async fn own(
 }
 
 pub async fn to_decide(store: &Store, caller: &Identity, page: &Page<ProposalId>) -> Result<Listed<ProposalId>, StoreError> {
-    let rows =
-        store.rows(LIST_TO_DECIDE, (folded_names(caller), ProposalStatus::Open, &caller.principal, before(page), page.limit + 1)).await?;
+    let sub = edits::folded(caller.principal.as_str());
+    let parameters = (folded_names(caller), ProposalStatus::Open, &caller.principal, sub, before(page), page.limit + 1);
+    let rows = store.rows(LIST_TO_DECIDE, parameters).await?;
     Ok(Listed::cut(rows, page.limit, ProposalId::to_string))
 }
 
 pub async fn count_to_decide(store: &Store, caller: &Identity) -> Result<u64, StoreError> {
-    Ok(store
-        .first::<(u64,)>(COUNT_TO_DECIDE, (folded_names(caller), ProposalStatus::Open, &caller.principal))
-        .await?
-        .map_or(0, |(count,)| count))
+    let parameters = (folded_names(caller), ProposalStatus::Open, &caller.principal, edits::folded(caller.principal.as_str()));
+    Ok(store.first::<(u64,)>(COUNT_TO_DECIDE, parameters).await?.map_or(0, |(count,)| count))
 }
 
 /// The wanted ones among the next [`SCAN_MAX`] proposals. Rules name targets by patterns, so no index finds the proposals of an owner.

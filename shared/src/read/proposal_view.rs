@@ -5,6 +5,7 @@ use serde_json::json;
 
 use crate::error::StoreError;
 use crate::ids::{OperationId, ProposalId, SubjectId, TargetKey};
+use crate::read::persons::{by_subjects_account, person_of, same_person};
 use crate::read::view::{Listed, from_json, from_optional_json};
 use crate::rules::Clearance;
 use crate::sql::sql;
@@ -42,7 +43,9 @@ const READ_PROPOSALS: &str = sql!(
 
 const READ_DECISIONS: &str = sql!(
     "/* proposal_view.read_decisions */ SELECT decision.proposal_id, decision.person, decision.verdict, decision.comment, \
-        DATE_FORMAT(decision.decided_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS decided_at",
+        DATE_FORMAT(decision.decided_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS decided_at, ",
+    by_subjects_account!(),
+    " AS is_by_subject",
     proposal_ids!(),
     " STRAIGHT_JOIN decision FORCE INDEX (PRIMARY) ON decision.proposal_id = j.proposal_id ORDER BY decision.decided_at"
 );
@@ -96,6 +99,8 @@ pub struct DecisionView {
     pub verdict: OwnerVerdict,
     pub comment: String,
     pub decided_at: String,
+    /// The account that decided belongs to the subject, by the present links.
+    pub is_by_subject: bool,
 }
 
 pub async fn proposal(store: &Store, id: &ProposalId) -> Result<Option<ProposalView>, StoreError> {

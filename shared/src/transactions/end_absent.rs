@@ -7,6 +7,7 @@
 use serde_json::json;
 
 use super::seats::{self, Transition};
+use crate::access::Asked;
 use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::outbox::{self, Effect, PublishedRequest};
 use crate::packet::{Statement, guarded, insert};
@@ -50,25 +51,23 @@ outcomes! {
 
 const READ_OWN_REVOKES: &str = sql!(
     "/* end_absent.read_own_revokes */ SELECT operation.operation_id \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.o')) AS asked \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.operation')) AS asked \
     STRAIGHT_JOIN operation FORCE INDEX (PRIMARY) ON operation.operation_id = asked.operation_id"
 );
 
 const READ_UNCHANGED_ACCESSES: &str = sql!(
     "/* end_absent.read_unchanged_accesses */ SELECT asked.operation_id, binding.version \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', target_key {NAME} PATH '$.t', \
-        granted_by {UUID} PATH '$.g', operation_id {UUID} PATH '$.o')) AS asked \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target', \
+        granted_by {UUID} PATH '$.granted_by', operation_id {UUID} PATH '$.operation')) AS asked \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key \
     STRAIGHT_JOIN operation newest FORCE INDEX (PRIMARY) ON newest.operation_id = binding.operation_id \
     WHERE binding.status = {AccessStatus::Active} AND binding.granted_by_operation_id = asked.granted_by \
         AND newest.status NOT IN ({OperationStatus::Waiting}, {OperationStatus::InBatch})"
 );
 
-const CLOSE_READ_BINDING: &str = sql!(
-    "/* end_absent.close_read_binding */ \
-    UPDATE binding SET status = {AccessStatus::Closed}, operation_id = ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE subject_id = ? AND target_key = ? AND version = ?"
-);
+const CLOSE_READ_BINDING: &str = "/* end_absent.close_read_binding */ \
+    UPDATE binding SET status = ?, operation_id = ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE subject_id = ? AND target_key = ? AND version = ?";
 
 const INSERT_OPERATIONS: &str = sql!(
     "/* end_absent.insert_operations */ \
@@ -77,22 +76,29 @@ const INSERT_OPERATIONS: &str = sql!(
     VALUES (?, ?, ?, ?, {Action::Revoke}, {OperationStatus::Merged}, ?, ?, ?, 'absent', CURRENT_TIMESTAMP(6))"
 );
 
-const INSERT_HISTORY: &str = sql!(
-    "/* end_absent.insert_binding_history */ \
+const INSERT_HISTORY: &str = "/* end_absent.insert_binding_history */ \
     INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) \
-    VALUES (?, ?, ?, {AccessStatus::Active}, {AccessStatus::Closed}, ?)"
-);
+    VALUES (?, ?, ?, ?, ?, ?)";
 
 /// An operator's statement that the target branch has the result of the revoke.
 const INSERT_RECORDS: &str = "/* end_absent.insert_records */ \
     INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id) VALUES (?, 'recover', ?, ?, ?, ?)";
+
+/// The status of an access before and after its end. The last request was a merged grant, and is then a merged revoke.
+fn statuses() -> (AccessStatus, AccessStatus) {
+    (Asked::Grant.status(OperationStatus::Merged), Asked::Revoke.status(OperationStatus::Merged))
+}
 
 impl Guarded for EndAbsent {
     const NAME: &'static str = "end_absent";
     type Outcome = EndAbsentOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<EndAbsentOutcome> {
-        let row = |one: &Absent| json!({ "s": one.subject, "t": one.target, "g": one.granted_by, "o": one.operation });
+        let row = |one: &Absent| {
+            json!({
+                "subject": one.subject, "target": one.target, "granted_by": one.granted_by, "operation": one.operation,
+            })
+        };
         let asked = json!(self.accesses.iter().map(row).collect::<Vec<_>>()).to_string();
         if tx.is_resumed() {
             let revokes: Vec<OperationId> = tx.rows(READ_OWN_REVOKES, (&asked,)).await?;
@@ -109,8 +115,8 @@ impl Guarded for EndAbsent {
         if revokes.is_empty() {
             return refuse(EndAbsentOutcome::Ended { revokes });
         }
-        let transitions: Vec<Transition<'_>> =
-            ending.iter().map(|(one, _)| (one.target.as_str(), AccessStatus::Active, AccessStatus::Closed)).collect();
+        let (from, to) = statuses();
+        let transitions: Vec<Transition<'_>> = ending.iter().map(|(one, _)| (one.target.as_str(), from, to)).collect();
         match seats::end(tx, self.rows(&ending), &transitions).await? {
             Ended::Committed => commit(EndAbsentOutcome::Ended { revokes }),
             Ended::Duplicate(_) | Ended::GuardLost => refuse(EndAbsentOutcome::Preempted),
@@ -121,14 +127,15 @@ impl Guarded for EndAbsent {
 impl EndAbsent {
     fn rows(&self, ending: &[(&Absent, u64)]) -> Vec<Statement> {
         let (partition, actor, reason) = (&self.partition, &self.actor, &self.reason);
+        let (from, to) = statuses();
         let mut rows = Vec::new();
         for (one, version) in ending {
-            rows.extend(guarded(CLOSE_READ_BINDING, (&one.operation, &one.subject, &one.target, version)));
+            rows.extend(guarded(CLOSE_READ_BINDING, (to, &one.operation, &one.subject, &one.target, version)));
         }
         let all = || ending.iter().map(|(one, _)| *one);
         let operation = |one: &Absent| (&one.operation, partition, &one.subject, &one.target, actor, &self.person, reason).into();
         rows.extend(insert(INSERT_OPERATIONS, all().map(operation)));
-        rows.extend(insert(INSERT_HISTORY, all().map(|one| (&one.subject, &one.target, &one.operation, actor).into())));
+        rows.extend(insert(INSERT_HISTORY, all().map(|one| (&one.subject, &one.target, &one.operation, from, to, actor).into())));
         let record = |one: &Absent| (format!("absent:{}", one.operation), actor, reason, partition, &one.operation).into();
         rows.extend(insert(INSERT_RECORDS, all().map(record)));
         let events: Vec<Effect> = all().map(|one| self.event(one)).collect();

@@ -8,6 +8,7 @@ use shared::ids::OperationId;
 use shared::moment::Moment;
 use shared::read::access_list::{AccessFilter, accesses};
 use shared::read::view::Page;
+use shared::state::AccessStatus;
 use shared::transactions::end_absent::{Absent, EndAbsent, EndAbsentOutcome};
 
 use crate::places::{CORE, file, finish, order, push, set_places, with_places};
@@ -45,6 +46,9 @@ async fn only_an_active_access_with_the_compared_grant_and_no_change_ends() {
     let transaction = ending(&second);
     assert_eq!(world.run(&transaction).await, EndAbsentOutcome::Ended { revokes: vec![transaction.accesses[0].operation.clone()] });
     assert_eq!(world.scalar::<u64>("SELECT used FROM target WHERE target_key = 'db'", ()).await, 0);
+    let ended = "SELECT from_status, to_status FROM binding_history WHERE operation_id = ?";
+    let history: Vec<(AccessStatus, AccessStatus)> = world.rows(ended, (&transaction.accesses[0].operation,)).await;
+    assert_eq!(history, [(AccessStatus::Active, AccessStatus::Closed)]);
     stays(&second, "it has ended").await;
     world.assert_invariants().await;
 }

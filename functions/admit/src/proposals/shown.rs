@@ -20,6 +20,8 @@ pub(super) fn shown(sight: &Sight<'_>, ProposalView { mut row, content, clearanc
     let requester = row.requester.as_ref().unwrap_or(&row.requested_by);
     let approvers: Vec<SubjectId> =
         rule.iter().flat_map(|rule| rule.approvers_of(requester, &row.subject_id, &sight.persons)).cloned().collect();
+    // A link after the last approval changes nothing.
+    let is_admitted = clearance.is_some();
     // The first approval of each of these persons counts.
     let mut counted: BTreeSet<String> = match clearance {
         Some(clearance) => clearance.approvers.iter().map(|name| sight.persons.main_name(name)).collect(),
@@ -28,10 +30,12 @@ pub(super) fn shown(sight: &Sight<'_>, ProposalView { mut row, content, clearanc
     let may_decide = is_open
         && !row.is_late
         && caller.principal.as_str() != row.requested_by
+        && !caller.principal.as_str().eq_ignore_ascii_case(row.subject_id.as_str())
         && approvers.iter().any(|approver| caller.is(approver.as_str()))
         && !decisions.iter().any(|decision| caller.is(&decision.person));
     let count = |decision: DecisionView| Decision {
-        counts: decision.verdict == OwnerVerdict::Deny || counted.remove(&sight.persons.main_name(&decision.person)),
+        counts: decision.verdict == OwnerVerdict::Deny
+            || ((is_admitted || !decision.is_by_subject) && counted.remove(&sight.persons.main_name(&decision.person))),
         person: decision.person,
         verdict: decision.verdict.into(),
         comment: decision.comment,

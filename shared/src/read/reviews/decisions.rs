@@ -15,13 +15,15 @@ use crate::store::Store;
 
 const ROWS_A_READ: usize = 500;
 
-/// A removal has the id of its revoke. Only the batch that merged the revoke gives a commit.
+/// A removal has the id of its revoke. Only the batch that merged the revoke gives a commit. A target can move after its grant, and its
+/// present partition decides who sees the decision.
 macro_rules! list_decisions {
     ($name:literal, $index:literal, $where:literal) => {
         sql!(
             "/* ",
             $name,
-            " */ SELECT review.review_id, granted.subject_id, review.target_key, granted.partition_key, review.granted_by, review.reviewer, \
+            " */ SELECT review.review_id, granted.subject_id, review.target_key, review.granted_by, review.reviewer, \
+                COALESCE(target.partition_key, granted.partition_key) AS partition_key, \
                 review.is_owner, review.verdict, review.comment, review.due_at, review.decided_at, grant_role.role, \
                 CASE WHEN LENGTH(operation_content.content) <= 16384 THEN operation_content.content END AS content, \
                 removal.status AS revoke_status, merged.merge_sha, \
@@ -29,6 +31,7 @@ macro_rules! list_decisions {
             FROM review FORCE INDEX (",
             $index,
             ") STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = review.granted_by \
+            LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = review.target_key \
             LEFT JOIN operation_content FORCE INDEX (PRIMARY) ON operation_content.operation_id = review.granted_by \
             LEFT JOIN grant_role FORCE INDEX (PRIMARY) ON grant_role.operation_id = review.granted_by \
             LEFT JOIN operation removal FORCE INDEX (PRIMARY) ON removal.operation_id = review.review_id \

@@ -17,7 +17,8 @@ use crate::store::Store;
 use crate::tx::typed;
 
 /// The other names of the persons in a list. Two names belong to one person if one account has had both. A link on either side counts,
-/// too: the account may be bound under a linked name, and its earlier name may have links of its own.
+/// too: the account may be bound under a linked name, and its earlier name may have links of its own. The `sub` of the account is one more
+/// name, as in "My accesses".
 macro_rules! from_other_names {
     () => {
         concat!(
@@ -25,16 +26,20 @@ macro_rules! from_other_names {
             LEFT JOIN person_name asked_row FORCE INDEX (PRIMARY) ON asked_row.name = asked.person \
             LEFT JOIN person_name asked_link FORCE INDEX (idx_name_person) ON asked_link.person = asked_row.person \
             STRAIGHT_JOIN sign_in_account account FORCE INDEX (PRIMARY) ON account.person = COALESCE(asked_link.name, asked.person) \
-            STRAIGHT_JOIN sign_in_account other FORCE INDEX (uk_account_principal) \
-                ON other.principal = account.principal AND other.person <> account.person \
+            STRAIGHT_JOIN sign_in_account other FORCE INDEX (uk_account_principal) ON other.principal = account.principal \
             LEFT JOIN person_name other_row FORCE INDEX (PRIMARY) ON other_row.name = other.person \
-            LEFT JOIN person_name other_link FORCE INDEX (idx_name_person) ON other_link.person = other_row.person"
+            LEFT JOIN person_name other_link FORCE INDEX (idx_name_person) ON other_link.person = other_row.person \
+            LEFT JOIN person_name sub_row FORCE INDEX (PRIMARY) ON sub_row.name = LOWER(account.principal) \
+            LEFT JOIN person_name sub_link FORCE INDEX (idx_name_person) ON sub_link.person = sub_row.person"
         )
     };
 }
 
-const READ_OTHER_NAMES: &str =
-    sql!("/* reviews.read_other_names */ SELECT asked.person, COALESCE(other_link.name, other.person)", from_other_names!());
+const READ_OTHER_NAMES: &str = sql!(
+    "/* reviews.read_other_names */ SELECT asked.person, COALESCE(other_link.name, other.person), \
+        COALESCE(sub_link.name, LOWER(account.principal))",
+    from_other_names!()
+);
 
 const EXPECT_READ_NAMES: &str = sql!("/* reviews.expect_read_names */ SELECT ", require!("COUNT(*) = ?"), from_other_names!());
 
@@ -66,7 +71,9 @@ impl Authority {
 pub struct Reviewers {
     /// Folded names.
     asked: BTreeSet<String>,
-    other_names: Vec<(String, String)>,
+    other_names: BTreeSet<(String, String)>,
+    /// The number of rows that gave `other_names`.
+    name_rows: usize,
     /// The names whose links are read: those above, and the subjects of a decision.
     linkable: AskedNames,
     links: Persons,
@@ -98,15 +105,17 @@ impl Reviewers {
     /// Takes the answers to [`Self::reads`].
     pub(crate) fn with(self, mut answers: Vec<Vec<Row>>) -> Result<Self, StoreError> {
         let locked = locked_of(answers.pop())?;
-        let other_names = typed(READ_OTHER_NAMES, answers.pop().unwrap_or_default())?;
+        let rows: Vec<(String, String, String)> = typed(READ_OTHER_NAMES, answers.pop().unwrap_or_default())?;
+        let name_rows = rows.len();
+        let other_names = rows.into_iter().flat_map(|(person, name, sub)| [(person.clone(), name), (person, sub)]).collect();
         let mut links = Persons::default();
         add_rows(answers.pop().unwrap_or_default(), &mut links)?;
-        Ok(Self { other_names, links, locked, ..self })
+        Ok(Self { other_names, name_rows, links, locked, ..self })
     }
 
     /// They fail if one of the persons has got or lost a name since the read. They must follow the lock on the lock-out gate.
     pub(crate) fn guards(&self) -> [Statement; 2] {
-        [(EXPECT_READ_NAMES, (self.other_names.len(), json!(self.asked).to_string()).into()), self.linkable.expect_as_read(&self.links)]
+        [(EXPECT_READ_NAMES, (self.name_rows, json!(self.asked).to_string()).into()), self.linkable.expect_as_read(&self.links)]
     }
 
     /// Whether `name` is a name of this reviewer or owner.

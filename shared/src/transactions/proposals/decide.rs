@@ -13,7 +13,7 @@ use super::{Closing, Ending};
 use crate::error::StoreError;
 use crate::ids::{OperationId, Principal, ProposalId, SubjectId};
 use crate::packet::{Statement, guarded};
-use crate::read::persons::{person_of, same_person};
+use crate::read::persons::{by_subjects_account, person_of, same_person};
 use crate::read::rules::RuleSet;
 use crate::read::standing::{Party, expect_none_locked, is_any_locked};
 use crate::rules::{JudgedRequest, Rule};
@@ -47,6 +47,8 @@ const COUNT_OWNERS_APPROVALS: &str = concat!(
     same_person!("decision.person", "decision.folded_requester"),
     " AND NOT ",
     same_person!("decision.person", "decision.folded_subject"),
+    " AND NOT ",
+    by_subjects_account!(),
     ") WHERE proposal_id = ?"
 );
 
@@ -123,9 +125,7 @@ impl Guarded for Decide {
         let State { heading, proposal, persons, .. } = &state;
         // A rule that now needs more approvals also applies to open proposals.
         let needed = proposal.needed.max(rule.needed());
-        let approved = |owner: &&SubjectId| {
-            persons.are_one(owner.as_str(), self.person.as_str()) || state.verdict_of(owner) == Some(OwnerVerdict::Approve)
-        };
+        let approved = |owner: &&SubjectId| persons.are_one(owner.as_str(), self.person.as_str()) || state.has_approved(owner);
         let owners = rule.approvers_of(&proposal.folded_requester, &heading.subject_id, persons);
         let approvers: Vec<String> = owners.into_iter().filter(approved).map(ToString::to_string).collect();
         let given = u8::try_from(approvers.len()).unwrap_or(u8::MAX);

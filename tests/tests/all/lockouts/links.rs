@@ -119,6 +119,36 @@ async fn a_link_makes_two_approvals_one_and_voids_that_of_the_subject() {
 }
 
 #[tokio::test]
+async fn an_approval_stops_counting_when_another_name_of_its_account_is_linked_to_the_subject() {
+    let (journey, api) = company().await;
+    let world = &journey.world;
+    let earlier_name = "INSERT INTO sign_in_account (person, issuer, principal, is_current) VALUES ('robert', '', ?, NULL)";
+    world.sql(earlier_name, (person(BOB).principal,)).await;
+    for (name, login) in [("robert", "robert-gh"), (person(BOB).principal.as_str(), "bob-gl")] {
+        let proposal = world.proposed(&person(ANN), grant(login, "vault")).await;
+        assert_eq!(approve(world, &api, &person(BOB), &proposal).await.body["given"], 1);
+        link(world, name, login).await;
+        let shown = approve(world, &api, &person(CY), &proposal).await.body;
+        assert_eq!((&shown["status"], &shown["given"]), (&json!("OPEN"), &json!(1)), "{shown}");
+        assert_eq!(world.scalar::<u8>("SELECT given FROM proposal WHERE proposal_id = ?", (&proposal,)).await, 1);
+        let shown = approve(world, &api, &person(DANA), &proposal).await.body;
+        assert_eq!((&shown["status"], &shown["decisions"][0]["counts"]), (&json!("APPROVED"), &json!(false)), "{shown}");
+    }
+}
+
+#[tokio::test]
+async fn an_owner_cannot_decide_for_a_subject_that_is_named_like_their_sub() {
+    let (journey, api) = company().await;
+    let world = &journey.world;
+    let sub = person(BOB).principal.as_str().to_uppercase();
+    let proposal = world.proposed(&person(ANN), grant(&sub, "db")).await;
+    assert_eq!(me(&api, &person(BOB)).await.body["waiting_for_me"], 0);
+    assert_eq!(api.call(&person(BOB), "GET", &format!("/proposals/{proposal}"), None).await.body["may_decide"], false);
+    assert_refused(&approve(world, &api, &person(BOB), &proposal).await, "cannot decide");
+    assert!(matches!(world.approve(&proposal, DANA).await, DecideOutcome::Approved(_)));
+}
+
+#[tokio::test]
 async fn two_earlier_approvals_of_one_person_count_once() {
     let (journey, api) = company().await;
     let world = &journey.world;

@@ -95,6 +95,16 @@ async fn an_access_is_the_reviewers_own_through_an_earlier_name_and_a_link_toget
 }
 
 #[tokio::test]
+async fn an_access_under_the_sub_of_the_account_is_the_reviewers_own() {
+    let sub = who("bob").principal.as_str().to_uppercase();
+    let access = [(sub.as_str(), "vault")];
+    let company = Company::with(&access, 400).await;
+    assert_eq!(company.decide("bob", "keep", &access).await, ["own_access"]);
+    assert_eq!(company.due("bob", "").await, NONE);
+    assert_eq!(company.decide("olga", "keep", &access).await, ["kept"], "the only owner of the vault is its subject");
+}
+
+#[tokio::test]
 async fn a_removal_admits_its_revoke_and_the_access_is_due_again_if_that_does_not_merge() {
     let company = Company::with(&[("ann", "db"), ("ben", "db")], 100).await;
     let proposal = company.world.proposed(&who("ann"), with_role("ann", "db", "admin")).await;

@@ -1,9 +1,11 @@
 //! What stays of a review, and what Muster says about one that is overdue.
 
 use muster_tests::journey::Journey;
+use muster_tests::rules::storing;
 use muster_tests::*;
 use serde_json::{Value, json};
 use shared::rules::FILE;
+use shared::transactions::store_rules::StoreRules;
 
 use super::{Company, RULES};
 use crate::http::Api;
@@ -36,6 +38,36 @@ async fn an_overdue_review_sends_one_event_a_week_and_revokes_nothing() {
     let events: Vec<Value> = journey.published.bodies().into_iter().filter(|event| event["type"] == "review.overdue").collect();
     assert_eq!((&events[0]["target_key"], &events[0]["count"], &events[0]["owners"]), (&json!("db"), &json!(2), &json!(["bob", "cy"])));
     assert_eq!(journey.world.count("operation WHERE action = 2").await, 0);
+}
+
+#[tokio::test]
+async fn no_review_is_due_or_overdue_while_its_partition_is_closed() {
+    let journey = on_a_forge(&[("ann", "db")]).await;
+    let company = Company { api: Api::of(&journey.world), world: &journey.world };
+    company.wait(100).await;
+    journey.world.sql("UPDATE merge_partition SET closed_at = CURRENT_TIMESTAMP(6)", ()).await;
+    for query in ["", "&view=all&target=db"] {
+        assert_eq!(company.due("bob", query).await, [""; 0], "{query}");
+    }
+    assert_eq!(journey.sweep().await["overdue_targets"], 0);
+    journey.world.sql("UPDATE merge_partition SET closed_at = NULL", ()).await;
+    assert_eq!(company.due("bob", "").await, ["ann db"]);
+    assert_eq!(journey.sweep().await["overdue_targets"], 1);
+}
+
+#[tokio::test]
+async fn the_decisions_follow_their_target_into_another_partition() {
+    let Company { world, api } = Company::with(&[("ann", "db")], 100).await;
+    let company = Company { world: Box::new(world.with_partition("other").await), api };
+    assert_eq!(company.decide("bob", "keep", &[("ann", "db")]).await, ["kept"]);
+    let version: u64 = company.world.scalar("SELECT version FROM merge_partition WHERE partition_key = 'other'", ()).await;
+    let rules = RULES.replace("rita", "rosa").replace("[bob, cy]", "[dora]");
+    let _ = company.world.run(&StoreRules { partition: partition_key("other"), ..storing(&rules, version, None) }).await;
+    company.world.sql("UPDATE target SET partition_key = 'other' WHERE target_key = 'db'", ()).await;
+    for (name, count) in [("dora", 1), ("rosa", 1), ("bob", 0), ("rita", 0)] {
+        assert_eq!(company.decisions(name, "").await.len(), count, "{name}");
+    }
+    assert_eq!(company.decisions("dora", "target=db").await[0]["partition"], "other");
 }
 
 #[tokio::test]

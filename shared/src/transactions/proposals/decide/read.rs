@@ -6,7 +6,7 @@ use super::Decide;
 use crate::error::StoreError;
 use crate::ids::{OperationId, Principal, RequestKey, SubjectId};
 use crate::moment::Moment;
-use crate::read::persons::{AskedNames, persons_in};
+use crate::read::persons::{AskedNames, by_subjects_account, person_of, persons_in, same_person};
 use crate::read::rules::{RuleSet, rule_set_columns};
 use crate::read::standing::read_names_of_account;
 use crate::rules::Persons;
@@ -24,7 +24,11 @@ const READ_PROPOSAL: &str = "/* decide.read_proposal */ \
     LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id \
     WHERE proposal.proposal_id = ?";
 
-const READ_VERDICTS: &str = "/* decide.read_verdicts */ SELECT person, verdict, principal FROM decision WHERE proposal_id = ?";
+const READ_VERDICTS: &str = concat!(
+    "/* decide.read_verdicts */ SELECT decision.person, decision.verdict, decision.principal, ",
+    by_subjects_account!(),
+    " AS is_by_subject FROM decision WHERE decision.proposal_id = ?"
+);
 
 const READ_RULES: &str = concat!(
     "/* decide.read_rules */ SELECT ",
@@ -52,13 +56,22 @@ pub(super) struct Proposal {
     now: String,
 }
 
+#[derive(FromRow)]
+pub(super) struct Verdict {
+    /// Folded.
+    person: String,
+    verdict: OwnerVerdict,
+    /// The account that decided.
+    principal: Option<Principal>,
+    is_by_subject: bool,
+}
+
 pub(super) struct State {
     pub heading: Heading,
     pub proposal: Proposal,
     pub content: Content,
-    /// By the folded person, with the account that decided.
-    pub verdicts: Vec<(String, OwnerVerdict, Option<Principal>)>,
-    /// The folded names that the deciding account has or had.
+    pub verdicts: Vec<Verdict>,
+    /// The folded names that the deciding account has or had, and its `sub`.
     pub account_names: Vec<String>,
     /// All names whose links the decision depends on, and these links.
     pub names: AskedNames,
@@ -69,11 +82,17 @@ pub(super) struct State {
 
 impl State {
     pub fn verdict_of(&self, person: &SubjectId) -> Option<OwnerVerdict> {
-        self.verdicts.iter().find(|(known, ..)| self.persons.are_one(known, person.as_str())).map(|(_, verdict, _)| *verdict)
+        self.verdicts.iter().find(|one| self.persons.are_one(&one.person, person.as_str())).map(|one| one.verdict)
+    }
+
+    /// An approval by an account of the subject does not count.
+    pub fn has_approved(&self, owner: &SubjectId) -> bool {
+        let mut counted = self.verdicts.iter().filter(|one| one.verdict == OwnerVerdict::Approve && !one.is_by_subject);
+        counted.any(|one| self.persons.are_one(&one.person, owner.as_str()))
     }
 
     pub fn has_decided(&self, account: &Principal) -> bool {
-        self.verdicts.iter().any(|(.., known)| known.as_ref() == Some(account))
+        self.verdicts.iter().any(|one| one.principal.as_ref() == Some(account))
     }
 }
 
@@ -86,13 +105,14 @@ pub(super) async fn state(tx: &mut Tx<'_>, Decide { proposal: id, actor, person,
     let mut next = || answers.next().unwrap_or_default();
     let (proposal, heading) = (typed::<Proposal>(READ_PROPOSAL, next())?.pop(), typed::<Heading>(READ_HEADING, next())?.pop());
     let Some((proposal, heading)) = proposal.zip(heading) else { return Ok(None) };
-    let verdicts: Vec<(String, OwnerVerdict, Option<Principal>)> = typed(READ_VERDICTS, next())?;
+    let verdicts: Vec<Verdict> = typed(READ_VERDICTS, next())?;
     let rules = typed::<RuleSet>(READ_RULES, next())?.pop();
-    let account_names: Vec<String> = typed(of_account, next())?;
+    let mut account_names: Vec<String> = typed(of_account, next())?;
+    account_names.push(edits::folded(actor.as_str()));
     let rule = rules.as_ref().and_then(|set| set.rules.named(&proposal.rule_name));
     let mut names = vec![person.as_str(), heading.subject_id.as_str(), &proposal.folded_requester];
     names.extend(rule.iter().flat_map(|rule| &rule.approvers).map(SubjectId::as_str));
-    names.extend(verdicts.iter().map(|(decider, ..)| decider).chain(&account_names).map(String::as_str));
+    names.extend(verdicts.iter().map(|one| &one.person).chain(&account_names).map(String::as_str));
     let names = AskedNames::of(names);
     let persons = persons_in(tx, &names).await?;
     let content =
