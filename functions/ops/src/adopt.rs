@@ -115,7 +115,7 @@ async fn finish_part(
     for (access, difference) in compared.differing.iter().filter(|(access, _)| !is_hidden(access)) {
         match difference {
             _ if is_absent(access, difference, branch) => absent.push(access),
-            Difference::Gone => vanished.push(access),
+            Difference::Gone | Difference::Rewritten => vanished.push(access),
             // A grant by the layout writes its entry over any other. A grant of a file or with its own edits would be refused.
             Difference::Changed { .. } if access.granted.listed.is_some() => vanished.push(access),
             Difference::Changed { .. } | Difference::Hidden => {}

@@ -11,8 +11,9 @@ use places::{Files, Places, Wish};
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::answers::ops::branch::DifferingAccess;
+use shared::decide::forgotten::Forgotten;
 use shared::decide::landed::unheld_wishes;
-use shared::decide::render::{Listed, Members, render, texts_of};
+use shared::decide::render::{BaseFiles, Listed, Members, render, texts_of};
 use shared::ids::{OperationId, TargetKey};
 use shared::read::accesses::{self, Access};
 use shared::request::{Change, GrantChange, Purpose};
@@ -31,6 +32,8 @@ pub(crate) type Differing = BTreeMap<OperationId, Difference>;
 pub(crate) enum Difference {
     /// The file or entry is missing: repeating the grant would write it again.
     Gone,
+    /// As `Gone`, but the place of the grant's own edit has another value, or names the person in another form.
+    Rewritten,
     Changed {
         reason: String,
     },
@@ -62,7 +65,8 @@ pub(crate) async fn compared(
     let head = forge.target_head(project).await?;
     let files = base(project.at(forge, &head), places, &members).await?;
     let rendered = render(&members, &files, &[String::new()]);
-    let mut differing: Differing = members.iter().map(|(operation, _)| (operation.clone(), Difference::Gone)).collect();
+    let missing = |access: &Access| if is_rewritten(access, &files) { Difference::Rewritten } else { Difference::Gone };
+    let mut differing: Differing = accesses.iter().map(|access| (access.granted_by.clone(), missing(access))).collect();
     for idle in &rendered.idle {
         differing.remove(&idle.operation);
     }
@@ -82,6 +86,20 @@ pub(crate) async fn compared(
         differing.insert(one.operation, difference);
     }
     Ok(differing)
+}
+
+/// Whether the person may still have an entry where an own edit of the grant wrote one.
+fn is_rewritten(access: &Access, files: &BaseFiles) -> bool {
+    access.granted.writes.edits.iter().any(|file| {
+        let Some(Ok(text)) = files.get(&file.path).and_then(|found| found.text.as_ref()) else { return false };
+        let Ok(value) = edits::value_at(&file.path, text, &file.edit) else { return true };
+        let Some(value) = value else { return false };
+        match file.edit.action {
+            edits::Action::Set(_) => true,
+            edits::Action::Add { .. } => Forgotten::new(&access.subject, "", &[], &[]).is_in(&value.to_string()),
+            edits::Action::Remove { .. } | edits::Action::Unset => false,
+        }
+    })
 }
 
 /// The files that the places cannot read, or can read only in part.
@@ -128,7 +146,7 @@ fn is_as_granted(access: &Access, branch: &Branch) -> bool {
 
 pub(crate) fn described(access: &Access, difference: &Difference) -> DifferingAccess {
     let reason = match difference {
-        Difference::Gone => "its change is missing on the target branch",
+        Difference::Gone | Difference::Rewritten => "its change is missing on the target branch",
         Difference::Changed { reason } => reason,
         Difference::Hidden => "Muster cannot read a file that may have its entry",
     };
@@ -136,7 +154,7 @@ pub(crate) fn described(access: &Access, difference: &Difference) -> DifferingAc
         subject_id: access.subject.to_string(),
         target_key: access.target.to_string(),
         operation_id: access.granted_by.to_string(),
-        gone: matches!(difference, Difference::Gone),
+        gone: matches!(difference, Difference::Gone | Difference::Rewritten),
         reason: reason.to_owned(),
     }
 }

@@ -120,6 +120,19 @@ async fn adopt_ends_a_few_absent_accesses_at_once_and_many_only_with_consent() {
 }
 
 #[tokio::test]
+async fn adopt_ends_nothing_unasked_after_the_files_of_a_place_have_moved() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    expect(set_places(&server, PLACES).await, 0, "Changed the partition");
+    push(&journey, "teams/core.yaml", Some("members: [ann, ben]\n")).await;
+    expect(server.run(&["adopt", "-m", "first"]).await, 0, "Adopted 2 accesses");
+    push(&journey, "groups/core.yaml", Some("members: [ann, ben]\n")).await;
+    push(&journey, "teams/core.yaml", None).await;
+    expect(server.run(&["adopt", "-m", "again"]).await, 1, "2 accesses were not ended");
+    expect(server.run(&["accesses"]).await, 0, "ben");
+}
+
+#[tokio::test]
 async fn a_revoke_and_an_offboard_reach_the_end_of_a_chain_beside_an_empty_item() {
     let journey = Journey::new().await;
     let server = Server::start(&journey, &[]).await;

@@ -111,3 +111,21 @@ async fn adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have() {
     assert_eq!(file(&journey, CORE), "members: [ann, ben]\n");
     journey.world.assert_invariants().await;
 }
+
+#[tokio::test]
+async fn adopt_keeps_an_access_whose_own_edit_was_rewritten_by_hand() {
+    let teams = json!([{ "path": "teams/{target_key}.yaml", "at": ["members"] }]);
+    let journey = with_places(teams, &[(CORE, "members: []\n"), ("db.yaml", "roles:\n  kim: reader\nusers:\n  - kim\n")]).await;
+    for (person, edit) in [
+        ("ann", json!({ "path": "db.yaml", "at": ["roles", "ann"], "set": "reader" })),
+        ("ben", json!({ "path": "db.yaml", "at": ["users"], "add": "ben=reader" })),
+        ("cy", json!({ "path": "db.yaml", "at": ["users"], "add": "cy=reader" })),
+    ] {
+        let body = json!({ "subject_id": person, "target_key": "db", "action": "grant", "change": { "edits": [edit] } });
+        journey.world.admitted(request(&body)).await;
+    }
+    finish(&journey).await;
+    push(&journey, &[("db.yaml", "roles:\n  kim: reader\n  ann: admin\nusers:\n  - kim\n  - ben=admin\n")]).await;
+    assert_eq!(adopt(&journey, 9).await["ended"]["count"], 1);
+    assert_eq!(listed(&journey, None).await, ["ann db", "ben db"]);
+}

@@ -48,7 +48,7 @@ pub(super) async fn look(relay: &Relay, order: &Command, stop_at: Instant) -> Re
             let Some(difference) = found.remove(&access.granted_by) else { continue };
             if accesses::is_active_still(&relay.store, access).await? {
                 differing.push(described(access, &difference));
-                if matches!(difference, Difference::Gone) {
+                if matches!(difference, Difference::Gone | Difference::Rewritten) {
                     record_gone(relay, access, order).await?;
                 }
             }

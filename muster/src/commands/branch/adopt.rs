@@ -25,7 +25,7 @@ pub struct Adopt {
     place: Place,
     #[command(flatten)]
     signed: Signed,
-    /// Do not ask before more than 10 accesses end
+    /// Do not ask before accesses end, even if they are more than 10 or a place matches nothing
     #[arg(long, short)]
     yes: bool,
 }
@@ -34,7 +34,9 @@ pub async fn adopt(client: &Client, Adopt { place, signed, yes }: Adopt, screen:
     let order = place.order();
     let mut answered = adopt_all(client, &order, &signed, screen).await?;
     let absent = &answered.typed.more.absent;
-    if absent.count > 0 && !signed.dry_run && (yes || absent.count <= FEW || may_end(absent, screen)) {
+    // If a place matches nothing, its files may have moved with all their accesses.
+    let needs_no_question = absent.count <= FEW && answered.typed.more.unmatched.is_empty();
+    if absent.count > 0 && !signed.dry_run && (yes || needs_no_question || may_end(absent, screen)) {
         // The limit keeps the accesses that vanish after the question from adding to their number.
         let second = adopt_all(client, &orders::Adopt { end_at_most: absent.count, ..order }, &signed, screen).await?.typed;
         answered.update(|answer| add_second_pass(answer, second));
@@ -60,7 +62,7 @@ fn may_end(absent: &Counted<AccessName>, screen: &Screen) -> bool {
     screen.say(&format!("The places find no entry for {}:", counted(absent.count, "recorded access")));
     list_counted(absent, screen);
     screen.say("If a file has moved, correct the places instead. Muster makes no commit.");
-    is_confirmed(&format!("Record that these {} accesses have ended", absent.count))
+    is_confirmed(&format!("Record the end of {}", counted(absent.count, "access")))
 }
 
 /// The second pass has ended accesses, and has seen the newer branch.
