@@ -806,6 +806,17 @@ paths:
                   type: [array, string, "null"]
                   maxItems: 15
                   items: { type: string, minLength: 1, maxLength: 255 }
+                no_access:
+                  description: >-
+                    For `set_partition`: the folders (with `/` at the end) and files that give no access, and that `offboard` does not
+                    search. Null removes all.
+                  type: [array, string, "null"]
+                  maxItems: 200
+                  items: { type: string, minLength: 1 }
+                end_at_most:
+                  description: "For `adopt`: how many of the accesses that the branch does not have may end. The default is 0."
+                  type: integer
+                  minimum: 0
                 generated_paths:
                   description: >-
                     For `set_partition`: the folders (with `/` at the end) and files that others may change on the branch of a batch.

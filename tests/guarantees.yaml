@@ -186,6 +186,11 @@
       by: [admit, succeed, fail]
       tests: ["admit::an_admission_writes_all_rows_of_a_grant", "grants::no_function_can_change_the_schema_or_the_history"]
       mutants: [S-end-outcome-once]
+    - says: "`adopt` ends an access only if the branch has lost it, and no request has changed it since."
+      how: "the access is ACTIVE by the grant that was compared, no change of it is under way, and its version is as read"
+      by: [end_absent]
+      tests: ["absent::only_an_active_access_with_the_compared_grant_and_no_change_ends", "absent::an_access_that_changes_during_the_transaction_does_not_end", "absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have"]
+      mutants: [S-absent-active, S-absent-same-grant, S-absent-no-change, S-absent-as-read, R-absent-unreadable, R-absent-limit]
 
 - about: "Across tables"
   rows:

@@ -627,6 +627,55 @@
   replacement: " AND ? IS NOT NULL"
   killers: [admit_refusals::a_grant_is_refused_if_the_last_seat_is_taken_after_its_read]
 
+- id: S-absent-active
+  what: "only an active access ends"
+  statement: end_absent.read_unchanged_accesses
+  text: "binding.status = 2 AND "
+  replacement: ""
+  killers: [absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
+
+- id: S-absent-same-grant
+  what: "the access has the grant that was compared with the branch"
+  statement: end_absent.read_unchanged_accesses
+  text: " AND binding.granted_by_operation_id = asked.granted_by"
+  replacement: ""
+  killers: [absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
+
+- id: S-absent-no-change
+  what: "no change of the access is under way"
+  statement: end_absent.read_unchanged_accesses
+  text: "newest.status NOT IN (1, 2)"
+  replacement: "newest.status > 0"
+  killers: [absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
+
+- id: S-absent-as-read
+  what: "the access is as it was read"
+  statement: end_absent.close_read_binding
+  text: " AND version = ?"
+  replacement: " AND ? IS NOT NULL"
+  killers: [absent::an_access_that_changes_during_the_transaction_does_not_end]
+
+- id: R-absent-unreadable
+  what: "a file that cannot be read ends no access"
+  file: functions/ops/src/differing.rs
+  text: "places.is_source(path, Some(&revoke))"
+  replacement: "places.is_source(path, Some(&revoke)) && path.is_empty()"
+  killers: [absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have]
+
+- id: R-absent-limit
+  what: "adopt ends no more accesses than the order allows"
+  file: functions/ops/src/absent.rs
+  text: "accesses.len().min(self.allowed)"
+  replacement: "accesses.len()"
+  killers: [absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have]
+
+- id: R-search-address
+  what: "an address that begins with the name is a mention, also if a place reads it"
+  file: crates/pipeline/src/search/names.rs
+  text: "behind.starts_with(['@', '+'])"
+  replacement: "behind.starts_with('+')"
+  killers: [places::searching::a_name_in_data_may_give_access_and_a_name_in_prose_does_not]
+
 - id: S-adopt-ended
   what: "the access has ended"
   statement: adopt.take_ended_binding
@@ -3562,7 +3611,7 @@
 - id: R-chain-offboard-reason
   what: "a caller's reason does not make a revoke one of an offboard"
   file: shared/src/request/mod.rs
-  text: "reason == OFFBOARD_REASON"
+  text: "reason.starts_with(OFFBOARD_REASON)"
   replacement: "false"
   killers: [places::offboarding::offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read]
 

@@ -79,6 +79,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("rules_off", "an operator turned the rules of the partition off"),
     ("target_closed", "an operator closed the target"),
     // The change is on the target branch.
+    ("absent", "the target branch did not have the access any more, and Muster recorded its end"),
     ("accepted", "an operator accepted the target branch as it is"),
     ("adopted", "the access was already on the target branch, and Muster recorded it"),
     ("already_applied", "the target branch already had the change"),

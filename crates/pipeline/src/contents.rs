@@ -90,6 +90,25 @@ pub async fn texts(at: At<'_>, files: &[(String, String)]) -> ForgeResult<Vec<Te
 
 /// As [`texts`], but gives each text to `take` with the number of its file. So only the texts of one call are in memory.
 pub(crate) async fn each_text(at: At<'_>, files: &[(String, String)], mut take: impl FnMut(usize, Text) + Send) -> ForgeResult<()> {
+    let sentence = |why: Unread| match why {
+        Unread::NotText => "the file is not UTF-8 text, so its entries cannot be changed".to_owned(),
+        Unread::TooLarge => format!("the file has more than {EDITED_BYTES_MAX} bytes, so its entries cannot be changed"),
+    };
+    each_content(at, files, |number, text| take(number, text.map_err(sentence))).await
+}
+
+/// Why a file has no text.
+pub(crate) enum Unread {
+    NotText,
+    TooLarge,
+}
+
+/// As [`each_text`], but the caller finds the words for a file without a text.
+pub(crate) async fn each_content(
+    at: At<'_>,
+    files: &[(String, String)],
+    mut take: impl FnMut(usize, Result<String, Unread>) + Send,
+) -> ForgeResult<()> {
     let mut numbers = 0..;
     for some in files.chunks(at.forge.features().files_a_call) {
         let many = if some.len() > FILES_AT_ONCE { at.forge.read_many(at.project, at.commit, some).await } else { Ok(Vec::new()) };
@@ -105,14 +124,14 @@ pub(crate) async fn each_text(at: At<'_>, files: &[(String, String)], mut take: 
     Ok(())
 }
 
-async fn text_of(at: At<'_>, file: &(String, String), known: Option<&String>) -> ForgeResult<Text> {
+async fn text_of(at: At<'_>, file: &(String, String), known: Option<&String>) -> ForgeResult<Result<String, Unread>> {
     if let Some(text) = known {
         return Ok(Ok(text.clone()));
     }
     Ok(match at.forge.read_file(at.project, at.commit, &file.0, &file.1).await? {
         FileContent::Text(text) => Ok(text),
-        FileContent::NotText => Err("the file is not UTF-8 text, so its entries cannot be changed".to_owned()),
-        FileContent::TooLarge => Err(format!("the file has more than {EDITED_BYTES_MAX} bytes, so its entries cannot be changed")),
+        FileContent::NotText => Err(Unread::NotText),
+        FileContent::TooLarge => Err(Unread::TooLarge),
     })
 }
 

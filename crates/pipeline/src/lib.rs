@@ -15,6 +15,7 @@ pub mod proposals;
 pub mod relay;
 pub mod rounds;
 pub mod rules_file;
+pub mod search;
 pub mod settlement;
 pub mod side_by_side;
 mod sources;

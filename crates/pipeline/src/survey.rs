@@ -15,7 +15,7 @@ use crate::contents::{each_text, texts};
 use crate::forge::{At, FolderEntry, Forge, ForgeResult, Kind, PathQuery, ProjectRef};
 use crate::sources::{is_possible, list, refuse_too_many};
 use part::Findings;
-pub use part::{Accesses, Found, Mention, Part};
+pub use part::{Accesses, Found, Part};
 
 /// A part ends with the target at which it has this many files.
 const PART_FILES: usize = 500;
@@ -24,7 +24,6 @@ const PART_FILES: usize = 500;
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Only<'o> {
     pub target: Option<&'o TargetKey>,
-    /// The survey then also finds other mentions of this person.
     pub subject: Option<&'o SubjectId>,
     /// The allowed prefixes of the partition. The parts that they exclude belong to other partitions.
     pub prefixes: &'o [String],

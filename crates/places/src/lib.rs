@@ -7,6 +7,7 @@
 //! The functions are pure: they use no files, no network and no clock. Names of persons and targets are compared by [`edits::folded`].
 
 mod demands;
+mod file_kind;
 mod form;
 mod grant;
 mod guard;
@@ -28,6 +29,7 @@ mod write;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use demands::Demands;
+pub use file_kind::{FileKind, without_comments};
 use place::{Place, Purpose, Shape};
 
 /// One person and one target.

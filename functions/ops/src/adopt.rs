@@ -1,31 +1,45 @@
 //! adopt: makes the database agree with the target branch. It stores the accesses that were given without Muster, and the targets with an
-//! empty list. It records the accesses that the branch does not have any more.
+//! empty list. It ends the accesses that the branch does not have any more, up to the number that the order allows.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use pipeline::relay::{EffectError, Relay};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::answers::ops::branch::{AccessName, AdoptState, Adopted};
 use shared::ids::TargetKey;
+use shared::read::accesses::Access;
 use shared::read::{spellings, targets};
 use shared::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use shared::transactions::record_command::RecordCommand;
 use shared::transactions::set_target::SetTarget;
 
+use crate::absent::{Ending, is_absent};
 use crate::adoption::Adoption;
 use crate::answer::{Answered, OpsAnswer, Shown};
-use crate::branch::{self, Branch, Scope, Targets, Wanted};
+use crate::branch::{self, Branch, Cursor, Scope, Targets, Wanted};
 use crate::differing::{self, Difference, record_gone};
 use crate::fields::Fields;
 
 /// Accesses that a dry run lists.
 const SHOWN_MAX: usize = 100;
 
+/// Where the next order continues.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Position {
+    #[serde(flatten)]
+    branch: Cursor,
+    /// The accesses that the earlier orders have ended.
+    #[serde(default)]
+    ended: usize,
+}
+
 #[derive(Debug, Default)]
 struct Done {
     adoption: Adoption,
+    ending: Ending,
     targets: usize,
     vanished: usize,
     /// The first accesses to adopt.
@@ -35,11 +49,13 @@ struct Done {
 
 pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("adopt");
-    let (wanted, cursor) = (Wanted::taken(&mut fields), branch::after(&mut fields));
+    let (wanted, from) = (Wanted::taken(&mut fields), branch::after::<Position>(&mut fields));
+    let end_at_most = usize::try_from(fields.number("end_at_most").unwrap_or_default()).unwrap_or(usize::MAX);
     let (command, wanted) = fields.checked(command.zip(wanted))?;
     let scope = wanted.scope(relay).await?;
-    let (mut reader, stored) = (scope.reader(cursor, Some(stop_at)), scope.targets(relay).await?);
+    let (mut reader, stored) = (scope.reader(from.branch, Some(stop_at)), scope.targets(relay).await?);
     let (mut done, mut files_left) = (Done::default(), 0);
+    done.ending.allowed = end_at_most.saturating_sub(from.ended);
     let adopting = async {
         while let Some(branch) = done.adoption.next_part(relay, &mut reader, &command, stop_at).await? {
             finish_part(relay, &scope, &stored, &branch, &command, &mut done).await?;
@@ -50,11 +66,14 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     };
     let result = adopting.await;
     reader.check(result)?;
-    let Done { adoption, targets, vanished, shown, unreadable } = done;
-    let change = Change { before: Value::Null, after: json!(AdoptState { adopted: Some(adoption.adopted), accesses: None }) };
+    let Done { adoption, ending, targets, vanished, shown, unreadable } = done;
+    let change = Change {
+        before: Value::Null,
+        after: json!(AdoptState { adopted: Some(adoption.adopted), ended: ending.ended.count, accesses: None }),
+    };
     let is_dry_run = command.dry_run;
-    let outcome = if shown.is_empty() && adoption.adopted + targets + vanished == 0 {
-        CommandOutcome::Already { state: json!(AdoptState { adopted: None, accesses: Some(adoption.held) }) }
+    let outcome = if shown.is_empty() && adoption.adopted + targets + vanished + ending.ended.count == 0 {
+        CommandOutcome::Already { state: json!(AdoptState { adopted: None, ended: 0, accesses: Some(adoption.held) }) }
     } else if is_dry_run {
         CommandOutcome::WouldDo { change }
     } else {
@@ -71,12 +90,14 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
         refused: refused.sentences(),
         unreadable: unreadable.sentences(),
         unmatched: reader.unmatched(),
-        next: branch::next(reader.cursor()),
+        next: branch::next(reader.cursor().map(|branch| Position { branch: branch.clone(), ended: from.ended + ending.ended.count })),
+        ended: ending.ended,
+        absent: ending.left,
         accesses: is_dry_run.then_some(shown),
     }))
 }
 
-/// Records the missing accesses and the empty targets of a part whose new accesses are stored.
+/// Ends or records the missing accesses, and stores the empty targets of a part whose new accesses are stored.
 async fn finish_part(
     relay: &Relay,
     scope: &Scope,
@@ -87,14 +108,22 @@ async fn finish_part(
 ) -> Result<(), EffectError> {
     let compared = differing::of_part(relay, scope, stored, branch).await?;
     // An unreadable file may hide an entry.
-    let is_hidden = |access: &shared::read::accesses::Access| {
+    let is_hidden = |access: &Access| {
         access.granted.undo.iter().any(|file| branch.found.unreadable.iter().any(|sentence| sentence.starts_with(&file.path)))
     };
+    let (mut absent, mut vanished) = (Vec::new(), Vec::new());
     for (access, difference) in compared.differing.iter().filter(|(access, _)| !is_hidden(access)) {
-        // A grant by the layout writes its entry over any other. A grant of a file or with its own edits would be refused.
-        if matches!(difference, Difference::Gone) || access.granted.listed.is_some() {
-            done.vanished += usize::from(record_gone(relay, access, command).await?);
+        match difference {
+            _ if is_absent(access, difference, branch) => absent.push(access),
+            Difference::Gone => vanished.push(access),
+            // A grant by the layout writes its entry over any other. A grant of a file or with its own edits would be refused.
+            Difference::Changed { .. } if access.granted.listed.is_some() => vanished.push(access),
+            Difference::Changed { .. } | Difference::Hidden => {}
         }
+    }
+    vanished.extend(done.ending.end(relay, &scope.partition.key, &absent, command).await?);
+    for access in vanished {
+        done.vanished += usize::from(record_gone(relay, access, command).await?);
     }
     let with_access: BTreeSet<String> = branch.found.accesses.keys().map(|(_, target)| target.folded()).collect();
     let all: BTreeMap<String, &TargetKey> = branch.found.targets.iter().map(|target| (target.folded(), target)).collect();

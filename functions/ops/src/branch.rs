@@ -23,7 +23,7 @@ use crate::fields::Fields;
 /// Most reads of a branch that changes while it is read.
 const READS_MAX: u32 = 3;
 /// The next part of a branch is read only if this much time is left.
-const TIME_FOR_PART: Duration = Duration::from_secs(10);
+pub const TIME_FOR_PART: Duration = Duration::from_secs(10);
 
 /// Stored targets, by their folded name.
 pub type Targets = BTreeMap<String, Vec<TargetKey>>;

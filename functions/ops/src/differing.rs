@@ -1,12 +1,13 @@
 //! Compares accesses with the target branch, for `drift`, `adopt` and the audit.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use pipeline::contents::base;
 use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::{EffectError, Relay};
 use pipeline::survey::Found;
-use places::Places;
+use places::{Files, Places, Wish};
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::answers::ops::branch::DifferingAccess;
@@ -33,6 +34,8 @@ pub(crate) enum Difference {
     Changed {
         reason: String,
     },
+    /// Muster has found no entry, but a file that it cannot read may have one.
+    Hidden,
 }
 
 /// The stored accesses of some targets, compared with the branch.
@@ -64,13 +67,27 @@ pub(crate) async fn compared(
         differing.remove(&idle.operation);
     }
     differing.extend(rendered.expelled.into_iter().map(|one| (one.operation, Difference::Changed { reason: one.reason })));
-    let listed = Listed::read(places, &texts_of(places, &files));
+    let texts = texts_of(places, &files);
+    let listed = Listed::read(places, &texts);
     let wishes: BTreeMap<&OperationId, _> = members.iter().filter_map(|(operation, change)| Some((operation, change.wish()?))).collect();
+    let unreadable = LazyCell::new(|| unreadable_files(places, &texts));
     for one in unheld_wishes(places, &members, &files) {
-        let is_gone = wishes.get(&one.operation).is_some_and(|wish| listed.of(&wish.access).is_empty());
-        differing.insert(one.operation, if is_gone { Difference::Gone } else { Difference::Changed { reason: one.reason } });
+        let difference = match wishes.get(&one.operation) {
+            Some(wish) if listed.of(&wish.access).is_empty() => {
+                let revoke = Wish { attributes: None, ..wish.clone() };
+                if unreadable.iter().any(|path| places.is_source(path, Some(&revoke))) { Difference::Hidden } else { Difference::Gone }
+            }
+            _ => Difference::Changed { reason: one.reason },
+        };
+        differing.insert(one.operation, difference);
     }
     Ok(differing)
+}
+
+/// The files that the places cannot read, or can read only in part.
+fn unreadable_files<'f>(places: &Places, files: &'f Files) -> Vec<&'f String> {
+    let is_read = |path: &str, text: &Result<String, String>| text.as_ref().is_ok_and(|text| places.read(path, text).unreadable.is_empty());
+    files.iter().filter(|(path, text)| !is_read(path, text)).map(|(path, _)| path).collect()
 }
 
 /// Compares the stored accesses of those `targets` that are in this part of the branch.
@@ -113,6 +130,7 @@ pub(crate) fn described(access: &Access, difference: &Difference) -> DifferingAc
     let reason = match difference {
         Difference::Gone => "its change is missing on the target branch",
         Difference::Changed { reason } => reason,
+        Difference::Hidden => "Muster cannot read a file that may have its entry",
     };
     DifferingAccess {
         subject_id: access.subject.to_string(),

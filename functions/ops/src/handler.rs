@@ -3,6 +3,7 @@
 //! Every action that writes is guarded, takes `dry_run`, and is stored in the audit with `actor` and `reason`. A
 //! refusal is an answer. An error means that the database did not answer or contradicts itself.
 
+mod absent;
 mod accept;
 mod adopt;
 mod adoption;

@@ -1,22 +1,26 @@
 //! offboard: ends every access of one person in all partitions, also the accesses that Muster has not recorded.
 //!
 //! For each partition it reads the branch, adopts the person's entries, and admits all revokes in one transaction, so that one round takes
-//! them. The same order, or its dry run, later shows what is left.
+//! them. Then it searches the whole branches for the name. The same order, or its dry run, later shows what is left.
+
+mod search;
 
 use std::collections::BTreeSet;
 use std::time::Instant;
 
+use pipeline::forge::ForgeError;
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::{EffectError, Relay};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::StoreError;
-use shared::answers::ops::persons::{Entry, Mention, OffboardState, Offboarded, Revoke};
+use shared::answers::ops::persons::{Entry, OffboardState, Offboarded, Revoke};
 use shared::answers::ops::texts;
 use shared::ids::{OperationId, PartitionKey, RequestKey, SubjectId, TargetKey};
 use shared::read::accesses::{Unended, unended};
 use shared::read::obsolete_proposals::Obsolete;
-use shared::read::partitions::partitions;
+use shared::read::partitions::{Partition, partitions};
+use shared::read::spellings;
 use shared::request::Request;
 use shared::state::{Action, OperationStatus};
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_one};
@@ -30,27 +34,26 @@ use crate::branch::{self, Branch, Cursor, Scope};
 use crate::fields::Fields;
 use crate::rules;
 
-/// Mentions that an answer lists.
-const MENTIONS_MAX: usize = 1_000;
-
 /// Where the next order continues.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Position {
     partition: String,
     branch: Cursor,
+    /// `Some`: all revokes are admitted, and the search continues at this partition.
+    search: Option<search::Cursor>,
 }
 
 #[derive(Debug, Default)]
 struct Report {
     requests: Vec<Revoke>,
     entries: Vec<Entry>,
-    mentions: Vec<Mention>,
-    /// The mentions that may give an access.
-    unexplained: Shown,
+    mentions: search::Mentions,
     unreadable: Shown,
     refused: Vec<String>,
     /// The refusals that the same order may not meet later.
     transient: Vec<String>,
+    /// The partitions whose branch this order could not read.
+    unread: BTreeSet<PartitionKey>,
     /// This order has read a part of a branch.
     has_progressed: bool,
     seen: BTreeSet<(SubjectId, TargetKey)>,
@@ -71,12 +74,12 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         false => end_obsolete(&relay.store, Obsolete::Offboarded(&subject), &command.actor, stop_at).await?,
     };
     let (mut report, mut next) = (Report::default(), None);
-    let open = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none());
-    for partition in open.filter(|partition| partition.key.as_str() >= from.partition.as_str()) {
+    let open: Vec<Partition> = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
+    for partition in open.iter().filter(|partition| from.search.is_none() && partition.key.as_str() >= from.partition.as_str()) {
         let cursor = if partition.key.as_str() == from.partition { from.branch.clone() } else { Cursor::default() };
-        let scope = Scope { subject: Some(subject.clone()), ..Scope::of(partition) };
+        let scope = Scope { subject: Some(subject.clone()), ..Scope::of(partition.clone()) };
         if let Some(branch) = read_branch(relay, &scope, cursor, &command, stop_at, &mut report).await? {
-            next = Some(Position { partition: scope.partition.key.to_string(), branch });
+            next = Some(Position { partition: scope.partition.key.to_string(), branch, search: None });
             break;
         }
         // A settlement may record a required access during the first pass, before it can see the revokes.
@@ -84,7 +87,11 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
             revoke_all(relay, &scope.partition.key, &subject, &command, &mut report).await?;
         }
     }
-    let Report { requests, entries, mentions, unexplained, unreadable, refused, transient, .. } = report;
+    if next.is_none() {
+        next = search::all_branches(relay, &open, std::slice::from_ref(&subject), from, stop_at, &mut report).await?;
+    }
+    let is_unknown = lockout.sub.is_none() && !spellings::is_stored(&relay.store, &subject).await?;
+    let Report { requests, entries, mentions, unreadable, refused, transient, .. } = report;
     let state = json!(OffboardState { subject_id: subject.to_string(), revokes: requests.len() });
     let outcome = if requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() && !lockout.is_new {
         CommandOutcome::Already { state }
@@ -96,9 +103,10 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     Ok(OpsAnswer::of_record(outcome).and(&Offboarded {
         requests,
         entries,
-        mentions,
-        unexplained: unexplained.sentences(),
+        mentions: mentions.listed,
+        unexplained: mentions.unexplained.sentences(),
         unreadable: unreadable.sentences(),
+        is_unknown,
         refused,
         transient,
         lockout: Some(lockout),
@@ -132,8 +140,7 @@ async fn read_branch(
             Err(EffectError::Forge(error)) if error.is_transient() && reader.has_progressed && Instant::now() > stop_at => break,
             // The recorded accesses are revoked nevertheless.
             Err(EffectError::Forge(error)) => {
-                report.refuse(format!("partition {key}: the target branch could not be read: {error}"), error.is_transient());
-                report.has_progressed = true;
+                report.refuse_branch(key, &error);
                 return Ok(None);
             }
         }
@@ -156,6 +163,12 @@ impl Report {
         self.refused.push(why);
     }
 
+    fn refuse_branch(&mut self, key: &PartitionKey, error: &ForgeError) {
+        self.refuse(format!("partition {key}: the target branch could not be read: {error}"), error.is_transient());
+        self.unread.insert(key.clone());
+        self.has_progressed = true;
+    }
+
     fn add(&mut self, key: &PartitionKey, branch: &Branch) {
         for ((_, target), found) in &branch.found.accesses {
             self.entries.extend(found.paths().into_iter().map(|path| Entry {
@@ -164,15 +177,6 @@ impl Report {
                 path: path.to_string(),
             }));
         }
-        let mentions = branch.found.mentions.iter().take(MENTIONS_MAX.saturating_sub(self.mentions.len()));
-        self.mentions.extend(mentions.map(|one| Mention {
-            partition: key.to_string(),
-            path: one.path.clone(),
-            line: one.line,
-            text: one.text.clone(),
-        }));
-        let open = branch.found.mentions.iter().filter(|mention| mention.may_give_access);
-        self.unexplained.extend(open.map(|mention| format!("partition {key}: {}:{}", mention.path, mention.line)));
         self.unreadable.extend(branch.found.unreadable.iter().map(|sentence| format!("partition {key}: {sentence}")));
     }
 }
@@ -203,7 +207,10 @@ async fn revoke_all(
                 actor: command.actor.clone(),
             };
             if relay.store.run(&again).await? != RecoverOutcome::Recovered {
-                report.refused.push(format!("{}: its revoke {} is FAILED and cannot wait again now", access.target, access.operation));
+                let (target, revoke) = (&access.target, &access.operation);
+                report
+                    .refused
+                    .push(format!("{target}: its revoke has failed, and Muster cannot send it again now; see `muster why {revoke}`"));
                 continue;
             }
         }
@@ -227,7 +234,7 @@ async fn revoke_all(
             Ok(AdmitOutcome::Admitted(admission)) => report.requests.push(shown(access, &admission.operation)),
             Ok(AdmitOutcome::PathRefused { problems }) => report.refused.push(format!("{}: {}", access.target, problems.join("; "))),
             Ok(other) => {
-                let why = format!("{}: the revoke was not admitted ({}); run `muster offboard` again", access.target, other.name());
+                let why = format!("{}: {}; run `muster offboard` again", access.target, why_refused(&other));
                 report.refuse(why, matches!(other, AdmitOutcome::Preempted));
             }
             Err(error) => report.refuse(format!("{}: {error}; run `muster offboard` again", access.target), error.is_fault()),
@@ -242,14 +249,27 @@ async fn revoke_all(
     Ok(())
 }
 
+fn why_refused(outcome: &AdmitOutcome) -> &'static str {
+    match outcome {
+        AdmitOutcome::BindingHeld { .. } | AdmitOutcome::Preempted => "another request has changed the access at the same time",
+        AdmitOutcome::PartitionClosed { .. } => "its partition is closed",
+        AdmitOutcome::Unknown => "the database has not confirmed the revoke",
+        _ => "Muster has not accepted the revoke",
+    }
+}
+
 fn listed_revoke(partition: &PartitionKey, target: &str, operation: Option<&OperationId>) -> Revoke {
     Revoke { operation_id: operation.map(OperationId::to_string), target_key: target.to_owned(), partition: partition.to_string() }
 }
 
 fn revoke(access: &Unended, command: &Command, by_places: bool) -> Result<Member, StoreError> {
     let operation = OperationId::new();
-    let request =
-        Request { ordered_by: command.person.clone(), ..Request::offboarding(access.subject.clone(), access.target.clone(), by_places) };
+    let reason = Some(Request::offboard_reason(&command.reason));
+    let request = Request {
+        ordered_by: command.person.clone(),
+        reason,
+        ..Request::offboarding(access.subject.clone(), access.target.clone(), by_places)
+    };
     Ok(Member {
         principal: command.actor.clone(),
         key: RequestKey::parse(format!("offboard:{operation}"))?,

@@ -128,6 +128,7 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         labels: text_list(fields, "labels"),
         reviewers: text_list(fields, "reviewers"),
         generated_paths: text_list(fields, "generated_paths"),
+        no_access: text_list(fields, "no_access"),
         freeze: FreezeWish { windows: text_list(fields, "freeze_windows"), time_zone: fields.text("freeze_time_zone") },
         limits,
         project_id: None,

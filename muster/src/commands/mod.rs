@@ -20,6 +20,7 @@ mod options;
 mod orders;
 mod outage;
 mod paged;
+mod places_file;
 mod proposals;
 mod rules;
 mod setup;
@@ -177,7 +178,7 @@ pub enum ClientCommand {
     Reopen(orders::OnBatch),
     /// Operators: give a FAILED request a new state
     Recover(orders::Recover),
-    /// Operators: record accesses that people gave by hand on the target branch
+    /// Operators: record the accesses that people gave or removed by hand
     Adopt(branch::Adopt),
     /// Operators: compare the accesses with the target branch
     Drift(branch::Place),

@@ -1,15 +1,17 @@
 //! `muster offboard`: removes a person from all places, and then reads the target branches to confirm it.
 
+mod mentions;
+
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use shared::answers::ops::persons::{Entry, Lockout, Mention, OffboardAnswer, Offboarded, Revoke};
+use shared::answers::ops::persons::{Entry, Lockout, OffboardAnswer, Offboarded, Revoke};
 use shared::answers::ops::{Outcome, orders};
 
 use super::operate::send::Answered;
-use super::operate::words::{counted, ended_proposals, form, named_in_rules, sentences};
+use super::operate::words::{counted, ended_proposals, form, named_in_rules};
 use super::orders::Signed;
 use super::paged::{InParts, Retries, all_parts, join};
 use super::watch;
@@ -50,14 +52,16 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
     if signed.dry_run || no_wait {
         ordered.print(screen, |answer, screen| {
             let accesses = format!("{} of {subject}", counted(answer.more.requests.len(), "access"));
-            screen.say(&if answer.more.requests.is_empty() {
-                format!("Muster has found no access of {subject} to revoke. If you expected some, check the spelling.")
+            screen.say(&if is_unknown(&answer.more) {
+                unknown_name(&subject)
+            } else if answer.more.requests.is_empty() {
+                format!("Muster has found no access of {subject} to revoke.")
             } else if signed.dry_run {
                 format!("Nothing was changed. The command would revoke {accesses}.")
             } else {
                 format!("Muster is revoking {accesses}. Run the command without --no-wait to confirm the result.")
             });
-            show(answer, screen);
+            show(answer, &subject, screen);
         });
         return verdict(obstacles(&ordered.answer.more), &format!("Muster cannot remove {subject} everywhere"));
     }
@@ -80,19 +84,28 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
         if !left.requests.is_empty() {
             screen.say("These accesses are not revoked yet:");
         }
-        show(answer, screen);
+        show(answer, &subject, screen);
         if done.is_err() {
             return;
         }
-        screen.say(&if !left.mentions.is_empty() {
-            format!("The places give {subject} no access. The mentions are comments, leavers or the person's own record.")
+        screen.say(&if is_unknown(left) {
+            unknown_name(&subject)
         } else if ended.is_empty() {
-            format!("{subject} has no access and no entry. If you expected some, check the spelling.")
+            format!("{subject} had no access to revoke, and has no entry on the target branches.")
         } else {
-            format!("{subject} has no entry in the places of the target branches any more.")
+            format!("{subject} has no access any more, and no entry on the target branches.")
         });
     });
     done
+}
+
+/// Whether neither Muster nor the branches have the name, and all files were searched.
+fn is_unknown(found: &Offboarded) -> bool {
+    found.is_unknown && found.entries.is_empty() && found.mentions.is_empty() && found.unreadable.is_empty() && found.refused.is_empty()
+}
+
+fn unknown_name(subject: &str) -> String {
+    format!("Neither Muster nor a target branch knows the name {subject}, so nothing was revoked. Check the spelling.")
 }
 
 /// Returns the revokes when all have ended.
@@ -159,7 +172,7 @@ impl InParts for orders::Offboard {
 fn show_ended(ended: &[Value], screen: &Screen) {
     let row = |request: &Value| {
         let Ended { operation_id, status, target_key, code, message } = Ended::deserialize(request).unwrap_or_default();
-        let reason = shared::codes::explained(code.as_deref(), message.as_deref()).unwrap_or_default();
+        let reason = in_words(code.as_deref(), message.as_deref());
         [screen.id(&operation_id).to_owned(), status, target_key, reason]
     };
     if !ended.is_empty() {
@@ -167,7 +180,13 @@ fn show_ended(ended: &[Value], screen: &Screen) {
     }
 }
 
-fn show(answer: &OffboardAnswer, screen: &Screen) {
+/// The message has the facts. The sentence of the code stands in for a missing one.
+fn in_words(code: Option<&str>, message: Option<&str>) -> String {
+    let message = message.map(|message| code.and_then(|code| message.strip_prefix(code)).unwrap_or(message).trim_start_matches([':', ' ']));
+    message.filter(|message| !message.is_empty()).or(shared::codes::sentence(code)).unwrap_or_default().to_owned()
+}
+
+fn show(answer: &OffboardAnswer, subject: &str, screen: &Screen) {
     let found = &answer.more;
     let row = |revoke: &Revoke| {
         let id = screen.id(revoke.operation_id.as_deref().unwrap_or_default());
@@ -176,22 +195,37 @@ fn show(answer: &OffboardAnswer, screen: &Screen) {
     if !found.requests.is_empty() {
         screen.table(&["PARTITION", "TARGET", "REQUEST"], found.requests.iter().map(row));
     }
-    for Entry { partition, target_key, path } in &found.entries {
-        screen.say(&format!("on the branch of {partition}: {path} ({target_key})"));
+    let entry = |one: &Entry| without_default(&format!("partition {}: {} (target {})", one.partition, one.path, one.target_key));
+    section(&format!("{subject} has entries in these files:"), found.entries.iter().map(entry), screen);
+    mentions::show(found, subject, screen);
+    section("Muster cannot read these files, and they may give access:", found.unreadable.iter().map(|one| without_default(one)), screen);
+    if !found.unreadable.is_empty() {
+        screen.say("Repair each file of a place. Check the others yourself, and list them under `no_access` in the places.");
     }
-    for Mention { partition, path, line, text } in &found.mentions {
-        screen.say(&format!("other mention in {partition}: {path}:{line}: {text}"));
-    }
-    sentences("may give access; remove the name there, or add a place for its list", &found.unexplained, screen);
+    section("These steps have failed:", found.refused.iter().map(|one| without_default(one)), screen);
     if let Some(Lockout { is_new, sub }) = &found.lockout {
         let is = if answer.outcome == Outcome::DryRun && *is_new { "would be" } else { "is" };
-        let how = sub.as_ref().map_or("only by name, because no account is bound to it".into(), |sub| format!("with the account {sub}"));
-        screen.say(&format!("The person {is} locked out, {how}. `muster unlock` ends that."));
+        let how = sub.as_ref().map_or_else(String::new, |sub| format!(", with the account {sub}"));
+        screen.say(&format!("{subject} {is} locked out{how}. `muster unlock` ends the lock-out."));
+        if sub.is_none() && !is_unknown(found) {
+            screen.say("Muster knows no account of this name. If the person signs in under another name, offboard that name too.");
+        }
     }
     ended_proposals(&found.ended_proposals, screen);
     named_in_rules(&found.named_in_rules, screen);
-    sentences("not read", &found.unreadable, screen);
-    sentences("not ended", &found.refused, screen);
+}
+
+/// Prints the heading only if there are lines.
+fn section(heading: &str, lines: impl Iterator<Item = String>, screen: &Screen) {
+    let lines: Vec<String> = lines.collect();
+    if !lines.is_empty() {
+        screen.say(&format!("{heading}\n  {}", lines.join("\n  ")));
+    }
+}
+
+/// Most installations have only the partition `default`.
+fn without_default(sentence: &str) -> String {
+    sentence.strip_prefix("partition default: ").unwrap_or(sentence).to_owned()
 }
 
 /// A number of things, their noun, and what is wrong with them.
@@ -199,7 +233,7 @@ type Count = (usize, &'static str, &'static str);
 
 fn obstacles(found: &Offboarded) -> Vec<Count> {
     vec![
-        (found.unexplained.len(), "mention", "not explained by a place"),
+        (found.unexplained.len(), "mention", "left in data or configuration"),
         (found.unreadable.len(), "file", "not read"),
         (found.refused.len(), "step", "not done"),
     ]

@@ -63,12 +63,12 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
     push(&journey, "teams/broken.yaml", Some("members: [ann\n")).await;
     expect(server.run(&["adopt", "-m", "given by hand"]).await, 1, "not read: teams/broken.yaml");
     expect(server.run(&["drift"]).await, 1, "not read: teams/broken.yaml");
-    expect(server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await, 1, "not read: partition default: teams/broken.yaml");
+    expect(server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await, 1, "they may give access:\n  teams/broken.yaml");
 
     // Muster has no record of this entry.
     push(&journey, "teams/broken.yaml", Some("members: [ann, cy]\n")).await;
     expect(server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await, 0, "would revoke 2 accesses of ann");
-    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 0, "other mention in default: teams/core.yaml:1");
+    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 0, "can stay:\n  teams/core.yaml:1: # ann");
     assert_eq!(journey.file_on_main("teams/broken.yaml").as_deref(), Some("members: [cy]"));
     assert_eq!(journey.file_on_main("teams/core.yaml").as_deref(), Some("# ann has the spare key\nleads: []\nmembers: [ben]"));
     let again = server.run(&["--json", "offboard", "ann", "-m", "left"]).await;
@@ -76,9 +76,47 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
 
     push(&journey, "teams/web.yaml", Some("members: [ann-marie, '']\n")).await;
     let commented = server.run(&["offboard", "ann", "-m", "left"]).await;
-    assert!(commented.code == Some(0) && !commented.out.contains("no entry") && !commented.out.contains("web.yaml"), "{commented:?}");
+    assert!(commented.code == Some(0) && !commented.out.contains("web.yaml"), "{commented:?}");
     push(&journey, "teams/web.yaml", Some("members: [ben]\npush: [ann]\n")).await;
-    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 1, "add a place for its list: partition default: teams/web.yaml:2");
+    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 1, "may give ann access:\n  teams/web.yaml:2: push: [ann]");
+
+    // The file of places replaces the paths that give no access.
+    expect(set_places(&server, &format!("{PLACES}no_access: [teams/web.yaml]")).await, 0, "no access in: none → teams/web.yaml");
+    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 0, "no entry");
+    expect(set_places(&server, PLACES).await, 0, "no access in: teams/web.yaml → none");
+    for _ in 0..2 {
+        expect(server.run(&["offboard", "anm", "-m", "left"]).await, 0, "Neither Muster nor a target branch knows the name anm");
+    }
+
+    push(&journey, "teams/core.yaml", Some("members: [ben\n")).await;
+    let refused = server.run(&["offboard", "ben", "-m", "left"]).await;
+    assert!(refused.out.contains("REJECTED\tcore\tteams/core.yaml") && !refused.out.contains("edit_refused"), "{refused:?}");
+}
+
+#[tokio::test]
+async fn adopt_ends_a_few_absent_accesses_at_once_and_many_only_with_consent() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    expect(set_places(&server, PLACES).await, 0, "Changed the partition");
+    let many: Vec<String> = (0..300).map(|number| format!("p{number}")).collect();
+    push(&journey, "teams/core.yaml", Some(&format!("leads: [ann, ben]\nmembers: {}\n", json!(many)))).await;
+    expect(server.run(&["adopt", "-m", "first"]).await, 0, "Adopted 302 accesses");
+    push(&journey, "teams/core.yaml", Some(&format!("leads: [ann, cy]\nmembers: {}\n", json!(many)))).await;
+    let few = server.run(&["adopt", "-m", "by hand"]).await;
+    assert!(few.out.contains("Adopted 1 access. 301 accesses are already"), "{few:?}");
+    expect(few, 0, "Ended 1 access that the branch does not have. Muster made no commit.\nben\tcore");
+    let revoke: String = journey.world.scalar("SELECT operation_id FROM operation WHERE action = 2", ()).await;
+    expect(server.run(&["why", &revoke]).await, 0, "did not have the access any more");
+
+    expect(set_places(&server, "- {path: 'teams/{target_key}.yaml', at: ['{role:leads|owners}']}").await, 0, "Changed the partition");
+    expect(server.run(&["adopt", "-m", "no members", "--dry-run"]).await, 0, "would end 300 accesses");
+    expect(server.run(&["adopt", "-m", "no members"]).await, 1, "300 accesses were not ended");
+    expect(server.run(&["drift"]).await, 1, "300 differ");
+    expect(server.run(&["adopt", "-m", "no members", "--yes"]).await, 0, "Ended 300 accesses");
+    for command in ["drift", "audit"] {
+        expect(server.run(&[command]).await, 0, "2 recorded accesses with the target branch: none differs");
+    }
+    assert_eq!(journey.forge.merge_requests().len(), 0);
 }
 
 #[tokio::test]

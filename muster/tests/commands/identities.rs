@@ -98,7 +98,7 @@ async fn an_offboarded_operator_can_neither_order_nor_read_metrics_until_unlock(
     let token = |sub: &str| issuer.sign(&json!({ "sub": sub, "email": format!("{sub}@x.org"), "email_verified": null, "groups": ["ops"] }));
     let bind = format!("bind cy@x.org --issuer {} --sub 7 -m new", issuer.url);
     for (sub, line, code, words) in [
-        ("ann", "offboard bob@x.org -m left --dry-run", 0, "would be locked out, only by name"),
+        ("ann", "offboard bob@x.org -m left --dry-run", 0, "would be locked out. "),
         ("ann", "offboard ann@x.org -m left", 1, "another operator"),
         ("ann", "offboard bob@x.org -m left", 0, "is locked out"),
         ("bob", "unlock bob@x.org -m back", 3, "locked out"),

@@ -15,6 +15,7 @@ mod examples;
 mod failover;
 mod forges;
 mod guides;
+mod hidden_rights;
 mod histories;
 mod identities;
 mod importing;

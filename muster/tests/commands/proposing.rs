@@ -117,7 +117,8 @@ async fn removed_accounts_and_unreadable_files_are_named_and_no_file_is_replaced
         "files: 2, targets: 2, entries: 3",
         "not read: teams/broken.yaml",
         "too few names in \"shadows\"",
-        "people/cy.toml: some rights of persons are written as `true`",
+        "people/cy.toml: known persons are named",
+        "Place 1 is not taken: it cannot read all of teams/broken.yaml",
         "\"alumni\" looks",
         "\"banned_users\" looks",
         "\"absent\" looks",
@@ -126,7 +127,17 @@ async fn removed_accounts_and_unreadable_files_are_named_and_no_file_is_replaced
         assert!(shown.code == Some(0) && shown.out.contains(words), "{words}: {shown:?}");
     }
     assert_eq!(written(folder.path()), None, "nobody has confirmed the places");
-    let answer = init(folder.path(), &["--yes", "--json"]).await.json();
+    init(folder.path(), &["--yes"]).await;
+    let file = std::fs::read_to_string(folder.path().join("muster-places.yaml")).expect("the file");
+    assert_eq!(written(folder.path()).map(|places| places[0]["path"].clone()), Some(json!("repos/{file}.yaml")), "{file}");
+    assert!(file.contains("#   people/cy.toml\n") && file.contains("#   teams/archive/web.yaml\n"), "{file}");
+    std::fs::write(folder.path().join("muster-places.yaml"), file.replace("#  - ", "  - ").replace("#    ", "    "))
+        .expect("it can be written");
+    let uncommented = written(folder.path());
+
+    std::fs::remove_file(folder.path().join("teams/broken.yaml")).expect("it can be removed");
+    let answer = init(folder.path(), &["--yes", "--force", "--json"]).await.json();
+    assert_eq!(uncommented.as_ref(), Some(&answer["places"]));
     let places = json!([
         { "path": "teams/{target_key}.yaml", "at": ["members"], "except": ["absent"], "leavers": { "at": ["alumni"] } },
         { "path": "repos/{file}.yaml", "at": ["members"], "target": "repos/{file}" },

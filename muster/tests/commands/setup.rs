@@ -8,7 +8,7 @@ use muster_tests::journey::Journey;
 use tempfile::TempDir;
 use tokio::process::Command;
 
-use crate::running::{Done, muster, run};
+use crate::running::{Done, command_of, muster, run};
 
 struct Checkout {
     journey: Journey,
@@ -111,6 +111,43 @@ async fn deploy_folders_are_proposed_and_a_later_run_keeps_the_settings() {
         assert!(done.out.contains(said) || done.err.contains(said), "{said}: {done:?}");
         assert_eq!(std::fs::read_to_string(&path).expect("the file"), edited);
     }
+}
+
+/// Runs a command on a terminal, and types the standard input into it.
+const ON_TERMINAL: &str = "import pty, sys; pty.spawn(sys.argv[1:])";
+
+#[tokio::test]
+async fn setup_asks_for_each_place_and_keeps_their_file() {
+    let files = [
+        ("teams/core.yaml", Some("members: [ann, ben, cy]\n")),
+        ("teams/web.yaml", Some("members: [ben, cy]\n")),
+        ("votes/roll.yaml", Some("voters: [ann, ben, cy]\n")),
+    ];
+    let checkout = Checkout::with(&files).await;
+    let world = &checkout.journey.world;
+    checkout.git(&["remote", "set-url", "origin", &format!("{}/acme/access.git", checkout.journey.forge.url())]).await;
+    let script = "printf 'y\\nn\\ny\\n' | python3 -c \"$0\" \"$@\"";
+    let mut command = command_of("sh", &["-c", script, ON_TERMINAL, env!("CARGO_BIN_EXE_muster"), "setup", "--database", world.url()]);
+    command.current_dir(checkout.root()).env("XDG_DATA_HOME", checkout.data()).env("FORGE_TOKEN", TOKEN);
+    let done = run(command).await;
+    assert!(done.out.matches("Use this place?").count() == 2 && done.out.contains("example: ann has core"), "{done:?}");
+    assert_eq!(world.rows::<String>("SELECT DISTINCT target_key FROM binding ORDER BY 1", ()).await, ["core", "web"], "{done:?}");
+    let file = std::fs::read_to_string(checkout.root().join("muster-places.yaml")).expect("the file");
+    assert!(file.contains("\n  - path: \"teams/") && file.contains("\n#  - path: \"votes/"), "{file}");
+}
+
+#[tokio::test]
+async fn setup_takes_the_places_file_of_the_checkout() {
+    let places = "places: [{path: 'crews/{target_key}.yaml', at: [hands]}]\nno_access: [teams/]\n";
+    let files =
+        [("muster-places.yaml", Some(places)), ("crews/a.yaml", Some("hands: [ann]\n")), ("teams/b.yaml", Some("members: [ben]\n"))];
+    let checkout = Checkout::with(&files).await;
+    let world = &checkout.journey.world;
+    checkout.git(&["remote", "set-url", "origin", &format!("{}/acme/access.git", checkout.journey.forge.url())]).await;
+    let done = checkout.setup(TOKEN, &["--yes"]).await;
+    assert_eq!(world.rows::<String>("SELECT subject_id FROM binding", ()).await, ["ann"], "{done:?}");
+    assert_eq!(world.scalar::<String>("SELECT no_access FROM merge_partition", ()).await, r#"["teams/"]"#);
+    assert_eq!(std::fs::read_to_string(checkout.root().join("muster-places.yaml")).expect("the file"), places);
 }
 
 #[tokio::test]

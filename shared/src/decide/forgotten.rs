@@ -7,7 +7,7 @@ use crate::ids::{SubjectId, composed, folded};
 use crate::paths::encoded;
 
 /// Members of stored JSON that contain a fixed word of Muster, or a name that is not a person's. They are never changed.
-const OTHER_MEMBERS: [&str; 20] = [
+const OTHER_MEMBERS: [&str; 21] = [
     "type",
     "status",
     "action",
@@ -21,6 +21,7 @@ const OTHER_MEMBERS: [&str; 20] = [
     "path_template",
     "entry_template",
     "places",
+    "no_access",
     "allowed_prefixes",
     "message_template",
     "required_checks",

@@ -79,7 +79,7 @@ const READ_NEWER_REVOKE: &str = sql!(
 const READ_NEWER_OFFBOARD: &str = sql!(
     "/* accesses.read_newer_offboard */ \
     SELECT 1 FROM binding b FORCE INDEX (PRIMARY) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
-    WHERE b.subject_id = ? AND b.target_key = ? AND o.action = {Action::Revoke} AND o.reason = ? AND o.operation_id > ?"
+    WHERE b.subject_id = ? AND b.target_key = ? AND o.action = {Action::Revoke} AND o.reason LIKE ? AND o.operation_id > ?"
 );
 
 const READ_STILL_ACTIVE: &str = sql!(
@@ -171,7 +171,7 @@ pub async fn is_offboarded_since(
     target: &TargetKey,
     request: &OperationId,
 ) -> Result<bool, StoreError> {
-    Ok(store.first::<(i64,)>(READ_NEWER_OFFBOARD, (subject, target, OFFBOARD_REASON, request)).await?.is_some())
+    Ok(store.first::<(i64,)>(READ_NEWER_OFFBOARD, (subject, target, format!("{OFFBOARD_REASON}%"), request)).await?.is_some())
 }
 
 /// Whether the access is still in force as it was read. A revoke or a change shows in the access before its file is changed.

@@ -156,7 +156,8 @@ fn complete_revoke(revoke: &mut RevokeChange, granted: Option<&GrantChange>, row
     revoke.purpose = Some(Purpose { access: row.access(), shared });
     if is_undo {
         let needs_file = row.is_granted && !row.is_target_closed && found.is_none_or(GrantChange::is_empty);
-        revoke.undoing = Some(Undoing { needs_file, is_offboard: row.reason.as_deref() == Some(OFFBOARD_REASON) });
+        let is_offboard = row.reason.as_ref().is_some_and(|reason| reason.starts_with(OFFBOARD_REASON));
+        revoke.undoing = Some(Undoing { needs_file, is_offboard });
     }
 }
 

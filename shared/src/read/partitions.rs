@@ -64,7 +64,7 @@ macro_rules! select_partition {
             $name,
             " */ SELECT partition_key, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, message_template, \
              required_checks, freeze_windows, freeze_time_zone, COALESCE(labels, '[]') AS labels, COALESCE(reviewers, '[]') AS reviewers, \
-             COALESCE(generated_paths, '[]') AS generated_paths, \
+             COALESCE(generated_paths, '[]') AS generated_paths, COALESCE(no_access, '[]') AS no_access, \
              JSON_OBJECT('max_requests', max_requests, 'max_bytes', max_bytes, 'min_requests', min_requests, \
                  'max_wait_s', max_wait_s, 'not_started_s', not_started_s, 'no_progress_s', no_progress_s, 'total_s', total_s, \
                  'content_attempts', content_attempts, 'infra_attempts', infra_attempts, 'job_retries', job_retries, 'convictions', convictions, \
@@ -103,6 +103,8 @@ pub(crate) struct Row {
     reviewers: Vec<String>,
     #[mysql(json)]
     generated_paths: Vec<String>,
+    #[mysql(json)]
+    no_access: Vec<String>,
     freeze_windows: Option<String>,
     freeze_time_zone: Option<String>,
     #[mysql(json)]
@@ -160,6 +162,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             labels: row.labels,
             reviewers: row.reviewers,
             generated_paths: row.generated_paths,
+            no_access: row.no_access,
             freeze: Freeze { windows: row.freeze_windows, time_zone: row.freeze_time_zone },
             limits: row.limits,
             closed: row.closed_at.is_some(),
@@ -192,6 +195,7 @@ impl Partition {
             labels: settings.labels,
             reviewers: settings.reviewers,
             generated_paths: settings.generated_paths,
+            no_access: settings.no_access,
             freeze_windows: texts(settings.freeze.listed()),
             freeze_time_zone: settings.freeze.time_zone,
             paused: self.pause.as_ref().map(Pause::view),

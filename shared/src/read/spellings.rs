@@ -110,6 +110,16 @@ pub async fn subjects(store: &Store, subject: &SubjectId) -> Result<Vec<SubjectI
     Ok(all)
 }
 
+/// Whether Muster has stored a request or an access for this name.
+pub async fn is_stored(store: &Store, subject: &SubjectId) -> Result<bool, StoreError> {
+    Ok(!stored_subjects(store, subject).await?.is_empty())
+}
+
+/// The other stored names of persons that contain this name.
+pub async fn longer_names(store: &Store, subject: &SubjectId) -> Result<Vec<String>, StoreError> {
+    store.rows(crate::transactions::forget::READ_LONGER_NAMES, (subject.folded(), subject.folded())).await
+}
+
 async fn stored_subjects(store: &Store, subject: &SubjectId) -> Result<Vec<SubjectId>, StoreError> {
     store.rows(READ_SUBJECTS, (subject.folded(),)).await
 }

@@ -41,7 +41,7 @@ pub const BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const BATCH_ITEMS_MAX: usize = 1_000;
 /// Highest priority; each step moves a request five minutes ahead, so overtaking is bounded at 45 minutes.
 pub const PRIORITY_MAX: u8 = 9;
-/// The `reason` of each revoke of an offboard. A round and a settlement know such a revoke by it. From a caller, it gets quotes.
+/// The start of the `reason` of each revoke of an offboard. A round and a settlement know such a revoke by it. From a caller, it gets quotes.
 pub const OFFBOARD_REASON: &str = "muster offboard";
 /// Value of `expires_at` for an access without an end. It also removes an existing end.
 const NEVER: &str = "never";
@@ -208,7 +208,7 @@ impl Request {
             sequence: parsed.sequence,
             order: parsed.order,
             duration_s: parsed.duration_s,
-            reason: parsed.reason.map(|reason| if reason == OFFBOARD_REASON { format!("{reason:?}") } else { reason }),
+            reason: parsed.reason.map(|reason| if reason.starts_with(OFFBOARD_REASON) { format!("{reason:?}") } else { reason }),
             is_break_glass: parsed.break_glass,
             ordered_by: None,
             asked: None,
@@ -228,6 +228,11 @@ impl Request {
     pub fn offboarding(subject: SubjectId, target: TargetKey, by_places: bool) -> Self {
         let change = by_places.then(|| Change::Revoke(RevokeChange { removes_entries: true, ..RevokeChange::default() }));
         Self { change, reason: Some(OFFBOARD_REASON.to_owned()), ..Self::expiry_revoke(subject, target) }
+    }
+
+    /// The `reason` of an offboard's revoke, with as much of the operator's reason as fits.
+    pub fn offboard_reason(of_operator: &str) -> String {
+        format!("{OFFBOARD_REASON}: {of_operator}").chars().take(REASON_MAX).collect()
     }
 
     /// The grant that Muster itself admits to restore the earlier state of an access.

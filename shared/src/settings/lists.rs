@@ -1,4 +1,4 @@
-//! Checks the settings `labels`, `reviewers` and `generated_paths`. Every problem is one sentence.
+//! Checks the settings `labels`, `reviewers`, `generated_paths` and `no_access`. Every problem is one sentence.
 
 use super::forms::cut;
 use crate::layout::Layout;
@@ -13,6 +13,7 @@ const REVIEWERS_MAX: usize = 15;
 const REVIEWER_BYTES_MAX: usize = 255;
 /// So many of the longest paths fit into the column.
 const GENERATED_MAX: usize = 30;
+const NO_ACCESS_MAX: usize = 200;
 
 fn too_many(setting: &str, list: &[String], most: usize) -> Option<String> {
     (list.len() > most).then(|| format!("{setting} has {} entries; the limit is {most}", list.len()))
@@ -56,6 +57,17 @@ pub(super) fn wrong_generated(prefixes: &[String], layout: &Layout) -> Vec<Strin
     }
     problems.extend(too_many("generated_paths", prefixes, GENERATED_MAX));
     problems
+}
+
+pub(super) fn wrong_no_access(prefixes: &[String]) -> Vec<String> {
+    let is_path = |prefix: &str| {
+        let path = prefix.strip_suffix('/').unwrap_or(prefix);
+        paths::check_names(path).is_ok() && !path.contains('*') && path.split('/').all(|part| !matches!(part, "" | "." | ".."))
+    };
+    let wrong = prefixes.iter().filter(|prefix| !is_path(prefix));
+    let wrong =
+        wrong.map(|prefix| format!("no_access: {:?} is neither a folder, such as votes/, nor a file, such as docs/team.yaml", cut(prefix)));
+    wrong.chain(too_many("no_access", prefixes, NO_ACCESS_MAX)).collect()
 }
 
 /// A generated path that can contain a file of the layout. For a folder, only the fixed start of each place's path counts.

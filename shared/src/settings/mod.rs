@@ -7,7 +7,7 @@ mod lists;
 use forms::{wrong_branch, wrong_checks, wrong_prefixes, wrong_project, wrong_template};
 use limits::{Limits, LimitsWish};
 pub use lists::generated_with_accesses;
-use lists::{wrong_generated, wrong_labels, wrong_reviewers};
+use lists::{wrong_generated, wrong_labels, wrong_no_access, wrong_reviewers};
 
 use crate::decide::message;
 use crate::freeze::{Freeze, FreezeWish};
@@ -26,6 +26,7 @@ pub struct PartitionWish {
     pub entry_template: Option<Option<Listing>>,
     /// As `entry_template`. A partition has only one of the two.
     pub places: Option<Option<Listing>>,
+    pub no_access: Option<Vec<String>>,
     pub allowed_prefixes: Option<Vec<String>>,
     /// Text of the commits. An empty text restores Muster's own.
     pub message_template: Option<String>,
@@ -52,6 +53,8 @@ pub struct Settings {
     /// Unused while there is a listing.
     pub path_template: String,
     pub listing: Option<Listing>,
+    /// Folders (with a final slash) and files in which a name gives no access. `offboard` does not search them.
+    pub no_access: Vec<String>,
     pub allowed_prefixes: Vec<String>,
     /// `None`: Muster's own text.
     pub message_template: Option<String>,
@@ -108,6 +111,8 @@ impl PartitionWish {
         if let Some(listing) = &listing {
             problems.extend(listing.problems(allowed_prefixes.as_deref().unwrap_or_default()));
         }
+        let no_access = self.no_access.as_ref().or(current.map(|now| &now.no_access)).cloned().unwrap_or_default();
+        problems.extend(wrong_no_access(&no_access));
         let required_checks = self.required_checks.clone().unwrap_or_else(|| current.and_then(|now| now.required_checks.clone()));
         problems.extend(required_checks.as_deref().and_then(wrong_checks));
         let labels = self.labels.as_ref().or(current.map(|now| &now.labels)).cloned().unwrap_or_default();
@@ -135,6 +140,7 @@ impl PartitionWish {
                     project_id,
                     path_template,
                     listing,
+                    no_access,
                     allowed_prefixes,
                     message_template,
                     required_checks,

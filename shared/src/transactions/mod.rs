@@ -14,6 +14,7 @@ pub mod close_failed;
 pub mod command;
 pub mod commanded;
 pub mod deliveries;
+pub mod end_absent;
 pub mod fail;
 pub mod fail_as_ordered;
 pub mod forget;

@@ -77,6 +77,7 @@ macro_rules! commands {
             /// Replaces the account of a person.
             Bind: "bind",
             Adopt: "adopt",
+            EndAbsent: "end_absent",
             Claim: "claim",
             RecordRender: "record_render",
             /// Expels all members.

@@ -50,6 +50,7 @@ impl Command {
             | Self::AdmitOvertaking
             | Self::SucceedChange
             | Self::AnnounceEnds
+            | Self::EndAbsent
             | Self::Purge
             | Self::PurgeDated
             | Self::PurgeContents

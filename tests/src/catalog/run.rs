@@ -20,6 +20,7 @@ use shared::transactions::close_failed::CloseFailed;
 use shared::transactions::command::{Change, Command as Order, Concerns};
 use shared::transactions::commanded::{Commanded, Subject};
 use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseToken, RecordDeliveries, Scope};
+use shared::transactions::end_absent::{Absent, EndAbsent};
 use shared::transactions::fail_as_ordered::FailAsOrdered;
 use shared::transactions::forget::rows::{ForgetRows, Place};
 use shared::transactions::forget::{EndForgetting, Forget};
@@ -104,6 +105,7 @@ impl Command {
                 spawned(store, Bind { person, account, replaces: true, command: ordered("bind") })
             }
             Self::Adopt => spawned(store, adoption(&own, &cast.subject("dave"), "db")),
+            Self::EndAbsent => spawned(store, end_absent(&own, cast)),
             Self::Claim => spawned(store, claim(&own)),
             Self::RecordRender | Self::RenderEmptying => {
                 let expelled = Expelled { operation: cast.member.clone(), code: "base_mismatch", reason: "changed".to_owned() };
@@ -209,6 +211,13 @@ fn adoption(own: &str, subject: &str, on: &str) -> Adopt {
         person: None,
         reason: "it was there".into(),
     }
+}
+
+/// Ends the access of alice.
+fn end_absent(own: &str, cast: &Cast) -> EndAbsent {
+    let Request { subject, target, .. } = grant(&cast.subject("alice"), "db");
+    let accesses = vec![Absent { subject, target, granted_by: cast.member.clone(), operation: operation_of(own) }];
+    EndAbsent { partition: partition_key("default"), accesses, actor: principal(OPERATOR), person: None, reason: "it is gone".into() }
 }
 
 /// The order to forget alice, always under the same pseudonym.

@@ -1,5 +1,6 @@
 //! All integration tests in one binary: each further binary would have to be linked with all dependencies again.
 
+mod absent;
 mod accesses;
 mod admissions;
 mod admit;

@@ -7,6 +7,7 @@ mod offboarding;
 mod reading;
 mod returning;
 mod revoking;
+mod searching;
 
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};

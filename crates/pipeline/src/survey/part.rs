@@ -3,16 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use places::{Access, Entry, Places, Reading};
-use shared::decide::forgotten::Forgotten;
+use places::{Access, Entry, Places};
 use shared::ids::{SubjectId, TargetKey};
 use shared::layout::folded;
 use shared::request::GrantChange;
 
 use super::Only;
 use crate::forge::FolderEntry;
-
-const MENTION_CHARS_MAX: usize = 120;
 
 /// By person and target.
 pub type Accesses = BTreeMap<(SubjectId, TargetKey), Found>;
@@ -26,18 +23,6 @@ pub enum Found {
     Entries(Box<GrantChange>),
 }
 
-/// A line that names a person, and is not an entry.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Mention {
-    pub path: String,
-    /// Counted from 1.
-    pub line: usize,
-    /// The start of the line.
-    pub text: String,
-    /// The file has the name in a key or value that the places do not explain, and this line is no comment.
-    pub may_give_access: bool,
-}
-
 #[derive(Debug, Default)]
 pub struct Part {
     pub accesses: Accesses,
@@ -47,7 +32,6 @@ pub struct Part {
     pub unreadable: Vec<String>,
     /// Numbers of the places that found a list or an entry.
     pub matched: BTreeSet<usize>,
-    pub mentions: Vec<Mention>,
     /// Folded name of the last target of the part before.
     after: Option<String>,
     /// Folded name of its last target. `None`: no part follows.
@@ -67,7 +51,6 @@ pub(super) struct Findings {
     pub possible_targets: BTreeSet<String>,
     pub unreadable: Vec<String>,
     matched: BTreeSet<usize>,
-    mentions: Vec<Mention>,
 }
 
 impl Found {
@@ -88,9 +71,6 @@ impl Findings {
         let mut reading = places.read(&file.path, &text);
         let (subject, target) = (only.subject.map(SubjectId::folded), only.target.map(TargetKey::folded));
         let is_wanted = |wanted: &Option<String>, name: &str| wanted.as_ref().is_none_or(|wanted| *wanted == edits::folded(name));
-        if let Some(person) = only.subject {
-            self.mentions.extend(mentions(places, person, &file.path, &text, &reading));
-        }
         reading.entries.retain(|entry| is_wanted(&subject, &entry.access.subject) && is_wanted(&target, &entry.access.target));
         for entry in reading.entries {
             self.entries.entry(edits::folded(&entry.access.target)).or_default().push((entry, file.blob_id.clone()));
@@ -102,27 +82,6 @@ impl Findings {
     }
 }
 
-/// The lines that name the person and stay when the person's entries are removed.
-fn mentions(places: &Places, person: &SubjectId, path: &str, text: &str, reading: &Reading) -> Vec<Mention> {
-    // `ann-marie` is no mention of `ann` if the file has such a person or target.
-    let name =
-        Forgotten::new(person, "", &[], &[]).beside(reading.entries.iter().map(|entry| &entry.access.subject).chain(&reading.targets));
-    if name.text(text).is_none() {
-        return Vec::new();
-    }
-    let own = reading.entries.iter().filter(|entry| edits::folded(&entry.access.subject) == name.name());
-    let removals: Vec<Vec<edits::Edit>> = own.filter_map(Entry::removal).map(|edit| vec![edit]).collect();
-    let after = edits::apply(path, Some(text), &removals).text.unwrap_or_default();
-    let staying: BTreeSet<&str> = after.lines().collect();
-    let lines = text.lines().zip(1..).filter(|(line, _)| staying.contains(line) && name.text(line).is_some());
-    let is_unexplained = name.text(&places.words_beside(path, text, person.as_str())).is_some();
-    let mention = |(text, line): (&str, usize)| {
-        let text: String = text.trim().chars().take(MENTION_CHARS_MAX).collect();
-        Mention { path: path.to_owned(), line, may_give_access: is_unexplained && !text.starts_with('#') && !text.starts_with("//"), text }
-    };
-    lines.map(mention).collect()
-}
-
 impl Part {
     /// `shared`: the files whose path does not show their target. Their problems belong to the first part.
     pub(super) fn of(
@@ -132,11 +91,10 @@ impl Part {
         range: (Option<String>, Option<String>),
         files_left: usize,
     ) -> Self {
-        let Findings { entries, targets, unreadable, matched, mentions, .. } = own;
-        let mut part = Self { unreadable, matched, mentions, after: range.0, last: range.1, files_left, ..Self::default() };
+        let Findings { entries, targets, unreadable, matched, .. } = own;
+        let mut part = Self { unreadable, matched, after: range.0, last: range.1, files_left, ..Self::default() };
         if part.after.is_none() {
             part.unreadable.extend(shared.unreadable.iter().cloned());
-            part.mentions.extend(shared.mentions.iter().cloned());
             part.matched.extend(&shared.matched);
         }
         let names = part.within(&targets).chain(part.within(&shared.targets));

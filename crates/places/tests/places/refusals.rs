@@ -109,7 +109,7 @@ fn a_name_is_explained_only_in_entries_leavers_and_the_persons_own_record() {
         ("people/ann.yaml", "login: ann\n", false),
         ("people/ben.yaml", "deputy: ann\n", true),
     ] {
-        let words = places.as_ref().unwrap().words_beside(path, text, "ann");
+        let words = places.as_ref().unwrap().words_beside(path, text, &["ann".to_owned()]);
         assert_eq!(words.to_lowercase().contains("ann"), is_left, "{text}: {words}");
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::folded;
+use places::{FileKind, without_comments};
 use serde_json::{Value, json};
 
 use super::checkout::{Checkout, split};
@@ -21,7 +22,7 @@ const DEPLOYED_PERSONS: usize = 5;
 pub struct Evidence {
     /// The files that have accesses.
     pub files: BTreeSet<String>,
-    pub persons: BTreeSet<String>,
+    persons: BTreeSet<String>,
     teams: BTreeSet<String>,
     pub headings: BTreeSet<String>,
     /// Targets that give rights, whatever their name says.
@@ -95,6 +96,31 @@ impl Evidence {
         words::is_removed(target) && !self.in_use.contains(&folded(target))
     }
 
+    /// Whether a word of the text is a known person, also as the start of an address or of a file's name.
+    pub fn names_person(&self, text: &str) -> bool {
+        let is_person = |word: &str| {
+            let starts = [word.split_once('@'), word.rsplit_once('.')].into_iter().flatten().map(|(start, _)| start);
+            starts.chain([word]).any(|name| self.persons.contains(name))
+        };
+        folded(text)
+            .split(|one: char| !one.is_alphanumeric() && !"@.-_+".contains(one))
+            .any(|word| is_person(word.trim_matches(['@', '.'])))
+    }
+
+    /// Leaves out each other file of data that names a known person. `read`: the files in which the places find entries.
+    pub fn leave_out_others(&mut self, checkout: &Checkout, read: &BTreeSet<&String>) {
+        let named: BTreeSet<String> = self.left_out.values().flatten().cloned().collect();
+        for path in checkout.paths.iter().filter(|path| !read.contains(path) && !named.contains(*path)) {
+            if self.persons.is_empty() || FileKind::of(path) != FileKind::Data {
+                continue;
+            }
+            let text = checkout.text(path).unwrap_or_default();
+            if self.names_person(path) || without_comments(path, &text).into_iter().any(|line| self.names_person(line)) {
+                self.leave_out("known persons are named, but not in a list that Muster recognizes", path);
+            }
+        }
+    }
+
     fn leave_out(&mut self, why: &str, path: &str) {
         self.left_out.entry(why.to_owned()).or_default().insert(path.to_owned());
     }
@@ -108,11 +134,6 @@ impl Evidence {
             self.leave_out(&why.cause.to_string(), path);
         }
         let lists = lists.unwrap_or_default();
-        let has_right =
-            |all: Vec<Value>| all.iter().any(|one| lists::has_boolean_right(folders.last().unwrap_or(&""), &json!({ stem: one })));
-        if text.contains("true") && edits::documents(path, &text, None).is_ok_and(has_right) {
-            self.leave_out("some rights of persons are written as `true`; Muster does not change them", path);
-        }
         self.deployments.extend(words::is_deployment(stem, &text).then(|| path.to_owned()));
         let has_address = || text.split([',', ';', '\t', '"', '\r', '\n']).any(|cell| words::is_address(cell.trim()));
         if matches!(extension, ".csv" | ".tsv") && lists.iter().all(|list| !list.is_named && list.heading.is_none()) && has_address() {

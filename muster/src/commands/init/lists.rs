@@ -88,7 +88,10 @@ pub fn of(path: &str, text: &str) -> Result<Vec<List>, Refusal> {
                 found.extend(tables::rows(&root, &texts(lines), is_named || words::is_targets(stem)))
             }
             Value::Array(lines) if format == Format::Lines => {
-                found.extend(tables::statements(&root, &texts(lines)).or_else(|| persons(&root, lines, is_named)));
+                // A file without an extension may be a script or a build file, with some lines that look like names.
+                let is_list = named.is_some() || texts(lines).iter().all(|line| is_name(line));
+                let names = if is_list { persons(&root, lines, is_named) } else { None };
+                found.extend(tables::statements(&root, &texts(lines)).or(names));
             }
             Value::Array(items) if is_named && !items.iter().any(Value::is_object) => found.extend(persons(&root, items, true)),
             // The keys at the top of HCL are words of the language.
@@ -279,15 +282,6 @@ fn targets(here: &List, person: &str, own: &Map<String, Value>) -> Vec<List> {
         }
     }
     found
-}
-
-/// Whether a person has a right such as `admin: true` or `permissions: {deploy: true}`. `word` is the key of the value.
-pub fn has_boolean_right(word: &str, value: &Value) -> bool {
-    let is_right = |key: &str, right: &Value| (words::is_role(key) || words::is_rights(key)) && format!(":{right}").contains(":true");
-    let has_right = |own: &Value| own.as_object().is_some_and(|own| own.iter().any(|(key, right)| is_right(key, right)));
-    let pairs = value.as_object().into_iter().flatten().map(|(key, inner)| (key.as_str(), inner));
-    let mut below = pairs.chain(value.as_array().into_iter().flatten().map(|item| ("", item)));
-    below.any(|(key, inner)| words::is_several(word) && has_right(inner) || has_boolean_right(key, inner))
 }
 
 /// The key that names the person, and the name.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use edits::{Cause, Edit, folded};
-use places::{Attributes, Entry, Places};
+use places::{Attributes, Entry, Places, without_comments};
 use serde::Serialize;
 use serde_json::json;
 
@@ -14,6 +14,7 @@ use super::notes;
 use super::words::most;
 
 const EXAMPLES: usize = 3;
+const HEADER_LINES: usize = 10;
 
 /// A place and what it matches.
 #[derive(Debug, Default, Serialize)]
@@ -26,6 +27,8 @@ pub struct Matches {
     pub unreadable: Vec<String>,
     /// What the user should know about the place, or could add to it.
     pub notes: Vec<String>,
+    /// Why `--yes` does not take the place.
+    pub doubts: Vec<String>,
     #[serde(skip)]
     pub listed: Vec<Entry>,
     /// Also those without an entry.
@@ -77,6 +80,7 @@ pub fn of(checkout: &Checkout, evidence: &Evidence, taken: &mut BTreeSet<String>
     }
     notes.extend(place.leavers.map(|_| "`leavers`: a revoke moves the name to this list".to_owned()));
     found.notes.extend(notes);
+    found.doubts = doubts(checkout, &found);
     Ok(found)
 }
 
@@ -89,8 +93,12 @@ fn read(checkout: &Checkout, evidence: &Evidence, place: &Draft) -> Result<Match
         let Ok(text) = checkout.text(path).map_err(|why| found.unreadable.push(format!("{path}: {why}"))) else { continue };
         let reading = places.read(path, &text);
         // A part with a known person may hide an access. It stays in the place, so that a maintainer repairs it.
-        let may_hide = |words: &str| words.split([' ', '\n', '"', ',']).any(|word| evidence.persons.contains(word));
-        found.foreign.extend(reading.unreadable_parts.into_iter().filter(|(_, words)| !may_hide(words)).map(|(target, _)| target));
+        let parts = reading.unreadable_parts.into_iter();
+        found.foreign.extend(parts.filter(|(_, words)| !evidence.names_person(words)).map(|(target, _)| target));
+        // A path without an extension also matches files of other kinds.
+        if place.format.is_some() && reading.matched.is_empty() && !reading.unreadable.is_empty() && !evidence.names_person(&text) {
+            found.foreign.extend(places.target_of_path(path));
+        }
         found.files += usize::from(!reading.matched.is_empty());
         found.unreadable.extend(reading.unreadable);
         found.names.extend(reading.targets);
@@ -108,6 +116,26 @@ fn read(checkout: &Checkout, evidence: &Evidence, place: &Draft) -> Result<Match
     found.notes.extend(notes::free_role(place, &entries));
     found.notes.extend(notes::refused_grant(checkout, &places, &entries));
     Ok(Matches { listed: entries, ..found })
+}
+
+fn doubts(checkout: &Checkout, found: &Matches) -> Vec<String> {
+    let mut doubts = Vec::new();
+    if let Some(first) = found.unreadable.first() {
+        doubts.push(format!("it cannot read all of {}", first.split(':').next().unwrap_or(first)));
+    }
+    let paths: BTreeSet<&String> = found.listed.iter().map(|entry| &entry.path).collect();
+    if let Some(path) = paths.into_iter().find(|path| is_generated(path, &checkout.text(path).unwrap_or_default())) {
+        doubts.push(format!("{path} says that it is generated, or must not be edited"));
+    }
+    doubts
+}
+
+/// Whether the first lines say so.
+fn is_generated(path: &str, text: &str) -> bool {
+    text.lines().zip(without_comments(path, text)).take(HEADER_LINES).any(|(line, data)| {
+        let forbids = ["edit", "change", "modify"].iter().any(|verb| line.to_lowercase().contains(&format!("do not {verb}")));
+        forbids || line.strip_prefix(data).unwrap_or(line).to_lowercase().contains("generated")
+    })
 }
 
 fn location(entry: &Entry) -> String {

@@ -1,9 +1,6 @@
 //! `muster partition list`, `set` and `split`.
 
-use std::path::Path;
-
-use serde::Deserialize;
-use serde_json::{Map, Value};
+use serde_json::Map;
 use shared::answers::ops::orders;
 use shared::answers::ops::partitions::{Advice, PartitionView, SetPartitionAnswer};
 
@@ -14,14 +11,18 @@ use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::options;
 use crate::commands::orders::{Partition, SetPartition, Signed, SplitPartition};
+use crate::commands::places_file::PlacesFile;
 use crate::screen::Screen;
-use crate::{input, typed};
+use crate::typed;
 
 pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -> Done {
     match partition {
         Partition::List => ask(client, &orders::ListPartitions {}).await?.print(screen, |list, screen| show_list(&list.partitions, screen)),
         Partition::Set(set) => {
-            let wish = wish(&set)?;
+            let mut wish = wish(&set)?;
+            if let Some(path) = &set.places {
+                add_places(client, PlacesFile::of_option(path)?, &mut wish).await?;
+            }
             set_partition(client, &wish, &set.signed).await?.print(screen, |answer, screen| show_set(answer, &wish.partition, screen));
         }
         Partition::Split(wanted) => split(client, wanted, screen).await?,
@@ -75,7 +76,8 @@ fn wish(set: &SetPartition) -> Result<orders::SetPartition, Failure> {
         project: set.project.clone(),
         target_branch: set.branch.clone(),
         path_template: set.path_template.clone(),
-        places: set.places.as_deref().map(places).transpose()?,
+        places: None,
+        no_access: None,
         allowed_prefixes: set.allowed_prefixes.clone(),
         labels: set.labels.clone(),
         reviewers: set.reviewers.clone(),
@@ -88,21 +90,17 @@ fn wish(set: &SetPartition) -> Result<orders::SetPartition, Failure> {
     })
 }
 
-/// Reads the file of `--places`.
-pub fn places(path: &Path) -> Result<Vec<Value>, Failure> {
-    #[derive(Deserialize)]
-    #[serde(untagged)]
-    enum File {
-        List(Vec<Value>),
-        BelowKey { places: Vec<Value> },
+/// The file of `--places` replaces the paths that give no access. An older server does not know them, so an empty list is sent only if needed.
+async fn add_places(client: &Client, file: PlacesFile, wish: &mut orders::SetPartition) -> Done {
+    let partitions = ask(client, &orders::ListPartitions {}).await?.answer.partitions;
+    let has_paths = partitions.iter().any(|one| one.partition == wish.partition && !one.no_access.is_empty());
+    if has_paths || !file.no_access.is_empty() {
+        wish.no_access = Some(file.no_access);
     }
-    let wrong = |why: String| Failure::new(Kind::Usage, format!("--places {}: {why}", path.display()));
-    let text = input::unicode(path).map_err(wrong)?;
-    let file = edits::settings(&text, edits::Format::Yaml).map_err(|why| wrong(format!("this is neither YAML nor JSON: {why}")))?;
-    match File::deserialize(file) {
-        Ok(File::List(places) | File::BelowKey { places }) if !places.is_empty() => Ok(places),
-        _ => Err(wrong("the file has no list of places; `muster init` writes one, and --set places=null removes all".to_owned())),
+    if !file.places.is_empty() {
+        wish.places = Some(file.places);
     }
+    Ok(())
 }
 
 fn show_set(answer: &SetPartitionAnswer, name: &str, screen: &Screen) {

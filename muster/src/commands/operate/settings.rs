@@ -43,6 +43,7 @@ fn described(partition: &PartitionView) -> Vec<(&str, String)> {
         ("branch", partition.target_branch.clone()),
         ("may change", folders(&partition.allowed_prefixes)),
         ("accesses", listed(&partition.access_paths())),
+        ("no access in", listed(&partition.no_access)),
         ("checks", checks),
         ("freeze", listed(&partition.freeze_windows)),
         ("time zone", partition.freeze_time_zone.clone().unwrap_or_else(|| NONE.to_owned())),

@@ -13,9 +13,9 @@ use shared::state::Action;
 use super::example::{Example, Imagined};
 use super::warnings::warnings;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::init::{self, PLACES_FILE};
-use crate::commands::operate::partitions;
+use crate::commands::init::{Choice, PLACES_FILE};
 use crate::commands::operate::words::{counted, form};
+use crate::commands::places_file::PlacesFile;
 use crate::input;
 use crate::screen::Screen;
 
@@ -91,15 +91,15 @@ fn places(check: &Check, rules: &Rules) -> Result<Option<(String, Reach)>, Failu
     let file = check.places.as_deref().or(beside.exists().then_some(beside.as_path()));
     let has_grants = rules.rules.iter().any(|rule| rule.actions.contains(&Action::Grant));
     let (source, written) = if let Some(file) = file {
-        (format!("the places of {}", file.strip_prefix(".").unwrap_or(file).display()), partitions::places(file)?)
-    } else if has_grants
-        && folder.join(".git").exists()
-        && let Some(proposal) = init::propose(folder)?
-    {
-        ("the places that `muster init` finds in this checkout".to_owned(), proposal.places)
+        (format!("the places of {}", file.strip_prefix(".").unwrap_or(file).display()), PlacesFile::read(file)?.places)
+    } else if has_grants && folder.join(".git").exists() {
+        ("the places that `muster init` finds in this checkout".to_owned(), Choice::proposals(folder)?)
     } else {
         return Ok(None);
     };
+    if written.is_empty() && check.places.is_none() {
+        return Ok(None);
+    }
     let places = Places::parse(&Value::Array(written))
         .map_err(|problems| Failure::new(Kind::Usage, format!("{source} are not valid: {}", problems.join("; "))))?;
     // Only the server knows which folders the partitions may change.

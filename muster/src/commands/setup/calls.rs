@@ -38,6 +38,7 @@ pub async fn apply(client: &Client, plan: &Plan) -> Result<(), Failure> {
         project: Some(plan.project.path.clone()),
         target_branch: Some(plan.project.target_branch.clone()),
         allowed_prefixes: plan.allowed.clone(),
+        no_access: Some(plan.no_access.clone()),
         settings: Map::from_iter(settings.map(|(name, value)| (name.to_owned(), value))),
         ..SetPartition::default()
     };

@@ -7,7 +7,7 @@ mod partition;
 mod renamed;
 
 use std::collections::BTreeMap;
-use std::io::IsTerminal;
+use std::io::{IsTerminal, Write};
 
 use adapters::config::Secret;
 use adapters::forge::{ForgeKind, ProjectRef};
@@ -17,6 +17,7 @@ use serde_json::json;
 use crate::client::credentials::Credentials;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Client, Connection};
+use crate::commands::init::{Asking, PLACES_FILE};
 use crate::installation::{CONFIGURATION, Installation};
 use crate::remote::Remote;
 use crate::screen::Screen;
@@ -71,7 +72,8 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
     changes.entry("FORGE_APP_ID").or_default();
     changes.retain(|name, value| stored(name).unwrap_or_default() != *value);
 
-    let plan = if is_first { Some(partition::plan(&options.partition, &remote, &forge, screen).await?) } else { None };
+    let asking: Asking<'_> = if options.yes || !std::io::stdin().is_terminal() { None } else { Some(&is_agreed) };
+    let plan = if is_first { Some(partition::plan(&options.partition, &remote, &forge, asking, screen).await?) } else { None };
     // The partition of a given database may serve a team already. In the own MySQL, it is left from an interrupted run.
     let replaces_partition = options.database.is_none();
     if is_first && !replaces_partition {
@@ -97,7 +99,7 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
         let plan = match (calls::default_partition(&client).await?, plan) {
             (None, Some(plan)) => Some(plan),
             (None, None) => {
-                let plan = partition::plan(&options.partition, &remote, &forge, screen).await?;
+                let plan = partition::plan(&options.partition, &remote, &forge, asking, screen).await?;
                 confirm(options)?;
                 Some(plan)
             }
@@ -116,6 +118,9 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
         let mut adopted = Ok(());
         if let Some(plan) = &plan {
             calls::apply(&client, plan).await?;
+            if let Some(text) = &plan.new_file {
+                keep_places(&remote, text, screen);
+            }
             if !matches!(plan.layout, Layout::None) {
                 adopted = calls::adopt(&client, screen).await;
             }
@@ -137,6 +142,18 @@ pub async fn setup(options: &Setup, screen: &Screen) -> Result<(), Failure> {
         Some((url, token)) if is_only_token => work(url, token).await,
         _ => Installed::serve_for(&installation, changes.clone(), work).await.map_err(wrong)?,
     }
+}
+
+/// The partition has its places already, so a checkout that cannot be written does not stop the setup.
+fn keep_places(remote: &Remote, text: &str, screen: &Screen) {
+    let file = std::fs::File::create_new(remote.root.join(PLACES_FILE));
+    screen.say(&match file.and_then(|mut file| file.write_all(text.as_bytes())) {
+        Ok(()) => format!(
+            "Wrote {PLACES_FILE}; commit it. After you have edited it, run:\n  \
+             muster partition set default --places {PLACES_FILE} -m REASON\n  muster adopt -m REASON"
+        ),
+        Err(why) => format!("Warning: Muster cannot write {PLACES_FILE} ({why}). `muster init` writes it again."),
+    });
 }
 
 /// Three commands with the names of this repository.
@@ -198,6 +215,10 @@ fn confirm(options: &Setup) -> Result<(), Failure> {
         Some(_) => Err(Failure::new(Kind::No, "nothing was done")),
         None => Err(wrong("nothing was done, because there is no terminal to confirm it: add --yes")),
     }
+}
+
+fn is_agreed(question: &str) -> bool {
+    answer(&format!("{question}? [y/n] ")).is_some_and(|typed| matches!(typed.to_lowercase().as_str(), "y" | "yes"))
 }
 
 /// The next line of the terminal that is not empty. So the line break of a pasted token answers no question.

@@ -5,13 +5,15 @@ use std::path::PathBuf;
 
 use adapters::forge::{CiSigns, Preflight, ProjectRef};
 use clap::Args;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::folders::Checkout;
 use super::forge::Found;
 use super::wrong;
 use crate::client::failure::Failure;
-use crate::commands::{init, operate};
+use crate::commands::init::{self, Asking, Choice, PLACES_FILE};
+use crate::commands::operate::words::counted;
+use crate::commands::places_file::PlacesFile;
 use crate::remote::Remote;
 use crate::screen::Screen;
 
@@ -28,7 +30,7 @@ pub struct Options {
     /// Target branch [default: the remote's default branch]
     #[arg(long)]
     branch: Option<String>,
-    /// A file with the places of the accesses [default: those that `muster init` proposes]
+    /// A file with the places of the accesses [default: muster-places.yaml, or else Muster proposes them]
     #[arg(long, value_name = "FILE", requires = "allowed")]
     places: Option<PathBuf>,
     /// A folder or file that requests may change; repeat the option for several [default: those with deploy files]
@@ -61,12 +63,15 @@ pub struct Plan {
     pub project: ProjectRef,
     pub allowed: Vec<String>,
     pub layout: Layout,
+    pub no_access: Vec<String>,
+    /// The text of the places file, if the checkout has none yet.
+    pub new_file: Option<String>,
     /// A file and a key that a deploy could set.
     pub example: Option<(String, String)>,
 }
 
 /// Checks the project on the forge, and prints the proposal. It changes nothing.
-pub async fn plan(options: &Options, remote: &Remote, forge: &Found, screen: &Screen) -> Result<Plan, Failure> {
+pub async fn plan(options: &Options, remote: &Remote, forge: &Found, asking: Asking<'_>, screen: &Screen) -> Result<Plan, Failure> {
     let mut project = options.project(remote, forge)?;
     project.required_checks = (options.no_checks || !options.checks.is_empty()).then(|| options.checks.clone());
     let mut found = forge.preflight(&project).await?;
@@ -91,7 +96,8 @@ pub async fn plan(options: &Options, remote: &Remote, forge: &Found, screen: &Sc
     if allowed.is_empty() {
         allowed = deploy_files.iter().filter_map(|path| path.split_inclusive('/').next()).map(str::to_owned).collect();
     }
-    let (layout, accesses) = layout(options, remote, &mut allowed)?;
+    let (PlacesFile { places, no_access }, new_file) = places(options, remote, asking, screen)?;
+    let (layout, accesses) = layout(options, remote, places, &mut allowed);
     if allowed.len() > FOLDERS_MAX && options.allowed.is_empty() || allowed.contains("") {
         allowed.retain(|prefix| prefix.starts_with('!'));
         allowed.insert(String::new());
@@ -113,7 +119,7 @@ pub async fn plan(options: &Options, remote: &Remote, forge: &Found, screen: &Sc
     for warning in warnings {
         screen.say(&format!("  Warning: {warning}"));
     }
-    Ok(Plan { project, allowed, layout, example: checkout.example(&deploy_files) })
+    Ok(Plan { project, allowed, layout, no_access, new_file, example: checkout.example(&deploy_files) })
 }
 
 pub fn refuse_if_hopeless(project: &ProjectRef, found: &Preflight) -> Result<(), Failure> {
@@ -129,21 +135,37 @@ fn typed_prefixes(options: &Options, remote: &Remote) -> BTreeSet<String> {
     typed.map(|prefix| if is_folder(prefix) { format!("{prefix}/") } else { prefix.to_owned() }).collect()
 }
 
-/// The layout with its description. It adds the folders of the accesses to `allowed`.
-fn layout(options: &Options, remote: &Remote, allowed: &mut BTreeSet<String>) -> Result<(Layout, String), Failure> {
+/// The places of `--places`, of the checkout's file, or those that the person chooses now. In the last case, also the text of their file.
+fn places(options: &Options, remote: &Remote, asking: Asking<'_>, screen: &Screen) -> Result<(PlacesFile, Option<String>), Failure> {
     if let Some(file) = &options.places {
-        return Ok((Layout::Places(operate::partitions::places(file)?), format!("the places of {}", file.display())));
+        return Ok((PlacesFile::of_option(file)?, None));
     }
-    if let Some(proposal) = init::propose(&remote.root)? {
-        allowed.extend(proposal.folders);
-        let notes = proposal.notes.join("\n").replace('\n', "\n    ");
-        return Ok((Layout::Places(proposal.places), format!("in these places; Muster records the existing ones\n    {notes}")));
+    let file = remote.root.join(PLACES_FILE);
+    if file.symlink_metadata().is_ok() {
+        screen.say(&format!("{PLACES_FILE} exists, so Muster proposes no places."));
+        return Ok((PlacesFile::read(&file)?, None));
+    }
+    let choice = Choice::make(&remote.root, asking, screen)?;
+    let chosen = PlacesFile { places: choice.taken().iter().map(|place| json!(place)).collect(), no_access: Vec::new() };
+    let text = if choice.found.is_empty() { None } else { Some(choice.file()) };
+    Ok((chosen, text))
+}
+
+/// The layout with its description. It adds the folders of the accesses to `allowed`.
+fn layout(options: &Options, remote: &Remote, places: Vec<Value>, allowed: &mut BTreeSet<String>) -> (Layout, String) {
+    if !places.is_empty() {
+        if options.places.is_none() {
+            allowed.extend(init::prefixes(&places));
+        }
+        let file = options.places.as_ref().map_or_else(|| PLACES_FILE.to_owned(), |file| file.display().to_string());
+        let words = format!("in {} of {file}; Muster records the existing ones", counted(places.len(), "place"));
+        return (Layout::Places(places), words);
     }
     if allowed.is_empty() || remote.root.join("access").is_dir() {
         allowed.insert("access/".to_owned());
-        return Ok((Layout::FileForEach(FILE_FOR_EACH_ACCESS), format!("one file for each, {FILE_FOR_EACH_ACCESS}")));
+        return (Layout::FileForEach(FILE_FOR_EACH_ACCESS), format!("one file for each, {FILE_FOR_EACH_ACCESS}"));
     }
-    Ok((Layout::None, "none found, so Muster takes only `muster set` and `muster submit`".to_owned()))
+    (Layout::None, "none found, so Muster takes only `muster set` and `muster submit`".to_owned())
 }
 
 fn in_words(allowed: &[String]) -> String {

@@ -68,6 +68,9 @@ pub type AdoptAnswer = Changed<AdoptState, Adopted>;
 pub struct AdoptState {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub adopted: Option<usize>,
+    /// The accesses that were ended, because the branch does not have them.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub ended: usize,
     /// The accesses on the branch, if there was nothing to adopt.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub accesses: Option<usize>,
@@ -80,8 +83,12 @@ pub struct Adopted {
     pub held: usize,
     /// New targets without an access.
     pub targets: usize,
-    /// Recorded accesses that the branch does not have any more.
+    /// Recorded accesses that the branch does not have as they were granted. Each is counted by one order only.
     pub vanished: usize,
+    /// Accesses that the branch does not have, and that this order has ended.
+    pub ended: Counted<AccessName>,
+    /// Accesses that the branch does not have, and that this order has not ended.
+    pub absent: Counted<AccessName>,
     /// Accesses and files for which there was no time.
     pub left: usize,
     pub refused: Vec<String>,
@@ -93,6 +100,10 @@ pub struct Adopted {
     /// The first accesses that a dry run would adopt.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub accesses: Option<Vec<AccessName>>,
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 impl AdoptAnswer {

@@ -53,7 +53,13 @@ orders! {
     Recover = "recover" -> Changed<batches::RequestState> { operation_id: String, to: String }
 
     /// Has either a partition or a target.
-    Adopt = "adopt" -> branch::AdoptAnswer { partition: Option<String>, target_key: Option<String>, after: Option<String> }
+    Adopt = "adopt" -> branch::AdoptAnswer {
+        partition: Option<String>,
+        target_key: Option<String>,
+        /// How many of the accesses that the branch does not have may end.
+        end_at_most: usize,
+        after: Option<String>,
+    }
     /// Has either a partition or a target.
     Drift = "drift" -> branch::DriftAnswer { partition: Option<String>, target_key: Option<String>, after: Option<String> }
 
@@ -89,6 +95,7 @@ orders! {
         target_branch: Option<String>,
         path_template: Option<String>,
         places: Option<Vec<Value>>,
+        no_access: Option<Vec<String>>,
         allowed_prefixes: Vec<String>,
         labels: Vec<String>,
         reviewers: Vec<String>,

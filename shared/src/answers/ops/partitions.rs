@@ -25,6 +25,7 @@ pub struct PartitionView {
     pub entry_template: Option<Value>,
     /// As the operator wrote them.
     pub places: Option<Value>,
+    pub no_access: Vec<String>,
     pub allowed_prefixes: Vec<String>,
     pub message_template: Option<String>,
     /// `None`: the forge must require a check.

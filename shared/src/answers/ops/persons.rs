@@ -22,11 +22,14 @@ pub struct Offboarded {
     pub requests: Vec<Revoke>,
     /// The person's entries on the target branches.
     pub entries: Vec<Entry>,
-    /// The other lines with the name.
+    /// The other lines and paths with the name.
     pub mentions: Vec<Mention>,
-    /// The mentions that may give an access.
+    /// The [locations](Mention::location) of the mentions that may give an access.
     pub unexplained: Vec<String>,
+    /// The files that may give an access, and that Muster cannot read or search.
     pub unreadable: Vec<String>,
+    /// Muster has no request, access or account of the person.
+    pub is_unknown: bool,
     pub refused: Vec<String>,
     /// The refusals that the same order may not meet later.
     pub transient: Vec<String>,
@@ -64,9 +67,15 @@ pub struct Entry {
 pub struct Mention {
     pub partition: String,
     pub path: String,
-    /// Counted from 1.
+    /// Counted from 1. 0: the name is in the path.
     pub line: usize,
     pub text: String,
+}
+
+impl Mention {
+    pub fn location(&self) -> String {
+        format!("partition {}: {}:{}", self.partition, self.path, self.line)
+    }
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]

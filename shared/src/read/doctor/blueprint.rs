@@ -31,10 +31,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../migrations/V31__marks_of_stored_changes.sql"),
     include_str!("../../../../migrations/V32__labels_reviewers_and_generated_paths.sql"),
     include_str!("../../../../migrations/V33__the_checked_head_of_a_branch.sql"),
+    include_str!("../../../../migrations/V39__paths_that_give_no_access.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 33;
+pub const VERSION: i64 = 39;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

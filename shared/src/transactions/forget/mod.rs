@@ -160,7 +160,7 @@ const READ_NAMES: &str = sql!(
     ORDER BY twin"
 );
 
-const READ_LONGER_NAMES: &str = sql!(
+pub(crate) const READ_LONGER_NAMES: &str = sql!(
     "/* forget.read_longer_names */ \
     SELECT spelled FROM spelling FORCE INDEX (PRIMARY) WHERE kind = {Spelling::Subject} AND folded <> ? AND INSTR(folded, ?) > 0"
 );

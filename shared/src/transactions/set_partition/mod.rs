@@ -64,15 +64,15 @@ const READ_ACTIVE_BATCH: &str =
     "/* set_partition.read_active_batch */ SELECT id FROM merge_batch WHERE partition_key = ? AND active_slot = 1";
 
 const INSERT_ABSENT_PARTITION: &str = "/* set_partition.insert_absent_partition */ \
-    INSERT INTO merge_partition (branch_position, split_from, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, \
-        message_template, required_checks, labels, reviewers, generated_paths, freeze_windows, freeze_time_zone, \
+    INSERT INTO merge_partition (branch_position, split_from, project, target_branch, project_id, path_template, entry_template, no_access, \
+        allowed_prefixes, message_template, required_checks, labels, reviewers, generated_paths, freeze_windows, freeze_time_zone, \
         max_requests, max_bytes, min_requests, max_wait_s, not_started_s, no_progress_s, total_s, content_attempts, infra_attempts, \
         job_retries, convictions, log_lines, gather_ms, priority_max, waiting_max, closed_at, partition_key) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
+    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)";
 
 const UPDATE_READ_PARTITION: &str = "/* set_partition.update_read_partition */ \
     UPDATE merge_partition SET branch_position = ?, split_from = ?, project = ?, target_branch = ?, project_id = ?, path_template = ?, entry_template = ?, \
-        allowed_prefixes = ?, message_template = ?, required_checks = ?, labels = ?, reviewers = ?, generated_paths = ?, \
+        no_access = ?, allowed_prefixes = ?, message_template = ?, required_checks = ?, labels = ?, reviewers = ?, generated_paths = ?, \
         freeze_windows = ?, freeze_time_zone = ?, \
         max_requests = ?, max_bytes = ?, min_requests = ?, max_wait_s = ?, not_started_s = ?, no_progress_s = ?, total_s = ?, \
         content_attempts = ?, infra_attempts = ?, job_retries = ?, convictions = ?, log_lines = ?, gather_ms = ?, \
@@ -267,6 +267,7 @@ async fn write(
         settings.project_id.into(),
         settings.layout().path_template.into(),
         settings.listing.as_ref().map(Listing::column).into(),
+        json!(settings.no_access).to_string().into(),
         json!(settings.allowed_prefixes).to_string().into(),
         settings.message_template.as_deref().into(),
         settings.required_checks.as_ref().map(|names| json!(names).to_string()).into(),

@@ -20,6 +20,7 @@ use shared::transactions::claim::{Claim, ClaimOutcome};
 use shared::transactions::close_failed::CloseFailed;
 use shared::transactions::command::Command;
 use shared::transactions::commanded::{Commanded, Subject};
+use shared::transactions::end_absent::{Absent, EndAbsent, EndAbsentOutcome};
 use shared::transactions::reconcile_late_merge::ReconcileLateMerge;
 use shared::transactions::record_render::{Expelled, RecordRender};
 use shared::transactions::recover::{Recover, RecoverTo};
@@ -187,6 +188,7 @@ impl Scene<'_> {
                 self.admit(admit(request(&body))).await;
             }
             (Step::Adopt, ..) => self.adopt(&target).await,
+            (Step::EndAbsent, Some(grant), _) => self.end_absent(&target, grant).await,
             (Step::RevokeExpired, ..) => {
                 let request = Request::expiry_revoke(subject("alice"), muster_tests::target(&target));
                 self.admit(Admit { principal: Principal::expiry(), strict_targets: true, ..admit(request) }).await;
@@ -253,6 +255,15 @@ impl Scene<'_> {
             Adopt { partition, accesses: vec![access], actor: principal(OPERATOR), person: None, reason: "it was there".into() };
         if self.run(&transaction).await == AdoptOutcome::Adopted {
             self.operation = Some(operation);
+        }
+    }
+
+    async fn end_absent(&mut self, target: &str, granted_by: OperationId) {
+        let access = Absent { subject: subject("alice"), target: muster_tests::target(target), granted_by, operation: OperationId::new() };
+        let partition = partition_key(&format!("p{}", self.number));
+        let transaction = EndAbsent { partition, accesses: vec![access], actor: principal(OPERATOR), person: None, reason: "gone".into() };
+        if let EndAbsentOutcome::Ended { mut revokes } = self.run(&transaction).await {
+            self.operation = revokes.pop().or(self.operation.take());
         }
     }
 

@@ -22,6 +22,8 @@ pub enum Step {
     RevokeByChange,
     /// An operator adopts the accesses of the branch.
     Adopt,
+    /// An operator ends an access that the branch does not have.
+    EndAbsent,
     /// By Muster itself, because the access has expired.
     RevokeExpired,
     Withdraw,
@@ -79,6 +81,7 @@ pub fn courses_of_two_requests() -> Vec<Vec<Step>> {
         vec![Set, Set, Claim, Set, Succeed, Withdraw],
         vec![Set, Claim, BeginFail(FailCause::Content), Fail, Set, ReconcileLateMerge],
     ]);
+    all.push(vec![Grant, Claim, Succeed, Step::EndAbsent, Grant]);
     all.extend([vec![Grant, Revoke], vec![Grant, Claim, Revoke, Succeed], vec![Grant, Claim, Revoke, Withdraw, Succeed]]);
     for cause in [FailCause::Content, FailCause::Infrastructure, FailCause::Rejected] {
         all.push(vec![Grant, Claim, Revoke, BeginFail(cause), Fail, ReconcileLateMerge]);

@@ -1,0 +1,76 @@
+//! Finds the names of one person in a text, as whole words and in every spelling.
+
+use edits::folded;
+use shared::decide::forgotten::Forgotten;
+use shared::ids::SubjectId;
+use shared::paths::encoded;
+
+#[derive(Debug, Clone)]
+pub struct Names {
+    pub(super) folded: Vec<String>,
+    /// The folded names, also as paths encode them.
+    forms: Vec<String>,
+    finders: Vec<Forgotten>,
+}
+
+impl Names {
+    /// `others`: names of other persons. `ann-marie` is no mention of `ann` if she is among them.
+    pub fn new(names: &[SubjectId], others: &[String]) -> Self {
+        let folded: Vec<String> = names.iter().map(SubjectId::folded).collect();
+        let spellings = names.iter().map(SubjectId::as_str).chain(folded.iter().map(String::as_str));
+        let mut forms: Vec<String> = spellings.map(|name| encoded(name).to_ascii_lowercase()).chain(folded.clone()).collect();
+        forms.sort_unstable();
+        forms.dedup();
+        let finders = names.iter().map(|name| Forgotten::new(name, "", &[], &[])).collect();
+        Self { folded, forms, finders }.beside(others.iter())
+    }
+
+    /// The same names, in a text that also has these names of persons and targets.
+    pub(super) fn beside<'n>(&self, others: impl Iterator<Item = &'n String> + Clone) -> Self {
+        let beside = |finder: &Forgotten| {
+            let longer = others.clone().filter(|other| folded(other).contains(finder.name()) && finder.text(other).is_some());
+            finder.beside(longer.filter(|other| !is_form_of(finder.name(), &folded(other))))
+        };
+        Self { finders: self.finders.iter().map(beside).collect(), ..self.clone() }
+    }
+
+    /// A quick test. `false` is certain.
+    pub(super) fn may_be_in(&self, text: &str) -> bool {
+        let text = folded(text);
+        self.forms.iter().any(|form| text.contains(form))
+    }
+
+    /// In a quoted text, `\n` and `\t` separate words. Elsewhere, as in `CORP\nina`, they do not.
+    pub(super) fn are_in(&self, text: &str) -> bool {
+        let has = |text: &str| self.may_be_in(text) && self.finders.iter().any(|finder| finder.text(text).is_some());
+        has(text) || text.contains('\\') && has(&text.replace("\\n", " ").replace("\\t", " "))
+    }
+}
+
+/// Whether the longer name may be the same person's, such as `ann@example.com`, `ann+ops@example.com`, `@ann` or `user:ann`.
+fn is_form_of(name: &str, longer: &str) -> bool {
+    longer.match_indices(name).any(|(at, _)| {
+        let (before, behind) = (&longer[..at], &longer[at + name.len()..]);
+        (matches!(before, "" | "@") || before.ends_with([':', '/', '\\'])) && (behind.is_empty() || behind.starts_with(['@', '+']))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_name_is_found_also_in_an_address_but_not_in_the_name_of_another_person() {
+        let own = ["Ann", "a.müller@example.com"].map(|name| SubjectId::parse(name).expect("a name"));
+        let others = ["ann-marie", "ann@example.com", "@ann", "ben@ann.example", "mary.ann@example.com"].map(String::from);
+        let names = Names::new(&own, &others);
+        for text in
+            ["- ANN", "ann@example.com", "* @ann", "keys/ann.pub", r#""ben\nann""#, "A.MÜLLER@example.com", "a.m%C3%BCller%40example.com"]
+        {
+            assert!(names.are_in(text), "{text}");
+        }
+        for text in ["annual", "joann", "- Ann-Marie", "ben@ann.example", "mary.ann@example.com", "a.müller@example.community"] {
+            assert!(!names.are_in(text), "{text}");
+        }
+    }
+}

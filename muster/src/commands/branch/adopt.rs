@@ -1,0 +1,222 @@
+//! `muster adopt`: records the accesses of the target branch. If the branch lacks some recorded ones, a second pass ends them.
+
+use std::io::IsTerminal;
+
+use clap::Args;
+use shared::answers::ops::branch::{AccessName, AdoptAnswer, AdoptState, Adopted, Counted};
+use shared::answers::ops::{Outcome, orders};
+
+use super::{Place, all_read, list};
+use crate::client::Client;
+use crate::client::failure::{Failure, Kind};
+use crate::commands::operate::is_confirmed;
+use crate::commands::operate::send::Answered;
+use crate::commands::operate::words::{counted, form, result, sentences};
+use crate::commands::orders::Signed;
+use crate::commands::paged::{InParts, all_parts, join};
+use crate::screen::Screen;
+
+/// `adopt` ends so many accesses without a question.
+const FEW: usize = 10;
+
+#[derive(Debug, Args)]
+pub struct Adopt {
+    #[command(flatten)]
+    place: Place,
+    #[command(flatten)]
+    signed: Signed,
+    /// Do not ask before more than 10 accesses end
+    #[arg(long, short)]
+    yes: bool,
+}
+
+pub async fn adopt(client: &Client, Adopt { place, signed, yes }: Adopt, screen: &Screen) -> Result<(), Failure> {
+    let order = place.order();
+    let mut answered = adopt_all(client, &order, &signed, screen).await?;
+    let absent = &answered.answer.more.absent;
+    if absent.count > 0 && !signed.dry_run && (yes || absent.count <= FEW || may_end(absent, screen)) {
+        // The limit keeps the accesses that vanish after the question from adding to their number.
+        let second = adopt_all(client, &orders::Adopt { end_at_most: absent.count, ..order }, &signed, screen).await?.answer;
+        answered.update(|answer| add_second_pass(answer, second));
+    }
+    answered.print(screen, |answer, screen| show_adopted(answer, &signed, screen));
+    let left = answered.answer.more.absent.count;
+    if left > 0 && !signed.dry_run {
+        let why = format!(
+            "{} {} not ended; if the places are right, run the command with --yes",
+            counted(left, "access"),
+            form(left, "was", "were")
+        );
+        return Err(Failure::new(Kind::No, why).shown());
+    }
+    adoption_verdict(&answered.answer)
+}
+
+/// Asks the person at the terminal.
+fn may_end(absent: &Counted<AccessName>, screen: &Screen) -> bool {
+    if !screen.is_terminal() || !std::io::stdin().is_terminal() {
+        return false;
+    }
+    screen.say(&format!("The places find no entry for {}:", counted(absent.count, "recorded access")));
+    list_counted(absent, screen);
+    screen.say("If a file has moved, correct the places instead. Muster makes no commit.");
+    is_confirmed(&format!("Record that these {} accesses have ended", absent.count))
+}
+
+/// The second pass has ended accesses, and has seen the newer branch.
+fn add_second_pass(answer: &mut AdoptAnswer, second: AdoptAnswer) {
+    let adopted = answer.adopted() + second.adopted();
+    answer.after = Some(AdoptState { adopted: Some(adopted), ended: second.more.ended.count, accesses: None });
+    if answer.outcome == Outcome::Already {
+        answer.outcome = second.outcome;
+    }
+    let first = &answer.more;
+    answer.more = Adopted {
+        held: first.held,
+        targets: first.targets + second.more.targets,
+        vanished: first.vanished + second.more.vanished,
+        ..second.more
+    };
+}
+
+/// Adopts all parts of the branch, and prints only its progress.
+///
+/// An older server sends no `next`. It adopts as many accesses as its time allows, so the order is repeated while it makes progress.
+pub async fn adopt_all(client: &Client, order: &orders::Adopt, signed: &Signed, screen: &Screen) -> Result<Answered<AdoptAnswer>, Failure> {
+    let mut adopted = 0;
+    loop {
+        let mut answered = all_parts(client, order.clone(), Some(signed), screen).await?;
+        let (more, left) = (answered.answer.adopted(), answered.answer.more.left);
+        adopted += more;
+        if more == 0 || left == 0 || signed.dry_run {
+            answered.update(|answer| answer.after.get_or_insert_default().adopted = Some(adopted));
+            return Ok(answered);
+        }
+        screen.progress(&format!("{adopted} adopted, {left} left"));
+    }
+}
+
+impl InParts for orders::Adopt {
+    fn after(&mut self) -> &mut Option<String> {
+        &mut self.after
+    }
+
+    fn next(answer: &AdoptAnswer) -> Option<&String> {
+        answer.more.next.as_ref()
+    }
+
+    fn has_stored(answer: &AdoptAnswer) -> bool {
+        answer.adopted() > 0
+    }
+
+    fn add(answer: &mut AdoptAnswer, earlier: AdoptAnswer) {
+        answer.after.get_or_insert_default().adopted = Some(answer.adopted() + earlier.adopted());
+        if answer.outcome == Outcome::Already {
+            answer.outcome = earlier.outcome;
+        }
+        let (sum, earlier) = (&mut answer.more, earlier.more);
+        sum.held += earlier.held;
+        sum.targets += earlier.targets;
+        sum.vanished += earlier.vanished;
+        for (earlier, sum) in [(earlier.ended, &mut sum.ended), (earlier.absent, &mut sum.absent)] {
+            sum.count += earlier.count;
+            join(earlier.accesses, &mut sum.accesses);
+        }
+        if let Some(accesses) = earlier.accesses {
+            join(accesses, sum.accesses.get_or_insert_default());
+        }
+        join(earlier.unreadable, &mut sum.unreadable);
+        join(earlier.unmatched, &mut sum.unmatched);
+        join(earlier.refused, &mut sum.refused);
+    }
+
+    fn progress(sum: &AdoptAnswer) -> String {
+        format!("So far {}, {} already recorded", counted(sum.adopted(), "new access"), sum.more.held)
+    }
+}
+
+fn show_adopted(answer: &AdoptAnswer, signed: &Signed, screen: &Screen) {
+    let found = &answer.more;
+    let mut new = counted(answer.adopted(), "access");
+    if found.targets > 0 {
+        new += &format!(" and {} without accesses", counted(found.targets, "target"));
+    }
+    let outcome = if answer.adopted() + found.targets == 0 { Outcome::Already } else { answer.outcome };
+    let result = result(outcome, format!("Adopted {new}."), format!("adopt {new}."), "There is nothing new to adopt.".to_owned());
+    match found.held {
+        0 => screen.say(&result),
+        held => screen.say(&format!("{result} {} {} already recorded.", counted(held, "access"), form(held, "is", "are"))),
+    }
+    list(found.accesses.as_deref().unwrap_or_default(), screen);
+    if found.ended.count > 0 {
+        screen.say(&format!("Ended {} that the branch does not have. Muster made no commit.", counted(found.ended.count, "access")));
+        list_counted(&found.ended, screen);
+    }
+    if found.absent.count > 0 {
+        let absent = format!("{} that the branch does not have", counted(found.absent.count, "access"));
+        screen.say(&if signed.dry_run {
+            format!("Nothing was changed. The command would end {absent}:")
+        } else {
+            format!("Muster still lists {absent}:")
+        });
+        list_counted(&found.absent, screen);
+    }
+    if found.vanished > found.ended.count + found.absent.count {
+        screen.say("Some accesses on the branch differ from their grants. `muster drift` lists them.");
+    }
+    show_unadopted(answer, screen);
+}
+
+pub fn show_unadopted(answer: &AdoptAnswer, screen: &Screen) {
+    let found = &answer.more;
+    sentences("not adopted", &found.refused, screen);
+    sentences("not read", &found.unreadable, screen);
+    sentences("no match", &found.unmatched, screen);
+}
+
+/// Fails unless all accesses of the branch are recorded now.
+pub fn adoption_verdict(answer: &AdoptAnswer) -> Result<(), Failure> {
+    let found = &answer.more;
+    let why = match found.left {
+        0 if found.refused.is_empty() => return all_read(&found.unreadable, &found.unmatched),
+        0 => "some accesses were not adopted".to_owned(),
+        left => format!("{} {} not adopted yet; run the command again", counted(left, "access"), form(left, "is", "are")),
+    };
+    Err(Failure::new(Kind::No, why).shown())
+}
+
+/// Lists the first accesses, and counts the others.
+fn list_counted(all: &Counted<AccessName>, screen: &Screen) {
+    const ROWS_MAX: usize = 20;
+    let shown = &all.accesses[..all.accesses.len().min(ROWS_MAX)];
+    list(shown, screen);
+    if all.count > shown.len() {
+        screen.say(&format!("and {} more", all.count - shown.len()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde::Deserialize;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_answers_of_all_parts_are_added_up_and_unknown_members_stay() {
+        let documents = [
+            json!({ "outcome": "already", "after": null, "held": 1, "unreadable": ["a"], "next": "1" }),
+            json!({ "outcome": "done", "after": { "adopted": 2 }, "held": 2, "unreadable": ["a", "b"], "refused": ["r"], "next": "2" }),
+            json!({ "outcome": "already", "after": null, "held": 4, "unreadable": ["c"], "next": null, "newer": 1 }),
+        ];
+        let parts = documents.map(|document| Answered { answer: AdoptAnswer::deserialize(&document).expect("an answer"), document });
+        let sum = parts.into_iter().reduce(|earlier, mut part| {
+            part.update(|answer| orders::Adopt::add(answer, earlier.answer));
+            part
+        });
+        let all = json!({
+            "outcome": "done", "after": { "adopted": 2 }, "held": 7, "unreadable": ["a", "b", "c"], "refused": ["r"], "next": null, "newer": 1,
+        });
+        assert_eq!(sum.map(|sum| sum.document), Some(all));
+    }
+}

@@ -1,0 +1,155 @@
+//! Shows each proposed place, lets a person decide, and makes the text of the file.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use super::checkout::Checkout;
+use super::draft::Draft;
+use super::matches::{self, Example, Matches};
+use super::{evidence, notes, propose};
+use crate::client::failure::{Failure, Kind};
+use crate::screen::{Screen, plain};
+
+/// Sentences of one kind that are printed for a place. `--json` has all.
+const SHOWN_MAX: usize = 10;
+/// Paths that the file names for one reason.
+const PATHS_MAX: usize = 50;
+
+const NO_ACCESS: &str = "
+# Folders and files in which a name gives no access, such as [\"votes/\"]. `muster offboard` does not search them.
+no_access: []
+";
+const LEFT_OUT: &str = "
+# No place reads these lists. If one gives access, add a place for it. If a whole file gives none, add it to no_access.
+";
+
+/// Answers a question with yes or no. `None`: the places without a doubt are taken.
+pub type Asking<'a> = Option<&'a dyn Fn(&str) -> bool>;
+
+/// The places that a checkout may have, and the decision about each.
+pub struct Choice {
+    pub files: usize,
+    pub found: Vec<Matches>,
+    /// For each of `found`: why it is not taken.
+    declined: Vec<Option<String>>,
+    /// The files that may have accesses and have no place, by the reason.
+    paths: BTreeMap<String, BTreeSet<String>>,
+    /// Sentences about the folders and places that are left out.
+    others: Vec<String>,
+}
+
+impl Choice {
+    /// Prints each place with its examples, and then what is left out.
+    pub fn make(folder: &Path, asking: Asking<'_>, screen: &Screen) -> Result<Self, Failure> {
+        let mut choice = Self::survey(folder)?;
+        let mut has_required = true;
+        for (at, one) in choice.found.iter().enumerate() {
+            let requires = one.place.requires.is_some();
+            screen.say(&format!("Place {} of {}\n{}", at + 1, choice.found.len(), described(one)));
+            let declined = match asking {
+                _ if requires && !has_required => Some("it requires a place that is not taken".to_owned()),
+                Some(ask) if ask("Use this place") => None,
+                Some(_) => Some("you declined it".to_owned()),
+                None => one.doubts.first().cloned(),
+            };
+            if let Some(why) = &declined {
+                screen.say(&format!("Place {} is not taken: {why}.\n", at + 1));
+            }
+            if !requires {
+                has_required = declined.is_none();
+            }
+            choice.declined.push(declined);
+        }
+        choice.left_out().iter().for_each(|sentence| screen.say(&format!("left out: {sentence}")));
+        Ok(choice)
+    }
+
+    /// All proposed places, without a decision. It prints nothing.
+    pub fn proposals(folder: &Path) -> Result<Vec<Value>, Failure> {
+        Ok(Self::survey(folder)?.found.iter().map(|one| json!(one.place)).collect())
+    }
+
+    fn survey(folder: &Path) -> Result<Self, Failure> {
+        let checkout = Checkout::open(folder).map_err(|why| Failure::new(Kind::Usage, format!("{}: {why}", folder.display())))?;
+        let (lists, mut evidence) = evidence::gather(&checkout);
+        let (mut found, mut others) = (Vec::new(), checkout.unlisted.clone());
+        let (mut has_required, mut taken) = (true, BTreeSet::new());
+        for place in propose::places(lists, evidence.leavers.clone()) {
+            let (name, requires) = (format!("{} at {}", place.path, place.at), place.requires.is_some());
+            let before = found.len();
+            let is_possible = has_required || !requires;
+            match is_possible.then(|| matches::of(&checkout, &evidence, &mut taken, place)) {
+                Some(Ok(matches)) => found.push(matches),
+                Some(Err(why)) => others.push(format!("{name}: {why}")),
+                None => others.push(format!("{name}: it requires a place that is left out")),
+            }
+            has_required = if requires { has_required } else { found.len() > before };
+        }
+        for at in 0..found.len() {
+            let note = notes::requirement(&found, at);
+            found[at].notes.extend(note);
+        }
+        evidence.leave_out_others(&checkout, &found.iter().flat_map(|one| &one.listed).map(|entry| &entry.path).collect());
+        Ok(Self { files: checkout.paths.len(), found, declined: Vec::new(), paths: evidence.left_out, others })
+    }
+
+    pub fn taken(&self) -> Vec<&Draft> {
+        self.found.iter().zip(&self.declined).filter(|(_, declined)| declined.is_none()).map(|(one, _)| &one.place).collect()
+    }
+
+    /// One sentence for each reason.
+    pub fn left_out(&self) -> Vec<String> {
+        let sentence = |(why, paths): (&String, &BTreeSet<String>)| {
+            let more = if paths.len() > 1 { format!(" and {} more", paths.len() - 1) } else { String::new() };
+            Some(format!("{}{more}: {why}", paths.first()?))
+        };
+        self.paths.iter().filter_map(sentence).chain(self.others.iter().cloned()).collect()
+    }
+
+    /// The text of the file. Everything that is not taken is a comment.
+    pub fn file(&self) -> String {
+        let mut text = "places:\n".to_owned();
+        for (one, declined) in self.found.iter().zip(&self.declined) {
+            let Some(why) = declined else {
+                text += &one.place.yaml();
+                continue;
+            };
+            text += &comment(&format!("Not taken: {why}. To use this place, remove the # from its lines."));
+            text.extend(one.place.yaml().lines().map(|line| format!("#{line}\n")));
+        }
+        text += NO_ACCESS;
+        if !self.paths.is_empty() || !self.others.is_empty() {
+            text += LEFT_OUT;
+        }
+        for (why, paths) in &self.paths {
+            text += &comment(&format!("{why}:"));
+            text.extend(paths.iter().take(PATHS_MAX).map(|path| comment(&format!("  {path}"))));
+            if paths.len() > PATHS_MAX {
+                text += &comment(&format!("  and {} more", paths.len() - PATHS_MAX));
+            }
+        }
+        text.extend(self.others.iter().map(|sentence| comment(sentence)));
+        text
+    }
+}
+
+/// A line break in the name of a file must not end the comment.
+fn comment(text: &str) -> String {
+    format!("# {}\n", plain(text).replace(['\n', '\u{2028}', '\u{2029}'], " "))
+}
+
+fn described(found: &Matches) -> String {
+    let Matches { place, files, targets, entries, examples, unreadable, notes, doubts, .. } = found;
+    let mut lines = vec![format!("files: {files}, targets: {targets}, entries: {entries}")];
+    for Example { subject_id, target_key, attributes, path } in examples {
+        let attributes = if attributes.is_empty() { String::new() } else { format!(" ({})", admit::csv::words(&json!(attributes))) };
+        lines.push(format!("example: {subject_id} has {target_key}{attributes} in {path}"));
+    }
+    lines.extend(notes.iter().map(|sentence| format!("note: {sentence}")));
+    lines.extend(unreadable.iter().take(SHOWN_MAX).map(|sentence| format!("not read: {sentence}")));
+    lines.extend((unreadable.len() > SHOWN_MAX).then(|| format!("not read: {} more; --json lists all", unreadable.len() - SHOWN_MAX)));
+    lines.extend(doubts.iter().map(|sentence| format!("doubt: {sentence}")));
+    format!("{}\n  {}\n", place.yaml(), lines.join("\n  "))
+}

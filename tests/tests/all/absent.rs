@@ -1,0 +1,113 @@
+//! `adopt` ends the accesses that the target branch does not have any more.
+
+use muster_tests::journey::Journey;
+use muster_tests::probes::{At, Meddle};
+use muster_tests::{OPERATOR, World, grant, partition_key, principal, request, revoke, subject, succeed, target, with_role};
+use serde_json::{Value, json};
+use shared::ids::OperationId;
+use shared::moment::Moment;
+use shared::read::access_list::{AccessFilter, accesses};
+use shared::read::view::Page;
+use shared::transactions::end_absent::{Absent, EndAbsent, EndAbsentOutcome};
+
+use crate::places::{CORE, file, finish, order, push, set_places, with_places};
+
+fn ending(granted_by: &OperationId) -> EndAbsent {
+    let access = Absent { subject: subject("alice"), target: target("db"), granted_by: granted_by.clone(), operation: OperationId::new() };
+    EndAbsent {
+        partition: partition_key("default"),
+        accesses: vec![access],
+        actor: principal(OPERATOR),
+        person: None,
+        reason: "gone".into(),
+    }
+}
+
+async fn merge(world: &World, round: &str) {
+    let _ = world.run(&succeed(world.claimed(round).await, "settler")).await;
+}
+
+#[tokio::test]
+async fn only_an_active_access_with_the_compared_grant_and_no_change_ends() {
+    let world = World::new().await.with_target("db", "default", Some(5)).await;
+    let stays = async |grant: &OperationId, why: &str| {
+        let before = world.snapshot().await;
+        assert_eq!(world.run(&ending(grant)).await, EndAbsentOutcome::Ended { revokes: Vec::new() }, "{why}");
+        assert_eq!(world.snapshot().await, before, "{why}");
+    };
+    let first = world.admitted(grant("alice", "db")).await;
+    merge(&world, "first").await;
+    let second = world.admitted(with_role("alice", "db", "admin")).await;
+    stays(&first, "a change waits").await;
+    merge(&world, "second").await;
+    stays(&first, "a later grant has written the access").await;
+
+    let transaction = ending(&second);
+    assert_eq!(world.run(&transaction).await, EndAbsentOutcome::Ended { revokes: vec![transaction.accesses[0].operation.clone()] });
+    assert_eq!(world.scalar::<u64>("SELECT used FROM target WHERE target_key = 'db'", ()).await, 0);
+    stays(&second, "it has ended").await;
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn an_access_that_changes_during_the_transaction_does_not_end() {
+    let world = World::new().await.with_target("db", "default", None).await;
+    let granted = world.admitted(grant("alice", "db")).await;
+    merge(&world, "first").await;
+    let change = "UPDATE binding SET version = version + 1";
+    let meddler = Meddle::new("end_absent", At::Named("seats.read_counted"), world.session().await, change);
+    let outcome = world.store_probed(meddler).run(&ending(&granted)).await.expect("an outcome");
+    assert_eq!((outcome, world.count("operation").await), (EndAbsentOutcome::Preempted, 1));
+}
+
+async fn adopt(journey: &Journey, end_at_most: usize) -> Value {
+    order(journey, "adopt", json!({ "partition": "default", "end_at_most": end_at_most })).await
+}
+
+async fn listed(journey: &Journey, at: Option<Moment>) -> Vec<String> {
+    let (filter, page) = (AccessFilter { at, ..AccessFilter::default() }, Page { after: None, limit: 100 });
+    let found = accesses(&journey.relay.store, &filter, &page).await.expect("the database answers").items;
+    found.iter().map(|access| format!("{} {}", access.subject_id, access.target_key)).collect()
+}
+
+async fn now(journey: &Journey) -> Option<Moment> {
+    let now: String = journey.world.scalar("SELECT DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ')", ()).await;
+    Some(Moment::parse(&now).expect("a time"))
+}
+
+#[tokio::test]
+async fn adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have() {
+    let teams = json!({ "path": "teams/{target_key}.yaml", "at": ["members"] });
+    let wrong = json!({ "path": "votes.yaml", "at": ["voters"], "target": "votes" });
+    let files = [(CORE, "members: [ann, ben, cy]\n"), ("teams/web.yaml", "members: []\n"), ("votes.yaml", "voters: [ann, ben]\n")];
+    let journey = with_places(json!([teams, wrong]), &files).await;
+    adopt(&journey, 0).await;
+    let two_files = json!({ "files": [{ "path": "keys/a", "content": "a" }, { "path": "keys/b", "content": "b" }] });
+    journey.world.admitted(request(&json!({ "subject_id": "eve", "target_key": "keys", "action": "grant", "change": two_files }))).await;
+    journey.world.admitted(grant("dan", "web")).await;
+    finish(&journey).await;
+    let (before, all, commits) = (now(&journey).await, listed(&journey, None).await, journey.forge.merge_requests().len());
+
+    set_places(&journey, json!([teams])).await;
+    push(&journey, &[(CORE, "members: [ann]\n"), ("teams/web.yaml", "members: [\n")]).await;
+    journey.forge.push_as("dora", "main", &[("keys/a", None)], "By hand").await.expect("a push");
+    journey.world.admitted(revoke("cy", "core")).await;
+    let counts = |answer: Value| [&answer["ended"]["count"], &answer["absent"]["count"]].map(Value::as_u64);
+    let rehearsal = json!({ "partition": "default", "end_at_most": 9, "dry_run": true });
+    assert_eq!(counts(order(&journey, "adopt", rehearsal).await), [Some(3), Some(0)]);
+    assert_eq!(counts(adopt(&journey, 0).await), [Some(0), Some(3)]);
+    assert_eq!(listed(&journey, None).await, all);
+    assert_eq!(counts(adopt(&journey, 1).await), [Some(1), Some(2)]);
+    assert_eq!(counts(adopt(&journey, 9).await), [Some(2), Some(0)]);
+
+    let left = ["ann core", "cy core", "dan web", "eve keys"];
+    assert_eq!(listed(&journey, None).await, left, "a revoke waits, a file is broken, and a file of the grant is left");
+    assert_eq!(listed(&journey, now(&journey).await).await, left);
+    assert_eq!((listed(&journey, before).await, journey.forge.merge_requests().len()), (all, commits));
+    journey.world.assert_invariants().await;
+
+    journey.world.admitted(grant("ben", "core")).await;
+    finish(&journey).await;
+    assert_eq!(file(&journey, CORE), "members: [ann, ben]\n");
+    journey.world.assert_invariants().await;
+}

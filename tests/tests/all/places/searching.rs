@@ -1,0 +1,82 @@
+//! `offboard` searches the whole branch for the name.
+
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use super::{CORE, adopt, finish, order, push, with_places};
+
+fn places() -> Value {
+    json!([{ "path": "teams/{target_key}.yaml", "at": ["members"], "leavers": { "at": ["alumni"] } }])
+}
+
+/// The sentences of a list, without the partition.
+fn texts(list: &Value) -> Vec<&str> {
+    list.as_array().expect("a list").iter().filter_map(|one| Some(one.as_str()?.split_once(": ")?.1)).collect()
+}
+
+#[tokio::test]
+async fn a_name_in_data_may_give_access_and_a_name_in_prose_does_not() {
+    let files = [
+        (CORE, "# ann has the key\nmembers: [ann, ann-marie]\nalumni: []\n"),
+        ("teams/mail.yaml", "members: [ann@example.com]\n"),
+        ("OWNERS", "approvers:\n- Ann\n- ann-marie\n- ben # after ann\n- joanne\n"),
+        ("README.md", "Ask ann.\n"),
+        ("keys/ann.pub", "ssh-ed25519 AAAA\n"),
+        ("people/ann.png", "\0"),
+        ("utf16.ini", "a\0n\0n\0"),
+        ("votes/2024/roll.yaml", "voters: [ann]\n"),
+        ("votes/2025/roll.yaml", "voters: [ann]\n"),
+    ];
+    let journey = with_places(places(), &files).await;
+    adopt(&journey).await;
+    let no_access = async |paths: Value| order(&journey, "set_partition", json!({ "partition": "default", "no_access": paths })).await;
+    assert_eq!(no_access(json!(["votes/*", "", "/votes/"])).await["problems"].as_array().map(Vec::len), Some(3));
+    no_access(json!(["votes/2024/", "keys/ann"])).await;
+    let done = order(&journey, "offboard", json!({ "subject_id": "ann" })).await;
+    let open = ["OWNERS:2", "keys/ann.pub:0", "teams/mail.yaml:1", "votes/2025/roll.yaml:1"];
+    assert_eq!(texts(&done["unexplained"]), open, "{done}");
+    assert_eq!(texts(&done["unreadable"]), ["utf16.ini: it is not UTF-8 text, so Muster cannot search it"]);
+    finish(&journey).await;
+    let reason: String = journey.world.scalar("SELECT reason FROM operation WHERE action = 2", ()).await;
+    assert_eq!(reason, "muster offboard: because of a test");
+
+    no_access(json!(["votes/", "keys/ann.pub", "utf16.ini"])).await;
+    push(&journey, &[("OWNERS", "approvers:\n- ben # after ann\n"), ("teams/mail.yaml", "members: []\n")]).await;
+    let left = order(&journey, "offboard", json!({ "subject_id": "ann", "dry_run": true })).await;
+    assert_eq!([&left["unexplained"], &left["unreadable"], &left["is_unknown"]], [&json!([]), &json!([]), &json!(false)], "{left}");
+    let mut paths: Vec<&str> = left["mentions"].as_array().expect("a list").iter().filter_map(|one| one["path"].as_str()).collect();
+    paths.sort_unstable();
+    assert_eq!(paths, ["OWNERS", "README.md", "people/ann.png", CORE, CORE], "the comment and the list of leavers");
+}
+
+#[tokio::test]
+async fn a_shared_branch_is_searched_once_in_parts_that_read_one_commit() {
+    // Pictures are not read, so the test needs few calls.
+    let pictures: Vec<String> = (0..600).map(|number| format!("m/{number}.png")).collect();
+    let mut files: Vec<(&str, &str)> = pictures.iter().map(|path| (path.as_str(), "x")).collect();
+    files.extend([("a.yaml", "owner: kim\n"), ("z.yaml", "owner: kim\n"), ("web/shop.yaml", "members: [kim]\n")]);
+    let journey = with_places(places(), &files).await;
+    order(&journey, "set_partition", json!({ "partition": "default", "allowed_prefixes": ["teams/"] })).await;
+    let web = json!({
+        "partition": "web", "project": "acme/access", "target_branch": "main", "allowed_prefixes": ["web/"],
+        "places": [{ "path": "web/{target_key}.yaml", "at": ["members"] }],
+    });
+    assert_eq!(order(&journey, "set_partition", web).await["outcome"], "done");
+    let (mut fields, mut found) = (json!({ "subject_id": "kim", "dry_run": true }), Vec::new());
+    loop {
+        // With less than ten seconds, an order reads one part.
+        let (event, stop_at) = (muster_tests::journey::order("offboard", fields.clone()), Instant::now() + Duration::from_millis(9_900));
+        let answer = ops::handle(&journey.relay, event, stop_at).await.expect("an answer");
+        found.push(texts(&answer["unexplained"]).join(" "));
+        if found.last().is_some_and(|last| last == "a.yaml:1") {
+            let moved = [("z.yaml", None), ("b.yaml", Some("owner: kim\n"))];
+            journey.forge.push_as("dora", "main", &moved, "Move a file").await.expect("a push");
+        }
+        if answer["next"].is_null() {
+            break;
+        }
+        fields["after"] = answer["next"].clone();
+    }
+    assert_eq!(found, ["", "", "a.yaml:1", "z.yaml:1"]);
+}
