@@ -16,7 +16,7 @@ const ENCODED_IN_PATHS: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').
 pub const NAME_BYTES_MAX: usize = 255;
 
 /// The file into which `muster init` writes the places.
-const PLACES_FILE: &str = "muster-places.yaml";
+pub const PLACES_FILE: &str = "muster-places.yaml";
 
 /// Files and folders that decide which code runs, or who may approve. No request may change them, at any depth. The names are in lower
 /// case. A name that ends with a dot stands for every extension. Names that begin with `.git` are refused separately, including the files

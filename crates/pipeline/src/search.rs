@@ -14,6 +14,12 @@ pub use names::Names;
 const PART_FILES: usize = 500;
 /// With more subfolders, one list of all levels needs fewer calls than a list of each subfolder.
 const SUBFOLDERS_MAX: usize = 50;
+/// Texts that show that Git does not have the plain content of a file, each with the reason.
+const OPAQUE: [(&str, &str); 3] = [
+    ("version https://git-lfs.github.com/spec/", "its content is in Git LFS"),
+    ("$ANSIBLE_VAULT;", "it is encrypted with Ansible Vault"),
+    ("ENC[AES256_GCM,", "it is encrypted with sops"),
+];
 
 /// What the partitions of one branch say about its files.
 #[derive(Debug, Default)]
@@ -38,8 +44,18 @@ pub struct Part {
     pub mentions: Vec<Mention>,
     /// The files that may give an access and were not searched, each with the reason.
     pub unsearched: Vec<String>,
+    /// The links, and the files of data whose plain content is not in Git, each with the reason.
+    pub opaque: Vec<String>,
     /// The path of its last file. `None`: no part follows.
     pub last: Option<String>,
+}
+
+impl Part {
+    fn add_opaque(&mut self, path: &str, why: &str) {
+        if FileKind::of(path) == FileKind::Data {
+            self.opaque.push(format!("{path}: {why}"));
+        }
+    }
 }
 
 impl Layouts {
@@ -98,12 +114,19 @@ impl<'s> Search<'s> {
             if file.kind == Kind::Submodule {
                 self.add_unsearched(&file.path, "it is a submodule", &mut part);
             }
+            if file.kind == Kind::Link {
+                part.add_opaque(&file.path, "it is a symbolic link");
+            }
         }
         each_content(self.at, &blobs, |number, text| {
             let path = &blobs[number].0;
             self.add(path, text.as_deref().unwrap_or_default(), &mut part);
             match text {
-                Ok(text) if !text.contains('\0') => {}
+                Ok(text) if !text.contains('\0') => {
+                    if let Some((_, why)) = OPAQUE.iter().find(|(mark, _)| text.contains(*mark)) {
+                        part.add_opaque(path, why);
+                    }
+                }
                 // Text in UTF-16 can be valid UTF-8 with a zero between its letters.
                 Ok(_) | Err(Unread::NotText) => self.add_unsearched(path, "it is not UTF-8 text", &mut part),
                 Err(Unread::TooLarge) => self.add_unsearched(path, "it has more than 4 MiB", &mut part),

@@ -30,6 +30,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub use demands::Demands;
 pub use file_kind::{FileKind, without_comments};
+pub use mentions::Rest;
 use place::{Place, Purpose, Shape};
 
 /// One person and one target.

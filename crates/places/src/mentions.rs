@@ -1,55 +1,143 @@
 //! Finds the parts of a file in which a person's name may give an access that no place reads.
 
-use edits::{Edit, folded};
+use std::collections::BTreeSet;
+
+use edits::{Action, Edit, Step, folded};
+use serde_json::Value;
 
 use crate::Places;
+use crate::place::{Place, Purpose};
 use crate::plan::{removal, removal_at};
-use crate::scan::scan;
-use crate::text::{Marks, Mode, SUBJECT, scalar};
+use crate::scan::{Found, Node, Scan, scan};
+use crate::text::{Marks, Mode, SUBJECT, is_blank, scalar};
 use crate::walk::all_words;
+
+/// What a file has besides the entries of one person, the name among the leavers, and bare records.
+///
+/// A record is an item, key or file that is named after the person. A bare one has only the name and the empty lists of the places.
+#[derive(Debug, Default)]
+pub struct Rest {
+    /// The keys and values, one on each line.
+    pub words: String,
+    /// The whole file is a bare record.
+    pub is_bare_record: bool,
+    /// An entry is the person's only in a further way to read it, such as `billing-db-ann` for `{target_key}-{subject_id}`.
+    pub is_ambiguous: bool,
+}
 
 /// Whether the captured person has one of these folded names.
 fn is_one_of(marks: &Marks, names: &[String]) -> bool {
-    marks.get(SUBJECT).and_then(scalar).is_some_and(|name| names.contains(&folded(&name)))
+    marks.get(SUBJECT).is_some_and(|name| is_name(name, names))
+}
+
+fn is_name(value: &Value, names: &[String]) -> bool {
+    scalar(value).is_some_and(|name| names.contains(&folded(&name)))
+}
+
+fn own_entries<'s>(scan: &'s Scan, names: &[String]) -> Vec<&'s Found> {
+    scan.found.iter().filter(|found| !found.is_hidden && is_one_of(&found.marks, names)).collect()
+}
+
+fn own_nodes<'s>(scan: &'s Scan, names: &[String]) -> Vec<&'s Node> {
+    scan.nodes.iter().map(|node| &**node).filter(|node| !node.is_hidden && is_one_of(&node.marks, names)).collect()
+}
+
+/// `keys`: those that lead from a record to the lists of the places.
+fn is_bare(value: &Value, keys: &BTreeSet<&str>, names: &[String]) -> bool {
+    match value {
+        _ if is_name(value, names) => true,
+        Value::Null => true,
+        Value::String(text) => is_blank(text),
+        Value::Array(items) => items.iter().all(|item| is_bare(item, keys, names)),
+        Value::Object(pairs) => {
+            pairs.iter().all(|(key, inner)| is_name(inner, names) || keys.contains(key.as_str()) && is_bare(inner, keys, names))
+        }
+        Value::Bool(_) | Value::Number(_) => false,
+    }
+}
+
+fn without(path: &str, text: &str, removals: Vec<Edit>) -> String {
+    let removals: Vec<Vec<Edit>> = removals.into_iter().map(|edit| vec![edit]).collect();
+    edits::apply(path, Some(text), &removals).text.unwrap_or_default()
 }
 
 impl Places {
     /// Whether a place, a list of leavers or a record has this file.
     pub fn reads(&self, path: &str) -> bool {
-        self.marks_of_path(path).next().is_some()
-    }
-
-    /// Whether the places know this file as that of the person with these folded names.
-    pub fn is_own_file(&self, path: &str, names: &[String]) -> bool {
-        self.marks_of_path(path).any(|marks| is_one_of(&marks, names))
-    }
-
-    fn marks_of_path(&self, path: &str) -> impl Iterator<Item = Marks> {
-        self.all.iter().flat_map(move |place| {
-            let all = place.path.matches(path, &Marks::new(), Mode::Path).into_iter();
-            all.filter(move |marks| !place.target.fill(marks).is_ok_and(|target| place.is_excepted(&target)))
+        self.all.iter().any(|place| {
+            let all = place.path.matches(path, &Marks::new(), Mode::Path);
+            all.iter().any(|marks| !place.target.fill(marks).is_ok_and(|target| place.is_excepted(&target)))
         })
     }
 
-    /// The keys and values of a file, one on each line. It leaves out what the places know as this person's: entries, the name among the
-    /// leavers, the record, and an item, key or file that is named after the person. `names` are folded.
-    pub fn words_beside(&self, path: &str, text: &str, names: &[String]) -> String {
-        let scan = scan(self, path, Ok(text));
-        let is_own = |marks: &Marks| is_one_of(marks, names);
-        let Some((first, _)) = scan.matches.first().filter(|_| !scan.matches.iter().any(|(_, marks)| is_own(marks))) else {
-            return String::new();
-        };
-        let entries = scan.found.iter().filter(|found| is_own(&found.marks));
-        let entries = entries.filter_map(|found| removal(&self.all[found.node.place], found, true));
-        let parents = scan.nodes.iter().filter(|node| is_own(&node.marks)).map(|node| (&self.all[node.place], node));
-        let parents = parents.filter_map(|(place, node)| Some(removal_at(place, node, place.steps_to_person(node)?)));
-        let removals: Vec<Vec<Edit>> = entries.chain(parents).map(|edit| vec![edit]).collect();
-        let rest = edits::apply(path, Some(text), &removals).text.unwrap_or_default();
+    /// What stays of a file without the person who has these folded names.
+    pub fn rest_without(&self, path: &str, text: &str, names: &[String]) -> Rest {
+        let before = scan(self, path, Ok(text));
+        let Some(format) = before.matches.first().map(|(first, _)| self.all[*first].format) else { return Rest::default() };
+        let entries = own_entries(&before, names).into_iter().filter(|found| self.all[found.node.place].purpose != Purpose::Records);
+        let removals: Vec<Edit> = entries.filter_map(|found| removal(&self.all[found.node.place], found, true)).collect();
+        let emptied = without(path, text, removals);
+        let after = if emptied == text { before } else { scan(self, path, Ok(emptied.as_str())) };
+        let is_access = |found: &Found| self.all[found.node.place].purpose == Purpose::Accesses;
+        let is_ambiguous = after.found.iter().any(|found| found.is_hidden && is_access(found) && is_one_of(&found.marks, names));
+
+        let keys = self.keys_of_lists(&after, names);
+        if let Some(place) = self.place_of_own_file(path, names)
+            && let Ok(documents) = edits::documents_as_written(path, &emptied, place.format)
+            && documents.iter().all(|document| is_bare(document, &keys, names))
+        {
+            return Rest { words: String::new(), is_bare_record: true, is_ambiguous };
+        }
+        let rest = without(path, &emptied, self.removals_of_bare_records(&after, &emptied, &keys, names).unwrap_or_default());
         let mut words = String::new();
-        match edits::documents_as_written(path, &rest, self.all[*first].format) {
+        match edits::documents_as_written(path, &rest, format) {
             Ok(documents) => documents.iter().for_each(|document| all_words(document, &mut words)),
             Err(_) => words = rest,
         }
-        words
+        Rest { words, is_bare_record: false, is_ambiguous }
+    }
+
+    /// Only the first way to read a path counts, as for the entries.
+    fn place_of_own_file(&self, path: &str, names: &[String]) -> Option<&Place> {
+        self.all.iter().find(|place| {
+            let all = place.path.matches(path, &Marks::new(), Mode::Path);
+            all.first()
+                .is_some_and(|marks| is_one_of(marks, names) && !place.target.fill(marks).is_ok_and(|target| place.is_excepted(&target)))
+        })
+    }
+
+    /// The keys that lead from the person's records to the lists of the places.
+    fn keys_of_lists<'s>(&self, scan: &'s Scan, names: &[String]) -> BTreeSet<&'s str> {
+        let mut keys = BTreeSet::new();
+        for node in own_nodes(scan, names) {
+            for step in node.at.iter().skip(self.all[node.place].steps_to_person(node).unwrap_or_default()) {
+                if let Step::Key(key) = step {
+                    keys.insert(key.as_str());
+                }
+            }
+        }
+        keys
+    }
+
+    /// The edits that remove the items and keys that are named after the person. `None`: one of them is not bare.
+    fn removals_of_bare_records(&self, scan: &Scan, text: &str, keys: &BTreeSet<&str>, names: &[String]) -> Option<Vec<Edit>> {
+        let mut removals = Vec::new();
+        for found in own_entries(scan, names).into_iter().filter(|found| self.all[found.node.place].purpose == Purpose::Records) {
+            if !is_bare(&found.item, keys, names) {
+                return None;
+            }
+            removals.extend(removal(&self.all[found.node.place], found, true));
+        }
+        for node in own_nodes(scan, names) {
+            let place = &self.all[node.place];
+            let Some(steps) = place.steps_to_person(node) else { continue };
+            let whole = place.edit(node.document, node.at[..steps].to_vec(), Action::Unset);
+            let record = edits::value_at(&node.path, text, &whole).ok().flatten()?;
+            if !is_bare(&record, keys, names) {
+                return None;
+            }
+            removals.push(removal_at(place, node, steps));
+        }
+        Some(removals)
     }
 }

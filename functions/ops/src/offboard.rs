@@ -50,6 +50,7 @@ struct Report {
     entries: Vec<Entry>,
     mentions: search::Mentions,
     unreadable: Shown,
+    not_searched: Shown,
     refused: Vec<String>,
     /// The refusals that the same order may not meet later.
     transient: Vec<String>,
@@ -94,7 +95,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         next = search::all_branches(relay, &open, &names, from, stop_at, &mut report).await?;
     }
     let is_unknown = names.len() == 1 && lockout.sub.is_none() && !spellings::is_stored(&relay.store, &subject).await?;
-    let Report { requests, entries, mentions, unreadable, refused, transient, .. } = report;
+    let Report { requests, entries, mentions, unreadable, not_searched, refused, transient, .. } = report;
     let state = json!(OffboardState { subject_id: subject.to_string(), revokes: requests.len() });
     let outcome = if requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() && !lockout.is_new {
         CommandOutcome::Already { state }
@@ -113,6 +114,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         mentions: mentions.listed,
         unexplained: mentions.unexplained.sentences(),
         unreadable: unreadable.sentences(),
+        not_searched: not_searched.sentences(),
         is_unknown,
         refused,
         transient,

@@ -160,6 +160,7 @@ impl InParts for orders::Offboard {
         join(earlier.mentions, &mut sum.mentions);
         join(earlier.unexplained, &mut sum.unexplained);
         join(earlier.unreadable, &mut sum.unreadable);
+        join(earlier.not_searched, &mut sum.not_searched);
         join(earlier.refused, &mut sum.refused);
         join(earlier.transient, &mut sum.transient);
         join(earlier.ended_proposals, &mut sum.ended_proposals);

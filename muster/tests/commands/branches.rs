@@ -83,6 +83,7 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
     // The file of places replaces the paths that give no access.
     expect(set_places(&server, &format!("{PLACES}no_access: [teams/web.yaml]")).await, 0, "no access in: none → teams/web.yaml");
     expect(server.run(&["offboard", "ann", "-m", "left"]).await, 0, "no entry");
+    expect(set_places(&server, "no_access: [teams/web.yaml]").await, 0, "the stored places stay in force");
     expect(set_places(&server, PLACES).await, 0, "no access in: teams/web.yaml → none");
     for _ in 0..2 {
         expect(server.run(&["offboard", "anm", "-m", "left"]).await, 0, "Neither Muster nor a target branch knows the name anm");
@@ -91,6 +92,22 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
     push(&journey, "teams/core.yaml", Some("members: [ben\n")).await;
     let refused = server.run(&["offboard", "ben", "-m", "left"]).await;
     assert!(refused.out.contains("REJECTED\tcore\tteams/core.yaml") && !refused.out.contains("edit_refused"), "{refused:?}");
+}
+
+#[tokio::test]
+async fn offboard_fails_while_the_record_of_the_person_has_more_than_the_name_and_empty_lists() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    let places = "- {path: teams/all.yaml, at: [users, '{subject_id}', groups], entry: '{target_key}'}";
+    expect(set_places(&server, places).await, 0, "Changed the partition");
+    push(&journey, "teams/all.yaml", Some("users:\n  ann: {groups: [], admin: true}\n")).await;
+    let refused = server.run(&["offboard", "ann", "-m", "left"]).await;
+    assert!(refused.out.contains("may give ann access:\n  teams/all.yaml:2"), "{refused:?}");
+    expect(refused, 1, "own record, delete the record");
+
+    push(&journey, "teams/all.yaml", Some("users:\n  ann: {groups: []}\n")).await;
+    push(&journey, "vault.yaml", Some("$ANSIBLE_VAULT;1.1;AES256\n6162\n")).await;
+    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 0, "check them yourself:\n  vault.yaml: it is encrypted");
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use pipeline::settlement::Progress;
 use serde_json::json;
 
 /// Puts entries of any mode on main, as a person's push could.
-fn put(journey: &Journey, entries: &[(&str, &str)]) {
+pub fn put(journey: &Journey, entries: &[(&str, &str)]) {
     let git = |args: &[&str]| journey.forge.git(args).expect("git does this");
     git(&["read-tree", "main"]);
     for (mode, path) in entries {

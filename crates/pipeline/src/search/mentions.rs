@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use places::{Entry, FileKind, Places, without_comments};
+use shared::paths::PLACES_FILE;
 
 use super::Names;
 
@@ -23,8 +24,9 @@ pub struct Mention {
 /// The mentions that stay when the person's entries are removed. `places`: those that read this file.
 pub(super) fn of(path: &str, text: &str, places: Option<&Places>, names: &Names) -> Vec<Mention> {
     let Some(places) = places else {
-        // The lock-out ends the rights that the rules give.
-        let is_data = FileKind::of(path) == FileKind::Data && path != shared::rules::FILE;
+        // The lock-out ends the rights that the rules give, and the file of the places gives none.
+        let is_of_muster = path == shared::rules::FILE || path.rsplit('/').next() == Some(PLACES_FILE);
+        let is_data = FileKind::of(path) == FileKind::Data && !is_of_muster;
         let mut mentions = all(path, text, names);
         mentions.iter_mut().for_each(|mention| mention.may_give_access &= is_data);
         return mentions;
@@ -35,18 +37,47 @@ pub(super) fn of(path: &str, text: &str, places: Option<&Places>, names: &Names)
         // The whole file is the access.
         return Vec::new();
     };
-    let names = names.beside(reading.entries.iter().map(|entry| &entry.access.subject).chain(&reading.targets));
+    let rest = places.rest_without(path, text, &names.folded);
+    // The first way to read `billing-db-ann` gives the person `db-ann`, whose name must not hide `ann`.
+    let names = if rest.is_ambiguous {
+        names.alone()
+    } else {
+        names.beside(reading.entries.iter().map(|entry| &entry.access.subject).chain(&reading.targets))
+    };
     let mut mentions = all(path, text, &names);
     if !removals.is_empty() {
         let after = edits::apply(path, Some(text), &removals).text.unwrap_or_default();
-        let staying: BTreeSet<String> = after.lines().filter(|line| names.are_in(line)).map(start_of).collect();
-        mentions.retain(|mention| mention.line == 0 || staying.contains(&mention.text));
+        let staying = staying_lines(text, &after, &names);
+        mentions.retain(|mention| mention.line == 0 || staying.contains(&mention.line));
     }
-    let is_unexplained = names.are_in(&places.words_beside(path, text, &names.folded));
+    let is_unexplained = names.are_in(&rest.words);
     for mention in &mut mentions {
-        mention.may_give_access &= if mention.line == 0 { !places.is_own_file(path, &names.folded) } else { is_unexplained };
+        mention.may_give_access &= if mention.line == 0 { !rest.is_bare_record } else { is_unexplained };
     }
     mentions
+}
+
+/// The numbers of the lines of `text` that still have the name in `after`, where the entries are removed.
+fn staying_lines(text: &str, after: &str, names: &Names) -> BTreeSet<usize> {
+    let named: Vec<(&str, usize)> = text.lines().map(str::trim).zip(1..).filter(|(line, _)| names.are_in(line)).collect();
+    let mut staying = BTreeSet::new();
+    for rest in after.lines().map(str::trim).filter(|line| names.are_in(line)) {
+        let mut origins: Vec<&(&str, usize)> = named.iter().filter(|(line, _)| *line == rest).collect();
+        if origins.is_empty() {
+            origins.extend(named.iter().filter(|(line, _)| is_shortened(line, rest)));
+        }
+        if origins.is_empty() {
+            origins.extend(&named);
+        }
+        staying.extend(origins.into_iter().map(|(_, number)| *number));
+    }
+    staying
+}
+
+/// Whether `rest` is the line without some of its characters.
+fn is_shortened(line: &str, rest: &str) -> bool {
+    let mut letters = line.chars();
+    rest.chars().all(|wanted| letters.any(|letter| letter == wanted))
 }
 
 /// Each mention outside of a comment may give an access.

@@ -11,6 +11,8 @@ pub struct Names {
     /// The folded names, also as paths encode them.
     forms: Vec<String>,
     finders: Vec<Forgotten>,
+    /// The finders before they know the names of others.
+    plain: Vec<Forgotten>,
 }
 
 impl Names {
@@ -21,8 +23,13 @@ impl Names {
         let mut forms: Vec<String> = spellings.map(|name| encoded(name).to_ascii_lowercase()).chain(folded.clone()).collect();
         forms.sort_unstable();
         forms.dedup();
-        let finders = names.iter().map(|name| Forgotten::new(name, "", &[], &[])).collect();
-        Self { folded, forms, finders }.beside(others.iter())
+        let plain: Vec<Forgotten> = names.iter().map(|name| Forgotten::new(name, "", &[], &[])).collect();
+        Self { folded, forms, finders: plain.clone(), plain }.beside(others.iter())
+    }
+
+    /// The same names, also where they are a part of another person's name.
+    pub(super) fn alone(&self) -> Self {
+        Self { finders: self.plain.clone(), ..self.clone() }
     }
 
     /// The same names, in a text that also has these names of persons and targets.
@@ -36,15 +43,36 @@ impl Names {
 
     /// A quick test. `false` is certain.
     pub(super) fn may_be_in(&self, text: &str) -> bool {
+        self.has_form(text) || text.contains("\\u") && self.has_form(&unescaped(text))
+    }
+
+    fn has_form(&self, text: &str) -> bool {
         let text = folded(text);
         self.forms.iter().any(|form| text.contains(form))
     }
 
     /// In a quoted text, `\n` and `\t` separate words. Elsewhere, as in `CORP\nina`, they do not.
     pub(super) fn are_in(&self, text: &str) -> bool {
-        let has = |text: &str| self.may_be_in(text) && self.finders.iter().any(|finder| finder.text(text).is_some());
-        has(text) || text.contains('\\') && has(&text.replace("\\n", " ").replace("\\t", " "))
+        let has = |text: &str| self.has_form(text) && self.finders.iter().any(|finder| finder.text(text).is_some());
+        has(text) || text.contains('\\') && has(&unescaped(text))
     }
+}
+
+/// The text with spaces for `\n` and `\t`, and with the characters that escapes such as `\u003c` stand for.
+fn unescaped(text: &str) -> String {
+    let spaced = text.replace("\\n", " ").replace("\\t", " ");
+    let mut parts = spaced.split("\\u");
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        match part.get(..4).and_then(|digits| u32::from_str_radix(digits, 16).ok()).and_then(char::from_u32) {
+            Some(letter) => {
+                plain.push(letter);
+                plain.push_str(&part[4..]);
+            }
+            None => plain.extend(["\\u", part]),
+        }
+    }
+    plain
 }
 
 /// Whether the longer name may be the same person's, such as `ann@example.com`, `ann+ops@example.com`, `@ann` or `user:ann`.

@@ -92,7 +92,7 @@ fn an_empty_item_names_nobody_and_stops_nothing() {
 }
 
 #[test]
-fn a_name_is_explained_only_in_entries_leavers_and_the_persons_own_record() {
+fn a_name_is_explained_only_in_entries_leavers_and_a_bare_record_of_the_person() {
     let places = Places::parse(&json!([
         { "path": "t.yaml", "at": ["{target_key}", "members"], "leavers": { "at": ["alumni"] },
           "record": { "at": ["users", "{subject_id}"], "value": { "a": 1 } } },
@@ -100,16 +100,21 @@ fn a_name_is_explained_only_in_entries_leavers_and_the_persons_own_record() {
         { "path": "people/{subject_id}.yaml", "at": ["teams"], "entry": "{target_key}" },
     ]));
     for (path, text, is_left) in [
-        ("t.yaml", "db: {members: [Ann]} # ann\nalumni: [ann]\nusers: {ann: {mail: ann@example.com}}\n", false),
+        ("t.yaml", "db: {members: [Ann]} # ann\nalumni: [ann]\nusers: {ann: {login: Ann}}\n", false),
+        ("t.yaml", "db: {members: [ben]}\nusers: {ann: {admin: true}}\n", true),
         ("t.yaml", "db: {members: [ben], push: [ann]}\n", true),
         ("t.yaml", "db: {members: [ben]}\nkeys: {ann: 1}\n", true),
         ("u.yaml", "users:\n- {login: ann, teams: []}\n", false),
         ("u.yaml", "users:\n- {login: ann}\n", false),
+        ("u.yaml", "users:\n- {login: ann, teams: [db]}\n", false),
+        ("u.yaml", "users:\n- {login: ann, teams: [db], admin: true}\n", true),
         ("u.yaml", "users:\n- {login: ben, deputy: ann}\n", true),
         ("people/ann.yaml", "login: ann\n", false),
+        ("people/ann.yaml", "login: ann\nteams: [db]\n", false),
+        ("people/ann.yaml", "login: ann\nsudo: []\n", true),
         ("people/ben.yaml", "deputy: ann\n", true),
     ] {
-        let words = places.as_ref().unwrap().words_beside(path, text, &["ann".to_owned()]);
+        let words = places.as_ref().unwrap().rest_without(path, text, &["ann".to_owned()]).words;
         assert_eq!(words.to_lowercase().contains("ann"), is_left, "{text}: {words}");
     }
 }

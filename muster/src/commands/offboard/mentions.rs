@@ -7,18 +7,16 @@ use shared::answers::ops::persons::{Mention, Offboarded};
 use super::{section, without_default};
 use crate::screen::Screen;
 
-/// Mentions without an access that are printed.
-const HARMLESS_MAX: usize = 20;
+/// The lines that are printed of a list that does not change the exit code.
+const LINES_MAX: usize = 20;
 
 pub fn show(found: &Offboarded, subject: &str, screen: &Screen) {
     let unexplained: BTreeSet<&String> = found.unexplained.iter().collect();
     let (open, harmless): (Vec<&Mention>, Vec<&Mention>) = found.mentions.iter().partition(|one| unexplained.contains(&one.location()));
 
-    let mut lines: Vec<String> = harmless.iter().copied().take(HARMLESS_MAX).map(line).collect();
-    if harmless.len() > HARMLESS_MAX {
-        lines.push(format!("and {} more; --json lists them", harmless.len() - HARMLESS_MAX));
-    }
-    section("These mentions give no access, and can stay:", lines.into_iter(), screen);
+    short_section("These mentions give no access, and can stay:", harmless.into_iter().map(line).collect(), screen);
+    let not_searched = found.not_searched.iter().map(|one| without_default(one)).collect();
+    short_section("Muster cannot search the content of these files, so check them yourself:", not_searched, screen);
 
     // A long answer has some mentions only as their location, or as a number.
     let listed: BTreeSet<String> = open.iter().map(|one| one.location()).collect();
@@ -26,8 +24,18 @@ pub fn show(found: &Offboarded, subject: &str, screen: &Screen) {
     section(&format!("These mentions may give {subject} access:"), open.into_iter().map(line).chain(unlisted), screen);
     if !found.unexplained.is_empty() {
         screen.say("Remove each with a commit, or add a place for its list. If it is another name of the person, offboard that name too.");
+        screen.say("If it is the person's own record, delete the record, or all in it but the name and the empty lists of the places.");
         screen.say("If a whole file gives no access, list it under `no_access` in the places.");
     }
+}
+
+fn short_section(heading: &str, mut lines: Vec<String>, screen: &Screen) {
+    if lines.len() > LINES_MAX {
+        let more = lines.len() - LINES_MAX;
+        lines.truncate(LINES_MAX);
+        lines.push(format!("and {more} more; --json lists them"));
+    }
+    section(heading, lines.into_iter(), screen);
 }
 
 fn line(mention: &Mention) -> String {

@@ -20,10 +20,14 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
         Partition::List => ask(client, &orders::ListPartitions {}).await?.print(screen, |list, screen| show_list(&list.partitions, screen)),
         Partition::Set(set) => {
             let mut wish = wish(&set)?;
-            if let Some(path) = &set.places {
-                add_places(client, PlacesFile::of_option(path)?, &mut wish).await?;
-            }
-            set_partition(client, &wish, &set.signed).await?.print(screen, |answer, screen| show_set(answer, &wish.partition, screen));
+            let notes = match &set.places {
+                Some(path) => add_places(client, PlacesFile::of_option(path)?, &mut wish).await?,
+                None => Vec::new(),
+            };
+            set_partition(client, &wish, &set.signed).await?.print(screen, |answer, screen| {
+                show_set(answer, &wish.partition, screen);
+                sentences("Note", &notes, screen);
+            });
         }
         Partition::Split(wanted) => split(client, wanted, screen).await?,
     }
@@ -92,16 +96,21 @@ fn wish(set: &SetPartition) -> Result<orders::SetPartition, Failure> {
 }
 
 /// The file of `--places` replaces the paths that give no access. An older server does not know them, so an empty list is sent only if needed.
-async fn add_places(client: &Client, file: PlacesFile, wish: &mut orders::SetPartition) -> Done {
+/// Returns notes for the operator.
+async fn add_places(client: &Client, file: PlacesFile, wish: &mut orders::SetPartition) -> Result<Vec<String>, Failure> {
     let partitions = ask(client, &orders::ListPartitions {}).await?.typed.partitions;
     let has_paths = partitions.iter().any(|one| one.partition == wish.partition && !one.no_access.is_empty());
     if has_paths || !file.no_access.is_empty() {
         wish.no_access = Some(file.no_access);
     }
+    let has_places = partitions.iter().any(|one| one.partition == wish.partition && one.places.is_some());
+    let mut notes = Vec::new();
     if !file.places.is_empty() {
         wish.places = Some(file.places);
+    } else if has_places && !wish.settings.contains_key("places") {
+        notes.push("The file has no places, so the stored places stay in force. `--set places=null` removes them.".to_owned());
     }
-    Ok(())
+    Ok(notes)
 }
 
 fn show_set(answer: &SetPartitionAnswer, name: &str, screen: &Screen) {

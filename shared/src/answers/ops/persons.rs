@@ -29,6 +29,9 @@ pub struct Offboarded {
     pub unexplained: Vec<String>,
     /// The files that may give an access, and that Muster cannot read or search.
     pub unreadable: Vec<String>,
+    /// Encrypted files, pointers of Git LFS and symbolic links. They do not change the exit code.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub not_searched: Vec<String>,
     /// Muster has no request, access or account of the person.
     pub is_unknown: bool,
     pub refused: Vec<String>,

@@ -51,6 +51,52 @@ async fn a_name_in_data_may_give_access_and_a_name_in_prose_does_not() {
 }
 
 #[tokio::test]
+async fn a_dry_run_finds_a_name_beside_an_entry_in_a_record_in_an_ambiguous_entry_and_behind_an_escape() {
+    let places = json!([
+        { "path": "teams/{target_key}.yaml", "at": ["members"] },
+        { "path": "people/{subject_id}.yaml", "at": ["groups"], "entry": "{target_key}" },
+        { "path": "bare/{subject_id}.yaml", "at": ["groups"], "entry": "{target_key}" },
+        { "path": "grants.yaml", "at": ["grants"], "entry": "{target_key}-{subject_id}" },
+        { "path": "files/{target_key}-{subject_id}.json" },
+    ]);
+    let files = [
+        (CORE, "members: [ann, ann@example.com]\n"),
+        ("people/ann.yaml", "groups: [web]\nadmin: true\n"),
+        ("bare/ann.yaml", "login: ann\ngroups: [shop]\n"),
+        ("grants.yaml", "grants:\n- mail-ann\n- billing-db-ann\n"),
+        ("files/billing-db-ann.json", "{}\n"),
+        ("escaped.json", r#"{"owner": "\u003cann@example.com\u003e"}"#),
+        ("inside.json", r#"{"owner": "\u0061nn"}"#),
+        ("muster-places.yaml", "no_access: [keys/ann.pub]\n"),
+    ];
+    let journey = with_places(places, &files).await;
+    adopt(&journey).await;
+    let found = order(&journey, "offboard", json!({ "subject_id": "ann", "dry_run": true })).await;
+    let mut open = texts(&found["unexplained"]);
+    open.sort_unstable();
+    let expected =
+        ["escaped.json:1", "files/billing-db-ann.json:0", "grants.yaml:3", "inside.json:1", "people/ann.yaml:0", "teams/core.yaml:1"];
+    assert_eq!(open, expected, "{found}");
+}
+
+#[tokio::test]
+async fn links_and_files_without_their_plain_content_are_listed_as_not_searched() {
+    let files = [
+        (CORE, "members: [ben]\n"),
+        ("large.csv", "version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 9\n"),
+        ("sops.yaml", "admin: ENC[AES256_GCM,data:AAAA,type:str]\n"),
+    ];
+    let journey = with_places(places(), &files).await;
+    crate::obstructions::put(&journey, &[("120000", "linked.yaml")]);
+    let found = order(&journey, "offboard", json!({ "subject_id": "ann", "dry_run": true })).await;
+    let mut listed = texts(&found["not_searched"]);
+    listed.sort_unstable();
+    let expected = ["large.csv: its content is in Git LFS", "linked.yaml: it is a symbolic link", "sops.yaml: it is encrypted with sops"];
+    assert_eq!(listed, expected, "{found}");
+    assert_eq!([&found["unexplained"], &found["unreadable"]], [&json!([]); 2], "{found}");
+}
+
+#[tokio::test]
 async fn a_shared_branch_is_searched_once_in_parts_that_read_one_commit() {
     // Pictures are not read, so the test needs few calls.
     let pictures: Vec<String> = (0..600).map(|number| format!("m/{number}.png")).collect();
