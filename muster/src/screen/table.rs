@@ -1,7 +1,7 @@
 //! Fits a table into the width of a terminal.
 //!
-//! Long cells continue on the next line. If that is not enough, a long last column moves below its row. Then long words lose their middle,
-//! but never an id or an address of the web.
+//! Long cells continue on the next line. If that is not enough, a long last column moves below its row. Then paths break after a slash,
+//! and other long words lose their middle. An id and an address of the web stay whole.
 
 use shared::ids::OperationId;
 
@@ -62,7 +62,7 @@ pub fn lines(cell: &str, wide: usize) -> Vec<String> {
         return vec![cell.to_owned()];
     }
     let mut lines: Vec<String> = Vec::new();
-    for word in cell.split(' ').map(|word| shortened(word, wide)) {
+    for word in cell.split(' ').flat_map(|word| parts(word, wide)) {
         match lines.last_mut() {
             Some(line) if width(line) + 1 + width(&word) <= wide => *line = format!("{line} {word}"),
             _ => lines.push(word),
@@ -79,9 +79,24 @@ fn must_stay_whole(word: &str) -> bool {
     word.contains("://") || OperationId::parse(word.trim_matches(|one: char| !one.is_ascii_alphanumeric())).is_ok()
 }
 
+/// The parts of a word, each for a line of its own.
+fn parts(word: &str, wide: usize) -> Vec<String> {
+    if must_stay_whole(word) {
+        return vec![word.to_owned()];
+    }
+    let mut parts: Vec<String> = Vec::new();
+    for segment in word.split_inclusive('/') {
+        match parts.last_mut() {
+            Some(part) if width(part) + width(segment) <= wide => part.push_str(segment),
+            _ => parts.push(shortened(segment, wide)),
+        }
+    }
+    parts
+}
+
 fn shortened(word: &str, wide: usize) -> String {
     let letters: Vec<char> = word.chars().collect();
-    if letters.len() <= wide || must_stay_whole(word) {
+    if letters.len() <= wide {
         return word.to_owned();
     }
     let start = wide / 2;
@@ -108,7 +123,8 @@ mod tests {
         assert_eq!(cells(120)[3], ["the pipeline of the batch has failed"]);
         assert_eq!(cells(90)[2..], [vec!["apps/production/shop.yaml"], vec!["the pipeline of the batch", "has failed"]]);
         assert_eq!(cells(68), [[ID], [""], ["apps/production/shop.yaml"]], "the last column is below the row");
-        assert_eq!(cells(52), [[ID], [""], ["apps/pr…p.yaml"]]);
+        assert_eq!(cells(52)[2], ["apps/", "production/", "shop.yaml"]);
+        assert_eq!(lines("a-very-long-name.yaml", 14), ["a-very-…e.yaml"]);
         assert_eq!(fitted(51), None);
     }
 }

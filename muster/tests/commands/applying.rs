@@ -46,7 +46,7 @@ async fn the_exit_code_says_whether_a_request_is_applied() {
     report(&journey, Success).await;
     run(&format!("watch {first} --applied"), 7, "replaced before it was applied").await;
     run(&format!("watch {} --applied", second["operation_id"].as_str().expect("an id")), 0, "Effect: applied").await;
-    run("offboard ann -m left", 0, "ann has no access").await;
+    run("offboard ann -m left", 0, "has no entry on the target branches").await;
     let events = journey.published.bodies();
     crate::events::assert_described(events.iter().filter(|event| event["check"].is_string()));
 }

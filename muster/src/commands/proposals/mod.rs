@@ -53,7 +53,7 @@ pub async fn inbox(client: &Client, inbox: &Inbox, screen: &Screen) -> Result<()
         }
     });
     if !inbox.mine && !screen.is_json() && super::review::is_any_due(client).await {
-        crate::screen::tell("Accesses wait for your review. List them: muster review");
+        screen.progress("Accesses wait for your review. List them: muster review");
     }
     Ok(())
 }
