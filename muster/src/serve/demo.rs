@@ -1,6 +1,7 @@
 //! `--demo`: starts a MySQL and a forge (GitLab's stand-in or a real Gitea), so that nothing else is needed.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use adapters::forge::ForgeKind;
@@ -11,7 +12,7 @@ use servers::gitea::{FORBIDDEN_ROLE, User};
 use servers::mysql;
 use servers::places;
 use servers::sample::{self, PROJECT, SampleForge, TARGET_BRANCH};
-use servers::samples::Story;
+use servers::samples::{ApplyJob, Story};
 use shared::answers::ops::Outcome;
 use shared::answers::ops::partitions::SetPartitionAnswer;
 
@@ -31,7 +32,9 @@ const CLAIMS: [(&str, &str); 3] = [("PERSON_CLAIM", "sub"), ("OPERATOR_CLAIM", "
 pub struct Demo {
     database_url: String,
     database: Option<mysql::Server>,
-    forge: SampleForge,
+    /// Only a demo with samples has one.
+    apply_job: Option<ApplyJob>,
+    forge: Arc<SampleForge>,
     webhook_token: String,
     /// `None`: the demo has no samples.
     story: Option<Story>,
@@ -60,7 +63,10 @@ pub async fn start(database: Option<&str>, forge: ForgeKind, samples: bool) -> R
         migrations::set_fence(&database_url, &[], migrations::Fence::On).await?;
     }
     let forge = SampleForge::start(forge.key().parse()?, PIPELINE_TAKES).await.context("the demo cannot start its forge")?;
-    Ok(Demo { database_url, database: server, forge, webhook_token: sample::secret(), story: samples.then(Story::read).transpose()? })
+    let forge = Arc::new(forge);
+    let story = samples.then(Story::read).transpose()?;
+    let apply_job = samples.then(|| ApplyJob::start(Arc::clone(&forge)));
+    Ok(Demo { database_url, database: server, apply_job, forge, webhook_token: sample::secret(), story })
 }
 
 impl Demo {
@@ -130,7 +136,7 @@ impl Demo {
 
     /// Where a person sees what has merged.
     fn destination(&self) -> String {
-        match &self.forge {
+        match &*self.forge {
             SampleForge::StandIn { stand_in, .. } => stand_in.repository().display().to_string(),
             SampleForge::Gitea { repository, server, .. } => format!(
                 "{url} on {}. Its CI refuses the role {FORBIDDEN_ROLE}.\n  Pull requests: {url}/pulls?state=all\n  \
@@ -145,7 +151,10 @@ impl Demo {
 
     pub async fn end(self) -> Result<()> {
         home::forget_demo();
-        self.forge.stop().await?;
+        if let Some(job) = self.apply_job {
+            job.stop().await;
+        }
+        Arc::into_inner(self.forge).context("the apply job still uses the forge")?.stop().await?;
         match self.database {
             Some(server) => server.stop().await,
             None => Ok(()),

@@ -108,7 +108,8 @@ async fn prepared(demo: &Demo, name: &str, example: &str) -> String {
 #[tokio::test]
 async fn each_example_prints_what_was_reviewed() {
     let world = World::empty().await;
-    let demo = Demo::start(&world).await;
+    // `muster status` counts the requests that are not applied yet.
+    let demo = Demo::with_apply_results(&world).await;
     let mut printed = String::new();
     for (name, examples) in examples().await.iter().filter(|(name, _)| !NOT_ON_THE_DEMO.contains(&name.as_str())) {
         for example in examples {

@@ -12,6 +12,8 @@ use crate::running::{Server, command_of, muster, run};
 
 /// The samples take several seconds, and each look costs a call.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// Of the only file that a check applies.
+const PAY_HISTORY: &str = "values/history?path=apps/production/pay.yaml";
 
 pub struct Demo {
     pub server: Server,
@@ -26,6 +28,24 @@ impl Demo {
     /// Starts the demo on a new database beside that of the world.
     pub async fn start(world: &World) -> Self {
         Self::with_settings(world, &[]).await
+    }
+
+    /// As [`Self::start`], and waits until Muster has read the results of the apply job.
+    pub async fn with_apply_results(world: &World) -> Self {
+        let demo = Self::with_settings(world, &[("SWEEP_EVERY_S", "2")]).await;
+        let end_pause = format!("UPDATE {}.apply_look SET looked_at = looked_at - INTERVAL 1 HOUR", demo.database);
+        until("the results of the apply job", async || {
+            let history = demo.get("olga", PAY_HISTORY).await;
+            let changes = history["changes"].as_array().expect("a list");
+            if changes.iter().all(|one| one["apply"]["status"] != "PENDING" && one["apply"]["status"] != "FAILED") {
+                return Some(());
+            }
+            world.sql(&end_pause, ()).await;
+            tokio::time::sleep(LOOK_EVERY).await;
+            None
+        })
+        .await;
+        demo
     }
 
     pub async fn with_settings(world: &World, settings: &[(&str, &str)]) -> Self {
@@ -87,12 +107,12 @@ impl Demo {
 }
 
 #[tokio::test]
-async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
+async fn the_samples_show_teams_rules_a_proposal_a_deploy_a_rollback_and_a_bad_change() {
     let world = World::empty().await;
-    let demo = Demo::start(&world).await;
+    let demo = Demo::with_apply_results(&world).await;
     let requests = demo.until_idle().await;
     let (merged, others): (Vec<_>, Vec<_>) = requests.iter().partition(|one| one["status"] == "MERGED");
-    assert_eq!((merged.len(), others.len()), (15, 1), "{others:#?}");
+    assert_eq!((merged.len(), others.len()), (18, 1), "{others:#?}");
 
     // The bad change has shared its first batch with another one, and its requester reads the error of the CI.
     let bad = demo.get("ann", &format!("requests/{}", others[0]["operation_id"].as_str().expect("an id"))).await;
@@ -102,7 +122,13 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_and_a_bad_change() {
     assert!(all.any(|batch| batch["code"] == "pipeline_failed" && batch["member_count"] == 2), "{batches:#}");
     assert!(demo.file("apps/shop.yaml").await.contains("tag: v41  # set by the deploy job"));
     assert!(demo.file("apps/reports.yaml").await.contains("role: reader"));
-    assert_eq!(demo.get("olga", "holds").await["holds"][0]["path"], "apps/search.yaml");
+    let holds = demo.get("olga", "holds").await["holds"].take();
+    assert!(holds.as_array().map(Vec::len) == Some(1) && holds[0]["path"] == "apps/search.yaml", "{holds:#}");
+
+    let pay = demo.get("ann", PAY_HISTORY).await;
+    let row = |one: &Value| json!([one["old"], one["new"], one["by"], one["apply"]["status"]]);
+    let rows: Vec<Value> = pay["changes"].as_array().expect("a list").iter().map(row).collect();
+    assert_eq!(json!(rows), json!([["v6", "v5", "olga@example.com", "APPLIED"], ["v5", "v6", "ann@example.com", "REPLACED"]]), "{pay:#}");
 
     let cart = &demo.get("ann", "values?search=cart").await["rows"][0];
     let values = [&cart["folders"], &cart["values"][0]["value"], &cart["values"][1]["value"]];

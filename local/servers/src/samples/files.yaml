@@ -98,6 +98,16 @@ apps/production/mail.yaml: |
     repository: registry.example.com/mail
     tag: v2
 
+apps/staging/pay.yaml: |
+  image:
+    repository: registry.example.com/pay
+    tag: v5
+
+apps/production/pay.yaml: |
+  image:
+    repository: registry.example.com/pay
+    tag: v5
+
 apps/reports.yaml: |
   image:
     repository: registry.example.com/reports

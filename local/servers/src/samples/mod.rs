@@ -1,5 +1,7 @@
 //! The samples of `muster serve --demo --samples`: the files of a project, and what three persons send to Muster's API.
 
+mod apply_job;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -8,6 +10,8 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use crate::sample::{SampleForge, secret};
+
+pub use apply_job::ApplyJob;
 
 const MERGES_TAKE_MAX: Duration = Duration::from_secs(300);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
@@ -30,6 +34,8 @@ struct Step {
     /// Each call waits until the requests of the caller have ended.
     #[serde(default)]
     waits_for_merges: bool,
+    /// The caller then releases the hold of each request, with this reason.
+    released_because: Option<String>,
 }
 
 impl Story {
@@ -49,6 +55,11 @@ impl Story {
                 if step.waits_for_merges {
                     let ended = tokio::time::timeout(MERGES_TAKE_MAX, until_ended(&http, api, &step.by)).await;
                     ended.context("the first deploys were not merged in time")??;
+                }
+                if let Some(reason) = &step.released_because {
+                    let id = answer["operation_id"].as_str().with_context(|| format!("{body} is no request"))?;
+                    let hold = reqwest::Url::parse_with_params(&format!("{api}/holds/{id}"), [("reason", reason)])?;
+                    send(http.delete(hold), &step.by).await.with_context(|| format!("cannot release {body}"))?;
                 }
                 if let Some(approver) = &step.approved_by {
                     let id = answer["proposal_id"].as_str().with_context(|| format!("{body} needs no approval"))?;

@@ -27,7 +27,14 @@ steps:
         target_branch: main
         allowed_prefixes: [teams/]
         places: [{path: "teams/{target_key}.yaml", at: [members, "{subject_id}"], value: "{role}"}]
-      - {action: set_partition, reason: deploy jobs, partition: apps, project: acme/access, target_branch: main, allowed_prefixes: [apps/]}
+      - action: set_partition
+        reason: deploy jobs
+        partition: apps
+        project: acme/access
+        target_branch: main
+        allowed_prefixes: [apps/]
+        # `apply_job.rs` reports this check. No other file waits for one.
+        apply_checks: ["apps/production/pay.yaml=deploy/pay"]
       - {action: adopt, reason: the accesses that people gave by hand, partition: default}
       - {action: set_rules, reason: owners approve grants, partition: default, "on": true}
 
@@ -43,6 +50,16 @@ steps:
              reason: Show the delivery date, change: {edits: [{path: apps/production/cart.yaml, at: [image, tag], set: v11}]}}
           - {idempotency_key: production-mail-3, action: change, subject_id: "apps/production/mail.yaml:image.tag", sequence: 3, sequence_of_place: true,
              reason: Shorten the receipt, change: {edits: [{path: apps/production/mail.yaml, at: [image, tag], set: v3}]}}
+          - {idempotency_key: staging-pay-6, action: change, subject_id: "apps/staging/pay.yaml:image.tag", sequence: 6, sequence_of_place: true,
+             reason: Pay by invoice, change: {edits: [{path: apps/staging/pay.yaml, at: [image, tag], set: v6}]}}
+          # The apply job fails for this one.
+          - {idempotency_key: production-pay-6, action: change, subject_id: "apps/production/pay.yaml:image.tag", sequence: 6, sequence_of_place: true,
+             reason: Pay by invoice, change: {edits: [{path: apps/production/pay.yaml, at: [image, tag], set: v6}]}}
+
+  # The next step waits for these, too: its rollback lands in the same round, or in the one after it.
+  - by: ann@example.com
+    path: requests/batch
+    bodies:
       - requests:
           - {idempotency_key: staging-cart-13, action: change, subject_id: "apps/staging/cart.yaml:image.tag", sequence: 13, sequence_of_place: true,
              reason: Accept vouchers, change: {edits: [{path: apps/staging/cart.yaml, at: [image, tag], set: v13}]}}
@@ -50,6 +67,18 @@ steps:
              reason: Remember the cart, change: {edits: [{path: apps/production/cart.yaml, at: [image, tag], set: v12}]}}
           - {idempotency_key: staging-mail-4, action: change, subject_id: "apps/staging/mail.yaml:image.tag", sequence: 4, sequence_of_place: true,
              reason: Send reminders, change: {edits: [{path: apps/staging/mail.yaml, at: [image, tag], set: v4}]}}
+
+  # The request that `muster rollback` sends.
+  - by: olga@example.com
+    path: requests
+    waits_for_merges: true
+    released_because: v5 runs again
+    bodies:
+      - action: change
+        subject_id: apps/production/pay.yaml:image.tag
+        change: {edits: [{path: apps/production/pay.yaml, at: [image, tag], set: v5, was: v6}]}
+        hold: true
+        reason: "INCIDENT-6: v6 does not start"
 
   - by: olga@example.com
     path: ops
