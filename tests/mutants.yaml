@@ -4522,3 +4522,10 @@
   text: "state.persons.guards()"
   replacement: "{ let [accounts, _] = state.persons.guards(); [accounts.clone(), accounts] }"
   killers: [reviews::guards::an_access_under_a_linked_name_is_the_reviewers_own_also_if_the_link_comes_after_the_read]
+
+- id: S-forget-unapplied
+  what: "a person is not forgotten while a revoke waits for its check"
+  statement: forget.find_unapplied_revokes
+  text: "request.action = 2"
+  replacement: "FALSE"
+  killers: [apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]

@@ -96,6 +96,7 @@ impl Installation {
         // One failed pipeline fails a single request. No number of failures blocks a batch or pauses a partition.
         let settings = json!({
             "allowed_prefixes": ["access/", "apps/"], "gather_ms": 0, "job_retries": 0, "infra_attempts": 100, "convictions": 100,
+            "apply_checks": ["apps/**=deploy"],
         });
         installation.must_order("set_partition", "default", settings).await;
         installation.journey.world.set_rules(RULES).await;
