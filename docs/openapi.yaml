@@ -784,6 +784,7 @@ paths:
                   reviews:
                     type: array
                     items: { $ref: "#/components/schemas/DueReview" }
+                  lacks_target: { type: boolean, description: "Only if `target` is unknown, has no reviews, or is hidden from the caller." }
                   next_cursor: { type: [string, "null"] }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }

@@ -153,6 +153,9 @@ export function attributesInWords(attributes) {
  */
 export function approversInWords(needed, approvers) {
   if (needed === 0) return "No approval is needed.";
+  if (approvers.length < needed) {
+    return `${approvers.length === 0 ? "Nobody" : "Too few persons"} can approve it. Withdraw it, or have an approver added to its rule.`;
+  }
   const names = (/** @type {Intl.ListFormatType} */ type) => new Intl.ListFormat("en-GB", { type }).format(approvers);
   if (needed === approvers.length) return `${names("conjunction")} must approve.`;
   return needed === 1 ? `${names("disjunction")} must approve.` : `${needed} of ${names("conjunction")} must approve.`;

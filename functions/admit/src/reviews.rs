@@ -50,6 +50,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let reviewer = reviewer(caller);
     let targets = read::reviewed_targets(&state.store, &sight.rule_sets, only.as_ref(), page.after.as_ref()).await;
     let mut targets = targets.map_err(|error| problems::store(&error))?;
+    let lacks_target = only.is_some() && !targets.iter().any(|of| is_seen(&sight, &of.partition, &of.target));
     targets.retain(|of| is_seen(&sight, &of.partition, &of.target) && (shows_all || reviewer.is_some()));
     let persons = match &reviewer {
         Some(reviewer) => Reviewers::read(&state.store, reviewer, &targets).await.map_err(|error| problems::store(&error))?,
@@ -72,7 +73,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
             may_decide: may_decide(of, &row),
         }
     };
-    answer::ok(&ReviewPage { reviews: items.into_iter().map(shown).collect(), next_cursor })
+    answer::ok(&ReviewPage { reviews: items.into_iter().map(shown).collect(), lacks_target, next_cursor })
 }
 
 pub(crate) async fn decisions(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {

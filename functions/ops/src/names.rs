@@ -2,11 +2,16 @@
 
 use pipeline::relay::Relay;
 use serde_json::Value;
+use shared::answers::ops::persons::Linked;
 use shared::ids::SubjectId;
+use shared::read::persons::names_of;
+use shared::read::spellings;
+use shared::read::standing::principal_of;
 use shared::transactions::names::{LinkNames, LinkSource, UnlinkName};
 
 use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
+use crate::rules;
 
 pub async fn link(relay: &Relay, mut fields: Fields) -> Answered {
     let (command, person) = (fields.command("link"), fields.needed_id("subject_id", SubjectId::parse));
@@ -22,8 +27,24 @@ pub async fn link(relay: &Relay, mut fields: Fields) -> Answered {
         }
     }
     let (command, person) = fields.checked(command.zip(person))?;
+    // After the link, Muster knows each of these names.
+    let mut unknown_names = Vec::new();
+    for name in [std::slice::from_ref(&person), names.as_slice()].concat() {
+        if !is_known(relay, &name).await? {
+            unknown_names.push(name.to_string());
+        }
+    }
     let outcome = relay.store.run(&LinkNames { person, names, source: LinkSource::Operator, command }).await?;
-    Ok(OpsAnswer::from_outcome(outcome, |why| OpsAnswer::refused(why, Value::Null)))
+    let answer = OpsAnswer::from_outcome(outcome, |why| OpsAnswer::refused(why, Value::Null));
+    Ok(if answer.is("refused") { answer } else { answer.and(&Linked { unknown_names }) })
+}
+
+async fn is_known(relay: &Relay, name: &SubjectId) -> Answered<bool> {
+    let store = &relay.store;
+    Ok(spellings::is_stored(store, name).await?
+        || names_of(store, name).await?.len() > 1
+        || principal_of(store, name).await?.is_some()
+        || !rules::naming(store, name).await?.is_empty())
 }
 
 pub async fn unlink(relay: &Relay, mut fields: Fields) -> Answered {

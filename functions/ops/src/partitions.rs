@@ -11,6 +11,7 @@ use shared::ids::PartitionKey;
 use shared::layout::Listing;
 use shared::read::partitions::{Partition, partition, partitions};
 use shared::read::siblings;
+use shared::settings::apply_checks::never_used;
 use shared::settings::limits::{Limits, LimitsWish};
 use shared::settings::{PartitionWish, Settings};
 use shared::transactions::command::CommandOutcome;
@@ -84,6 +85,9 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     let is_shared = !others.is_empty();
     if sets_freeze {
         warnings.extend(not_frozen(&settings, &others));
+    }
+    if transaction.wish.apply_checks.is_some() {
+        warnings.extend(never_used(&settings.apply_checks, &settings.allowed_prefixes));
     }
     warnings.extend((is_shared && is_strict).then(|| DOES_NOT_PAY.to_owned()));
     let answer = OpsAnswer::from_outcome(outcome, |refusal| match refusal {

@@ -13,6 +13,7 @@ use shared::state::Action;
 
 use super::operate::send::ask;
 use super::operate::words::counted;
+use super::wording::code_in_words;
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
 use crate::moment::{past_end, past_start};
@@ -194,7 +195,15 @@ fn row(record: &Record, screen: &Screen) -> [String; 6] {
         (None, Some(batch)) => format!("batch {batch}"),
         (None, None) => String::new(),
     };
-    [second(record), actor(record).to_owned(), action, id, what, record.reason.clone().unwrap_or_default()]
+    [second(record), actor(record).to_owned(), action, id, what, reason(record).unwrap_or_default()]
+}
+
+/// The reason of a failed batch is a code and its message.
+fn reason(record: &Record) -> Option<String> {
+    match record.after["fail_code"].as_str() {
+        Some(code) if record.action == "begin_fail" => code_in_words(Some(code), record.reason.as_deref()),
+        _ => record.reason.clone(),
+    }
 }
 
 /// The end of a batch is recorded under the key of the step or the order that caused it. No caller is the actor of such a record.
@@ -251,5 +260,11 @@ mod tests {
         ] {
             assert_eq!(row(&Record::deserialize(record).expect("a record"), &Screen::new(true))[1..5].join("|"), words);
         }
+        let failed =
+            json!({ "action": "begin_fail", "reason": "pipeline_failed: http://ci/1", "after": { "fail_code": "pipeline_failed" } });
+        assert_eq!(
+            row(&Record::deserialize(failed).expect("a record"), &Screen::new(true))[5],
+            "a job of the pipeline failed: http://ci/1"
+        );
     }
 }

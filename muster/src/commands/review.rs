@@ -4,11 +4,13 @@ use admit::csv;
 use clap::Args;
 use reqwest::Method;
 use serde_json::{Value, json};
+use shared::answers::caller::Me;
 use shared::answers::reviews::{DECIDED_MAX, Decided, DecisionPage, DueReview, NewDecisions, ReviewPage, SeenAccess};
 use shared::state::ReviewVerdict;
 
 use super::accesses::{approvers, reasons, role};
 use super::operate::agreed;
+use super::operate::words::beside_list;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::screen::{Screen, put};
@@ -50,11 +52,24 @@ pub async fn review(client: &Client, review: &Review, screen: &Screen) -> Result
         put(&decision_table(client, target).await?);
         return Ok(());
     }
-    let due = due(client, target, if review.all { "all" } else { "inbox" }).await?;
+    let ReviewPage { reviews: due, lacks_target, .. } = due(client, target, if review.all { "all" } else { "inbox" }).await?;
+    let cause = match target {
+        Some(target) if lacks_target => Some(format!(
+            "Muster knows no target {target} with reviews that you may see. Check the spelling, and that its rule has review_every."
+        )),
+        None if review.all && due.is_empty() => why_no_reviews(client).await,
+        _ => None,
+    };
     if review.keep_rest || !review.keep.is_empty() || !review.remove.is_empty() {
+        if let Some(cause) = &cause {
+            screen.progress(cause);
+        }
         return decide(client, review, &due, screen).await;
     }
     screen.answer(&json!(due), |screen| {
+        if let Some(cause) = &cause {
+            return beside_list(cause, screen);
+        }
         if due.is_empty() && screen.is_terminal() {
             return screen.say(if review.all { "No review is due." } else { "No access waits for your review." });
         }
@@ -69,6 +84,17 @@ pub async fn review(client: &Client, review: &Review, screen: &Screen) -> Result
         }
     });
     Ok(())
+}
+
+/// Why no review can ever be due for this caller to see. `None`: one can.
+async fn why_no_reviews(client: &Client) -> Option<String> {
+    let me = client.read::<Me>(Call::get("/me")).await.ok()?.typed;
+    let cause = if me.is_operator || me.is_reader || me.is_owner {
+        "No rule asks for reviews. To get them, add review_every to a rule."
+    } else {
+        "Only owners, readers and operators see reviews."
+    };
+    (!me.has_reviews).then(|| cause.to_owned())
 }
 
 /// Whether an access waits for the caller's review. An older server has no reviews.
@@ -89,7 +115,7 @@ fn of_older_server(failure: Failure) -> Failure {
     if failure.kind() == Kind::NotFound { Failure::new(Kind::NotFound, "this server has no reviews yet; upgrade it") } else { failure }
 }
 
-async fn due(client: &Client, target: Option<&str>, view: &str) -> Result<Vec<DueReview>, Failure> {
+async fn due(client: &Client, target: Option<&str>, view: &str) -> Result<ReviewPage, Failure> {
     let mut found = Vec::new();
     let mut cursor = None;
     loop {
@@ -99,7 +125,7 @@ async fn due(client: &Client, target: Option<&str>, view: &str) -> Result<Vec<Du
         found.extend(page.reviews);
         cursor = page.next_cursor;
         if cursor.is_none() {
-            return Ok(found);
+            return Ok(ReviewPage { reviews: found, lacks_target: page.lacks_target, next_cursor: None });
         }
     }
 }

@@ -13,7 +13,7 @@ use shared::state::{BatchStatus, ProposalStatus};
 
 use super::ids::{Id, id_or_batch};
 use super::proposals::{self, Found};
-use super::{look, wording};
+use super::{apply, look, wording};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::moment::at;
@@ -80,8 +80,16 @@ fn tell_request(request: &RequestAnswer, screen: &Screen) {
     }
     let since = at(request.settled_at.as_ref().unwrap_or(&request.updated_at));
     screen.state(&format!("{status} since {since}{}", after_colon(wording::reason(request))));
+    tell_effect(request, screen);
     let details = || format!("See its details: muster show {}", screen.id(&request.operation_id));
     screen.say(&wording::next_step(request, screen).unwrap_or_else(details));
+}
+
+/// The check that applies a merged request.
+fn tell_effect(request: &RequestAnswer, screen: &Screen) {
+    if let Some(state) = &request.details.apply {
+        screen.say(&format!("Effect: {}", apply::in_words(state)));
+    }
 }
 
 fn tell_proposal(proposal: &ProposalAnswer, screen: &Screen) {
@@ -92,6 +100,9 @@ fn tell_proposal(proposal: &ProposalAnswer, screen: &Screen) {
     }
     let owners = proposals::who_must_approve(proposal.needed, &proposal.deadline, &proposal.approvers);
     screen.state(&format!("{}: it has {} approvals. {owners}", proposal.status, proposals::approvals(proposal)));
+    if proposals::lacks_owners(proposal) {
+        return screen.say(&format!("To withdraw it: muster withdraw {}", screen.id(&proposal.proposal_id)));
+    }
     if let Some(pause) = proposal.waits.as_ref().and_then(|waits| wording::pause(waits, &proposal.partition)) {
         screen.say(&format!("After the approval it waits longer, because {pause}"));
     }

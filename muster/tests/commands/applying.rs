@@ -28,9 +28,11 @@ async fn the_exit_code_says_whether_a_request_is_applied() {
     run("partition set default -m test --applied-by access/", 2, "is not PATHS=CHECK").await;
     run("grant ann db --wait --applied", 9, "no check that applies its files").await;
     run("partition set default -m test --applied-by access/**=apply", 0, "applied by: none → access/**=apply").await;
+    run("partition set default -m test --applied-by apps/**=cd --dry-run", 0, "Warning: apps/** matches no file").await;
     let first = run("--json set access/shop.yaml tag=v1 --wait", 0, "PENDING").await.json();
     let first = first["operation_id"].as_str().expect("an id");
     run(&format!("watch {first} --applied --timeout 1s"), 6, "Muster waits for the check apply").await;
+    run(&format!("why {first}"), 0, "Muster waits for the check apply").await;
     run("offboard ann -m left --no-wait", 0, "revoking").await;
     muster_tests::deadline::until("the revoke", async || (journey.world.count("operation WHERE status < 3").await == 0).then_some(()))
         .await;

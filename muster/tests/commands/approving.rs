@@ -4,8 +4,11 @@ use std::sync::Arc;
 
 use muster_tests::deadline::until;
 use muster_tests::journey::Journey;
+use muster_tests::{OPERATOR, principal, subject};
 use serde_json::{Value, json};
 use shared::rules::FILE;
+use shared::transactions::command::Command;
+use shared::transactions::names::{LinkNames, LinkSource};
 
 use crate::events::{Receiver, assert_described};
 use crate::issuer::Issuer;
@@ -261,6 +264,12 @@ async fn a_part_of_an_id_is_resolved_among_what_the_caller_may_see() {
     has(&company.run("ann", "show 000A", 0).await.out, &["OPEN"]);
     has(&company.run("ann", "withdraw 0000000A", 0).await.out, &[&format!("{} is WITHDRAWN", alike[0])]);
     company.run("ann", "watch 000c", 4).await;
+
+    // The link makes the only owner the subject of the proposal.
+    let command = Command::new("link", principal(OPERATOR), "one person", false);
+    let link = LinkNames { person: subject("bob@x.org"), names: vec![subject("ann@x.org")], source: LinkSource::Operator, command };
+    let _ = company.journey.world.run(&link).await;
+    has(&company.run("ann", "why 12345678", 0).await.out, &["No owner can approve it", "muster withdraw"]);
 }
 
 #[tokio::test]
@@ -297,6 +306,7 @@ async fn an_owner_reviews_a_target_with_the_command() {
     let listed = company.run("bob", "review", 0).await.out;
     assert!(listed.contains("dee@x.org") && listed.contains("overdue") && !listed.contains("bob@x.org"), "{listed}");
 
+    has(&company.run("bob", "review wkii", 0).await.err, &["Muster knows no target wkii"]);
     company.run("bob", "review wiki --keep-rest", 2).await;
     company.run("bob", "review wiki --keep cy@x.org --remove cy@x.org --yes", 2).await;
     let misspelt = company.run("bob", "review wiki --remove ce@x.org --keep-rest --yes", 1).await;

@@ -131,6 +131,8 @@ async fn an_operator_links_names_one_by_one_or_from_a_file_and_a_claim_links_a_l
     for (line, code, words) in [
         ("whoami", 0, "Your other names: ann-gh."),
         ("link bob@x.org bob-gh -m login", 0, "bob@x.org is now linked to bob-gh."),
+        ("link chne@x.org chen-gh -m login", 0, "Warning: Muster has no request, access or account of chne@x.org."),
+        ("review --all", 0, "No rule asks for reviews."),
         ("link cy@x.org BOB-gh -m login", 1, "BOB-gh is already linked to bob@x.org"),
         ("link cy@x.org .. -m login", 2, "reserved name"),
         ("link --file names.csv -m logins --dry-run", 1, "would link the names in 1 row."),

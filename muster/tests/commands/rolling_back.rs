@@ -95,7 +95,7 @@ async fn each_rollback_goes_further_back_and_holds_the_key() {
     // Muster does not know this commit yet, so the condition of the rollback protects it.
     shop.push("tag: repaired\n").await;
     shop.expect("olga", "rollback FILE --to v2 --yes --wait", 1, "the value is repaired, not v1").await;
-    shop.expect("olga", "release FILE", 0, "Released").await;
+    assert_eq!(shop.expect("olga", "release FILE", 0, "Released").await.out.matches("Released").count(), 1);
     shop.deploy("tag=v5 --sequence 5").await;
 }
 

@@ -13,6 +13,9 @@ pub const DECIDED_MAX: usize = 100;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ReviewPage {
     pub reviews: Vec<DueReview>,
+    /// The target of the query is unknown, has no reviews, or is hidden from the caller. The answer does not say which.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_target: bool,
     pub next_cursor: Option<String>,
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::forms::cut;
+use crate::paths::{excluded, is_excluded};
 
 const ENTRIES_MAX: usize = 50;
 const ENTRY_BYTES_MAX: usize = 500;
@@ -21,6 +22,30 @@ pub fn checks_of(entries: &[String], path: &str) -> BTreeSet<String> {
         Some(names.into_iter().fold(check.to_owned(), |check, (name, text)| check.replace(name, text)))
     };
     entries.iter().filter_map(check_of).collect()
+}
+
+/// A warning for each entry whose paths match no file that the partition may change.
+pub fn never_used(entries: &[String], prefixes: &[String]) -> Vec<String> {
+    let is_exclusion = |prefix: &str| excluded(prefixes).any(|part| prefix.strip_prefix('!') == Some(part));
+    let warning = |entry: &String| {
+        let (paths, check) = entry.split_once('=')?;
+        let pattern: Vec<&str> = paths.split('/').collect();
+        let fixed_start: Vec<&str> = paths.split('/').take_while(|part| !part.contains(['*', '{'])).collect();
+        let is_used = !is_excluded(&fixed_start.join("/"), prefixes)
+            && prefixes.iter().any(|prefix| !is_exclusion(prefix) && can_match(&pattern, &prefix.split('/').collect::<Vec<_>>()));
+        (!is_used).then(|| format!("{paths} matches no file that the partition may change, so no request waits for the check {check}"))
+    };
+    entries.iter().filter_map(warning).collect()
+}
+
+/// Whether the pattern matches a file of the prefix. The last part of a folder's prefix is empty.
+fn can_match(pattern: &[&str], prefix: &[&str]) -> bool {
+    match (pattern, prefix) {
+        ([], []) | ([_, ..], [""]) | (["**", ..], [.., ""]) => true,
+        (["**", ..], _) => match_parts(pattern, prefix).is_some(),
+        ([first, rest @ ..], [part, below @ ..]) => match_part(first, part).is_some() && can_match(rest, below),
+        _ => false,
+    }
 }
 
 fn match_parts<'t>(pattern: &[&'t str], path: &[&'t str]) -> Option<Names<'t>> {

@@ -1,5 +1,6 @@
 //! `muster history`: the merged changes of a file.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use clap::Args;
@@ -108,7 +109,7 @@ fn for_programs(entry: &HistoryEntry) -> Vec<String> {
 /// Who holds the key, and what waits for it.
 fn notes(present: &PresentValue, screen: &Screen) -> Vec<String> {
     let key = if present.key.is_empty() { &present.path } else { &present.key };
-    let holds = present.holds.iter().map(|hold| format!("{key} is held by {}.", hold.holder));
+    let holds: BTreeSet<String> = present.holds.iter().map(|hold| format!("{key} is held by {}.", hold.holder)).collect();
     let waiting = present.waiting.iter().map(|one| {
         let state = if one.is_proposal { "waits for approval" } else { "is not merged yet" };
         format!("{key} → {} {state}: {} by {}.", one.value.as_deref().unwrap_or("a new value"), screen.id(&one.id), one.by)

@@ -103,10 +103,17 @@ pub async fn release(client: &Client, Release { held, keys: wanted, reason }: Re
         return Err(wrong(format!("{path} is held in several partitions; give the id of the request, which `muster holds` shows")));
     }
     let mut released = Vec::new();
+    // Each rollback of a key has its own hold.
+    let mut said = BTreeSet::new();
     for id in holds.iter().map(|hold| &hold.operation_id).collect::<BTreeSet<_>>() {
         let query = reason.iter().map(|reason| ("reason", reason.clone())).collect();
         let ended = call(client, Call { method: Method::DELETE, query, ..Call::get(format!("/holds/{id}")) }).await?;
-        ended.iter().for_each(|hold| screen.say(&format!("Released {}: {}", hold.path, keys(hold))));
+        for hold in &ended {
+            let line = format!("Released {}: {}", hold.path, keys(hold));
+            if said.insert(line.clone()) {
+                screen.say(&line);
+            }
+        }
         released.extend(ended);
     }
     screen.answer(&Answer::array(&released), |screen| screen.say("Jobs that the hold has stopped do not run again by themselves."));

@@ -74,6 +74,10 @@ pub async fn link(client: &Client, Link { subject, names, file, signed }: Link, 
             format!("link {subject} to {others}."),
             already,
         ));
+        for name in &answer.more.unknown_names {
+            let undo = if signed.dry_run { String::new() } else { format!(" If it is a typing error: muster unlink {name} -m REASON") };
+            screen.say(&format!("Warning: Muster has no request, access or account of {name}.{undo}"));
+        }
     });
     Ok(())
 }

@@ -6,7 +6,7 @@ use serde_json::json;
 use shared::answers::proposals::{NewDecision, ProposalAnswer};
 use shared::state::{OwnerVerdict, ProposalStatus};
 
-use super::{approvals, path, request_id, show};
+use super::{approvals, path, request_id, show, who_must_approve};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
 use crate::commands::ids::id_to_change;
@@ -62,6 +62,9 @@ async fn decide(client: &Client, verdict: OwnerVerdict, decide: Decide, screen: 
 fn check_may_decide(proposal: &ProposalAnswer) -> Result<(), Failure> {
     let failure = if proposal.status != ProposalStatus::Open {
         Failure::new(Kind::No, format!("the proposal is already {}", proposal.status))
+    } else if proposal.approvers.is_empty() {
+        let owners = who_must_approve(proposal.needed, &proposal.deadline, &proposal.approvers);
+        Failure::new(Kind::SignIn, format!("you cannot decide this proposal. {owners}"))
     } else if !proposal.may_decide {
         let approvers = proposal.approvers.join(", ");
         let rule = "Each of them decides once, and never on a request by or for themselves";

@@ -23,6 +23,7 @@ pub use show::show;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// People take minutes or hours to decide, so later reads are less frequent.
 const LOOK_EVERY_MAX: Duration = Duration::from_secs(15);
+const WITHOUT_OWNERS: &str = "Withdraw it, or add an owner to the approvers of its rule.";
 
 #[derive(Debug, Args)]
 pub struct Inbox {
@@ -114,7 +115,8 @@ pub async fn wait(client: &Client, id: &str, until: Option<Instant>, screen: &Sc
             pause = LOOK_EVERY;
         }
         if until.is_some_and(|until| Instant::now() + pause > until) {
-            let message = format!("the proposal is still OPEN, and the owners can still approve it. Watch it again: muster watch {id}");
+            let outlook = if lacks_owners(&proposal) { "but too few owners can approve it" } else { "and the owners can still approve it" };
+            let message = format!("the proposal is still OPEN, {outlook}. Watch it again: muster watch {id}");
             return Err(Failure::new(Kind::TimeOver, message).with(proposal.json));
         }
         sleep(pause).await;
@@ -137,8 +139,17 @@ pub fn why_ended(proposal: &ProposalAnswer) -> Option<String> {
     denial.map(show::decision).or_else(|| reason(proposal))
 }
 
+/// A link of names or a change of the rule can leave an open proposal with fewer owners than it needs.
+pub fn lacks_owners(proposal: &ProposalAnswer) -> bool {
+    proposal.status == ProposalStatus::Open && proposal.approvers.len() < usize::from(proposal.needed)
+}
+
 pub fn who_must_approve(needed: u8, deadline: &str, approvers: &[String]) -> String {
     match approvers {
+        [] => format!("No owner can approve it. {WITHOUT_OWNERS}"),
+        _ if approvers.len() < usize::from(needed) => {
+            format!("It needs {needed} approvals, but only {} can approve it. {WITHOUT_OWNERS}", approvers.join(", "))
+        }
         [owner] => format!("{owner} must approve it before {}.", at(deadline)),
         _ => format!("{needed} of these owners must approve before {}: {}", at(deadline), approvers.join(", ")),
     }

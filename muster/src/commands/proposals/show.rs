@@ -7,7 +7,7 @@ use shared::moment::Span;
 use shared::request::FileEdit;
 use shared::state::{Action, OwnerVerdict};
 
-use super::{approvals, changes, reason, requester};
+use super::{approvals, changes, lacks_owners, reason, requester, who_must_approve};
 use crate::commands::{look, wording};
 use crate::moment::at;
 use crate::screen::Screen;
@@ -46,6 +46,7 @@ fn facts(one: &ProposalAnswer) -> Vec<(&'static str, Option<String>)> {
         ("rule", Some(one.rule.clone())),
         ("approvers", wording::joined(&one.approvers, ", ")),
         ("approvals", Some(approvals(one))),
+        ("warning", lacks_owners(one).then(|| who_must_approve(one.needed, &one.deadline, &one.approvers))),
     ]);
     facts.extend(one.decisions.iter().map(|one| ("decision", Some(decision(one)))));
     facts.extend([

@@ -6,7 +6,7 @@ use shared::ids::OperationId;
 use shared::outbox::kind;
 use shared::state::Action;
 
-use super::after_colon;
+use super::{after_colon, tell_effect};
 use crate::commands::operate::words::partition_option;
 use crate::commands::wording;
 use crate::moment::{at, plain_times};
@@ -23,6 +23,9 @@ pub fn tell(why: &Why, id: &str, request: Option<&RequestAnswer>, screen: &Scree
     screen.state(&format!("{}{since}{}{outlook}", why.status, after_colon(reason)));
     if let Some(changes) = wording::joined(&why.changes, "; ") {
         screen.say(&format!("It changes {changes}"));
+    }
+    if let Some(request) = request {
+        tell_effect(request, screen);
     }
     if let Some(job) = request.and_then(|request| request.details.failed_job.as_ref()) {
         screen.say(&format!("Failed job: {}", job.title()));

@@ -65,7 +65,7 @@ orders! {
 
     Offboard = "offboard" -> persons::OffboardAnswer { subject_id: String, after: Option<String> }
     Unlock = "unlock" -> Changed<persons::LockoutState> { subject_id: String }
-    Link = "link" -> Changed<persons::PersonNames> { subject_id: String, other_names: Vec<String> }
+    Link = "link" -> Changed<persons::PersonNames, persons::Linked> { subject_id: String, other_names: Vec<String> }
     Unlink = "unlink" -> Changed<persons::PersonNames> { subject_id: String }
     Bind = "bind" -> Changed<persons::Accounts> { subject_id: String, issuer: String, sub: String }
     Forget = "forget" -> persons::ForgetAnswer { subject_id: String, after: Option<String> }

@@ -126,6 +126,14 @@ pub struct PersonNames {
     pub other_names: Vec<String>,
 }
 
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Linked {
+    /// The names of the order of which Muster had no request, access, account or link, and which no rule names.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unknown_names: Vec<String>,
+}
+
 pub type ForgetAnswer = Changed<Pseudonym, ForgottenRows>;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
