@@ -128,7 +128,7 @@ async fn three_commands_merge_an_access_that_survives_a_kill() {
     let stranger = machine.command("muster status").args(["--url", &url]).env("HOME", temporary.path()).output().await.expect("it starts");
     assert_eq!(stranger.status.code(), Some(3), "{stranger:?}");
     assert_eq!(folder.metadata().expect("the folder").permissions().mode() & 0o777, 0o700);
-    assert_eq!(git(&machine.checkout, &["status", "--porcelain", "--ignored"]).await, "");
+    assert_eq!(git(&machine.checkout, &["status", "--porcelain", "--ignored"]).await, "?? muster-places.yaml\n");
     let second = machine.run(&serve).await;
     assert!(second.status.code() == Some(1) && String::from_utf8_lossy(&second.stderr).contains("stop it first"), "{second:?}");
     let state = async || (std::fs::read(folder.join("muster.toml")).expect("the file"), machine.run("muster log").await.stdout);

@@ -21,6 +21,7 @@ muster-rules.yaml: |
       roles: [reader, writer]
       longest: 8h
       approvers: [bob@example.com]
+      review_every: 90d
     - name: self-service
       actions: [grant]
       targets: [dashboards, wiki]

@@ -80,6 +80,7 @@ async fn a_decision_keeps_its_role_and_merge_commit_through_purge_and_forget() {
     finish(&journey).await;
     let mut git = std::process::Command::new("git");
     let head = git.arg("--git-dir").arg(journey.forge.repository()).args(["rev-parse", "main"]).output().expect("Git runs").stdout;
+    company.wait(1).await;
     journey.sweep().await;
     order(&journey, "purge", json!({})).await;
     assert_eq!(journey.world.count("operation_content JOIN operation USING (operation_id) WHERE action = 1").await, 0);
