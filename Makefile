@@ -70,7 +70,7 @@ SLOW_ON_MARIADB := architecture|bisect_properties|changes|explanations|fault_swe
 SLOW_ON_MARIADB := $(SLOW_ON_MARIADB)|never_blocked|obstructions|ops::auditing|ops::batches|ops::contradicted|ops::rewritten|outages|places|red_target
 SLOW_ON_MARIADB := $(SLOW_ON_MARIADB)|rewrites|rounds|shared_files|side_by_side|sight|stale_writes|stalls|sweeping|template|verdicts
 test-mariadb-short: ## The same without the slowest modules, in a quarter of the time
-	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^($(SLOW_ON_MARIADB))::|::two_hundred_races_|::a_group_gives_the_same_/)'"
+	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^($(SLOW_ON_MARIADB))::|::two_hundred_races_|::a_group_gives_the_same_|::the_view_answers_within_/)'"
 
 # ARGS='--ignore-default-filter ops::' chooses other tests.
 test-oldest-mysql: ## Run the journeys and the main tests of the database against MySQL 8.0.19 from conda-forge

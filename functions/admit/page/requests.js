@@ -169,7 +169,8 @@ export async function requestView(id) {
     [request.settled_at, capitalized(text), colour],
     [request.apply?.status !== "PENDING" && request.apply?.since, capitalized(applied?.text ?? ""), applied?.colour ?? "none"],
   ]);
-  return screenOf([`${titleOf(request)} `, requestState(request), applied && " ", applied?.label], [undoButton(request), withdrawRequest(request)],
+  const title = [`${titleOf(request)} `, requestState(request), applied && " ", applied?.label];
+  return screenOf(title, [undoButton(request), withdrawRequest(request)],
     applied && element("p", { class: `notice ${applied.colour}` }, applied.sentence),
     request.waits && waitingNotice(request.waits), outcomeNotice(request, colour), factsAndMoments(facts, moments));
 }

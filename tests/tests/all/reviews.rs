@@ -43,7 +43,9 @@ impl Company {
         }
         world.set_rules(RULES).await;
         let company = Self { api: Api::of(&world), world: Box::new(world) };
-        company.land().await;
+        while company.world.count("operation WHERE status = 1").await > 0 {
+            company.land().await;
+        }
         company.wait(days).await;
         company
     }
