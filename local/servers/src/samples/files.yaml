@@ -21,6 +21,7 @@ muster-rules.yaml: |
       roles: [reader, writer]
       longest: 8h
       approvers: [bob@example.com]
+      review_every: 90d
     - name: self-service
       actions: [grant]
       targets: [dashboards, wiki]
@@ -97,6 +98,16 @@ apps/production/mail.yaml: |
   image:
     repository: registry.example.com/mail
     tag: v2
+
+apps/staging/pay.yaml: |
+  image:
+    repository: registry.example.com/pay
+    tag: v5
+
+apps/production/pay.yaml: |
+  image:
+    repository: registry.example.com/pay
+    tag: v5
 
 apps/reports.yaml: |
   image:
