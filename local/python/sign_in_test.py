@@ -51,7 +51,7 @@ class Story:
         self.company.sign_in(ann.page, EMPLOYEE)
         expect(ann.page.get_by_role("banner")).to_contain_text(ANN)
         expect(ann.page.get_by_role("navigation").get_by_role("link")).to_have_text(
-            ["Overview", "Ask for access", "My accesses", "My requests"]
+            ["Overview", "Deploys", "Ask for access", "My accesses", "My requests"]
         )
         expect(ann.main).to_contain_text("Muster knows no access of yours.")
         look(ann.page, "empty overview")

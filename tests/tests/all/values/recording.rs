@@ -90,7 +90,8 @@ async fn the_view_has_the_newest_value_also_if_another_target_has_set_it() {
     landed(&journey, job(41, &[("tag", "v41")])).await;
     let newest = landed(&journey, job(42, &[("tag", "v42")])).await;
     journey.world.sql(&format!("UPDATE value_change SET target_key = 'other' WHERE operation_id = '{newest}'"), ()).await;
-    let rules = "rules: [{name: ann, actions: change, targets: production, subjects: '*', paths: access/apps/, callers: 'person:ann@x.org'}]";
+    let rules =
+        "rules: [{name: ann, actions: change, targets: production, subjects: '*', paths: access/apps/, callers: 'person:ann@x.org'}]";
     journey.world.set_rules(rules).await;
     let page = get(&journey.world, "/values", "").await;
     assert_eq!(page["rows"][0]["values"][0]["value"], "v42", "{page}");
