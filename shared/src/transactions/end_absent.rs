@@ -2,7 +2,7 @@
 //!
 //! Guard: the access is ACTIVE by the grant that was compared with the branch, and no change of it is under way. Other accesses are left out.
 //! Refusal: `Preempted`.
-//! Locks, in house order: accesses, new rows, histories, outbox, targets.
+//! Locks, in house order: new requests, accesses, histories, outbox, targets.
 
 use serde_json::json;
 
@@ -129,12 +129,12 @@ impl EndAbsent {
         let (partition, actor, reason) = (&self.partition, &self.actor, &self.reason);
         let (from, to) = statuses();
         let mut rows = Vec::new();
-        for (one, version) in ending {
-            rows.extend(guarded(CLOSE_READ_BINDING, (to, &one.operation, &one.subject, &one.target, version)));
-        }
         let all = || ending.iter().map(|(one, _)| *one);
         let operation = |one: &Absent| (&one.operation, partition, &one.subject, &one.target, actor, &self.person, reason).into();
         rows.extend(insert(INSERT_OPERATIONS, all().map(operation)));
+        for (one, version) in ending {
+            rows.extend(guarded(CLOSE_READ_BINDING, (to, &one.operation, &one.subject, &one.target, version)));
+        }
         rows.extend(insert(INSERT_HISTORY, all().map(|one| (&one.subject, &one.target, &one.operation, from, to, actor).into())));
         let record = |one: &Absent| (format!("absent:{}", one.operation), actor, reason, partition, &one.operation).into();
         rows.extend(insert(INSERT_RECORDS, all().map(record)));
