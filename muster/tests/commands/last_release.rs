@@ -92,8 +92,9 @@ impl Both {
         answer["proposal_id"].as_str().or(answer["operation_id"].as_str()).unwrap_or_else(|| panic!("{line}: {done:?}")).to_owned()
     }
 
-    async fn migrate(&self, version: Version, option: &str) {
-        let done = run(command_of(&version.binary(), &["migrate", "--database", self.journey.world.url(), option])).await;
+    /// The release cannot migrate a schema that is newer than its own.
+    async fn migrate(&self, option: &str) {
+        let done = run(command_of(&New.binary(), &["migrate", "--database", self.journey.world.url(), option])).await;
         assert_eq!(done.code, Some(0), "{done:?}");
     }
 
@@ -119,7 +120,7 @@ impl Both {
 #[ignore = "needs the released binary: make test-release"]
 async fn each_version_approves_and_lands_what_the_other_has_admitted() {
     let mut both = Both::new().await;
-    both.migrate(Old, "--fence").await;
+    both.migrate("--fence").await;
     both.expect(New, "olga", "rules on -m upgrade", 0, "").await;
     for (number, one, other) in [(41, Old, New), (42, New, Old)] {
         both.run_servers(&[one, other]).await;
@@ -155,11 +156,9 @@ async fn each_version_approves_and_lands_what_the_other_has_admitted() {
 #[ignore = "needs the released binary: make test-release"]
 async fn both_versions_work_behind_each_fence() {
     let mut both = Both::new().await;
-    for (number, (migrating, option)) in
-        [(Old, "--fence"), (Old, "--fence-all"), (New, "--fence"), (New, "--fence-all")].into_iter().enumerate()
-    {
-        both.migrate(New, "--no-fence").await;
-        both.migrate(migrating, option).await;
+    for (number, option) in ["--fence", "--fence-all"].into_iter().enumerate() {
+        both.migrate("--no-fence").await;
+        both.migrate(option).await;
         for version in [Old, New] {
             both.expect(version, "olga", "rules on -m upgrade", 0, "").await;
             let proposal = both.ask(version, "ann", &format!("grant ann@x.org db{number}{version:?}")).await;
@@ -232,7 +231,7 @@ async fn the_release_revokes_the_entries_that_the_new_version_has_granted() {
 #[ignore = "needs the released binary: make test-release"]
 async fn both_versions_change_a_file_in_turn_while_a_proposal_for_it_is_open() {
     let mut both = Both::new().await;
-    both.migrate(New, "--fence").await;
+    both.migrate("--fence").await;
     both.expect(New, "olga", "rules on -m upgrade", 0, "").await;
     let proposal = both.ask(New, "cy", "set SHOP worker.|tag=v2 --sequence 7").await;
     // Each version lands its change alone, and then both run rounds.
@@ -264,7 +263,7 @@ async fn both_versions_change_a_file_in_turn_while_a_proposal_for_it_is_open() {
 #[ignore = "needs the released binary: make test-release"]
 async fn the_new_version_orders_a_proposal_that_the_release_has_made_after_the_migration() {
     let mut both = Both::new().await;
-    both.migrate(New, "--fence").await;
+    both.migrate("--fence").await;
     both.expect(New, "olga", "rules on -m upgrade", 0, "").await;
     let older = both.ask(Old, "cy", "set SHOP tag=v41 --sequence 41").await;
     let newer = both.ask(New, "cy", "set SHOP tag=v42 --sequence 42").await;
