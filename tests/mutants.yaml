@@ -1030,15 +1030,15 @@
 - id: R-review-rules
   what: "the rules that name the reviewer are as read"
   file: shared/src/transactions/review.rs
-  text: "state.partitions.iter()"
-  replacement: "state.partitions.iter().take(0)"
+  text: "state.partitions.iter().map(|(key, version)| (EXPECT_READ_PARTITION, (key, version).into())).collect()"
+  replacement: "Vec::new()"
   killers: [reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
 
 - id: R-review-locked-out
   what: "the reviewer is not locked out at the commit"
   file: shared/src/transactions/review.rs
-  text: "rows.extend(expect_none_locked(&parties));"
-  replacement: "rows.extend(expect_none_locked(&Vec::<Party>::new()));"
+  text: "expect_none_locked(&parties)"
+  replacement: "expect_none_locked(&Vec::<Party>::new())"
   killers: [reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
 
 - id: S-review-overdue-week
@@ -4428,8 +4428,9 @@
 - id: R-resume-all-fault
   what: "resume --all leaves a pause that reports a fault"
   file: shared/src/transactions/pause.rs
-  text: "=> reports_fault(&pause.by, &pause.reason),"
-  replacement: "=> reports_fault(&pause.by, &pause.reason) && false,"
+  within: "Some(pause)) => reports_fault(&pause.by, &pause.reason),"
+  text: "reports_fault(&pause.by, &pause.reason)"
+  replacement: "reports_fault(&pause.by, &pause.reason) && false"
   killers: [ops::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
 
 - id: S-apply-in-batch

@@ -57,14 +57,13 @@ async fn a_dry_run_finds_a_name_beside_an_entry_in_a_record_in_an_ambiguous_entr
         { "path": "people/{subject_id}.yaml", "at": ["groups"], "entry": "{target_key}" },
         { "path": "bare/{subject_id}.yaml", "at": ["groups"], "entry": "{target_key}" },
         { "path": "grants.yaml", "at": ["grants"], "entry": "{target_key}-{subject_id}" },
-        { "path": "files/{target_key}-{subject_id}.json", "at": ["roles"], "entry": "{subject_id}" },
     ]);
     let files = [
         (CORE, "members: [ann, ann@example.com]\n"),
         ("people/ann.yaml", "groups: [web]\nadmin: true\n"),
         ("bare/ann.yaml", "login: ann\ngroups: [shop]\n"),
         ("grants.yaml", "grants:\n- mail-ann\n- billing-db-ann\n"),
-        ("files/billing-db-ann.json", r#"{"roles": []}"#),
+        ("files/billing-db-ann.json", "{}\n"),
         ("escaped.json", r#"{"owner": "\u003cann@example.com\u003e"}"#),
         ("inside.json", r#"{"owner": "\u0061nn"}"#),
         ("muster-places.yaml", "no_access: [keys/ann.pub]\n"),
