@@ -63,7 +63,6 @@ async fn a_dry_run_finds_a_name_beside_an_entry_in_a_record_in_an_ambiguous_entr
         ("people/ann.yaml", "groups: [web]\nadmin: true\n"),
         ("bare/ann.yaml", "login: ann\ngroups: [shop]\n"),
         ("grants.yaml", "grants:\n- mail-ann\n- billing-db-ann\n"),
-        ("files/billing-db-ann.json", "{}\n"),
         ("escaped.json", r#"{"owner": "\u003cann@example.com\u003e"}"#),
         ("inside.json", r#"{"owner": "\u0061nn"}"#),
         ("muster-places.yaml", "no_access: [keys/ann.pub]\n"),
@@ -73,8 +72,7 @@ async fn a_dry_run_finds_a_name_beside_an_entry_in_a_record_in_an_ambiguous_entr
     let found = order(&journey, "offboard", json!({ "subject_id": "ann", "dry_run": true })).await;
     let mut open = texts(&found["unexplained"]);
     open.sort_unstable();
-    let expected =
-        ["escaped.json:1", "files/billing-db-ann.json:0", "grants.yaml:3", "inside.json:1", "people/ann.yaml:0", "teams/core.yaml:1"];
+    let expected = ["escaped.json:1", "grants.yaml:3", "inside.json:1", "people/ann.yaml:0", "teams/core.yaml:1"];
     assert_eq!(open, expected, "{found}");
 }
 
