@@ -660,7 +660,7 @@
   file: functions/ops/src/differing.rs
   text: "places.is_source(path, Some(&revoke))"
   replacement: "places.is_source(path, Some(&revoke)) && path.is_empty()"
-  killers: [absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have]
+  killers: [absent::adopt_keeps_an_access_that_may_have_moved_into_a_broken_file]
 
 - id: R-absent-limit
   what: "adopt ends no more accesses than the order allows"

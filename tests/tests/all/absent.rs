@@ -117,6 +117,22 @@ async fn adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have() {
 }
 
 #[tokio::test]
+async fn adopt_keeps_an_access_that_may_have_moved_into_a_broken_file() {
+    let places = json!([
+        { "path": "teams/{target_key}.yaml", "at": ["members"], "role": "member" },
+        { "path": "admins/{target_key}.yaml", "at": ["members"], "role": "admin" },
+    ]);
+    let journey = with_places(places, &[(CORE, "members: [ann]\n"), ("admins/core.yaml", "members: []\n")]).await;
+    adopt(&journey, 0).await;
+    push(&journey, &[(CORE, "members: []\n"), ("admins/core.yaml", "members: [ann\n")]).await;
+    adopt(&journey, 9).await;
+    assert_eq!(listed(&journey, None).await, ["ann core"]);
+    push(&journey, &[("admins/core.yaml", "members: []\n")]).await;
+    adopt(&journey, 9).await;
+    assert_eq!(listed(&journey, None).await, Vec::<String>::new());
+}
+
+#[tokio::test]
 async fn adopt_keeps_an_access_whose_own_edit_was_rewritten_by_hand() {
     let teams = json!([{ "path": "teams/{target_key}.yaml", "at": ["members"] }]);
     let journey = with_places(teams, &[(CORE, "members: []\n"), ("db.yaml", "roles:\n  kim: reader\nusers:\n  - kim\n")]).await;
