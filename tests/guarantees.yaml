@@ -31,7 +31,7 @@
       tests: ["reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen", "reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read", "reviews::guards::two_hundred_races_of_keep_and_a_new_role_confirm_only_what_was_seen"]
       mutants: [S-review-version, S-review-names, S-review-underway]
     - says: "The list of accesses at a past moment has the persons and roles that Git had after the last settlement."
-      how: "a merged grant counts until its access ends or begins anew; the purge keeps its role"
+      how: "a merged grant counts until its access ends or a new grant starts it again; the purge keeps its role"
       by: [purge_contents]
       tests: ["places::moments::the_list_of_each_past_moment_is_what_git_had", "accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access"]
       mutants: [S-accesses-never-granted-then]
@@ -422,7 +422,7 @@
     - says: "A request is applied only if its checks have passed on a commit that has its change."
       how: "a round stores its files before the commit; the sweep compares them with the commit of a later success"
       by: [expect_apply, record_apply]
-      tests: ["apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application", "apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied", "apply::guards::a_request_counts_only_after_its_merge_and_only_its_present_batch_stores_its_files"]
+      tests: ["apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application", "apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied", "apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge"]
       mutants: [S-apply-in-batch, S-apply-own-batch, S-apply-merged, R-apply-skipped, R-apply-replaced]
     - says: "Each result of a check is stored and announced once, and a late revoke raises an alarm."
       how: "the write is guarded by the version of the row; the alarm needs only the database's clock"

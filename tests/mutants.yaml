@@ -4438,21 +4438,21 @@
   statement: expect_apply.store_batched_members
   text: "request.status = 2 AND "
   replacement: ""
-  killers: [apply::guards::a_request_counts_only_after_its_merge_and_only_its_present_batch_stores_its_files]
+  killers: [apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge]
 
 - id: S-apply-own-batch
   what: "only the present batch of a request stores its files"
   statement: expect_apply.store_batched_members
   text: "request.batch_id = ?"
   replacement: "(request.batch_id = ? OR TRUE)"
-  killers: [apply::guards::a_request_counts_only_after_its_merge_and_only_its_present_batch_stores_its_files]
+  killers: [apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge]
 
 - id: S-apply-merged
   what: "only a merged request has a state of its checks"
   statement: apply.read_of_requests
   text: " WHERE request.status = 3"
   replacement: ""
-  killers: [apply::guards::a_request_counts_only_after_its_merge_and_only_its_present_batch_stores_its_files]
+  killers: [apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge]
 
 - id: S-apply-version
   what: "a result is stored only on the row that the look has read"

@@ -95,7 +95,7 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
 }
 
 #[tokio::test]
-async fn offboard_fails_while_the_record_of_the_person_has_more_than_the_name_and_empty_lists() {
+async fn offboard_fails_while_the_persons_record_has_other_members() {
     let journey = Journey::new().await;
     let server = Server::start(&journey, &[]).await;
     let places = "- {path: teams/all.yaml, at: [users, '{subject_id}', groups], entry: '{target_key}'}";

@@ -54,7 +54,7 @@ macro_rules! listed_now {
 }
 
 /// The last history row at that moment gives the state. An access that was being changed counts as ACTIVE. The last grant that was merged
-/// by then gives all other data. It counts only if the access has neither ended nor begun anew since its merge.
+/// by then gives all other data. It counts only if the access has neither ended nor started again since its merge.
 macro_rules! listed_at {
     ($name:literal, $bindings:literal, $where:literal) => {
         sql!(

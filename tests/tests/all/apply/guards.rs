@@ -6,7 +6,7 @@ use shared::read::apply::{backlogs, of_requests};
 use shared::state::{ApplyStatus, FailCause};
 
 #[tokio::test]
-async fn a_request_counts_only_after_its_merge_and_only_its_present_batch_stores_its_files() {
+async fn only_the_present_batch_stores_files_and_they_count_after_the_merge() {
     let world = World::new().await;
     let (request, store) = (world.admitted(grant("alice", "db")).await, world.store());
     let first = world.claimed("first").await;

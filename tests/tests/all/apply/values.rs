@@ -76,7 +76,7 @@ async fn a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_a
 }
 
 #[tokio::test]
-async fn a_release_needs_the_check_of_each_file_and_a_second_run_of_its_job_shares_the_result() {
+async fn a_release_needs_each_check_and_a_repeated_job_shares_the_result() {
     let journey = applications().await;
     let edits = ["shop", "mail"].map(|app| json!({ "path": format!("access/apps/{app}.yaml"), "at": ["tag"], "set": "v1" }));
     let job = request(&json!({ "subject_id": "both", "target_key": "production", "action": "change", "change": { "edits": edits } }));
@@ -134,7 +134,7 @@ async fn a_broken_job_costs_few_calls_however_often_muster_sweeps() {
 }
 
 #[tokio::test]
-async fn a_value_that_a_person_brought_back_does_not_share_the_success_of_its_first_deploy() {
+async fn a_value_restored_by_hand_does_not_share_an_earlier_success() {
     let journey = applications().await;
     for value in ["v1", "v2"] {
         let (_, commit) = land(&journey, tag("shop", value)).await;
