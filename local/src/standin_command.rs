@@ -30,7 +30,9 @@ pub async fn run(words: &[&str]) -> Result<ExitCode> {
         pipeline: PipelinePlan::pass(Duration::from_secs(1)),
         bind: SocketAddr::from(([127, 0, 0, 1], 0)),
     };
-    let (mut scenario, mut url, mut secret) = (None, None, String::new());
+    let mut scenario = None;
+    let mut url = None;
+    let mut secret = String::new();
     for pair in words.chunks(2) {
         let [name, value] = pair else { bail!("{} has no value\nusage:\n{USAGE}", pair[0]) };
         match *name {
@@ -47,7 +49,8 @@ pub async fn run(words: &[&str]) -> Result<ExitCode> {
         }
     }
     options.webhook = url.map(|url| Webhook { url, secret });
-    let (project, token) = (options.project.clone(), options.token.clone());
+    let project = options.project.clone();
+    let token = options.token.clone();
     let mut standin = StandIn::start(options).await?;
     if let Some(scenario) = scenario {
         standin.play(scenario)?;

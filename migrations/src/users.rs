@@ -35,7 +35,8 @@ pub async fn create_users(options: Opts, roles: &BTreeMap<String, Opts>) -> Resu
     let own = options.user().unwrap_or_default().to_owned();
     let mut passwords: BTreeMap<&str, &str> = BTreeMap::new();
     for url in roles.values() {
-        let (user, password) = (url.user().unwrap_or_default(), url.pass().unwrap_or_default());
+        let user = url.user().unwrap_or_default();
+        let password = url.pass().unwrap_or_default();
         if user != own && passwords.insert(user, password).is_some_and(|other| other != password) {
             return Err(MigrationError::TwoPasswords { user: user.to_owned() });
         }

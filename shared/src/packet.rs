@@ -58,7 +58,8 @@ pub(crate) async fn run(conn: &mut Conn, statements: &[String]) -> Result<Vec<St
     let mut answers = Vec::with_capacity(statements.len());
     for at in 0..statements.len() {
         // `collect` goes on to the next statement, which replaces the numbers.
-        let (changed, insert_id) = (result.affected_rows(), result.last_insert_id().unwrap_or(0));
+        let changed = result.affected_rows();
+        let insert_id = result.last_insert_id().unwrap_or(0);
         answers.push(StatementResult { rows: result.collect::<Row>().await.map_err(|error| (at, error))?, changed, insert_id });
     }
     Ok(answers)
@@ -93,15 +94,19 @@ pub(crate) fn in_chunks<P: Into<Params>>(
 /// The INSERT of these rows, in as few statements as their size allows. Its text ends with one row: `VALUES (?, ?)`.
 pub(crate) fn insert(sql: &'static str, rows: impl IntoIterator<Item = Params>) -> Vec<Statement> {
     let mut statements = Vec::new();
-    let (mut count, mut bytes, mut values) = (0, 0, Vec::new());
+    let mut count = 0;
+    let mut bytes = 0;
+    let mut values = Vec::new();
     for row in rows {
         let Params::Positional(row) = row else { continue };
         let more: usize = row.iter().map(|value| if let Value::Bytes(bytes) = value { bytes.len() } else { 8 }).sum();
         if count == ROWS_MAX || count > 0 && bytes + more > BYTES_MAX {
             statements.push((sql, Params::Positional(std::mem::take(&mut values))));
-            (count, bytes) = (0, 0);
+            count = 0;
+            bytes = 0;
         }
-        (count, bytes) = (count + 1, bytes + more);
+        count = count + 1;
+        bytes = bytes + more;
         values.extend(row);
     }
     if count > 0 {

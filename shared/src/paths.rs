@@ -150,8 +150,8 @@ pub fn divide(prefixes: &[String], folders: &[String]) -> Result<(Vec<String>, V
         return Err(format!("{folder:?} does not lie below its allowed_prefixes {prefixes:?}"));
     }
     let moves = |part: &&str| folders.iter().any(|folder| contains(folder, part));
-    let (mut own, mut rest): (Vec<String>, Vec<String>) =
-        (folders.to_vec(), included(prefixes).filter(|part| !moves(part)).map(String::from).collect());
+    let mut own: Vec<String> = folders.to_vec();
+    let mut rest: Vec<String> = included(prefixes).filter(|part| !moves(part)).map(String::from).collect();
     let holes: Vec<&String> = folders.iter().filter(|folder| rest.iter().any(|outer| contains(outer, folder))).collect();
     excluded(prefixes).for_each(|part| if moves(&part) { &mut own } else { &mut rest }.push(format!("!{part}")));
     rest.extend(holes.into_iter().map(|folder| format!("!{folder}")));
@@ -326,7 +326,8 @@ mod tests {
             ("a/ !a/b/", "a/b/c/ a/B/", None),
             (" !a/", "a/ !a/b/", None),
         ] {
-            let (one, other) = (list(one), list(other));
+            let one = list(one);
+            let other = list(other);
             assert_eq!((overlap(&one, &other), overlap(&other, &one).is_some()), (shared, shared.is_some()), "{one:?} {other:?}");
         }
         assert!(
@@ -338,11 +339,13 @@ mod tests {
     fn a_division_gives_each_path_to_one_side() {
         let paths = ["a/x", "a/b/x", "a/b/c/x", "a/bc", "d/x", "e"];
         for (prefixes, folders) in [("a/ d/", "d/"), ("a/", "a/b/"), ("", "a/b/ e"), ("a/ !a/b/c/", "a/b/"), ("a/ a/b/ d/ !a/b/c/", "a/")] {
-            let (prefixes, folders) = (list(prefixes), list(folders));
+            let prefixes = list(prefixes);
+            let folders = list(folders);
             let (rest, own) = divide(&prefixes, &folders).expect("its own folders");
             assert_eq!(overlap(&rest, &own), None, "{rest:?} {own:?}");
             for path in paths {
-                let (had, moves) = (is_allowed(path, &prefixes), is_allowed(path, &folders));
+                let had = is_allowed(path, &prefixes);
+                let moves = is_allowed(path, &folders);
                 assert_eq!((is_allowed(path, &rest), is_allowed(path, &own)), (had && !moves, had && moves), "{path}: {rest:?} {own:?}");
             }
         }

@@ -87,7 +87,10 @@ pub const NAMES: &[(&str, &str)] = names! {
 /// If a brace and a capital letter begin an unknown name.
 pub(crate) const fn replace_names(written: &str, into: &mut [u8]) -> usize {
     // The compiler interprets this loop, so it calls no function for an ordinary byte.
-    let (mut rest, mut sql, mut length, room): (_, &[u8], _, _) = (written.as_bytes(), &[], 0, into.len());
+    let mut rest = written.as_bytes();
+    let mut sql: &[u8] = &[];
+    let mut length = 0;
+    let room = into.len();
     loop {
         let byte;
         (byte, sql, rest) = match (sql, rest) {
@@ -110,7 +113,8 @@ pub(crate) const fn replace_names(written: &str, into: &mut [u8]) -> usize {
 const fn name_at(text: &[u8]) -> (&'static [u8], &[u8]) {
     let mut names = NAMES;
     while let [(name, sql), others @ ..] = names {
-        let (name, mut same) = (name.as_bytes(), 0);
+        let name = name.as_bytes();
+        let mut same = 0;
         while same < name.len() && same < text.len() && name[same] == text[same] {
             same += 1;
         }

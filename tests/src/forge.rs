@@ -170,7 +170,8 @@ impl TestForge {
             Server::Gitea(_) => drop(self.call_gitea(User::Admin, "DELETE", "/branch_protections/main", Value::Null).await),
             Server::GitHub(_) => {
                 let mut world = self.github().await;
-                (world.rules, world.is_on_free_plan) = (Vec::new(), true);
+                world.rules = Vec::new();
+                world.is_on_free_plan = true;
             }
         }
     }
@@ -256,7 +257,8 @@ impl TestForge {
 
     pub async fn plan(&self, batch: u8, actions: Vec<FileAction>) -> CommitPlan {
         let token_hex = format!("{batch:032x}");
-        let (branch, message) = (format!("muster/default/{token_hex}"), format!("Grant\n\nMuster-Batch: {token_hex}\n"));
+        let branch = format!("muster/default/{token_hex}");
+        let message = format!("Grant\n\nMuster-Batch: {token_hex}\n");
         CommitPlan { branch, start_sha: self.head().await, message, token_hex, actions }
     }
 

@@ -185,6 +185,8 @@ pub fn stop_at() -> Instant {
 
 /// The event of an operator's action.
 pub fn order(action: &str, mut fields: Value) -> Value {
-    (fields["action"], fields["actor"], fields["reason"]) = (json!(action), json!(OPERATOR), json!("because of a test"));
+    fields["action"] = json!(action);
+    fields["actor"] = json!(OPERATOR);
+    fields["reason"] = json!("because of a test");
     fields
 }

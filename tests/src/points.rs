@@ -71,7 +71,8 @@ pub struct Totals {
 
 pub fn totals() -> Totals {
     let all: Vec<Points> = Command::ALL.iter().copied().filter_map(points).collect();
-    let (statements, refusals) = (all.iter().map(|one| one.statements).sum::<u32>(), all.iter().map(|one| one.refusal).sum::<u32>());
+    let statements = all.iter().map(|one| one.statements).sum::<u32>();
+    let refusals = all.iter().map(|one| one.refusal).sum::<u32>();
     let commands = all.len() as u32;
     Totals {
         statements,

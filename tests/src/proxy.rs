@@ -99,7 +99,8 @@ impl Proxy {
         let each = (plan.clone(), line.clone());
         tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
-                let (server, (plan, line)) = (server.clone(), each.clone());
+                let server = server.clone();
+                let (plan, line) = each.clone();
                 line.open.fetch_add(1, Ordering::SeqCst);
                 tokio::spawn(async move {
                     // A cut or closed connection ends its task, which the store sees as a network error.
@@ -146,7 +147,8 @@ async fn carry(client: TcpStream, server: &str, plan: &Plan, line: &Line) -> io:
     // The answer to a lost COMMIT must not get through, so the two directions are forwarded alternately.
     let mut answer = vec![0; 64 * 1024];
     let mut ask = Packets::default();
-    let (mut statements, mut prepared) = (0, 0);
+    let mut statements = 0;
+    let mut prepared = 0;
     let mut is_new = true;
     // Registered before the loop, so that a request to end during the forwarding of a packet takes effect after it.
     let mut ended = pin!(line.is_to_end.notified());
@@ -168,11 +170,13 @@ async fn carry(client: TcpStream, server: &str, plan: &Plan, line: &Line) -> io:
                     _ if is_first => plan.moment == Moment::Handshake,
                     // The end of a transaction, alone or after other statements. The next statement belongs to another transaction.
                     [COM_QUERY, text @ ..] if text.ends_with(COMMIT) || text == END => {
-                        (statements, prepared) = (0, 0);
+                        statements = 0;
+                        prepared = 0;
                         text != END && plan.moment == Moment::Commit
                     }
                     [COM_QUERY, text @ ..] if text == BEGIN => {
-                        (statements, prepared) = (0, 0);
+                        statements = 0;
+                        prepared = 0;
                         false
                     }
                     // Sent as text, possibly after BEGIN.

@@ -22,7 +22,8 @@ pub fn person(name: &str) -> Identity {
 
 /// This caller's request, with a new key.
 pub fn asking(caller: &Identity, request: Request) -> Member {
-    let (principal, is_operator) = (caller.principal.clone(), caller.is_operator);
+    let principal = caller.principal.clone();
+    let is_operator = caller.is_operator;
     Member { principal, is_operator, caller: Some(Arc::new(caller.clone())), ..admit(request).member() }
 }
 

@@ -34,7 +34,8 @@ impl World {
 fn line(row: &Row, uncounted: &str, batches: &[(u64, String)]) -> String {
     let mut text = String::new();
     for (at, column) in row.columns_ref().iter().enumerate() {
-        let (name, value) = (column.name_str(), row.as_ref(at).unwrap_or(&Value::NULL));
+        let name = column.name_str();
+        let value = row.as_ref(at).unwrap_or(&Value::NULL);
         let shown = match (name.as_ref(), value) {
             (name, _) if name == uncounted => continue,
             (_, Value::NULL) => "NULL".to_owned(),

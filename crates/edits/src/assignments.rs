@@ -54,7 +54,8 @@ pub(crate) fn body(change: &mut Change<'_>, id: Id, added: &[Group]) -> Result<(
 
 /// Writes new keys into a table, block or file that has none.
 fn first_keys(change: &mut Change<'_>, id: Id, tables: &[Entry], new: &[New]) -> Result<(), Cause> {
-    let (source, place) = (change.source, change.place(id));
+    let source = change.source;
+    let place = change.place(id);
     let first_table = tables.first().map(|entry| entry.start);
     if place.shape == Shape::Implied {
         let header = tables.first().and_then(|first| implied_header(change, first.key));
@@ -81,7 +82,8 @@ fn is_table(change: &Change<'_>, entry: &Entry) -> bool {
 /// Removes a table with the blank lines behind it. At the end of the file, also removes the blank lines before it.
 pub(crate) fn cut_table(change: &mut Change<'_>, start: usize, end: usize) {
     let source = change.source;
-    let (mut from, mut to) = (source.line_start(start), source.next_line(end));
+    let mut from = source.line_start(start);
+    let mut to = source.next_line(end);
     while to < source.text.len() && source.is_blank(to, source.next_line(to)) {
         to = source.next_line(to);
     }
@@ -94,7 +96,8 @@ pub(crate) fn cut_table(change: &mut Change<'_>, start: usize, end: usize) {
 /// Returns a header for a TOML table that exists only in the headers of its subtables, and the place for this header: above the first
 /// subtable.
 fn implied_header(change: &Change<'_>, first: Id) -> Option<(usize, String)> {
-    let (source, key) = (change.source, change.place(first).start);
+    let source = change.source;
+    let key = change.place(first).start;
     let start = source.line_start(key);
     let outer = source.text[start..key].trim_start().strip_prefix('[')?.trim_start_matches('[').trim_end();
     Some((above_comments(change, start), format!("[{}]", outer.strip_suffix('.')?.trim_end())))

@@ -10,9 +10,12 @@ use crate::{Format, hcl};
 
 /// Removes the deleted entries of a list or map between brackets, and writes the new ones.
 pub(crate) fn rewrite(change: &mut Change<'_>, parent: Option<Parent>, id: Id) {
-    let (source, place) = (change.source, change.place(id));
-    let (open, close) = (place.start + 1, place.end.saturating_sub(1));
-    let (entries, added) = (change.old_entries(id), change.added(id));
+    let source = change.source;
+    let place = change.place(id);
+    let open = place.start + 1;
+    let close = place.end.saturating_sub(1);
+    let entries = change.old_entries(id);
+    let added = change.added(id);
     let is_hcl = change.dialect.format == Format::Hcl;
     let list = Brackets::new(change, &entries, is_hcl && source.byte(place.start) == Some(b'{'));
     let Some(last) = entries.last() else { return list.fill(change, parent, id) };
@@ -26,7 +29,8 @@ pub(crate) fn rewrite(change: &mut Change<'_>, parent: Option<Parent>, id: Id) {
     }
     let appends = added.last().is_some_and(|group| group.after == kept);
     if let Some(kept) = kept {
-        let (end, tail) = (entries[kept].end, list.tails[kept]);
+        let end = entries[kept].end;
+        let tail = list.tails[kept];
         let comma = tail > end;
         if comma && !appends && !trailing && kept + 1 < entries.len() {
             change.splice.cut(tail - 1..tail);
@@ -131,7 +135,8 @@ impl<'e> Brackets<'e> {
 
     fn append(&self, change: &mut Change<'_>, kept: Option<usize>, new: &[New], trailing: bool) {
         let beside = kept.unwrap_or(self.entries.len() - 1);
-        let (text, tail) = (self.text(change, beside, new, trailing), self.tails[beside]);
+        let text = self.text(change, beside, new, trailing);
+        let tail = self.tails[beside];
         if self.owns_lines(change, beside) {
             change.splice.put_lines_after(change.source, tail, text);
         } else {
@@ -142,7 +147,8 @@ impl<'e> Brackets<'e> {
     /// Removes entries that follow each other on one line.
     fn drop(&self, change: &mut Change<'_>, first: usize, last: usize) {
         let source = change.source;
-        let (start, tail) = (self.entries[first].start, self.tails[last]);
+        let start = self.entries[first].start;
+        let tail = self.tails[last];
         match self.entries.get(last + 1) {
             _ if source.starts_line(start) && source.ends_line(tail) => change.splice.cut_lines(source, start..tail),
             Some(next) if self.is_on_line_of(change, last + 1) => change.splice.cut(start..next.start),
@@ -153,8 +159,10 @@ impl<'e> Brackets<'e> {
 
     /// Fills empty brackets.
     fn fill(&self, change: &mut Change<'_>, parent: Option<Parent>, id: Id) {
-        let (source, place) = (change.source, change.place(id));
-        let (open, close) = (place.start + 1, place.end.saturating_sub(1));
+        let source = change.source;
+        let place = change.place(id);
+        let open = place.start + 1;
+        let close = place.end.saturating_sub(1);
         let whole = change.instead(parent, id);
         let new = change.children(id, whole.model);
         if new.is_empty() {
@@ -177,7 +185,8 @@ impl<'e> Brackets<'e> {
 
 /// Writes `new` in the place of `old`.
 pub(crate) fn replace(change: &mut Change<'_>, parent: Option<Parent>, old: Id, new: Id) {
-    let (source, place) = (change.source, change.place(old));
+    let source = change.source;
+    let place = change.place(old);
     let line = Line { indent: source.line_indent(place.start), is_own: parent.is_some() && source.starts_line(place.mark) };
     let text = layout::value(change, change.instead(parent, new), line);
     change.splice.cut(place.start..place.end);

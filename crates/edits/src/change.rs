@@ -156,7 +156,8 @@ fn remove(tree: &mut Tree, index: &mut Index, spot: Spot, value: &Value, by: Opt
     if !is_block && !matches!(tree.nodes[list].kind, Kind::List(_) | Kind::Null) {
         return Err(Cause::WrongType { expected: "a list", found: name(&tree.nodes[list].kind) });
     }
-    let (mut back, identity) = (Vec::new(), identity(value, by));
+    let mut back = Vec::new();
+    let identity = identity(value, by);
     let name = identity.as_object().filter(|pairs| pairs.len() == 1).and_then(|pairs| pairs.values().next()).unwrap_or(&identity);
     let name = name.as_str().map_or_else(|| name.to_string(), str::to_owned);
     if let (true, Slot::Value { map, index: at }) = (is_block, slot) {
@@ -238,7 +239,8 @@ pub(crate) fn expect(edit: &Edit, found: Option<&Value>) -> Result<(), Cause> {
         return Ok(());
     }
     let words = |value: Option<&Value>| value.map_or_else(|| "absent".to_owned(), describe::value);
-    let (found, expected) = (words(found), words(was.as_ref()));
+    let found = words(found);
+    let expected = words(was.as_ref());
     Err(Cause::Changed { found: if found == expected { format!("the text {found:?}") } else { found }, expected })
 }
 

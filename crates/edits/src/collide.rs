@@ -19,7 +19,8 @@ pub fn collide(a: &Edit, b: &Edit) -> bool {
     {
         return false;
     }
-    let (entry_a, entry_b) = (entry(a), entry(b));
+    let entry_a = entry(a);
+    let entry_b = entry(b);
     let mut steps = a.at.iter().map(Touched::from).chain(entry_a).zip(b.at.iter().map(Touched::from).chain(entry_b));
     let any_case = a.any_case || b.any_case;
     steps.all(|(a, b)| a.may_be(&b, any_case))

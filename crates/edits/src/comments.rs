@@ -11,7 +11,8 @@ pub(crate) fn above<'s>(source: &'s Source<'_>, at: usize, floor: usize) -> impl
 
 /// The start of the highest comment directly above `at` that contains this name. The lines below it continue that comment.
 pub(crate) fn naming(source: &Source<'_>, at: usize, floor: usize, name: &str) -> Option<usize> {
-    let (name, mut end) = (folded(name), at);
+    let name = folded(name);
+    let mut end = at;
     above(source, at, floor).filter(|start| has_word(&folded(&source.text[*start..std::mem::replace(&mut end, *start)]), &name)).last()
 }
 

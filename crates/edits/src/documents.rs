@@ -50,7 +50,8 @@ pub(crate) fn kind_and_name(named: &str) -> (Option<&str>, Option<&str>) {
 }
 
 pub(crate) fn is_named(tree: &Tree, number: usize, named: &str) -> bool {
-    let ((kind, name), (wanted_kind, wanted_name)) = (identity(tree, number), kind_and_name(named));
+    let (kind, name) = identity(tree, number);
+    let (wanted_kind, wanted_name) = kind_and_name(named);
     wanted_kind.is_none_or(|wanted| kind.is_some_and(|kind| kind.eq_ignore_ascii_case(wanted)))
         && wanted_name.is_none_or(|wanted| name == Some(wanted))
 }

@@ -202,7 +202,8 @@ impl From<Edit> for Members {
         let Edit { at, action, was, format, document, named, create, any_case, order, anchors, anchored_value } = edit;
         let was = was.map(|value| value.unwrap_or(Value::Null));
         let anchors = anchors.then_some(if anchored_value { Anchors::All } else { Anchors::Edit });
-        let (document, in_text) = (named.map(Document::Named).or(document.map(Document::Number)), parts::is_in_text(&at));
+        let document = named.map(Document::Named).or(document.map(Document::Number));
+        let in_text = parts::is_in_text(&at);
         let mut members = Self {
             at,
             add: None,

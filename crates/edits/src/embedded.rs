@@ -22,7 +22,8 @@ pub(crate) fn read(text: &str) -> Result<Tree, Cause> {
 
 /// A new text value with an empty document.
 pub(crate) fn plant(tree: &mut Tree) -> Id {
-    let (text, root) = (tree.add(Kind::Text(String::new()), None), tree.add(Kind::Null, None));
+    let text = tree.add(Kind::Text(String::new()), None);
+    let root = tree.add(Kind::Null, None);
     tree.embedded.insert(text, Embedded { root, writable: true });
     text
 }
@@ -49,7 +50,8 @@ fn in_file(text: &str, place: Place) -> Option<(Tree, usize)> {
     if place.shape != Shape::BlockText || source.byte(place.start) != Some(b'|') {
         return None;
     }
-    let (mut start, end) = (source.next_line(place.start), source.next_line(place.end));
+    let mut start = source.next_line(place.start);
+    let end = source.next_line(place.end);
     let first = source.skip(start);
     if first < end && text[first..source.line_stop(first)].trim_end() == "---" {
         start = source.next_line(first);

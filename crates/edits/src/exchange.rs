@@ -36,7 +36,8 @@ type Place<'e> = (&'e [Step], Option<usize>, &'e str);
 /// The list, the name and the pairs of an entry with `by`.
 fn entry(edit: &Edit) -> Option<(Place<'_>, &Value, &Map<String, Value>)> {
     let (Action::Add { value, by } | Action::Remove { value, by }) = &edit.action else { return None };
-    let (key, pairs) = (by.as_deref()?, value.as_object()?);
+    let key = by.as_deref()?;
+    let pairs = value.as_object()?;
     Some(((&edit.at, edit.document, key), pairs.get(key)?, pairs))
 }
 
@@ -61,7 +62,8 @@ pub(crate) fn exchange(tree: &mut Tree, index: &mut Index, document: usize, remo
     new.remove(key);
     let at = [&removal.at[..], &[Step::Item(name.clone())]].concat();
     let place = Edit { at, create: false, any_case: false, ..removal.clone() };
-    let (now, mut back) = (tree.now(), Vec::new());
+    let now = tree.now();
+    let mut back = Vec::new();
     for edit in differences(tree, index, item, &place, &old, &new) {
         match change(tree, index, document, &edit) {
             Ok(undo) => back.splice(0..0, undo).for_each(drop),
@@ -78,9 +80,11 @@ pub(crate) fn exchange(tree: &mut Tree, index: &mut Index, document: usize, remo
 ///
 /// A pair that is the same in both is still compared with the file: a person may have raised a right by hand.
 fn differences(tree: &Tree, index: &mut Index, map: Id, place: &Edit, old: &Map<String, Value>, new: &Map<String, Value>) -> Vec<Edit> {
-    let (no_pairs, mut edits) = (Map::new(), Vec::new());
+    let no_pairs = Map::new();
+    let mut edits = Vec::new();
     for key in old.keys().filter(|key| !new.contains_key(*key)).chain(new.keys()) {
-        let (old, new) = (old.get(key), new.get(key));
+        let old = old.get(key);
+        let new = new.get(key);
         let present = index.key(tree, map, key).map(|at| tree.pairs(map)[at].value);
         if old == new && present.zip(new).is_some_and(|(present, new)| fits(tree, present, new)) {
             continue;

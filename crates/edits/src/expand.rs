@@ -31,12 +31,14 @@ pub(crate) fn expanded(tree: &Tree, id: Id) -> Result<Value, Cause> {
 /// Counts the values that the aliases stand for, and stops at the first limit.
 pub(crate) fn within_limits(tree: &Tree, roots: &[Id]) -> Result<(), Cause> {
     let mut open: Vec<(Id, usize)> = roots.iter().filter(|_| !tree.aliased.is_empty()).map(|root| (*root, 0)).collect();
-    let (mut values, mut bytes) = (0, 0);
+    let mut values = 0;
+    let mut bytes = 0;
     while let Some((id, level)) = open.pop() {
         let repeated = if let Kind::Alias(anchor) = &tree.nodes[id].kind { tree.anchors.get(anchor) } else { None };
         let inner = tree.items(id).iter().chain(repeated).chain(tree.pairs(id).iter().flat_map(|pair| [&pair.key, &pair.value]));
         open.extend(inner.map(|inner| (*inner, level + 1)));
-        (values, bytes) = (values + 1, bytes + tree.text(id).map_or(0, str::len));
+        values = values + 1;
+        bytes = bytes + tree.text(id).map_or(0, str::len);
         if values + open.len() > VALUES_MAX || bytes > BYTES_MAX || level > LEVELS_MAX {
             let reason =
                 format!("with its aliases replaced, it has more than {VALUES_MAX} values, {BYTES_MAX} bytes or {LEVELS_MAX} levels");
@@ -55,7 +57,8 @@ fn merged(tree: &Tree, id: Id) -> Result<Value, String> {
         (Kind::Alias(anchor), _) => tree.anchors.get(anchor).map_or(Ok(Value::Null), |id| merged(tree, *id)),
         (Kind::List(items), _) => items.iter().map(|item| merged(tree, *item)).collect(),
         (Kind::Map(pairs), _) => {
-            let (mut members, mut defaults) = (Map::new(), Vec::new());
+            let mut members = Map::new();
+            let mut defaults = Vec::new();
             for pair in pairs {
                 let key = merged(tree, pair.key)?;
                 let key =

@@ -55,7 +55,8 @@ pub(crate) fn key_quotes(change: &Change<'_>, new: New) -> Shape {
 
 /// The colon or equals sign with its spaces. Spaces that align a value are copied only from the same key.
 fn separator<'t>(change: &Change<'t>, new: New) -> &'t str {
-    let (source, format) = (change.source, change.dialect.format);
+    let source = change.source;
+    let format = change.dialect.format;
     let copied = new.beside.filter(|_| format != Format::Yaml).and_then(|beside| {
         let place = change.place(beside.value);
         let sign = source.spaces_before(place.start).checked_sub(1).filter(|at| matches!(source.byte(*at), Some(b':' | b'=')))?;
@@ -78,7 +79,8 @@ pub(crate) fn value(change: &Change<'_>, new: New, line: Line<'_>) -> String {
     let indent = format!("{}{}", line.indent, step.unwrap_or_default());
     let inner = Line { indent: &indent, is_own: step.is_some() };
     let entries: Vec<String> = change.children(new.value, new.model).into_iter().map(|new| entry(change, new, inner)).collect();
-    let (last, line_end) = (if trailing { comma } else { "" }, change.source.line_end);
+    let last = if trailing { comma } else { "" };
+    let line_end = change.source.line_end;
     match step {
         _ if entries.is_empty() => format!("{open}{close}"),
         Some(_) => {
@@ -91,11 +93,14 @@ pub(crate) fn value(change: &Change<'_>, new: New, line: Line<'_>) -> String {
 
 /// The spacing of a model, if it has brackets.
 fn copied<'t>(change: &Change<'t>, model: Id) -> Option<Spacing<'t>> {
-    let (tree, source, place) = (change.tree, change.source, change.place(model));
+    let tree = change.tree;
+    let source = change.source;
+    let place = change.place(model);
     let first = old_entry(tree, model, 0).filter(|_| place.shape == Shape::Brackets)?;
     let last = (0..tree.count(model)).rev().find_map(|at| old_entry(tree, model, at))?;
     let comma_behind = |value: Id| Some(source.skip(change.place(value).end)).filter(|at| source.byte(*at) == Some(b','));
-    let (start, comma) = (change.place(first.key).mark, comma_behind(first.value));
+    let start = change.place(first.key).mark;
+    let comma = comma_behind(first.value);
     let step = source.starts_line(start).then(|| {
         let own = source.line_indent(start).strip_prefix(source.line_indent(place.start));
         own.filter(|step| !step.is_empty()).unwrap_or_else(|| change.indent_step())
@@ -113,7 +118,8 @@ fn copied<'t>(change: &Change<'t>, model: Id) -> Option<Spacing<'t>> {
 
 /// The spacing without a model.
 fn usual<'t>(change: &Change<'t>, new: New, line: Line<'_>) -> Spacing<'t> {
-    let (format, is_map) = (change.dialect.format, matches!(change.tree.nodes[new.value].kind, Kind::Map(_)));
+    let format = change.dialect.format;
+    let is_map = matches!(change.tree.nodes[new.value].kind, Kind::Map(_));
     let has_lines = line.is_own && (format == Format::Json || format == Format::Hcl && is_map && new.key.is_none());
     Spacing {
         step: has_lines.then(|| change.indent_step()),

@@ -48,8 +48,10 @@ fn may_mean_another(tree: &mut Tree, number: usize, edit: &Edit) -> bool {
         return false;
     };
     (0..tree.documents.len()).filter(|other| *other != number).any(|other| {
-        let ((kind, name), (other_kind, other_name)) = (documents::identity(tree, number), documents::identity(tree, other));
-        let (is_same_kind, is_same_name) = (kind == other_kind, name.is_some() && name == other_name);
+        let (kind, name) = documents::identity(tree, number);
+        let (other_kind, other_name) = documents::identity(tree, other);
+        let is_same_kind = kind == other_kind;
+        let is_same_name = name.is_some() && name == other_name;
         let is_rival = tree.count(tree.documents[other]) > 0 && (is_same_kind || !is_same_name);
         is_rival && (edit.create && is_same_kind || documents::has(tree, other, parent))
     })
@@ -112,7 +114,8 @@ impl Place<'_> {
     }
 
     fn wrong_result(&self) -> Option<String> {
-        let (tree, key) = (self.tree, self.key());
+        let tree = self.tree;
+        let key = self.key();
         let old = self.old.and_then(|old| tree.text(old)).unwrap_or_default();
         let new = match (&self.edit.action, self.old) {
             (Action::Set(new), Some(old)) if same(tree, old, new) => return None,

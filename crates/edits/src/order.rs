@@ -78,7 +78,8 @@ impl Orders {
         if std::mem::replace(&mut self.undone, names.tree.undone) != names.tree.undone {
             self.known.clear();
         }
-        let (known, key) = (self.known.entry(names.id).or_default(), (names.rule, names.by.map(str::to_owned)));
+        let known = self.known.entry(names.id).or_default();
+        let key = (names.rule, names.by.map(str::to_owned));
         let wrong = match known.get(&key) {
             Some(Known::Sorted { unchecked }) => unchecked.iter().find_map(|at| names.wrong_pair_around(*at)),
             Some(Known::Unsorted(a, b)) if names.wrong_pair([a, b].into_iter()).is_some() => Some((*a, *b)),
@@ -131,7 +132,8 @@ impl<'t> Names<'t> {
     /// The last rank at which the fewest entries are on the wrong side of the new name.
     fn best_rank(&self, new: &Name<'_>) -> usize {
         let side = |at: &usize| self.at(*at).map_or(0, |name| if name <= *new { 1_isize } else { -1 });
-        let (mut from, mut to) = (0, self.sequence.len());
+        let mut from = 0;
+        let mut to = self.sequence.len();
         while to - from > MAX_COMPARED_ENTRIES {
             let middle = from.midpoint(to);
             match self.sequence[middle - VOTERS..=middle + VOTERS].iter().map(side).sum() {
@@ -140,7 +142,8 @@ impl<'t> Names<'t> {
                 _ => to = middle + VOTERS + 1,
             }
         }
-        let (mut sum, mut best) = (0, (0, from));
+        let mut sum = 0;
+        let mut best = (0, from);
         for rank in from..to {
             sum += side(&self.sequence[rank]);
             best = best.max((sum, rank + 1));

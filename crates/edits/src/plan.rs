@@ -67,7 +67,8 @@ struct Plan<'p> {
 impl Plan<'_> {
     /// Applies all members together. If their changes cannot be written together, applies each half separately.
     fn members(&mut self, members: &[Vec<Edit>]) {
-        let (before, format) = (self.outcomes.len(), self.format);
+        let before = self.outcomes.len();
+        let format = self.format;
         let Err(cause) = self.together(members) else { return };
         self.outcomes.truncate(before);
         self.format = format;
@@ -178,7 +179,8 @@ impl Plan<'_> {
         if edits.len() == 1 || matches!(cause, Cause::TooMuchWork) {
             return Err(self.refusal(first, cause));
         }
-        let (before, at) = (self.text.clone(), self.outcomes.len());
+        let before = self.text.clone();
+        let at = self.outcomes.len();
         let mut inverse = Vec::new();
         for edit in edits {
             let written = self.together(&[vec![edit.clone()]]);

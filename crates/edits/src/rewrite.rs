@@ -80,7 +80,8 @@ pub(crate) fn rewrite(tree: &Tree, source: &Source<'_>, writer: &dyn Writer) -> 
 impl<'t> Change<'t> {
     /// Writes the inner changes first: if two insertions have the same place, the inner one belongs before the outer one.
     fn visit(&mut self, writer: &dyn Writer, parent: Option<Parent>, id: Id) -> Result<(), Cause> {
-        let (tree, node) = (self.tree, &self.tree.nodes[id]);
+        let tree = self.tree;
+        let node = &self.tree.nodes[id];
         if node.place.is_none() {
             return match node.replaces {
                 Some(old) => writer.value(self, parent, old, id),
@@ -118,7 +119,9 @@ impl<'t> Change<'t> {
         let mut before = 0;
         let old = (0..).map_while(|at| self.tree.entry(id, at)).filter(|entry| !self.tree.is_new(entry.key));
         old.map(|entry| {
-            let (start, end, gone) = (self.place(entry.key).mark, self.place(entry.value).end, self.tree.nodes[entry.key].gone);
+            let start = self.place(entry.key).mark;
+            let end = self.place(entry.value).end;
+            let gone = self.tree.nodes[entry.key].gone;
             let floor = std::mem::replace(&mut before, end);
             let name = gone.then(|| self.tree.removed_as.get(&entry.key)).flatten();
             let top = name.and_then(|name| comments::naming(self.source, start, floor, name)).unwrap_or(start);
@@ -129,7 +132,8 @@ impl<'t> Change<'t> {
 
     /// The new entries of a list or map, in their order.
     pub fn added(&self, id: Id) -> Vec<Group> {
-        let (mut groups, mut after) = (Vec::<Group>::new(), None);
+        let mut groups = Vec::<Group>::new();
+        let mut after = None;
         for (at, entry) in self.tree.sequence(id).filter_map(|at| Some((at, self.tree.entry(id, at)?))) {
             if !self.tree.is_new(entry.key) {
                 after = Some(at);
@@ -146,7 +150,8 @@ impl<'t> Change<'t> {
 
     /// The start of the first line of an entry with its comments. A comment at the top of the file counts only if it names the entry.
     pub fn above(&self, entry: &Entry) -> usize {
-        let (tree, source) = (self.tree, self.source);
+        let tree = self.tree;
+        let source = self.source;
         let top = comments::above(source, entry.start, entry.floor).last();
         let named = || {
             let names = tree.pairs(entry.key).iter().map(|pair| pair.value).chain([entry.key]).filter_map(|id| tree.text(id));

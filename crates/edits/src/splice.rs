@@ -67,7 +67,8 @@ impl Splice {
         self.insertions.sort_by_key(|(at, _)| *at);
         self.cuts.sort_by_key(|cut| cut.start);
         let mut cuts = self.cuts.into_iter().peekable();
-        let (mut read, mut kept) = (0, Vec::new());
+        let mut read = 0;
+        let mut kept = Vec::new();
         let mut copy_to = |written: &mut String, to: usize| {
             while read < to {
                 match cuts.next_if(|cut| cut.start <= read) {

@@ -22,7 +22,8 @@ struct Pairing<'t> {
 
 impl Pairing<'_> {
     fn equal(&mut self, a: Id, b: Id) -> bool {
-        let (x, y) = (&self.wanted.nodes[a], &self.read.nodes[b]);
+        let x = &self.wanted.nodes[a];
+        let y = &self.read.nodes[b];
         if x.tag != y.tag || x.anchor.is_some() != y.anchor.is_some() {
             return false;
         }
@@ -36,7 +37,8 @@ impl Pairing<'_> {
         match (&x.kind, &y.kind) {
             (Kind::Alias(a), Kind::Alias(b)) => self.anchors.get(a) == Some(b),
             (Kind::List(_), Kind::List(_)) => {
-                let (a, b): (Vec<_>, Vec<_>) = (self.wanted.live_items(a).collect(), self.read.live_items(b).collect());
+                let a: Vec<_> = self.wanted.live_items(a).collect();
+                let b: Vec<_> = self.read.live_items(b).collect();
                 a.len() == b.len() && a.into_iter().zip(b).all(|(a, b)| self.equal(a, b))
             }
             // The last block of a list is read as a map.

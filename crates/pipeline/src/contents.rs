@@ -174,7 +174,8 @@ fn without<'m>(members: &'m Members, expelled: &[Expelled]) -> Cow<'m, Members> 
 }
 
 async fn names(at: At<'_>, folders: Vec<String>) -> ForgeResult<Names> {
-    let (mut names, mut calls_left) = (Names::new(), LISTING_CALLS_MAX);
+    let mut names = Names::new();
+    let mut calls_left = LISTING_CALLS_MAX;
     for folder in folders {
         if calls_left == 0 {
             break;
@@ -197,7 +198,8 @@ pub async fn missing(landed_by: At<'_>, start: &str, places: &Places, members: &
     now.retain(|_, found| found.kind != Kind::Folder);
     let whole: Vec<PathQuery> =
         members.iter().flat_map(|(_, change)| change.files()).map(|file| PathQuery { path: file.path.clone(), hash: false }).collect();
-    let (start, mut before) = (At { commit: start, ..landed_by }, BaseFiles::new());
+    let start = At { commit: start, ..landed_by };
+    let mut before = BaseFiles::new();
     if !landed::missing(members, &before, &now, Judged::AsRendered).is_empty() {
         before = exist(start, &whole).await?;
         let doubtful = landed::in_doubt(members, &before, &now);

@@ -26,7 +26,8 @@ pub(crate) async fn between(before: At<'_>, after: At<'_>) -> ForgeResult<BTreeM
     let mut differing = BTreeMap::new();
     let mut unread = vec![(String::new(), Depth::One)];
     while let Some((folder, depth)) = unread.pop() {
-        let (old, new) = (entries(before, &folder, depth).await?, entries(after, &folder, depth).await?);
+        let old = entries(before, &folder, depth).await?;
+        let new = entries(after, &folder, depth).await?;
         let paths: BTreeSet<&String> = old.keys().chain(new.keys()).filter(|path| old.get(*path) != new.get(*path)).collect();
         let mut subfolders = Vec::new();
         for path in paths {

@@ -149,7 +149,8 @@ impl<'h> History<'h> {
             }
             // Bisects the line for a commit that has the values of the tip, while its first parent does not.
             let line = self.line_of(&tip);
-            let (mut has, mut lacks) = (0, line.iter().position(|id| id == since).unwrap_or(line.len() - 1));
+            let mut has = 0;
+            let mut lacks = line.iter().position(|id| id == since).unwrap_or(line.len() - 1);
             if self.replaced(&line[lacks], path, change).await? == now {
                 return Ok(Some(Changer::Unknown));
             }

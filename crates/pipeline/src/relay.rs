@@ -153,7 +153,8 @@ impl Relay {
             while Instant::now() < deadline {
                 let token = LeaseToken::random();
                 let leased = self.store.run(&LeaseDeliveries { scope: Scope::Events, most: EVENTS_AT_ONCE, token }).await?;
-                let (is_last, delivered) = (leased.len() < EVENTS_AT_ONCE as usize, report.delivered);
+                let is_last = leased.len() < EVENTS_AT_ONCE as usize;
+                let delivered = report.delivered;
                 let published = publish::publish(&self.store, &*self.outbound, leased).await?;
                 self.record(published, token, &mut report).await?;
                 // If a queue accepts nothing now, the rest is not sent.
@@ -214,7 +215,8 @@ impl Relay {
         };
         match delivery.kind.as_str() {
             kind::OPEN_MERGE_REQUEST => {
-                let (project_id, branch) = (batch.project_id, batch.branch());
+                let project_id = batch.project_id;
+                let branch = batch.branch();
                 let opened = self.open(batch, delivery, token).await?;
                 if matches!(opened, Performed::Recorded) {
                     self.outbound.remind(project_id, &branch).await;

@@ -76,7 +76,8 @@ impl Layouts {
 impl<'s> Search<'s> {
     /// Lists the files. It avoids the folders that give no access, because a forge may be unable to list a very large one in time.
     pub async fn begin(at: At<'s>, layouts: &'s Layouts, names: &'s Names) -> ForgeResult<Self> {
-        let (mut files, mut folders) = (Vec::new(), vec![String::new()]);
+        let mut files = Vec::new();
+        let mut folders = vec![String::new()];
         while let Some(folder) = folders.pop() {
             let list = |depth| at.forge.list_folder(at.project, at.commit, folder.trim_end_matches('/'), depth);
             if layouts.leaves_out_below(&folder) {

@@ -20,7 +20,8 @@ pub(crate) struct Sources {
 }
 
 pub(crate) async fn of_wishes(at: At<'_>, places: &Places, wishes: &[Wish]) -> ForgeResult<Sources> {
-    let (mut paths, mut folders) = (BTreeSet::new(), BTreeMap::new());
+    let mut paths = BTreeSet::new();
+    let mut folders = BTreeMap::new();
     for wish in wishes {
         let sources = places.sources(Some(wish));
         paths.extend(sources.paths.into_iter().filter(|path| is_possible(path)));

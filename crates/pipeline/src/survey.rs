@@ -60,7 +60,8 @@ impl<'s> Survey<'s> {
                     (path.clone(), FolderEntry { path, kind: file.kind, blob_id: file.blob_id, is_executable: false })
                 }));
         }
-        let (mut by_target, mut others) = (BTreeMap::<String, Vec<FolderEntry>>::new(), Vec::new());
+        let mut by_target = BTreeMap::<String, Vec<FolderEntry>>::new();
+        let mut others = Vec::new();
         let wanted = only.target.map(TargetKey::folded);
         for file in files.into_values().filter(|file| places.is_source(&file.path, None) && !is_excluded(&file.path, only.prefixes)) {
             match places.target_of_path(&file.path).map(|target| edits::folded(&target)) {
@@ -84,7 +85,8 @@ impl<'s> Survey<'s> {
 
     /// The next targets after the one with this folded name. `None`: from the first target.
     pub async fn part(&self, forge: &dyn Forge, project: &ProjectRef, after: Option<&str>) -> ForgeResult<Part> {
-        let (mut files, mut last) = (Vec::new(), None);
+        let mut files = Vec::new();
+        let mut last = None;
         let mut rest = self.by_target.range::<str, _>((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
         for (target, some) in rest.by_ref() {
             files.extend(some);

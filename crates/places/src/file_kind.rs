@@ -62,7 +62,8 @@ fn comments_of(path: &str) -> Comments {
 /// Each line of the text, without its comment. A block is a comment only if it begins its line.
 pub fn without_comments<'t>(path: &str, text: &'t str) -> Vec<&'t str> {
     let (marks, block) = comments_of(path);
-    let (mut lines, mut is_in_block) = (Vec::new(), false);
+    let mut lines = Vec::new();
+    let mut is_in_block = false;
     for mut line in text.lines() {
         if let Some((start, end)) = block
             && (is_in_block || line.trim_start().starts_with(start))
@@ -81,7 +82,8 @@ fn before_comment<'l>(line: &'l str, marks: &[&str]) -> &'l str {
     if marks.iter().any(|mark| line.trim_start().starts_with(mark)) {
         return "";
     }
-    let (mut quote, mut before) = (None, ' ');
+    let mut quote = None;
+    let mut before = ' ';
     for (at, letter) in line.char_indices() {
         let is_mark = |mark: &&str| line[at..].strip_prefix(*mark).is_some_and(|rest| rest.starts_with(char::is_whitespace));
         match quote {

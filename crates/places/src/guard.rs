@@ -23,7 +23,8 @@ impl Places {
         // Through an anchor, an edit of any part of a file may change a list of accesses.
         let edit = edit.filter(|edit| !edit.anchors);
         self.places().find_map(|place| {
-            let (own, readings) = (place.marks_of(access), place.path.matches(path, &Marks::new(), Mode::Path));
+            let own = place.marks_of(access);
+            let readings = place.path.matches(path, &Marks::new(), Mode::Path);
             let guard =
                 Guard { place, own: &own, edit: edit.filter(|edit| edit.format.is_none_or(|own| Some(own) == place.format_of(path))) };
             let ours = readings.iter().find(|marks| guard.may_be_own(marks));

@@ -173,7 +173,8 @@ impl Places {
             reading.targets.extend(self.all[node.place].target.fill(&node.marks).ok());
         }
         for found in scan.found.iter().filter(|found| !found.is_hidden && self.all[found.node.place].purpose == Purpose::Accesses) {
-            let (access, attributes) = (found.access.clone(), found.attributes.clone());
+            let access = found.access.clone();
+            let attributes = found.attributes.clone();
             reading.matched.insert(found.node.place);
             reading.targets.insert(access.target.clone());
             let removal = plan::removal(&self.all[found.node.place], found, true);
@@ -196,7 +197,8 @@ impl Places {
     fn merged<'a>(&self, entries: impl Iterator<Item = (usize, &'a Attributes)>) -> Attributes {
         let mut entries: Vec<_> = entries.collect();
         entries.sort_by_key(|(place, attributes)| {
-            let (of, role) = (self.all.get(*place), attributes.get(text::ROLE));
+            let of = self.all.get(*place);
+            let role = attributes.get(text::ROLE);
             let choice = of.and_then(|of| of.roles().iter().position(|known| role.is_some_and(|role| role == known)));
             (role.is_none(), !of.is_some_and(Place::requires_own_target), *place, choice)
         });

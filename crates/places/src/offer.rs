@@ -116,7 +116,9 @@ impl Places {
 
     /// The ways to write an entry with the `wanted` attributes, in the order of the places. `kept` has values for other attributes.
     pub(crate) fn offers(&self, access: &Access, wanted: &Attributes, kept: &Attributes) -> Result<Vec<Offer<'_>>, String> {
-        let (mut offers, mut lacks, mut has_role) = (Vec::new(), None, false);
+        let mut offers = Vec::new();
+        let mut lacks = None;
+        let mut has_role = false;
         let role = wanted.get(ROLE);
         for (place, ids) in self.scopes_of(access).into_iter().map(|(place, ids)| (&self.all[place], ids)) {
             for (number, form) in place.forms().iter().enumerate().filter(|(_, form)| place.takes_role(form, role)) {

@@ -21,7 +21,8 @@ pub(crate) struct Earlier<'e> {
 
 impl Survey<'_> {
     pub fn revoke(&self, wish: &Wish, earlier: &Earlier<'_>) -> Result<Plan, String> {
-        let (access, going) = (&wish.access, self.with_dependents(&wish.access));
+        let access = &wish.access;
+        let going = self.with_dependents(&wish.access);
         self.check_is_read(access)?;
         let obstacle = self.obstacle(access, true).or_else(|| self.dependent_obstacle(access));
         if let Some(problem) = obstacle.filter(|_| !wish.skips_unreadable || going.is_empty()) {
@@ -99,7 +100,8 @@ impl Survey<'_> {
         let mut emptied: Vec<(&Found, usize)> = Vec::new();
         let mut counted = BTreeSet::new();
         for found in removed.iter().filter(|found| counted.insert((container(&found.node, found.node.at.len()), found.position))) {
-            let (place, node) = (self.place(found), &found.node);
+            let place = self.place(found);
+            let node = &found.node;
             let person = place.steps_to_person(node).unwrap_or(node.at.len());
             let mut outermost = None;
             for steps in (0..=node.at.len()).rev().filter(|_| place.shape != Shape::File) {
@@ -131,7 +133,8 @@ impl Survey<'_> {
         }
         for (found, steps) in emptied.iter().filter(|(found, steps)| !emptied.iter().any(|outer| goes_with(&found.node, steps - 1, outer)))
         {
-            let (place, node) = (self.place(found), &found.node);
+            let place = self.place(found);
+            let node = &found.node;
             plan.push(&node.path, removal_at(place, node, *steps));
             if !place.is_below_person() {
                 plan.closes.insert(folded(&found.access.target));
@@ -140,10 +143,12 @@ impl Survey<'_> {
     }
 
     fn add_leaver(&self, plan: &mut Plan, found: &Found, is_last: bool, wish: &Wish) -> Result<(), String> {
-        let (place, node) = (self.place(found), &found.node);
+        let place = self.place(found);
+        let node = &found.node;
         let Some((leavers, _)) = place.leavers.filter(|(_, only_last)| is_last || !only_last) else { return Ok(()) };
         let leavers = &self.places.all[leavers];
-        let ((path, document), at) = (file_beside(leavers, node, &found.marks)?, at_beside(leavers, place, node, &found.marks)?);
+        let (path, document) = file_beside(leavers, node, &found.marks)?;
+        let at = at_beside(leavers, place, node, &found.marks)?;
         let is_there = self.beside(leavers.index, &found.access.subject).iter().any(|one| *one.node.path == *path && one.node.at == at);
         if is_there || wish.skips_unreadable && self.cannot_parse(&path) {
             return Ok(());

@@ -87,7 +87,8 @@ pub(crate) fn location(document: Option<usize>, at: &[Step], position: Option<us
 pub(crate) fn scan(places: &Places, path: &str, text: Result<&str, &str>) -> Scan {
     let mut scan = Scan::default();
     let mut parsed: Vec<(Option<Format>, Documents)> = Vec::new();
-    let (name, mut whole): (Rc<str>, Option<Option<Rc<str>>>) = (path.into(), None);
+    let name: Rc<str> = path.into();
+    let mut whole: Option<Option<Rc<str>>> = None;
     for place in &places.all {
         for (nth, marks) in place.path.matches(path, &Marks::new(), Mode::Path).into_iter().enumerate() {
             if place.target.fill(&marks).is_ok_and(|target| place.is_excepted(&target)) {
@@ -150,8 +151,11 @@ impl Scan {
     ) -> Option<&mut Found> {
         let subject = marks.get(SUBJECT).and_then(scalar).filter(|name| place.is_person(name))?.into_owned();
         let target = place.target.fill(&marks).ok().filter(|target| !place.is_excepted(target))?;
-        let (access, attributes, (form, position)) = (Access { subject, target }, place.attributes(&marks), at);
-        let (key, item) = (key.map(str::to_owned), item.clone());
+        let access = Access { subject, target };
+        let attributes = place.attributes(&marks);
+        let (form, position) = at;
+        let key = key.map(str::to_owned);
+        let item = item.clone();
         self.found.push(Found {
             node: node.clone(),
             access,
@@ -171,7 +175,8 @@ impl Scan {
 impl Walk<'_> {
     /// Reads the items of a list.
     pub(crate) fn items(&mut self, items: &[Value]) {
-        let (place, separators) = (self.place, lines::separators(self.place.forms()));
+        let place = self.place;
+        let separators = lines::separators(self.place.forms());
         let is_lines = self.format == Some(Format::Lines);
         let mode = if is_lines && place.template.is_none() { Mode::Line(&separators) } else { Mode::Value };
         let mut forms: Vec<_> = place.forms().iter().enumerate().collect();
@@ -207,7 +212,8 @@ impl Walk<'_> {
         // In an entry template, the name alone identifies an object. So a revoke removes it, whatever its other keys are.
         let named = self.place.template.as_ref().and_then(|_| self.place.forms()[0].ids().matches(item, &node.marks, Mode::Value).pop());
         if let Some(found) = named.and_then(|marks| self.scan.entry(self.place, node, marks, (0, position), None, item)) {
-            (found.is_hidden, found.is_misfit) = (true, true);
+            found.is_hidden = true;
+            found.is_misfit = true;
             // The item is found, so it hides nothing.
             self.scan.problems.last_mut().into_iter().for_each(|problem| problem.text = Some("".into()));
         }

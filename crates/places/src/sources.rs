@@ -100,7 +100,8 @@ impl Places {
     }
 
     fn closure(&self, access: &Access, next: impl Fn(&Place, &Marks) -> Vec<Scope>) -> Vec<Scope> {
-        let (mut scopes, mut done) = (self.scopes_of(access), 0);
+        let mut scopes = self.scopes_of(access);
+        let mut done = 0;
         while let Some((place, marks)) = scopes.get(done).filter(|_| self.has_requirements()) {
             for scope in next(&self.all[*place], marks) {
                 if !scopes.contains(&scope) {

@@ -43,7 +43,8 @@ fn key_of(place: &Place, marks: &Marks) -> Key {
 
 /// The values that may belong to an access.
 fn near<'m, T>(map: &'m HashMap<Key, Vec<T>>, access: &Access) -> impl Iterator<Item = &'m T> + use<'m, T> {
-    let ((subject, target), any) = (key(access), String::new);
+    let (subject, target) = key(access);
+    let any = String::new;
     let keys = [(subject.clone(), target.clone()), (subject, any()), (any(), target), (any(), any())];
     keys.into_iter().filter_map(|key| map.get(&key)).flatten()
 }
@@ -70,7 +71,8 @@ impl<'s> Survey<'s> {
     }
 
     fn note(&mut self, found: &'s Found) {
-        let (place, (subject, target)) = (&self.places.all[found.node.place], key(&found.access));
+        let place = &self.places.all[found.node.place];
+        let (subject, target) = key(&found.access);
         if place.purpose != Purpose::Accesses {
             return self.beside.entry((place.index, subject)).or_default().push(found);
         }
@@ -147,8 +149,10 @@ impl<'s> Survey<'s> {
         if !scopes.iter().any(|(place, marks)| *place == problem.place && agree(marks, &problem.marks)) {
             return false;
         }
-        let ((person, target), (subject, own_target)) = (key_of(&self.places.all[problem.place], &problem.marks), key(access));
-        let (is_of_person, is_of_target) = (!person.is_empty(), target == own_target);
+        let (person, target) = key_of(&self.places.all[problem.place], &problem.marks);
+        let (subject, own_target) = key(access);
+        let is_of_person = !person.is_empty();
+        let is_of_target = target == own_target;
         match &problem.text {
             _ if problem.location.is_empty() && (is_of_person || is_of_target) => true,
             None => is_revoke,

@@ -52,7 +52,8 @@ impl Places {
 }
 
 fn marked(text: &str, has_attributes: bool) -> Text {
-    let (mut parts, mut rest) = (Vec::new(), text);
+    let mut parts = Vec::new();
+    let mut rest = text;
     while let Some(next) = rest.chars().next() {
         let id = [SUBJECT, TARGET].into_iter().find_map(|id| Some((id, rest.strip_prefix(id)?)));
         let attribute = rest.strip_prefix(ATTRIBUTE).filter(|_| has_attributes).and_then(|rest| rest.split_once('}'));

@@ -39,7 +39,8 @@ impl Places {
         let mut scans = self.scans(files);
         let survey = Survey::new(self, &scans);
         let before: Vec<_> = wishes.iter().map(|wish| survey.attributes(survey.entries(&wish.access))).collect();
-        let (mut texts, mut outcomes) = (Texts::new(), BTreeMap::new());
+        let mut texts = Texts::new();
+        let mut outcomes = BTreeMap::new();
         let mut open: Vec<usize> = (0..wishes.len()).collect();
         // A refusal counts only in the wave that found it. If the wish has to wait, it is planned again.
         let mut refused = Refusals::new();
@@ -74,7 +75,8 @@ impl Places {
     fn plan(&self, survey: &Survey<'_>, wishes: &[Wish], open: &[usize], refused: &Refusals) -> Wave {
         let mut wave = Wave::default();
         let mut persons: HashMap<String, Person> = HashMap::new();
-        let (mut growth, mut closed) = (HashMap::new(), BTreeSet::new());
+        let mut growth = HashMap::new();
+        let mut closed = BTreeSet::new();
         // If a list can vanish with its last entry, the order of different persons' wishes decides whether a grant finds it.
         let keeps_order = self.places().any(|place| place.removes_empty && !place.is_below_person());
         for (number, wish) in open.iter().map(|number| (*number, &wishes[*number])) {
@@ -97,7 +99,8 @@ impl Places {
                     }
                     plan.growth.into_iter().for_each(|(list, by)| *growth.entry(list).or_default() += by);
                     closed.extend(plan.closes);
-                    (person.is_granted, person.ended) = (is_granted, person.ended + plan.ended);
+                    person.is_granted = is_granted;
+                    person.ended = person.ended + plan.ended;
                     person.reads.extend(plan.reads.into_iter().filter(|target| !target.is_empty()));
                     person.writes.extend(plan.writes);
                     wave.plans.insert(number, Ok(plan.outcome));
@@ -161,7 +164,8 @@ fn apply(files: &Files, texts: &Texts, wave: &Wave) -> Result<Texts, Refusals> {
             members.push(edits.clone());
         }
     }
-    let (mut changed, mut refusals) = (Texts::new(), Refusals::new());
+    let mut changed = Texts::new();
+    let mut refusals = Refusals::new();
     for (path, (numbers, members)) in by_path {
         let text = match (texts.get(path), files.get(path)) {
             _ if members.iter().any(Vec::is_empty) => {

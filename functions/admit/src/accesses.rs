@@ -83,7 +83,8 @@ fn is_about_another_person(filter: &AccessFilter) -> bool {
 
 /// As many rows as fit into one answer. If there are more, the last line says so.
 async fn table(state: &AdmitState, sight: &Sight<'_>, filter: &AccessFilter, mut after: Option<Place>, mut rows: u32) -> Answered {
-    let (begun, mut table) = (Instant::now(), csv::start());
+    let begun = Instant::now();
+    let mut table = csv::start();
     loop {
         let listed = page(state, sight, filter, after, rows.min(TABLE_PAGE)).await?;
         table.extend(listed.items.iter().map(|access| csv::row(&json!(access))));

@@ -66,7 +66,8 @@ impl Caller {
 
     /// This caller's request, as an admission takes it.
     pub fn member(&self, key: RequestKey, request: shared::request::Request) -> Member {
-        let (principal, caller) = (self.principal.clone(), Some(Arc::clone(&self.identity)));
+        let principal = self.principal.clone();
+        let caller = Some(Arc::clone(&self.identity));
         Member { principal, key, operation: OperationId::new(), request, is_operator: self.is_operator, caller }
     }
 }
@@ -168,10 +169,8 @@ mod tests {
             json!({ "sub": "00ueve", "email": "eve@example.com", "email_verified": "true", "realm": "map[roles:[dev Platform Admins]]" });
         let token = format!("Bearer e30.{}.c2ln", URL_SAFE_NO_PAD.encode(claims.to_string()));
         let headers = HeaderMap::from_iter([(AUTHORIZATION, token.parse().unwrap())]);
-        let (names, ops) = (
-            ClaimNames { person: Some("email".into()), groups: "realm.roles".into(), ..ClaimNames::default() },
-            rule("realm.roles", "Platform Admins"),
-        );
+        let names = ClaimNames { person: Some("email".into()), groups: "realm.roles".into(), ..ClaimNames::default() };
+        let ops = rule("realm.roles", "Platform Admins");
         let found = super::identify(Some(&authorizer(json!({ "jwt": { "claims": passed } }))), &headers, None, Some(&ops), &names).unwrap();
         assert_eq!(found, identity::signed_in(claims.as_object().unwrap().clone(), &names, Some(&ops)).unwrap());
         assert!(found.is_operator && found.is("eve@example.com") && found.groups.len() == 2, "{found:?}");

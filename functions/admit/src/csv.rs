@@ -94,7 +94,8 @@ fn line(cells: impl Iterator<Item = String>) -> String {
 /// The text of a cell in quotes. A program that separates cells by another character than the comma may start a cell
 /// after each such character.
 fn harmless(text: &str) -> String {
-    let (mut written, mut may_begin) = (String::with_capacity(text.len()), true);
+    let mut written = String::with_capacity(text.len());
+    let mut may_begin = true;
     for letter in text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }) {
         if may_begin && FORMULAS.contains(letter) {
             written.push('\'');

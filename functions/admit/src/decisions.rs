@@ -25,7 +25,8 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
     let Some(person) = caller.identity.person.clone().filter(|_| caller.identity.kind == Kind::SignedIn) else {
         return Err(problems::refused("only a signed-in person can decide, and Muster knows no person behind this caller"));
     };
-    let (actor, terms) = (caller.principal.clone(), state.admissions.terms());
+    let actor = caller.principal.clone();
+    let terms = state.admissions.terms();
     let transaction = Decide { proposal, actor, person, verdict, hash, comment, operation: OperationId::new(), terms };
     match state.store.run(&transaction).await.map_err(|error| problems::store(&error))? {
         DecideOutcome::Approved(admission) => {
@@ -62,7 +63,8 @@ fn parse(body: &[u8]) -> Result<(OwnerVerdict, String, String), Vec<String>> {
     }
     let sent: NewDecision = serde_json::from_str(&text).map_err(|why| vec![format!("the body is not a decision: {why}; {FORM}")])?;
     let verdict = OwnerVerdict::from_name(&sent.verdict.trim().to_lowercase());
-    let (hash, comment) = (sent.hash.trim().to_lowercase(), sent.comment.unwrap_or_default().trim().to_owned());
+    let hash = sent.hash.trim().to_lowercase();
+    let comment = sent.comment.unwrap_or_default().trim().to_owned();
     let is_hash = hash.len() == HASH_DIGITS && hash.bytes().all(|digit| digit.is_ascii_hexdigit());
     let errors = [
         verdict.is_none().then(|| format!("verdict is {:?}; send approve or deny", sent.verdict)),

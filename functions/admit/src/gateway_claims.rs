@@ -88,8 +88,10 @@ mod tests {
 
     #[test]
     fn only_the_verified_token_separates_the_names() {
-        let (verified, other) = (token("ann", &json!(["former ops"])), token("ann", &json!(["former", "ops"])));
-        let (joined, bob) = (format!("{other},{verified}"), token("bob", &json!(["ops"])));
+        let verified = token("ann", &json!(["former ops"]));
+        let other = token("ann", &json!(["former", "ops"]));
+        let joined = format!("{other},{verified}");
+        let bob = token("bob", &json!(["ops"]));
         for tokens in [vec![], vec!["Bearer x".into()], vec![bob], vec![other.clone(), verified], vec![joined]] {
             assert_eq!(restored("[former ops]", &tokens), None, "{tokens:?}");
         }

@@ -76,7 +76,8 @@ impl Asking<'_> {
         if !self.open_partitions.contains(partition) {
             return None;
         }
-        let (caller, set) = (self.sight.identity, self.sight.rule_set(partition.as_str()));
+        let caller = self.sight.identity;
+        let set = self.sight.rule_set(partition.as_str());
         let open_to = |action| set.into_iter().flat_map(move |set| set.rules.open_to(caller, action, target));
         let takes_grants = !is_closed && !set.is_some_and(|set| set.lacks(target));
         let rules: Vec<OfferedRule> =
@@ -117,7 +118,8 @@ impl Asking<'_> {
 
     /// `None`: the rule is not for this subject, or has too few approvers who could decide.
     fn offered(&self, rule: &Rule) -> Option<OfferedRule> {
-        let (caller, person) = (self.sight.identity, self.sight.identity.person.as_ref());
+        let caller = self.sight.identity;
+        let person = self.sight.identity.person.as_ref();
         let persons = &self.sight.persons;
         let for_self = person.is_some_and(|person| rule.has_subject(Some(person), person, persons));
         let for_others = self.is_for_others(rule);

@@ -40,7 +40,8 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
         (Ok(key), Ok(request)) => (key, request),
         (key, request) => return Err(problems::invalid(key.err().into_iter().chain(request.err().into_iter().flatten()).collect())),
     };
-    let (action, notice) = (request.action, notice(&request));
+    let action = request.action;
+    let notice = notice(&request);
     let subject = request.subject.clone();
     let outcome = redact::holder(state, caller, action, decide(state, caller.member(key, request)).await?).await?;
     note(&outcome, api_request.as_deref());
@@ -90,7 +91,8 @@ pub(crate) fn api_request_of(request: &Request) -> Option<String> {
 fn key_of(headers: &HeaderMap) -> Result<RequestKey, String> {
     const WHAT: &str = "choose a new one for each request, and send the same one when you repeat a request";
     let mut values = headers.get_all(IDEMPOTENCY_KEY).iter();
-    let (value, further) = (values.next(), values.next());
+    let value = values.next();
+    let further = values.next();
     let is_list = |value: &HeaderValue| value.to_str().is_ok_and(is_list_of_quoted);
     if further.is_some() || value.is_some_and(is_list) {
         return Err("the header Idempotency-Key appears more than once".into());

@@ -87,8 +87,8 @@ fn clipped(error: String) -> String {
     if count <= ERROR_CHARS {
         return error;
     }
-    let (head, tail): (String, String) =
-        (error.chars().take(ERROR_CHARS / 2).collect(), error.chars().skip(count - ERROR_CHARS / 2).collect());
+    let head: String = error.chars().take(ERROR_CHARS / 2).collect();
+    let tail: String = error.chars().skip(count - ERROR_CHARS / 2).collect();
     format!("{head} … {tail}")
 }
 

@@ -70,7 +70,8 @@ async fn find(
     status: Option<ProposalStatus>,
     page: &Page<ProposalId>,
 ) -> Result<Listed<ProposalId>, StoreError> {
-    let (store, caller) = (&state.store, sight.identity);
+    let store = &state.store;
+    let caller = sight.identity;
     match (view, &caller.person) {
         ("all", _) if caller.is_operator || sight.is_reader() || sight.is_owner() => {
             proposal_list::scan(store, status, page, |parties| sight.sees(&About::parties(parties))).await

@@ -101,7 +101,8 @@ fn old_values(sight: &Sight<'_>, partition: &str, target: &str, values: &mut [Ch
 /// As [`request`], for the access that such a grant has changed.
 pub(crate) fn access(sight: &Sight<'_>, mut access: AccessView) -> AccessView {
     if access.changes_access && !sight.sees_access(&About::access(&access)) {
-        (access.attributes, access.earlier) = (None, EarlierGrants::default());
+        access.attributes = None;
+        access.earlier = EarlierGrants::default();
         access.first_since.clone_from(&access.since);
     }
     access

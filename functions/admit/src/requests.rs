@@ -65,7 +65,8 @@ async fn matching(state: &AdmitState, sight: &Sight<'_>, part: &IdPart, limit: u
 }
 
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
-    let (request, sight) = (stored(state, id).await?, Sight::of(state, caller).await?);
+    let request = stored(state, id).await?;
+    let sight = Sight::of(state, caller).await?;
     if !sight.sees(&About::request(&request))
         && !read::shares_pair(&state.store, &request.operation_id, &caller.principal).await.map_err(|error| problems::store(&error))?
     {
@@ -79,7 +80,8 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
 
 /// Withdraws a request: at once if it waits, otherwise when its batch has given way or its failure is closed.
 pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
-    let (request, sight) = (stored(state, id).await?, Sight::of(state, caller).await?);
+    let request = stored(state, id).await?;
+    let sight = Sight::of(state, caller).await?;
     if !sight.sees(&About::request(&request)) {
         return Err(missing(id));
     }

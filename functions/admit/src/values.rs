@@ -30,7 +30,8 @@ type RowName<'k> = (&'k Family<'k>, &'k str, &'k str);
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["search", "cursor", "limit"]);
     let search = query.optional("search", |text| Ok(text.trim().to_lowercase()));
-    let (skipped, limit) = (cursor(&mut query), query.limit() as usize);
+    let skipped = cursor(&mut query);
+    let limit = query.limit() as usize;
     query.end()?;
     let sight = Sight::of(state, caller).await?;
     answer::ok(&page(&state.store, &sight, search.as_deref(), skipped, limit).await.map_err(|error| problems::store(&error))?)
@@ -55,7 +56,8 @@ fn readable<'k>(known: &'k [KnownKey], sight: &Sight<'_>, branches: &'k Branches
 
 /// Files that stand side by side can be far apart in the index. So this reads the names of all keys, and then the values of one page.
 async fn page(store: &Store, sight: &Sight<'_>, search: Option<&str>, skipped: usize, limit: usize) -> Result<ValuePage, StoreError> {
-    let (known, branches) = (read::keys(store).await?, Branches::read(store).await?);
+    let known = read::keys(store).await?;
+    let branches = Branches::read(store).await?;
     let keys = readable(&known, sight, &branches);
     let paths: BTreeSet<&str> = keys.iter().map(|key| key.path.as_str()).collect();
     let families = families(&Vec::from_iter(paths));

@@ -95,7 +95,8 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
         }
         Some(partition) if order.trigger == Trigger::FollowUp => {
             // If this read fails, the siblings wait for the schedule.
-            let (mut all, behind) = (asked.partitions_and(partition), turns::behind(&relay.store, partition).await.unwrap_or_default());
+            let mut all = asked.partitions_and(partition);
+            let behind = turns::behind(&relay.store, partition).await.unwrap_or_default();
             all.extend(Vec::from_iter(behind.into_iter().filter(|key| !all.contains(key))));
             all
         }

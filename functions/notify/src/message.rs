@@ -193,7 +193,8 @@ mod tests {
             for name in ["subject_id", "target_key", "requested_by"] {
                 event[name] = json!("<".repeat(255));
             }
-            (event["id"], event["batch_id"]) = (json!(number.to_string()), json!((number % 7).to_string()));
+            event["id"] = json!(number.to_string());
+            event["batch_id"] = json!((number % 7).to_string());
             event
         };
         let events: Vec<Value> = (0..100).map(event).collect();

@@ -41,7 +41,8 @@ impl<C: Clock> Pace<C> {
     pub async fn take_turn(&self, stop_at: Instant) -> bool {
         loop {
             let wait_until = {
-                let (mut next, now) = (self.next(), self.clock.now());
+                let mut next = self.next();
+                let now = self.clock.now();
                 if now.max(*next) >= stop_at {
                     return false;
                 }

@@ -163,7 +163,9 @@ fn sentence(event: &Value, escape: Escape, value_bytes_max: usize) -> String {
         explanation if explanation.is_empty() => after(": ", "reason"),
         explanation => format!(": {explanation} ({})", text("reason")),
     };
-    let (subject, target, status) = (text("subject_id"), text("target_key"), text("status"));
+    let subject = text("subject_id");
+    let target = text("target_key");
+    let status = text("status");
     if let Some(result) = field(event, "type").strip_prefix("request.").and_then(apply_result) {
         let what = if field(event, "action") == "change" { format!("{subject} in {target}") } else { format!("{target} for {subject}") };
         return format!("The merged {} of {what}: {result} (check {}).", text("action"), text("check"));
@@ -249,7 +251,8 @@ mod tests {
             "requested_by": "schedule", "reason": "a foreign commit" });
         assert_eq!(said(&blocked), "Batch 7 of default is BLOCKED: a foreign commit.");
         let mut explained = blocked;
-        (explained["reason"], explained["explanation"]) = (json!("foreign_head"), json!("ann pushed"));
+        explained["reason"] = json!("foreign_head");
+        explained["explanation"] = json!("ann pushed");
         assert_eq!(said(&explained), "Batch 7 of default is BLOCKED: ann pushed (foreign_head).");
     }
 }

@@ -49,12 +49,15 @@ struct Done {
 
 pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("adopt");
-    let (wanted, from) = (Wanted::taken(&mut fields), branch::after::<Position>(&mut fields));
+    let wanted = Wanted::taken(&mut fields);
+    let from = branch::after::<Position>(&mut fields);
     let end_at_most = usize::try_from(fields.number("end_at_most").unwrap_or_default()).unwrap_or(usize::MAX);
     let (command, wanted) = fields.checked(command.zip(wanted))?;
     let scope = wanted.scope(relay).await?;
-    let (mut reader, stored) = (scope.reader(from.branch, Some(stop_at)), scope.targets(relay).await?);
-    let (mut done, mut files_left) = (Done::default(), 0);
+    let mut reader = scope.reader(from.branch, Some(stop_at));
+    let stored = scope.targets(relay).await?;
+    let mut done = Done::default();
+    let mut files_left = 0;
     done.ending.allowed = end_at_most.saturating_sub(from.ended);
     let adopting = async {
         while let Some(branch) = done.adoption.next_part(relay, &mut reader, &command, stop_at).await? {
@@ -111,7 +114,8 @@ async fn finish_part(
     let is_hidden = |access: &Access| {
         access.granted.undo.iter().any(|file| branch.found.unreadable.iter().any(|sentence| sentence.starts_with(&file.path)))
     };
-    let (mut absent, mut vanished) = (Vec::new(), Vec::new());
+    let mut absent = Vec::new();
+    let mut vanished = Vec::new();
     for (access, difference) in compared.differing.iter().filter(|(access, _)| !is_hidden(access)) {
         match difference {
             _ if is_absent(access, difference, branch) => absent.push(access),

@@ -47,7 +47,8 @@ impl Adoption {
         command: &Command,
         stop_at: Instant,
     ) -> Result<Option<Branch>, EffectError> {
-        let (at_start, mut tries) = (self.adopted, 0);
+        let at_start = self.adopted;
+        let mut tries = 0;
         while let Some(branch) = reader.read(relay).await? {
             let before = self.adopted;
             let mut found: Vec<(&Key, &Found)> = branch.without_access().collect();
@@ -102,7 +103,8 @@ impl Adoption {
                 Err(why) => drop(self.refused.insert(format!("{} {}", key.0, key.1), format!("{} on {}: {why}", key.0, key.1))),
             }
         }
-        let (partition, actor) = (reader.scope.partition.key.clone(), command.actor.clone());
+        let partition = reader.scope.partition.key.clone();
+        let actor = command.actor.clone();
         let mut transaction = Adopt { partition, accesses, actor, person: command.person.clone(), reason: command.reason.clone() };
         loop {
             transaction.accesses.retain(|one| !self.elsewhere.contains(&one.target));

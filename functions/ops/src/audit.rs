@@ -139,7 +139,8 @@ async fn stop_rounds(store: &Store, breaches: &Breaches, command: &Command) -> R
     let concerned = concerned(store, breaches).await?;
     let reason: String = format!("{AUDIT_REASON}: {}; `muster audit --newest --dry-run` shows the details", names(breaches).join(", "));
     let reason: String = reason.chars().take(REASON_MAX).collect();
-    let (mut stopped, mut is_new) = (Vec::new(), false);
+    let mut stopped = Vec::new();
+    let mut is_new = false;
     for partition in partitions(store).await? {
         if partition.closed_at.is_some() || concerned.as_ref().is_some_and(|keys| !keys.contains(&partition.key)) {
             continue;

@@ -162,7 +162,10 @@ impl Reader<'_> {
         if self.is_finished || self.has_progressed && self.stop_at.is_some_and(|stop_at| Instant::now() + TIME_FOR_PART > stop_at) {
             return Ok(None);
         }
-        let (scope, project, forge, mut reads) = (self.scope, self.scope.project(), &*relay.forge, 0);
+        let scope = self.scope;
+        let project = self.scope.project();
+        let forge = &*relay.forge;
+        let mut reads = 0;
         let only =
             Only { target: scope.target.as_ref(), subject: scope.subject.as_ref(), prefixes: &scope.partition.settings.allowed_prefixes };
         loop {
@@ -171,7 +174,8 @@ impl Reader<'_> {
                 Some(survey) => survey,
                 None => Survey::begin(project.at(forge, &forge.target_head(&project).await?), &scope.places, only).await?,
             };
-            let (commit, mut found) = (survey.commit.clone(), survey.part(forge, &project, self.cursor.target.as_deref()).await?);
+            let commit = survey.commit.clone();
+            let mut found = survey.part(forge, &project, self.cursor.target.as_deref()).await?;
             found.accesses = spellings::as_stored(&relay.store, found.accesses).await?;
             found.accesses.retain(|(_, target), _| scope.target.as_ref().is_none_or(|only| target == only));
             let known = accesses::states(&relay.store, found.accesses.keys().map(|(subject, target)| (subject, target))).await?;
@@ -200,7 +204,8 @@ impl Reader<'_> {
     pub fn pass(&mut self, branch: &Branch) {
         self.cursor.matched.extend(&branch.found.matched);
         self.cursor.target.clone_from(&branch.found.last);
-        (self.is_finished, self.has_progressed) = (branch.found.last.is_none(), true);
+        self.is_finished = branch.found.last.is_none();
+        self.has_progressed = true;
     }
 
     /// `None`: all parts are done.

@@ -31,10 +31,14 @@ fn add_unrecorded(counted: &mut Counted<AccessName>, branch: &Branch) {
 }
 
 pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let (wanted, cursor) = (Wanted::taken(&mut fields), branch::after(&mut fields));
+    let wanted = Wanted::taken(&mut fields);
+    let cursor = branch::after(&mut fields);
     let scope = fields.checked(wanted)?.scope(relay).await?;
-    let (mut reader, targets) = (scope.reader(cursor, Some(stop_at)), scope.targets(relay).await?);
-    let (mut differing, mut without_access, mut unreadable) = (Counted::default(), Counted::default(), Shown::default());
+    let mut reader = scope.reader(cursor, Some(stop_at));
+    let targets = scope.targets(relay).await?;
+    let mut differing = Counted::default();
+    let mut without_access = Counted::default();
+    let mut unreadable = Shown::default();
     let mut looked_at = 0;
     let reading = async {
         while let Some(branch) = reader.read(relay).await? {
@@ -69,9 +73,11 @@ pub async fn of_some(relay: &Relay, hour: u64, until: Instant) -> Result<(BTreeM
     let mut open: Vec<Partition> = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
     let first = hour * PARTITIONS_MAX as u64 % open.len().max(1) as u64;
     open.rotate_left(usize::try_from(first).unwrap_or_default());
-    let (mut found, mut unasked) = (BTreeMap::new(), Vec::new());
+    let mut found = BTreeMap::new();
+    let mut unasked = Vec::new();
     for scope in open.into_iter().take(PARTITIONS_MAX).map(Scope::of) {
-        let (key, mut unrecorded) = (&scope.partition.key, Counted::default());
+        let key = &scope.partition.key;
+        let mut unrecorded = Counted::default();
         match tokio::time::timeout_at(until.into(), read_unrecorded(relay, &scope, &mut unrecorded)).await {
             Ok(Err(EffectError::Store(error))) => return Err(error),
             Ok(read) => unasked.extend(read.err().map(|error| format!("the branch of {key}: {error}"))),

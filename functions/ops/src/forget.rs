@@ -94,7 +94,8 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
         }
     }
     let (command, subject) = fields.checked(command.zip(subject))?;
-    let (dry_run, goes_on) = (command.dry_run, from.is_some());
+    let dry_run = command.dry_run;
+    let goes_on = from.is_some();
     let named_in_rules = texts(rules::naming(store, &subject).await?);
     if !goes_on {
         for other in &names[1..] {

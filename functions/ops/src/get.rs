@@ -32,7 +32,8 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
     let file = file.and_then(|file| paths::check_path(&file.path).map(|()| file));
     let file = file.map_err(|why| fields.wrong(why)).ok();
     let (target, file) = fields.checked(target.zip(file))?;
-    let (store, path) = (&relay.store, &file.path);
+    let store = &relay.store;
+    let path = &file.path;
     let target = spellings::target(store, &target).await?;
     let home = match targets::target(store, &target).await? {
         Some(stored) => stored.partition,
@@ -44,7 +45,8 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
         Err(why) => return Ok(refused(NoValue::Forbidden, why)),
     };
     let Some(found) = partition(store, &key).await? else { return Ok(refused(NoValue::NotFound, unknown_partition(&key))) };
-    let (layout, project) = (found.settings.layout(), ProjectRef::of(&found.settings));
+    let layout = found.settings.layout();
+    let project = ProjectRef::of(&found.settings);
     let places = layout.places();
     if found.settings.closed || !paths::is_allowed(path, &found.settings.allowed_prefixes) {
         return Ok(refused(NoValue::Forbidden, format!("{path} lies outside the folders that requests for {target} may change")));

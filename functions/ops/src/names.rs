@@ -14,7 +14,8 @@ use crate::fields::Fields;
 use crate::rules;
 
 pub async fn link(relay: &Relay, mut fields: Fields) -> Answered {
-    let (command, person) = (fields.command("link"), fields.needed_id("subject_id", SubjectId::parse));
+    let command = fields.command("link");
+    let person = fields.needed_id("subject_id", SubjectId::parse);
     let texts = fields.texts("other_names").unwrap_or_default();
     if texts.is_empty() {
         fields.wrong("other_names must list at least one name");
@@ -48,7 +49,8 @@ async fn is_known(relay: &Relay, name: &SubjectId) -> Answered<bool> {
 }
 
 pub async fn unlink(relay: &Relay, mut fields: Fields) -> Answered {
-    let (command, name) = (fields.command("unlink"), fields.needed_id("subject_id", SubjectId::parse));
+    let command = fields.command("unlink");
+    let name = fields.needed_id("subject_id", SubjectId::parse);
     let (command, name) = fields.checked(command.zip(name))?;
     let outcome = relay.store.run(&UnlinkName { name, command }).await?;
     Ok(OpsAnswer::from_outcome(outcome, |why| OpsAnswer::refused(why, Value::Null)))

@@ -63,7 +63,8 @@ struct Report {
 
 pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("offboard");
-    let (subject, from) = (fields.needed_id("subject_id", SubjectId::parse), branch::after::<Position>(&mut fields));
+    let subject = fields.needed_id("subject_id", SubjectId::parse);
+    let from = branch::after::<Position>(&mut fields);
     let (command, subject) = fields.checked(command.zip(subject))?;
     // After the lock-out, the person cannot add an access or a proposal that the later steps would miss.
     let lockout = match crate::persons::lock_out(relay, &subject, &command).await? {
@@ -76,7 +77,8 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         true => Vec::new(),
         false => end_obsolete(&relay.store, Obsolete::Offboarded(&subject), &command.actor, stop_at).await?,
     };
-    let (mut report, mut next) = (Report::default(), None);
+    let mut report = Report::default();
+    let mut next = None;
     let open: Vec<Partition> = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
     for partition in open.iter().filter(|partition| from.search.is_none() && partition.key.as_str() >= from.partition.as_str()) {
         let cursor = if partition.key.as_str() == from.partition { from.branch.clone() } else { Cursor::default() };
@@ -156,7 +158,9 @@ async fn read_entries(
     stop_at: Instant,
     report: &mut Report,
 ) -> Result<Option<Cursor>, StoreError> {
-    let (key, mut reader, mut adoption) = (&scope.partition.key, scope.reader(cursor, Some(stop_at)), Adoption::default());
+    let key = &scope.partition.key;
+    let mut reader = scope.reader(cursor, Some(stop_at));
+    let mut adoption = Adoption::default();
     reader.has_progressed = report.has_progressed;
     loop {
         match adoption.next_part(relay, &mut reader, command, stop_at).await {
@@ -238,7 +242,8 @@ async fn revoke_all(
                 actor: command.actor.clone(),
             };
             if relay.store.run(&again).await? != RecoverOutcome::Recovered {
-                let (target, revoke) = (&access.target, &access.operation);
+                let target = &access.target;
+                let revoke = &access.operation;
                 report
                     .refused
                     .push(format!("{target}: its revoke has failed, and Muster cannot send it again now; see `muster why {revoke}`"));

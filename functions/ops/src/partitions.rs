@@ -41,12 +41,14 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     let settings = wish.over(current.as_ref().map(|now| &now.settings)).map_err(|problems| fields.all_wrong(problems)).ok();
     let ((command, key), settings) = fields.checked(command.zip(key).zip(settings))?;
     let now = json!(current.as_ref().map(|now| now.to_json()));
-    let (mut warnings, mut is_strict) = (Vec::new(), false);
+    let mut warnings = Vec::new();
+    let mut is_strict = false;
     if !settings.closed {
         match preflight(&*relay.forge, &settings).await {
             Ok(found) => {
                 wish.project_id = Some(found.project_id);
-                (warnings, is_strict) = ([found.problems, found.warnings].concat(), found.must_be_up_to_date);
+                warnings = [found.problems, found.warnings].concat();
+                is_strict = found.must_be_up_to_date;
             }
             Err(Unchecked::NoAnswer(why)) => warnings.push(format!(
                 "the project could not be checked: {why}. The partition is set up, but it is unknown whether {} can merge its \

@@ -56,7 +56,9 @@ async fn set_all(
     is_needed: impl Fn(&Partition) -> bool,
 ) -> Answered<(OpsAnswer, Vec<String>)> {
     let pause_in = |state: Value| PartitionView::deserialize(state).unwrap_or_default().paused;
-    let (mut before, mut after, mut changed) = (Pauses::new(), Pauses::new(), Vec::new());
+    let mut before = Pauses::new();
+    let mut after = Pauses::new();
+    let mut changed = Vec::new();
     for partition in partitions(&relay.store).await?.iter().filter(|one| !one.settings.closed) {
         let was = partition.view().paused;
         let mut is = was.clone();

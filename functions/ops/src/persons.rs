@@ -38,15 +38,18 @@ pub async fn lock_out(relay: &Relay, person: &SubjectId, order: &Command) -> Res
 }
 
 pub async fn unlock(relay: &Relay, mut fields: Fields) -> Answered {
-    let (command, person) = (fields.command("unlock"), fields.needed_id("subject_id", SubjectId::parse));
+    let command = fields.command("unlock");
+    let person = fields.needed_id("subject_id", SubjectId::parse);
     let (command, person) = fields.checked(command.zip(person))?;
     let outcome = relay.store.run(&SetLockout { person, is_locked: false, command }).await?;
     Ok(OpsAnswer::from_outcome(outcome, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))
 }
 
 pub async fn bind(relay: &Relay, mut fields: Fields) -> Answered {
-    let (command, person) = (fields.command("bind"), fields.needed_id("subject_id", SubjectId::parse));
-    let (issuer, sub) = (fields.text("issuer").filter(|issuer| issuer.contains("://")), fields.needed_id("sub", Principal::parse));
+    let command = fields.command("bind");
+    let person = fields.needed_id("subject_id", SubjectId::parse);
+    let issuer = fields.text("issuer").filter(|issuer| issuer.contains("://"));
+    let sub = fields.needed_id("sub", Principal::parse);
     if issuer.is_none() {
         fields.wrong("issuer must be the address in the claim iss");
     }

@@ -98,7 +98,8 @@ async fn find_on_target(relay: &Relay, operation: &OperationId, known: &failed::
         };
         // A batch without a start never had a commit.
         let Some(start_sha) = batch.start_sha.clone() else { continue };
-        let (head_sha, landed_as) = (batch.head_sha.clone(), Vec::new());
+        let head_sha = batch.head_sha.clone();
+        let landed_as = Vec::new();
         let carried = Carried { token_hex: batch.token.hex(), start_sha: start_sha.clone(), head_sha, landed_as, blobs: blobs.clone() };
         let project = project_of(&batch);
         let (Containment::Yes { commit } | Containment::OtherContent { commit, .. }) =

@@ -28,7 +28,8 @@ pub async fn reopen(relay: &Relay, mut fields: Fields) -> Answered {
     if command.dry_run {
         return Ok(OpsAnswer::done(&Reopened { outcome: Outcome::DryRun, requests: before }));
     }
-    let (mut after, mut brought_back) = (Vec::new(), 0);
+    let mut after = Vec::new();
+    let mut brought_back = 0;
     for one in &rejected {
         let (outcome, waits) = reopen_one(relay, one, &command).await;
         brought_back += u32::from(waits);

@@ -117,7 +117,8 @@ async fn usable_file(relay: &Relay, partition: &Partition) -> Result<Result<Snap
             partition.key
         )]));
     }
-    let (keys, all) = (siblings::keys(&relay.store, &partition.key).await?, partitions(&relay.store).await?);
+    let keys = siblings::keys(&relay.store, &partition.key).await?;
+    let all = partitions(&relay.store).await?;
     let conflict = |one: &Partition| Some(format!("in the partition {}, {}", one.key, one.settings.layout().conflict_with_rules()?));
     let mut obstacles: Vec<String> = all.iter().filter(|one| keys.contains(&one.key)).filter_map(conflict).collect();
     if !is_fenced(&relay.store).await? {

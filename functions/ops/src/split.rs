@@ -31,11 +31,13 @@ pub async fn split(relay: &Relay, mut fields: Fields) -> Answered {
     fields.all_wrong(typed.is_empty().then(|| "folders is missing; name one, such as apps/production/".into()));
     let (command, key) = fields.checked(command.zip(key))?;
     let source = partition(&relay.store, &from).await?.ok_or_else(|| Halt::refused(unknown_partition(&from)))?;
-    let (forge, project) = (&relay.forge, ProjectRef::of(&source.settings));
+    let forge = &relay.forge;
+    let project = ProjectRef::of(&source.settings);
     let asked = async { forge.existing_paths(&project, &forge.target_head(&project).await?, &queries).await };
     let found = asked.await.map_err(|error| Halt::refused(format!("the folders could not be looked up; try again: {error}")))?;
     let is_strict = forge.preflight(&project).await.is_ok_and(|found| found.must_be_up_to_date);
-    let (mut folders, mut warnings) = (Vec::new(), Vec::from_iter(is_strict.then(|| DOES_NOT_PAY.to_owned())));
+    let mut folders = Vec::new();
+    let mut warnings = Vec::from_iter(is_strict.then(|| DOES_NOT_PAY.to_owned()));
     for PathQuery { path, .. } in &queries {
         let kind = found.get(path).map(|found| found.kind);
         // A folder that exists can have such a name, for example `[id]`.

@@ -46,7 +46,8 @@ fn cause_of(code: Option<&str>, message: Option<&str>) -> String {
 /// The merge request of a batch; `None` if the forge does not answer in time.
 async fn facts(relay: &Relay, batch: BatchId) -> Result<Option<MrFacts>, StoreError> {
     let Some(batch) = read::batch::find(&relay.store, batch).await? else { return Ok(None) };
-    let (project, branch) = (project_of(&batch), batch.branch());
+    let project = project_of(&batch);
+    let branch = batch.branch();
     Ok(tokio::time::timeout(FORGE_LIMIT, relay.forge.observe(&project, &branch, batch.mr_iid)).await.ok().and_then(Result::ok).flatten())
 }
 

@@ -28,7 +28,8 @@ pub(super) async fn look_at_checks(relay: &Relay, report: &mut SweepReport, unti
 pub(super) async fn tell_of_revokes(store: &Store) -> Result<(), StoreError> {
     for backlog in backlogs(store).await? {
         if let Some(operation) = &backlog.first_overdue_revoke {
-            let (partition, revokes) = (backlog.partition_key.as_str(), backlog.overdue_revokes);
+            let partition = backlog.partition_key.as_str();
+            let revokes = backlog.overdue_revokes;
             tracing::error!(event = "alarm", alarm = "revoke_not_applied", partition, %operation, revokes);
         }
     }

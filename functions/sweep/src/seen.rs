@@ -55,7 +55,8 @@ pub(crate) async fn tell(store: &Store) -> Result<(), StoreError> {
 /// Raises an alarm for rules that may differ from their file, well before the grants of their partition stop.
 async fn tell_of_rules(store: &Store) -> Result<(), StoreError> {
     for file in rules_files(store).await? {
-        let (partition, unconfirmed_s) = (file.partition.as_str(), file.unconfirmed_s);
+        let partition = file.partition.as_str();
+        let unconfirmed_s = file.unconfirmed_s;
         if file.problem.is_some() {
             tracing::error!(event = "alarm", alarm = "rules_file_not_used", partition, unconfirmed_s);
         } else if file.is_overdue() {

@@ -39,7 +39,8 @@ pub async fn run(wanted: &[&str]) -> Result<ExitCode> {
     let tests = build::tests(&all()?)?;
     refuse_dead_killers(&tests, &mutants).await?;
     let mut survivors = 0;
-    let (mut killed, mut equivalent) = (0, 0);
+    let mut killed = 0;
+    let mut equivalent = 0;
     for mutant in &mutants {
         match trial::of(&tests, mutant).await? {
             TrialResult::Equivalent(why) => {

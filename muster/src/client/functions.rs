@@ -62,7 +62,8 @@ impl Client {
             signer.sign("lambda", &mut request).await?;
         }
         let sent = self.http.execute(request).await.map_err(|why| self.unreachable(&functions.endpoint, &why))?;
-        let (status, has_failed) = (sent.status(), sent.headers().contains_key("x-amz-function-error"));
+        let status = sent.status();
+        let has_failed = sent.headers().contains_key("x-amz-function-error");
         let text = sent.text().await.map_err(|why| self.unreachable(&functions.endpoint, &why))?;
         let answer: Value = serde_json::from_str(&text).unwrap_or_default();
         let errors = Errors::deserialize(&answer).unwrap_or_default();

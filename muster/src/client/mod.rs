@@ -109,7 +109,8 @@ impl Client {
     /// The server's problem, or the reason for the missing answer.
     pub async fn call(&self, call: Call<'_>) -> Result<Value, Failure> {
         let until = Instant::now() + PATIENCE;
-        let (mut pause, mut is_renewed) = (FIRST_PAUSE, false);
+        let mut pause = FIRST_PAUSE;
+        let mut is_renewed = false;
         loop {
             let (failure, wait) = match self.once(&call).await {
                 Ok(answer) => return Ok(answer),

@@ -182,7 +182,8 @@ async fn shortening(client: &Client, request: &NewRequest) -> Option<String> {
 impl Sending {
     /// Adds the members that every request has.
     pub fn completed(&self, request: NewRequest) -> NewRequest {
-        let (approval_ref, reason) = (self.approval.clone(), self.reason.clone());
+        let approval_ref = self.approval.clone();
+        let reason = self.reason.clone();
         NewRequest { approval_ref, reason, break_glass: self.break_glass, priority: self.priority, ..request }
     }
 

@@ -120,7 +120,8 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
         after: None,
     };
     let mut left = wanted.limit.map_or(if wanted.all || wanted.csv { usize::MAX } else { SHOWN }, NonZeroUsize::get);
-    let (mut found, mut documents) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut documents = Vec::new();
     let mut headings = csv::headings(&COLUMNS);
     loop {
         order.limit = Some(left.min(PAGE_MAX as usize));

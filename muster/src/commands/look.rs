@@ -60,7 +60,8 @@ pub async fn list(client: &Client, list: List, screen: &Screen) -> Result<(), Fa
     screen.answer(&Answer::array(&found), |screen| {
         if !screen.is_terminal() {
             let row = |one: &Answer<RequestAnswer>| {
-                let (subject, target) = (one.subject_id.clone(), one.target_key.clone());
+                let subject = one.subject_id.clone();
+                let target = one.target_key.clone();
                 [one.operation_id.clone(), one.status.to_string(), one.action.to_string(), subject, target, since(&one.created_at)]
             };
             return screen.table(&[], found.iter().map(row));
@@ -221,7 +222,8 @@ fn show_batch(one: &BatchAnswer, screen: &Screen) {
 fn member_row(one: &Member, batch: &BatchAnswer, screen: &Screen) -> Vec<String> {
     let evidence = one.evidence.clone().unwrap_or_default();
     if !screen.is_terminal() {
-        let (subject, target) = (one.subject_id.clone(), one.target_key.clone());
+        let subject = one.subject_id.clone();
+        let target = one.target_key.clone();
         return vec![one.operation_id.clone(), one.status.to_string(), one.action.to_string(), subject, target, evidence];
     }
     let repeats_batch = [batch.message.as_deref(), batch.merge_request_url()].contains(&Some(&evidence));

@@ -156,7 +156,8 @@ impl InParts for orders::Offboard {
         if answer.outcome == Outcome::Already {
             answer.outcome = earlier.outcome;
         }
-        let (sum, earlier) = (&mut answer.more, earlier.more);
+        let sum = &mut answer.more;
+        let earlier = earlier.more;
         join(earlier.requests, &mut sum.requests);
         join(earlier.entries, &mut sum.entries);
         join(earlier.mentions, &mut sum.mentions);

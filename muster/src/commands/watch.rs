@@ -81,7 +81,8 @@ pub async fn follow(client: &Client, id: &str, goal: Goal, timeout: Option<Durat
 
 async fn to_its_end(client: &Client, first_id: &str, goal: Goal, timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {
     let until = timeout.map(|limit| Instant::now() + limit);
-    let (mut id, mut superseded) = (first_id.to_owned(), Vec::new());
+    let mut id = first_id.to_owned();
+    let mut superseded = Vec::new();
     let started = Instant::now();
     let mut shown = String::new();
     let mut announced = BTreeSet::new();
@@ -99,7 +100,8 @@ async fn to_its_end(client: &Client, first_id: &str, goal: Goal, timeout: Option
         id.clone_from(&request.operation_id);
         if let Some(successor) = request.superseded_by.clone() {
             if announced.insert((id.clone(), successor.clone())) {
-                let (old, new) = (screen.id(&id), screen.id(&successor));
+                let old = screen.id(&id);
+                let new = screen.id(&successor);
                 screen.progress(&format!("Request {old} is superseded by the newer request {new}. Following that request."));
                 shown.clear();
             }

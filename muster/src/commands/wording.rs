@@ -116,7 +116,8 @@ pub fn next_step(request: &RequestAnswer, screen: &Screen) -> Option<String> {
 
 /// Who has paused the partition, and why.
 pub fn pause(waits: &Waits, partition: &str) -> Option<String> {
-    let (by, reason) = (waits.paused_by.as_ref()?, waits.pause_reason.as_ref()?);
+    let by = waits.paused_by.as_ref()?;
+    let reason = waits.pause_reason.as_ref()?;
     let end = waits.paused_until.as_deref().map_or_else(|| "an operator resumes it".to_owned(), at);
     Some(format!("{by} has paused `{partition}` until {end}: {reason}"))
 }

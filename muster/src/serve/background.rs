@@ -143,7 +143,8 @@ async fn follow_up(background: Arc<Background>, mut partitions: Receiver<Partiti
 /// end, and then cause one more settlement together.
 async fn settle(background: Arc<Background>, mut hints: Receiver<String>, mut stop: Stop) {
     // Has an entry for each batch that is being settled.
-    let (mut waiting, mut running) = (BTreeMap::<String, Vec<String>>::new(), JoinSet::<String>::new());
+    let mut waiting = BTreeMap::<String, Vec<String>>::new();
+    let mut running = JoinSet::<String>::new();
     loop {
         let (batch, bodies) = tokio::select! {
             _ = stop.wait_for(|ended| *ended) => return,
@@ -226,7 +227,8 @@ pub async fn read(background: Arc<Background>, queue: Queue, mut stop: Stop) {
         if messages.is_empty() {
             continue;
         }
-        let (background, queue) = (Arc::clone(&background), Arc::clone(&queue));
+        let background = Arc::clone(&background);
+        let queue = Arc::clone(&queue);
         tokio::spawn(async move {
             let bodies: Vec<String> = messages.iter().map(|one| one.body.clone()).collect();
             let is_done = settled(&background, &bodies).await;

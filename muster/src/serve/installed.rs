@@ -36,7 +36,9 @@ impl Installed {
         given: BTreeMap<&'static str, String>,
         upgrade: Upgrade,
     ) -> Result<(Self, Sources)> {
-        let (lock, token, mut database) = (installation.lock()?, new_secret(), None);
+        let lock = installation.lock()?;
+        let token = new_secret();
+        let mut database = None;
         let path = Some(installation.configuration()).filter(|path| path.exists());
         let mut sources = Sources::new(given, path.as_deref()).map_err(wrong)?.installed(Token::of(OPERATOR, &token, true));
         if sources.get("DATABASE_URL").is_none() {

@@ -55,7 +55,8 @@ impl Outbound for Within {
     }
 
     async fn remind(&self, project_id: Option<u64>, branch: &str) {
-        let (hints, hint) = (self.hints.clone(), reminder(project_id, branch));
+        let hints = self.hints.clone();
+        let hint = reminder(project_id, branch);
         let early: &[u64] = if self.takes_webhooks { &[] } else { &EARLY_LOOKS_AFTER_MS };
         let later = LOOKS_AFTER_S.map(|seconds| Duration::from_secs(seconds.into()));
         tokio::spawn(async move {

@@ -77,7 +77,9 @@ async fn every_route_responds_as_the_api_description_says() {
     let document: Value =
         Client::new().get(format!("{}/openapi.json", server.url)).send().await.expect("it is there").json().await.expect("JSON");
     let mut contract = Contract { document, called: BTreeSet::new() };
-    let (get, post, delete) = (Method::GET, Method::POST, Method::DELETE);
+    let get = Method::GET;
+    let post = Method::POST;
+    let delete = Method::DELETE;
     let grant =
         json!({ "subject_id": "ann@example.com", "target_key": "billing-db", "action": "grant", "attributes": { "role": "reader" } });
     // Nothing is claimed before the request is withdrawn.
@@ -176,7 +178,8 @@ async fn call_with_rules(contract: &mut Contract, server: &Server, journey: &Jou
     let approve = "INSERT INTO decision (proposal_id, person, verdict, comment, content_hash, commit_sha, folded_requester, folded_subject) \
         SELECT proposal_id, 'bob@example.com', 1, '', content_hash, 'c1', folded_requester, folded_subject FROM proposal";
     journey.world.sql(approve, ()).await;
-    let (route, one) = ("/proposals/{proposal_id}", format!("/proposals/{}", proposed["proposal_id"].as_str().expect("an id")));
+    let route = "/proposals/{proposal_id}";
+    let one = format!("/proposals/{}", proposed["proposal_id"].as_str().expect("an id"));
     let shown = contract.call(server, Method::GET, route, &one, None, 200).await;
     let decision = json!({ "verdict": "approve", "hash": shown["hash"] });
     contract.call(server, Method::POST, &format!("{route}/decisions"), &format!("{one}/decisions"), Some(decision), 403).await;

@@ -99,7 +99,8 @@ async fn two_owners_approve_what_they_saw_and_git_and_the_chat_name_them() {
     has(&company.run("bob", &format!("approve {id} --hash {hash}"), 0).await.out, &["has 1 of 2 approvals"]);
     has(&company.run("ann", &format!("watch {id} --timeout 1s"), 6).await.err, &["has 1 of 2 approvals"]);
 
-    let (wait, approve) = (format!("{ask} --wait --json"), format!("approve {id} --yes --json"));
+    let wait = format!("{ask} --wait --json");
+    let approve = format!("approve {id} --yes --json");
     let (merged, approved) = tokio::join!(company.run("ann", &wait, 0), company.run("cy", &approve, 0));
     assert_eq!((&merged.json()["status"], &merged.json()["operation_id"]), (&json!("MERGED"), &approved.json()["operation_id"]));
     has(
@@ -245,7 +246,8 @@ async fn a_requester_learns_who_paused_and_the_position_but_nothing_of_other_req
 #[tokio::test]
 async fn a_part_of_an_id_is_resolved_among_what_the_caller_may_see() {
     let company = Company::start("json").await;
-    let (first, second) = (company.propose("grant ann@x.org wiki-a").await, company.propose("grant ann@x.org wiki-b").await);
+    let first = company.propose("grant ann@x.org wiki-a").await;
+    let second = company.propose("grant ann@x.org wiki-b").await;
     let of_cy = company.run("cy", "grant cy@x.org wiki-c --json", 0).await.json()["proposal_id"].as_str().expect("an id").to_owned();
     // An id begins with its time, so these are the ids that no clock makes different.
     let alike = ["01890000-0000-7000-8000-00000000000a", "01890000-0000-7000-8000-000012345678", "01890000-0000-7000-8000-00000000000c"];

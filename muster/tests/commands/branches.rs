@@ -202,7 +202,8 @@ async fn a_grant_for_some_time_says_what_happens_at_its_end() {
 /// Passes connections on to the server, but ends the first one when its answer begins. Returns its own address.
 async fn losing_first_answer(server: &Server) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    let (url, upstream) = (format!("http://{}", listener.local_addr().expect("an address")), server.url.replace("http://", ""));
+    let url = format!("http://{}", listener.local_addr().expect("an address"));
+    let upstream = server.url.replace("http://", "");
     tokio::spawn(async move {
         for most in std::iter::once(1).chain(std::iter::repeat(u64::MAX)) {
             let (mut calls, mut to_command) = listener.accept().await.expect("a connection").0.into_split();

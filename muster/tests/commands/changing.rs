@@ -102,7 +102,8 @@ async fn a_superseded_request_is_followed_to_the_merge_commit() {
     assert_eq!(server.run(&["resume", "--reason", "now"]).await.code, Some(0));
     let watched = server.run(&["--json", "watch", &ids[0]]).await;
     assert_fails(&watched, 0, &format!("is superseded by the newer request {}", ids[1]));
-    let (end, head) = (watched.json(), journey.forge.git(&["rev-parse", "main"]).expect("a head"));
+    let end = watched.json();
+    let head = journey.forge.git(&["rev-parse", "main"]).expect("a head");
     assert_eq!(json!([end["operation_id"], end["followed_from"], end["merge_sha"]]), json!([ids[1], [ids[0]], head]));
     assert_eq!(journey.file_on_main(SHOP).as_deref(), Some("shop: v3\ncart: v2"));
 }

@@ -163,7 +163,8 @@ async fn a_receiver_is_not_called_while_it_asks_to_wait_and_loses_nothing() {
 #[tokio::test]
 async fn only_the_json_form_reports_a_superseded_request() {
     let events = [event("request.superseded", 1, 1), event("request.merged", 1, 2)];
-    let (slack, program) = (Chat::start(&[]).await, Chat::start(&[]).await);
+    let slack = Chat::start(&[]).await;
+    let program = Chat::start(&[]).await;
     assert!(slack.invoke(&slack.notifier("slack", 1), &events).await.is_empty());
     assert_eq!(slack.texts(), ["p2 has access to db. http://forge/1"]);
     assert!(program.invoke(&program.notifier("json", 1), &events).await.is_empty());

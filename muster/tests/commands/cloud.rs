@@ -43,7 +43,8 @@ impl Received {
         let part = |name: &str| {
             given.split([' ', ',']).find_map(|part| part.strip_prefix(name)).unwrap_or_else(|| panic!("no {name} in {given:?}"))
         };
-        let (scope, signed) = (part("Credential=").strip_prefix("AKIDEXAMPLE/").expect("the key's id"), part("SignedHeaders="));
+        let scope = part("Credential=").strip_prefix("AKIDEXAMPLE/").expect("the key's id");
+        let signed = part("SignedHeaders=");
         let at = self.header("x-amz-date");
         assert_eq!(scope, format!("{}/eu-west-1/{service}/aws4_request", &at[..8]));
         let mut query: Vec<&str> = self.uri.query().unwrap_or_default().split('&').filter(|pair| !pair.is_empty()).collect();
@@ -163,7 +164,8 @@ async fn a_server_with_queues_sends_events_and_settles_from_hints() {
     let journey = Journey::new().await;
     let (aws, url) = Aws::start().await;
     let queue = |name: &str| format!("{url}/000000000000/{name}");
-    let (hints, events) = (queue("mr-status"), queue("events"));
+    let hints = queue("mr-status");
+    let events = queue("events");
     let mut settings =
         vec![("MR_STATUS_QUEUE_URL", hints.as_str()), ("EVENTS_QUEUE_URL", events.as_str()), ("AWS_ENDPOINT_URL", url.as_str())];
     settings.extend(KEYS);

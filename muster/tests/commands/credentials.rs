@@ -127,7 +127,8 @@ async fn a_command_fetches_credentials_once_by_role_sso_or_web_identity() {
 
 #[tokio::test]
 async fn a_server_signs_its_calls_to_a_queue_by_web_identity() {
-    let (journey, account) = (Journey::new().await, Account::start().await);
+    let journey = Journey::new().await;
+    let account = Account::start().await;
     journey.world.admitted(grant("ann", "db")).await;
     let mut settings = account.environment(&pod(&account.path("pod")));
     settings.push(("EVENTS_QUEUE_URL", format!("{}/111122223333/events", account.url)));

@@ -48,7 +48,8 @@ fn is_heading_of_commands(line: &str) -> bool {
 
 /// Each command that has no commands below it, with its examples, in the order of the help.
 async fn examples() -> Vec<(String, Vec<String>)> {
-    let (mut open, mut all) = (vec![String::new()], Vec::new());
+    let mut open = vec![String::new()];
+    let mut all = Vec::new();
     while let Some(name) = open.pop() {
         let help = run(muster(&name.split_whitespace().chain(["--help"]).collect::<Vec<_>>())).await.out;
         let below = listed(&help);

@@ -114,9 +114,12 @@ async fn no_request_is_lost_or_doubled_when_the_primary_fails() {
     let mut cluster = Cluster::start().await.expect("the cluster starts");
     local::migrations::apply(&cluster.url).await.expect("the migrations apply to a group");
     let journey = Journey::with_world(World::at(&cluster.url).await.with_partition("default").await).await;
-    let (mut one, mut other) = (Server::start(&journey, &[]).await, Server::start(&journey, &[]).await);
-    let (load, urls) = (Arc::new(Load::default()), [one.url.clone(), other.url.clone()]);
-    let (mut most_open, mut errors) = (0, Vec::new());
+    let mut one = Server::start(&journey, &[]).await;
+    let mut other = Server::start(&journey, &[]).await;
+    let load = Arc::new(Load::default());
+    let urls = [one.url.clone(), other.url.clone()];
+    let mut most_open = 0;
+    let mut errors = Vec::new();
     // Each step of a batch writes to a log, so the forge is looked at after each step.
     let watching = async {
         loop {

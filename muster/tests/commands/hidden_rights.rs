@@ -24,14 +24,16 @@ struct Case {
 async fn offboard_names_each_right_that_it_cannot_remove() {
     let cases: Vec<Case> = serde_json::from_str(include_str!("hidden_rights.json")).expect("the cases");
     for Case { name, files, places, person, says } in cases {
-        let (journey, folder) = (Journey::new().await, tempfile::tempdir().expect("a folder"));
+        let journey = Journey::new().await;
+        let folder = tempfile::tempdir().expect("a folder");
         let pushed: Vec<(&str, Option<&str>)> = files.iter().map(|(path, text)| (path.as_str(), Some(text.as_str()))).collect();
         journey.forge.push_as("kim", "main", &pushed, "Add the files").await.expect("a push");
         for (path, text) in &files {
             let path = folder.path().join(path);
             std::fs::create_dir_all(path.parent().expect("a folder")).and_then(|()| std::fs::write(path, text)).expect("it can be written");
         }
-        let (root, file) = (folder.path().to_string_lossy(), folder.path().join("muster-places.yaml"));
+        let root = folder.path().to_string_lossy();
+        let file = folder.path().join("muster-places.yaml");
         let option = file.to_string_lossy();
         match places {
             Some(places) => std::fs::write(&file, places.to_string()).expect("it can be written"),

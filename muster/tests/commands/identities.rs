@@ -168,7 +168,8 @@ async fn with_gitea_the_start_and_doctor_warn_of_a_group_that_is_no_team() {
     doctor.env("MUSTER_TOKEN", issuer.sign(&json!({ "groups": ["ops"] })));
     let doctor = run(doctor).await.out;
     for group in ["auditors", "ops"] {
-        let (words, line) = (format!("can join the group {group} "), server.next_line().await);
+        let words = format!("can join the group {group} ");
+        let line = server.next_line().await;
         assert!(line.contains(&words) && doctor.contains(&words), "{line}\n{doctor}");
     }
     assert!(!doctor.contains("acme:auditors"), "{doctor}");

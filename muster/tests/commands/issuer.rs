@@ -101,7 +101,8 @@ async fn device(State(issuer): State<Arc<Issuer>>, body: String) -> Json<Value> 
 
 /// As with Auth0, the access token is a JWT only if the client has named an audience.
 async fn token(State(issuer): State<Arc<Issuer>>, body: String) -> (StatusCode, Json<Value>) {
-    let (sent, mut records) = (fields(&body), issuer.records());
+    let sent = fields(&body);
+    let mut records = issuer.records();
     let refusal = |status, error: &str| (status, Json(json!({ "error": error })));
     if records.is_down {
         return refusal(StatusCode::SERVICE_UNAVAILABLE, "temporarily_unavailable");

@@ -38,7 +38,8 @@ async fn median_s(has_webhooks: bool) -> f64 {
 async fn seconds_from_post_to_merged() {
     let mut results = Vec::new();
     for (has_webhooks, how, goal_s) in [(true, "with webhooks", 5), (false, "without webhooks", 15)] {
-        let (name, median_s) = (format!("POST to MERGED in s, idle partition, {how}"), median_s(has_webhooks).await);
+        let name = format!("POST to MERGED in s, idle partition, {how}");
+        let median_s = median_s(has_webhooks).await;
         println!("{name}: {median_s:.1} (goal: {goal_s})");
         results.push(json!({ "name": name, "median_s": median_s, "pipeline_s": PIPELINE.as_secs_f64(), "goal_s": goal_s }));
     }

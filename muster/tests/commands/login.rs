@@ -138,7 +138,8 @@ async fn a_device_code_signs_in_with_the_token_that_the_server_names() {
 async fn the_token_command_runs_once_more_after_its_token_has_ended() {
     let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
     let server = start(&journey, &issuer, &[]).await;
-    let (user, ended) = (User::of(&server), issuer.sign(&serde_json::json!({ "exp": 1 })));
+    let user = User::of(&server);
+    let ended = issuer.sign(&serde_json::json!({ "exp": 1 }));
     let runs = user.home.path().join("runs");
     for (later, code) in [(issuer.sign(&serde_json::json!({})), 0), (ended.clone(), 3)] {
         let script = format!("if test -s {0}; then echo {later}; else echo {ended}; fi; echo >> {0}", runs.display());

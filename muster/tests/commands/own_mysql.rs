@@ -85,7 +85,8 @@ async fn the_data_stay_with_their_version_of_mysql() {
     machine.install_broken_mysql("8.0.40");
     let done = machine.setup().await;
     assert!(done.err.contains("bin/mysqld cannot start a server, so Muster tries the next source"), "{done:?}");
-    let (data, record) = (machine.folder().join("mysql"), machine.folder().join("mysql/muster-server"));
+    let data = machine.folder().join("mysql");
+    let record = machine.folder().join("mysql/muster-server");
     let version = fs::read_to_string(&record).expect("the record").lines().next().expect("a version").to_owned();
 
     // The last release has kept no record.

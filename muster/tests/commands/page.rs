@@ -35,7 +35,8 @@ async fn a_person_reads_searches_and_pauses() {
     }
     assert_eq!(journey.world.count("merge_batch_request WHERE batch_id IS NULL").await, WAITING as u64);
     let server = Server::start(&journey, &[]).await;
-    let (demo, empty) = (Demo::start(&journey.world).await, Journey::with_world(World::empty().await).await);
+    let demo = Demo::start(&journey.world).await;
+    let empty = Journey::with_world(World::empty().await).await;
     let empty_server = Server::start(&empty, &[]).await;
     let checkout = local::places::checkout();
     let mut clicks = Command::new(checkout.join(".muster/venv/bin/python"));
@@ -59,7 +60,8 @@ const RULES: &str = "rules:
 async fn a_person_extends_and_an_owner_reads_and_removes() {
     let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
     let own_file = |target: &str| format!(r#"{{"subject_id": "ann@example.com", "target_key": "{target}", "attributes": {{}}}}"#);
-    let (wiki, of_eve) = (own_file("wiki"), own_file("prod-db").replace("ann@", "eve@"));
+    let wiki = own_file("wiki");
+    let of_eve = own_file("prod-db").replace("ann@", "eve@");
     let files = [
         (shared::rules::FILE, Some(RULES)),
         ("access/wiki/ann%40example.com.json", Some(wiki.as_str())),

@@ -54,7 +54,9 @@ async fn the_proposed_places_find_the_accesses_of_every_layout() {
 async fn faults_of(case: &Value) -> Vec<String> {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let texts = |map: &Value| map.as_object().into_iter().flatten().map(|(path, one)| (path.clone(), text(one))).collect::<Vec<_>>();
-    let (given, expected, mut faults) = (texts(&case["files"]), &case["expected"], Vec::<String>::new());
+    let given = texts(&case["files"]);
+    let expected = &case["expected"];
+    let mut faults = Vec::<String>::new();
     let folder = checkout(given.iter().map(|(path, text)| (path.as_str(), text.as_str())));
     let list = match case.get("places") {
         Some(list) => list.clone(),

@@ -38,7 +38,8 @@ impl Shop {
 
     /// FILE stands for the file of the shop, in the command and in what it must say.
     async fn expect(&self, person: &str, line: &str, code: i32, said: &str) -> Done {
-        let (line, said) = (line.replace("FILE", SHOP), said.replace("FILE", SHOP));
+        let line = line.replace("FILE", SHOP);
+        let said = said.replace("FILE", SHOP);
         let mut command = muster(&line.split(' ').chain(["--url", &self.server.url]).collect::<Vec<_>>());
         command.current_dir("/").env("MUSTER_TOKEN", self.issuer.sign(&json!({ "sub": person, "email": format!("{person}@x.org") })));
         let done = run(command).await;

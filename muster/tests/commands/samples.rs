@@ -56,7 +56,8 @@ impl Demo {
         let cache = TempDir::new().expect("a folder");
         let mut command = muster(&["serve", "--demo", "--samples", "--database", &world.url().replace(&beside, &name)]);
         command.env("MUSTER_CACHE", cache.path()).envs(settings.iter().copied());
-        let (mut server, mut printed) = (Server::of(command).await, Vec::<String>::new());
+        let mut server = Server::of(command).await;
+        let mut printed = Vec::<String>::new();
         while printed.last().is_none_or(|line| !line.starts_with("Press Ctrl-C")) {
             printed.push(server.next_line().await);
         }
@@ -166,7 +167,8 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_a_rollback_and_a_bad_c
 async fn the_samples_need_the_demo_and_a_new_database() {
     let without_demo = run(muster(&["serve", "--samples"])).await;
     assert!(without_demo.code == Some(2) && without_demo.err.contains("--demo"), "{without_demo:?}");
-    let (world, cache) = (World::new().await, TempDir::new().expect("a folder"));
+    let world = World::new().await;
+    let cache = TempDir::new().expect("a folder");
     let mut command = muster(&["serve", "--demo", "--samples", "--database", world.url()]);
     command.env("MUSTER_CACHE", cache.path());
     let refused = run(command).await;

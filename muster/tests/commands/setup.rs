@@ -83,7 +83,8 @@ async fn a_setup_that_cannot_work_names_the_cause_and_writes_nothing() {
 async fn deploy_folders_are_proposed_and_a_later_run_keeps_the_settings() {
     let files = [("apps/shop/values.yaml", Some("image:\n  tag: v1\n")), ("docs/site.yaml", Some("title: Shop\n"))];
     let checkout = Checkout::with(&files).await;
-    let (world, url) = (&checkout.journey.world, checkout.journey.forge.url());
+    let world = &checkout.journey.world;
+    let url = checkout.journey.forge.url();
     checkout.journey.forge.set_knobs(|knobs| knobs.project.pipelines_must_succeed = false);
     checkout.git(&["remote", "set-url", "origin", "git@localhost:acme/access.git"]).await;
     checkout.git(&["checkout", "--detach"]).await;

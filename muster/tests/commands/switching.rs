@@ -26,7 +26,8 @@ async fn rules_go_on_after_the_fence_and_doctor_warns_while_they_are_off() {
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, token["configuration"].as_str().expect("a text")).expect("it can be written");
     // The operator has an API token, so the issuer needs no keys.
-    let (config, issuer) = (file.path().to_str().expect("a path of plain letters"), journey.forge.url());
+    let config = file.path().to_str().expect("a path of plain letters");
+    let issuer = journey.forge.url();
     let server = Server::start(&journey, &[("MUSTER_CONFIG", config), ("JWT_ISSUER", &issuer), ("JWT_AUDIENCE", "muster")]).await;
     let operate = async |words: &[&str]| {
         let mut command = muster(&[&["--url", &server.url], words].concat());

@@ -62,7 +62,8 @@ mod tests {
     fn halving_reaches_one_request_within_the_allowed_attempts() {
         for max_requests in 1_usize..=1000 {
             let attempts_max = (max_requests as f64).log2().ceil() as u64 + 1;
-            let (mut members, mut attempts) = (max_requests, 0);
+            let mut members = max_requests;
+            let mut attempts = 0;
             while members > 1 {
                 attempts += 1;
                 assert!(attempts < attempts_max, "{max_requests} is halved without reaching the limit");

@@ -121,7 +121,8 @@ fn take(
     let mut reserved = Reserved::default();
     let mut by_age: Vec<usize> = (0..candidates.len()).collect();
     by_age.sort_by_key(|at| candidates[*at].admission());
-    let (mut oldest_first, mut is_free) = (by_age.into_iter(), vec![None; candidates.len()]);
+    let mut oldest_first = by_age.into_iter();
+    let mut is_free = vec![None; candidates.len()];
     for (at, candidate) in candidates.iter().enumerate() {
         // If one caller sent all requests, no later request can go before the last request that fits.
         if free.len() > max_requests && !takes_turns {
@@ -142,9 +143,12 @@ fn take(
         free = in_turns(free);
     }
     let mut taken: Vec<(usize, &Candidate)> = Vec::new();
-    let (mut bytes, mut files, mut is_full) = (0_u64, 0, false);
+    let mut bytes = 0_u64;
+    let mut files = 0;
+    let mut is_full = false;
     for (at, candidate) in free {
-        let (total, touched) = (bytes.saturating_add(candidate.bytes), touched_by(candidate).len());
+        let total = bytes.saturating_add(candidate.bytes);
+        let touched = touched_by(candidate).len();
         let is_too_large = !taken.is_empty() && (total > limits.max_bytes || files + touched > FILES_MAX);
         if taken.len() >= max_requests || is_too_large {
             is_full = true;
@@ -303,7 +307,9 @@ mod tests {
     #[test]
     fn requests_that_wait_for_the_target_branch_go_last_and_keep_their_places() {
         let (mut candidates, paths) = world(&[(1, &["a"]), (1, &["b"]), (1, &["a"]), (1, &["c"])]);
-        (candidates[0].waits_for_target, candidates[1].waits_for_target, candidates[1].is_urgent) = (true, true, true);
+        candidates[0].waits_for_target = true;
+        candidates[1].waits_for_target = true;
+        candidates[1].is_urgent = true;
         assert_eq!(rows(&choose(&candidates, &paths, WIDE, false)), [3]);
         assert_eq!(rows(&choose(&candidates[..3], &paths, WIDE, false)), [1]);
     }

@@ -117,7 +117,8 @@ impl Forgotten {
         let mut found: Vec<(usize, usize)> = self.forms.iter().flat_map(|form| haystack.find(form)).collect();
         found.retain(|(from, to)| is_word(&text, *from, *to) && !others.iter().any(|(start, end)| start <= from && to <= end));
         found.sort_unstable_by_key(|(from, to)| (*from, std::cmp::Reverse(*to)));
-        let (mut replaced, mut rest) = (String::new(), 0);
+        let mut replaced = String::new();
+        let mut rest = 0;
         for (from, to) in found.into_iter().filter(|(from, to)| from < to) {
             if from >= rest {
                 replaced = replaced + &text[rest..from] + self.pseudonym();

@@ -102,7 +102,9 @@ fn shown<'l>(lines: impl Iterator<Item = &'l String>, files: &Files<'_>, lines_m
 /// The errors of the log, or else the messages. A line that begins with another file is about that file, and is left out.
 fn general_errors(files: &Files<'_>, job: &JobOutput) -> Vec<String> {
     let may_show = |line: &str| !line.is_empty() && !line.starts_with(['$', '+']) && !is_end(line) && !files.begins_with_other(line);
-    let (mut found, mut is_script, mut follows_colon) = (Vec::new(), false, false);
+    let mut found = Vec::new();
+    let mut is_script = false;
+    let mut follows_colon = false;
     for line in job.log.lines().map(cleaned).filter(|line| !line.is_empty()) {
         // Actions prints the script and the variables of a step before it runs them.
         is_script = line.starts_with("##[group]Run ") || (is_script && line != "##[endgroup]");
@@ -117,7 +119,9 @@ fn general_errors(files: &Files<'_>, job: &JobOutput) -> Vec<String> {
 
 /// The errors about the members' files, in their order.
 fn errors(files: &Files<'_>, text: &str, is_each_line_an_error: bool) -> Vec<Error> {
-    let (mut found, mut heading, mut follows_colon) = (Vec::new(), Heading::default(), false);
+    let mut found = Vec::new();
+    let mut heading = Heading::default();
+    let mut follows_colon = false;
     for line in text.lines().map(cleaned).filter(|line| !line.is_empty()) {
         if found.len() >= ERRORS_MAX {
             break;
@@ -138,7 +142,8 @@ fn errors(files: &Files<'_>, text: &str, is_each_line_an_error: bool) -> Vec<Err
             Some(Tone::Warning) => {}
             Some(Tone::Passed) if !is_detail => heading = Heading::default(),
             _ if !owners.is_empty() && (is_error || begins_with_file) => {
-                (heading, follows_colon) = (Heading { owners: owners.clone(), ..Heading::default() }, line.ends_with(':'));
+                heading = Heading { owners: owners.clone(), ..Heading::default() };
+                follows_colon = line.ends_with(':');
                 found.push(Error { owners, is_explicit: is_error, text: line });
             }
             _ if owners.is_empty() && !heading.owners.is_empty() && !ends_heading && (is_error || is_detail) => {

@@ -78,10 +78,14 @@ fn keeps_lines(start: &str, ours: &str, now: &str) -> bool {
         text.lines().for_each(|line| *lines.entry(line.to_owned()).or_default() += 1);
         lines
     };
-    let (start, ours, now) = (count(start), count(ours), count(now));
+    let start = count(start);
+    let ours = count(ours);
+    let now = count(now);
     let of = |lines: &BTreeMap<String, i64>, line: &str| lines.get(line).copied().unwrap_or_default();
     start.keys().chain(ours.keys()).all(|line| {
-        let (was, wanted, is) = (of(&start, line), of(&ours, line), of(&now, line));
+        let was = of(&start, line);
+        let wanted = of(&ours, line);
+        let is = of(&now, line);
         match wanted.cmp(&was) {
             std::cmp::Ordering::Greater => is >= wanted,
             std::cmp::Ordering::Less => is <= wanted,

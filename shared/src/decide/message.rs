@@ -96,7 +96,8 @@ pub fn message(template: &str, values: &Values) -> Message {
             refs.push(plain);
         }
     }
-    let (all_refs, changes) = (named(&refs, NAMED_REFS), values.changes.first().map_or("", String::as_str));
+    let all_refs = named(&refs, NAMED_REFS);
+    let changes = values.changes.first().map_or("", String::as_str);
     let mut lines = template.trim_end().lines();
     let first = lines.next().unwrap_or_default();
     let (title, title_refs) =

@@ -28,7 +28,8 @@ pub fn words(files: &[RenderedFile]) -> Vec<String> {
 
 /// The requested changes, without regard to the branch: a line for each file.
 pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
-    let (mut whole, mut edited) = (BTreeMap::new(), BTreeMap::<&str, Vec<Edit>>::new());
+    let mut whole = BTreeMap::new();
+    let mut edited = BTreeMap::<&str, Vec<Edit>>::new();
     let mut wanted = Vec::new();
     for change in changes {
         if change.has_entries()

@@ -38,7 +38,8 @@ impl Calendar {
 
     pub(super) fn frozen_at(&self, now_s: i64) -> Result<Option<Frozen>, jiff::Error> {
         let Some(freeze) = self.freezes(now_s..now_s)?.into_iter().find(|freeze| freeze.contains(&now_s)) else { return Ok(None) };
-        let (since, until) = (Timestamp::from_second(freeze.start)?, Timestamp::from_second(freeze.end)?);
+        let since = Timestamp::from_second(freeze.start)?;
+        let until = Timestamp::from_second(freeze.end)?;
         let local = self.zone.to_datetime(until).strftime("%a %Y-%m-%d %H:%M");
         Ok(Some(Frozen {
             since: format!("{since:.6}"),

@@ -95,10 +95,12 @@ fn freezes_follow_the_clock_of_their_zone_through_its_changes() {
     ];
     for (name, day) in changes {
         for windows in ["Sat-Sun", "Sun 01:30-02:30; Sun 03:00-Mon 01:00", "23:30-02:00; Sun 02:30-05:00"] {
-            let (freeze, zone) = (set(windows, name).unwrap(), TimeZone::get(name).unwrap());
+            let freeze = set(windows, name).unwrap();
+            let zone = TimeZone::get(name).unwrap();
             let minutes: Vec<_> = window::windows(windows).unwrap().into_iter().flat_map(Window::minutes).collect();
             let start = seconds(&format!("{day}T00:00:00Z")) - 86_400;
-            let (mut latest, mut open_s) = (jiff::civil::DateTime::MIN, 0);
+            let mut latest = jiff::civil::DateTime::MIN;
+            let mut open_s = 0;
             for now in (0..144).map(|step| start + step * STEP_S) {
                 latest = latest.max(zone.to_datetime(Timestamp::from_second(now).unwrap()));
                 let hours = i64::from(latest.weekday().to_monday_zero_offset()) * 24 + i64::from(latest.hour());

@@ -83,13 +83,15 @@ mod tests {
     fn applied_changes_stay_in_bounds_and_have_no_gap() {
         for deltas in (0..=6).flat_map(sequences) {
             let (counter, verdicts) = fold(SEATS, &deltas);
-            let (mut value, mut sequence) = (SEATS.value, SEATS.sequence);
+            let mut value = SEATS.value;
+            let mut sequence = SEATS.sequence;
             for (delta, verdict) in deltas.iter().zip(&verdicts) {
                 match *verdict {
                     Verdict::Applied { sequence: given, after } => {
                         assert_eq!((given, after), (sequence + 1, value + delta), "{deltas:?}");
                         assert!((SEATS.low..=SEATS.high).contains(&after), "{deltas:?}");
-                        (value, sequence) = (after, given);
+                        value = after;
+                        sequence = given;
                     }
                     Verdict::TooLow => assert!(value + delta < SEATS.low, "{deltas:?}"),
                     Verdict::TooHigh => assert!(value + delta > SEATS.high, "{deltas:?}"),

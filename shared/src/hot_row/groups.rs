@@ -123,7 +123,8 @@ impl<W: Work + ?Sized> Drawn<W> {
     fn members(&self) -> &Members<W> {
         self.members.get_or_init(|| {
             let mut waiting = locked(&self.waiting);
-            let (mut operations, mut answers) = (Vec::new(), Vec::new());
+            let mut operations = Vec::new();
+            let mut answers = Vec::new();
             while operations.len() < self.group_max.max(1) {
                 let Some((_, member)) = waiting.members.pop_first() else { break };
                 operations.push(member.operation);

@@ -143,7 +143,8 @@ pub async fn unapplied_revokes(store: &Store, person: &SubjectId) -> Result<Vec<
     let mut all = Vec::new();
     for subject in spellings::subjects(store, person).await? {
         for row in store.rows::<ShownRow>(READ_REVOKES_OF_SUBJECT, (&subject,)).await? {
-            let (operation_id, apply) = (row.operation_id.to_string(), row.apply());
+            let operation_id = row.operation_id.to_string();
+            let apply = row.apply();
             all.push(UnappliedRevoke { operation_id, target_key: row.target_key, partition: row.partition_key, apply });
         }
     }

@@ -180,7 +180,9 @@ pub async fn page(store: &Store, filter: &Filter, after: Option<Cursor>, limit: 
 }
 
 fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>) -> Result<Page, StoreError> {
-    let (mut records, mut last, mut bytes) = (Vec::new(), None, 0);
+    let mut records = Vec::new();
+    let mut last = None;
+    let mut bytes = 0;
     for (at, key, columns, before, after) in rows {
         if records.len() == limit as usize || bytes > PAGE_BYTES {
             return Ok(Page { records, next: last });

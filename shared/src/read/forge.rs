@@ -64,7 +64,8 @@ const READ_FORGE: &str = sql!(
 
 pub async fn forges(store: &Store) -> Result<Vec<ForgeView>, StoreError> {
     let view = |(forge, state, until, detail, noted_at, limit, left)| {
-        let (state, budget) = (ForgeState::name(state).to_owned(), budget(limit, left));
+        let state = ForgeState::name(state).to_owned();
+        let budget = budget(limit, left);
         ForgeView { forge, state, until, detail, budget, noted_at }
     };
     Ok(store.rows(LIST_FORGES, ()).await?.into_iter().map(view).collect())

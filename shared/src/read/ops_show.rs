@@ -153,7 +153,8 @@ pub async fn operation(store: &Store, operation: &OperationId) -> Result<Option<
     let row = store.first::<(Value, String, String)>(READ_OPERATION, (operation,)).await?;
     let Some((mut shown, subject, target)) = row else { return Ok(None) };
     // A change may have the subject and the target of an access, but has nothing to do with it.
-    (shown["binding"], shown["history"]) = (Value::Null, json!([]));
+    shown["binding"] = Value::Null;
+    shown["history"] = json!([]);
     if shown["action"] != "change" {
         if let Some(mut binding) = store.first::<Value>(READ_BINDING, (&subject, &target)).await? {
             binding["status"] = json!(shown_status(&binding["status"])?);
@@ -182,7 +183,8 @@ fn effects(rows: Vec<(Value, Value)>) -> Value {
 
 fn audit(rows: Vec<(Value, Option<Value>, Option<Value>)>) -> Value {
     let shown = |(mut row, before, after): (Value, Option<Value>, Option<Value>)| {
-        (row["before"], row["after"]) = (before.unwrap_or_default(), after.unwrap_or_default());
+        row["before"] = before.unwrap_or_default();
+        row["after"] = after.unwrap_or_default();
         row
     };
     rows.into_iter().map(shown).collect()

@@ -110,7 +110,8 @@ pub async fn proposal(store: &Store, id: &ProposalId) -> Result<Option<ProposalV
 /// The proposals of a page. If their contents are large, the page ends earlier.
 pub async fn page(store: &Store, ids: Listed<ProposalId>) -> Result<Listed<ProposalView>, StoreError> {
     let sizes: Vec<(ProposalId, u64)> = store.rows(READ_SIZES, (json!(ids.items).to_string(),)).await?;
-    let (mut fitting, mut bytes) = (Vec::new(), 0_u64);
+    let mut fitting = Vec::new();
+    let mut bytes = 0_u64;
     for (id, size) in &sizes {
         bytes += size;
         if bytes > PAGE_BYTES_MAX && !fitting.is_empty() {

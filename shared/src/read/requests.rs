@@ -280,7 +280,8 @@ fn view_from((request, merge_request, binding): Columns) -> Result<RequestView, 
     request.binding = from_optional_json("requests.read", binding)?;
     if request.status == OperationStatus::InBatch {
         // The stored code and message belong to an earlier batch.
-        (request.code, request.message) = (None, None);
+        request.code = None;
+        request.message = None;
     }
     Ok(request)
 }

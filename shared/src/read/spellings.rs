@@ -157,7 +157,8 @@ pub async fn as_stored<T>(
             None => new.entry((kind, folded)).or_insert_with(|| asked.to_owned()).clone(),
         }
     };
-    let (mut found, mut others) = (BTreeMap::new(), Vec::new());
+    let mut found = BTreeMap::new();
+    let mut others = Vec::new();
     for ((subject, target), access) in accesses {
         let key = (
             SubjectId::parse(name(SUBJECT, subject.folded(), subject.as_str()))?,

@@ -132,7 +132,8 @@ pub enum Standing {
 
 /// `person`: the person whom the caller's token names.
 pub async fn standing(store: &Store, account: &Account, person: Option<&SubjectId>) -> Result<Standing, StoreError> {
-    let (name, parties) = (person.map(SubjectId::folded), json!(Party::of_caller(&account.principal, person)).to_string());
+    let name = person.map(SubjectId::folded);
+    let parties = json!(Party::of_caller(&account.principal, person)).to_string();
     let read = store.first::<(bool, bool, Option<String>)>(READ_STANDING, (&name, &account.principal, &account.issuer, parties)).await?;
     Ok(match read.unwrap_or_default() {
         (true, ..) => Standing::LockedOut,

@@ -103,7 +103,8 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
             partition.waiting = rows;
             partition.oldest_waiting_age_s = Some(age_s);
         }
-        let (freeze, oldest_s) = (Freeze { windows, time_zone }, partition.oldest_waiting_age_s.unwrap_or(0));
+        let freeze = Freeze { windows, time_zone };
+        let oldest_s = partition.oldest_waiting_age_s.unwrap_or(0);
         partition.frozen = freeze.at(now_s)?;
         let of_all_s = if partition.frozen.is_some() { 0 } else { freeze.open_s(now_s, oldest_s)? };
         // The age of a revoke includes earlier attempts, so it may exceed the present wait.
@@ -118,9 +119,11 @@ async fn open_revokes(store: &Store) -> Result<BTreeMap<String, Revokes>, StoreE
     for (partition, status, count, age_s) in store.rows::<(String, OperationStatus, u64, u64)>(COUNT_OPEN_REVOKES, ()).await? {
         let of_partition = all.entry(partition).or_default();
         if status == OperationStatus::Waiting {
-            (of_partition.waiting, of_partition.oldest_waiting_age_s) = (count, Some(age_s));
+            of_partition.waiting = count;
+            of_partition.oldest_waiting_age_s = Some(age_s);
         } else {
-            (of_partition.failed, of_partition.oldest_failed_age_s) = (count, Some(age_s));
+            of_partition.failed = count;
+            of_partition.oldest_failed_age_s = Some(age_s);
         }
     }
     Ok(all)

@@ -43,7 +43,8 @@ fn turn(newest_first: &[Batch]) -> Option<(u64, bool)> {
 
 /// The sibling for which this partition must wait: the one that has lost for the longest time, unless it cannot use its turn.
 pub async fn ahead_of(store: &Store, partition: &PartitionKey) -> Result<Option<PartitionKey>, StoreError> {
-    let (keys, mut turns) = (siblings::keys(store, partition).await?, Vec::new());
+    let keys = siblings::keys(store, partition).await?;
+    let mut turns = Vec::new();
     for key in keys.iter().filter(|_| keys.len() > 1) {
         let batches: Vec<Batch> = store.rows(READ_NEWEST_BATCHES, (key,)).await?;
         let active = batches.first().filter(|newest| newest.status.is_active());

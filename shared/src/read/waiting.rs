@@ -356,7 +356,8 @@ async fn add_first_of_callers<R: Rows + Send>(
     if rows.read::<(Option<bool>,)>(FIND_SECOND_CALLER, (partition, partition).into()).await?.first() != Some(&(Some(true),)) {
         return Ok(());
     }
-    let (most, window) = (limits.max_requests as u64, (limits.max_requests * WINDOW_FACTOR).min(WINDOW_MAX) as u64);
+    let most = limits.max_requests as u64;
+    let window = (limits.max_requests * WINDOW_FACTOR).min(WINDOW_MAX) as u64;
     let first: Vec<Waiting> = rows.read(READ_FIRST_OF_CALLERS, (partition, most, window).into()).await?;
     let known: BTreeSet<u64> = read.iter().map(|row| row.id).collect();
     read.extend(first.into_iter().filter(|row| !known.contains(&row.id)));
@@ -367,7 +368,8 @@ async fn add_first_of_callers<R: Rows + Send>(
 impl From<Waiting> for Candidate {
     fn from(row: Waiting) -> Self {
         let suspect = row.suspect_of.zip(row.peer_limit).map(|(of, peer_limit)| Suspect { of, peer_limit });
-        let (operation, caller) = (row.operation_id, row.requested_by.unwrap_or_default());
+        let operation = row.operation_id;
+        let caller = row.requested_by.unwrap_or_default();
         Self {
             row: row.id,
             operation,

@@ -203,7 +203,8 @@ impl<'j, 'p> Fields<'j, 'p> {
         let mut from = serde_json::Deserializer::from_str(text.get());
         let read = serde_path_to_error::deserialize(&mut from).map_err(|why| {
             // The line and column in this error count from the start of the member, so the problem names only the path.
-            let (way, why) = (why.path().to_string(), why.into_inner().to_string());
+            let way = why.path().to_string();
+            let why = why.into_inner().to_string();
             format!("{}{name}{}: {}", self.of, way.trim_matches('.'), why.split(" at line ").next().unwrap_or_default())
         });
         keep(self.problems, read)
@@ -250,7 +251,8 @@ pub(super) fn check_change(problems: &mut Vec<String>, body: BodyChange<'_>) -> 
         }
         _ => {}
     }
-    let (files, edits) = (body.files.unwrap_or_default(), body.edits.unwrap_or_default());
+    let files = body.files.unwrap_or_default();
+    let edits = body.edits.unwrap_or_default();
     for (name, count, most) in [("files", files.len(), FILES_MAX), ("edits", edits.len(), EDITS_MAX)] {
         if count > most {
             problems.push(format!("change.{name} has {count} items, but a request may have {most}; split it into several requests"));

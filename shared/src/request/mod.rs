@@ -194,7 +194,8 @@ impl Request {
         else {
             return Err(problems);
         };
-        let (attributes, approval_ref) = (parsed.attributes, parsed.approval_ref);
+        let attributes = parsed.attributes;
+        let approval_ref = parsed.approval_ref;
         let mut request = Self {
             subject,
             target,

@@ -73,7 +73,8 @@ mod tests {
     fn utf_8_and_utf_16_json_are_accepted() {
         let text = "{\"note\": \"größe 😀\"}";
         let transactions = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
-        let (little, big) = (transactions(u16::to_le_bytes), transactions(u16::to_be_bytes));
+        let little = transactions(u16::to_le_bytes);
+        let big = transactions(u16::to_be_bytes);
         let marked = |mark: &[u8], body: &[u8]| [mark, body].concat();
         for body in [
             text.as_bytes().to_vec(),

@@ -19,7 +19,8 @@ pub(super) fn undo_part(
     has_file: impl Fn(&FileChange) -> bool,
     has_edit: impl Fn(&FileEdit) -> bool,
 ) -> Result<Writes, Vec<String>> {
-    let (mut undone, mut problems) = (Writes::default(), Vec::new());
+    let mut undone = Writes::default();
+    let mut problems = Vec::new();
     if granted.listed.is_some() {
         undone.edits.extend(granted.undo.iter().filter(|file| has_edit(file)).cloned());
     }

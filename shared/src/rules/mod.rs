@@ -120,7 +120,8 @@ impl Rule {
     }
 
     pub fn clearance(&self, commit: &str, approvers: Vec<String>) -> Clearance {
-        let (rule, commit) = (self.name.clone(), commit.to_owned());
+        let rule = self.name.clone();
+        let commit = commit.to_owned();
         Clearance { rule, commit, approvers, is_break_glass: self.break_glass, requires: self.requires.clone() }
     }
 }

@@ -36,7 +36,9 @@ impl Rules {
         let mut file = Members::new(top);
         let readers = file.optional("readers", |value| list(value, reader)).unwrap_or_default();
         let written = file.required("rules", |value| list(value, |rule| Ok(rule.clone()))).unwrap_or_default();
-        let (mut problems, mut rules, mut names) = (file.problems(), Vec::new(), BTreeSet::new());
+        let mut problems = file.problems();
+        let mut rules = Vec::new();
+        let mut names = BTreeSet::new();
         for (at, written) in written.into_iter().enumerate() {
             let name = written.get("name").and_then(|name| rule_name(name).ok());
             let (rule, mut own) = rule(written);
@@ -107,7 +109,8 @@ fn rule(written: Value) -> (Option<Rule>, Vec<String>) {
 fn conflicts(rule: &Rule) -> Vec<(&'static str, String)> {
     let mut problems = Vec::new();
     let mut check = |is_wrong: bool, about: &'static str, problem: &str| problems.extend(is_wrong.then(|| (about, problem.to_owned())));
-    let (needed, persons) = (usize::from(rule.needed()), distinct(rule.approvers.iter()).len());
+    let needed = usize::from(rule.needed());
+    let persons = distinct(rule.approvers.iter()).len();
     check(
         rule.actions.contains(&Action::Change) && rule.paths.is_empty(),
         "paths",

@@ -108,7 +108,9 @@ impl Store {
     }
 
     async fn run_to_outcome(&self, transaction: &dyn Transaction, until: Instant) -> Run {
-        let (mut undone, mut races, mut breaks) = (0, 0, 0);
+        let mut undone = 0;
+        let mut races = 0;
+        let mut breaks = 0;
         // After an unanswered COMMIT, the transaction must look for its own traces before it decides.
         let mut unanswered = None;
         loop {
@@ -160,7 +162,9 @@ impl Store {
             Ok(decision)
         };
         let decision = timeout_at(until.into(), Box::pin(ended)).await;
-        let (may_have_committed, is_open, statements) = (tx.may_have_committed(), tx.is_open(), tx.statements());
+        let may_have_committed = tx.may_have_committed();
+        let is_open = tx.is_open();
+        let statements = tx.statements();
         match decision {
             Ok(Ok(Decision::Commit(()))) => {
                 self.keep(held);

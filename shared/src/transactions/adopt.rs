@@ -154,10 +154,12 @@ impl Adopt {
     }
 
     fn rows(&self, targets: &Targets, stored: &Stored) -> Result<Vec<Statement>, StoreError> {
-        let (partition, actor) = (&self.partition, &self.actor);
+        let partition = &self.partition;
+        let actor = &self.actor;
         let mut accesses: Vec<&Present> = self.accesses.iter().collect();
         accesses.sort_by_key(|one| (&one.subject, &one.target));
-        let (mut contents, mut paths): (Vec<Params>, Vec<Params>) = (Vec::new(), Vec::new());
+        let mut contents: Vec<Params> = Vec::new();
+        let mut paths: Vec<Params> = Vec::new();
         for one in &accesses {
             contents.push((&one.operation, serde_json::to_string(&one.change)?).into());
             let row = |row: PathRow| Params::from((&one.operation, row.path, partition, row.deletes, row.places, row.creates));
@@ -209,7 +211,8 @@ impl Adopt {
         for one in &self.accesses {
             *taken.entry(&one.target).or_default() += 1;
         }
-        let (mut rows, mut unknown) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut unknown = Vec::new();
         for (target, seats) in taken {
             let Some(is_counted) = targets.get(target) else {
                 unknown.push((target, &self.partition).into());

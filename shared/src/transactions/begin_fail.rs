@@ -47,7 +47,8 @@ impl Guarded for BeginFail {
         let Some(row) = lock_gate_of(tx, self.batch).await? else { return refuse(SettleOutcome::UnknownBatch) };
         let key = format!("begin_fail:{}:{}", row.token.hex(), self.by);
         let Findings { named, job } = &self.findings;
-        let (named, job) = ((!named.is_empty()).then(|| json!(named).to_string()), job.as_ref().map(|job| json!(job).to_string()));
+        let named = (!named.is_empty()).then(|| json!(named).to_string());
+        let job = job.as_ref().map(|job| json!(job).to_string());
         if tx.write(BEGIN_FAIL_OF_ACTIVE_BATCH, (&self.code, self.cause, &self.message, named, job, self.batch)).await? == 0 {
             if tx.is_resumed() && tx.exists(WAS_OURS, (&key,)).await? {
                 return refuse(SettleOutcome::Settled);

@@ -126,7 +126,9 @@ impl Guarded for EndAbsent {
 
 impl EndAbsent {
     fn rows(&self, ending: &[(&Absent, u64)]) -> Vec<Statement> {
-        let (partition, actor, reason) = (&self.partition, &self.actor, &self.reason);
+        let partition = &self.partition;
+        let actor = &self.actor;
+        let reason = &self.reason;
         let (from, to) = statuses();
         let mut rows = Vec::new();
         let all = || ending.iter().map(|(one, _)| *one);

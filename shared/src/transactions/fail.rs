@@ -160,7 +160,8 @@ impl Verdict<'_> {
     /// If several members fail by their content, each is a suspect, unless the errors name only others. Only a member that fails alone is
     /// convicted.
     fn end_of(&self, member: Member) -> MemberEnd {
-        let (is_named, attempts) = (self.named.contains(&member.operation), member.content_attempts + 1);
+        let is_named = self.named.contains(&member.operation);
+        let attempts = member.content_attempts + 1;
         let (outcome, peer_limit) = match self.reason.cause {
             FailCause::Rejected => (MemberOutcome::Rejected, None),
             FailCause::Content | FailCause::Infrastructure if member.withdraw_requested => (MemberOutcome::Withdrawn, None),

@@ -218,7 +218,8 @@ pub async fn end(
 }
 
 fn operation_row(end: &MemberEnd) -> Value {
-    let ((to, _), message) = (transition(&end.member, end.outcome), end.evidence.as_deref().map(clip));
+    let (to, _) = transition(&end.member, end.outcome);
+    let message = end.evidence.as_deref().map(clip);
     json!({ "o": end.member.operation, "v": end.member.version, "s": to.code(), "c": end.code, "m": message })
 }
 
@@ -237,7 +238,8 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
     let requeued = requeued.map(|end| json!({ "i": end.member.waiting_row, "r": revokes(end), "c": counts(end) }));
     let dropped = ends.iter().filter(|end| end.drops_row()).map(|end| end.member.waiting_row);
     let suspect = |end: &MemberEnd| end.peer_limit.map(|limit| json!({ "i": end.member.waiting_row, "l": limit, "r": revokes(end) }));
-    let (suspects, guard) = (ends.iter().filter(is_requeued).filter_map(suspect), Some(EXPECT_CHANGED));
+    let suspects = ends.iter().filter(is_requeued).filter_map(suspect);
+    let guard = Some(EXPECT_CHANGED);
     let mut writes = in_chunks(REQUEUE_CLAIMED_ROWS, requeued, |rows| (rows, batch), guard);
     writes.extend(in_chunks(DELETE_CLAIMED_ROWS, dropped, |rows| (rows, batch), guard));
     writes.extend(in_chunks(REQUEUE_SUSPECT_ROWS, suspects, |rows| (rows, batch, batch), guard));

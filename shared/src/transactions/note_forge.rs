@@ -53,7 +53,8 @@ impl Guarded for NoteForge {
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<NoteForgeOutcome> {
         let ForgeCondition { state, hold_s, detail, budget } = &self.condition;
         let detail = detail.as_deref().map(|text| text.chars().take(DETAIL_MAX).collect::<String>());
-        let (limit, left) = (budget.map(|budget| budget.limit), budget.map(|budget| budget.left));
+        let limit = budget.map(|budget| budget.limit);
+        let left = budget.map(|budget| budget.left);
         if !tx.exists(FIND_FORGE, (&self.forge,)).await? {
             let row = (&self.forge, *state, hold_s, hold_s, detail, limit, left);
             return match tx.insert_new(INSERT_UNKNOWN_FORGE, row).await? {

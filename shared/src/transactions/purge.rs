@@ -214,7 +214,8 @@ async fn contents_anywhere(tx: &mut Tx<'_>) -> Result<Purged, StoreError> {
 /// A place between two ids, which begin with their time of creation in milliseconds.
 fn between(oldest: &str, newest: &str) -> String {
     let born = |id: &str| u64::from_str_radix(&id.replace('-', "")[..12.min(id.len())], 16).unwrap_or_default();
-    let (from, to) = (born(oldest), born(newest));
+    let from = born(oldest);
+    let to = born(newest);
     let at = if from < to { rand::random_range(from..=to) } else { from };
     format!("{:08x}-{:04x}", at >> 16, at & 0xffff)
 }
@@ -222,7 +223,8 @@ fn between(oldest: &str, newest: &str) -> String {
 async fn contents_after(tx: &mut Tx<'_>, after: &str) -> Result<Purged, StoreError> {
     let found = tx.rows::<(String, Option<u64>, u64)>(FIND_ENDED_CONTENTS, (after, WINDOW, CONTENT_ROWS_MAX)).await?;
     let mut rows = 0;
-    let (mut operations, mut kept_rows) = (Vec::new(), Vec::new());
+    let mut operations = Vec::new();
+    let mut kept_rows = Vec::new();
     let mut is_full = found.len() as u64 == CONTENT_ROWS_MAX;
     for (operation, row, paths) in found {
         let more = 1 + paths + u64::from(row.is_some());
@@ -261,7 +263,8 @@ mod tests {
 
     #[test]
     fn a_random_start_lies_between_the_two_ids() {
-        let (oldest, newest) = ("01890000-0000-7abc-8000-000000000000", "01890000-00ff-7abc-8000-000000000000");
+        let oldest = "01890000-0000-7abc-8000-000000000000";
+        let newest = "01890000-00ff-7abc-8000-000000000000";
         for _ in 0..100 {
             let place = between(oldest, newest);
             assert!(("01890000-0000".."01890000-0100").contains(&place.as_str()), "{place}");

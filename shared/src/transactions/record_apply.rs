@@ -89,10 +89,13 @@ impl Guarded for RecordApply {
 }
 
 fn write(row: &Row, judged: &Judged) -> [Statement; 2] {
-    let (operation, version) = (&row.operation_id, judged.read_version);
+    let operation = &row.operation_id;
+    let version = judged.read_version;
     let Some((verdict, expected)) = &judged.state else { return guarded(DELETE_READ_STATE, (operation, version)) };
     let expected = (!verdict.status.is_final()).then(|| json!(expected).to_string());
-    let (is_new, check, url) = (verdict.status != row.status, clip(&verdict.check), verdict.url.as_deref().map(clip));
+    let is_new = verdict.status != row.status;
+    let check = clip(&verdict.check);
+    let url = verdict.url.as_deref().map(clip);
     guarded(MOVE_READ_STATE, (is_new, verdict.status, expected, &judged.commit, check, url, &verdict.commit, operation, version))
 }
 

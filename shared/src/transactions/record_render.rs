@@ -132,11 +132,13 @@ impl Guarded for RecordRender {
             .into_iter()
             .filter_map(|member| {
                 let expelled = self.reason_for(&member.operation)?;
-                let (code, evidence) = (Some(expelled.code.to_owned()), Some(expelled.reason.clone()));
+                let code = Some(expelled.code.to_owned());
+                let evidence = Some(expelled.reason.clone());
                 Some(MemberEnd { member, outcome: MemberOutcome::Expelled, peer_limit: None, code, evidence })
             })
             .collect();
-        let (mut writes, mut effects): (Vec<Statement>, _) = (Vec::new(), Vec::new());
+        let mut writes: Vec<Statement> = Vec::new();
+        let mut effects = Vec::new();
         if left == 0 {
             writes.extend([(FAIL_EMPTY_BATCH, (&self.by, self.batch, batch.version).into()), (EXPECT_KEPT, (1,).into())]);
             batch = CausingBatch { version: batch.version + 1, ..batch };

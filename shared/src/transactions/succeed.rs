@@ -88,7 +88,8 @@ impl Succeed {
     fn end_of(&self, member: Member, mr_url: Option<String>) -> MemberEnd {
         if let Some(missing) = self.missing.members.iter().find(|one| one.operation == member.operation) {
             let outcome = if self.missing.is_accepted { MemberOutcome::Rejected } else { MemberOutcome::Failed };
-            let (code, evidence) = (Some(missing.code.to_owned()), Some(missing.reason.clone()));
+            let code = Some(missing.code.to_owned());
+            let evidence = Some(missing.reason.clone());
             return MemberEnd { member, outcome, peer_limit: None, code, evidence };
         }
         // A member without anything to change has a code that says so, even if the others changed files.

@@ -161,7 +161,8 @@ impl Withdraw {
         if tx.write(DELETE_WAITING_ROW, (row,)).await? == 0 {
             return rerun(WithdrawOutcome::Preempted); // A round claimed it first.
         }
-        let (subject, target) = (operation.subject_id.as_str(), operation.target_key.as_str());
+        let subject = operation.subject_id.as_str();
+        let target = operation.target_key.as_str();
         let overtaken = match operation.action {
             Action::Grant | Action::Change => None,
             Action::Revoke => overtaken_change(tx, subject, target).await?,

@@ -73,7 +73,8 @@ impl Tx<'_> {
 
     /// As [`Tx::end`], with the answer to each statement of the packet.
     pub(crate) async fn end_with_answers(&mut self, last: Vec<Statement>) -> Result<(Ended, Vec<StatementResult>), StoreError> {
-        let (packet, commits) = (self.open_packet(), self.commits != Commits::Later);
+        let packet = self.open_packet();
+        let commits = self.commits != Commits::Later;
         let ended = self.send(packet, last, commits).await?;
         match ended {
             Ok(answers) => {
@@ -112,7 +113,8 @@ impl Tx<'_> {
     async fn send(&mut self, mut packet: Packet, statements: Vec<Statement>, commits: bool) -> Result<Sent, StoreError> {
         self.check_open()?;
         let is_stepwise = self.probe.is_some_and(|probe| probe.is_stepwise());
-        let (mut answers, mut write) = (Vec::new(), "");
+        let mut answers = Vec::new();
+        let mut write = "";
         for (sql, params) in statements {
             let sql = self.reach(sql).await?;
             // The error names the write that changed another number of rows.

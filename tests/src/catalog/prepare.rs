@@ -135,7 +135,8 @@ impl Command {
             Self::AdmitProposing => world.set_rules(&rules("olga")).await,
             Self::Approve | Self::Deny | Self::EndProposal | Self::StoreRules | Self::NoteRules | Self::NoteTargets => {
                 world.set_rules(&rules("olga")).await;
-                let (dave, operation) = (cast.subject("dave"), operation_of(&named("proposal", &cast.fresh)));
+                let dave = cast.subject("dave");
+                let operation = operation_of(&named("proposal", &cast.fresh));
                 let proposed = world.ask_as(Member { operation, ..asking(&person(&dave), grant(&dave, "db")) }).await;
                 assert!(matches!(proposed, AdmitOutcome::Proposed(_)), "{proposed:?}");
                 cast.hash = world.hash_of(&cast.proposal()).await;

@@ -110,11 +110,13 @@ impl Command {
                 spawned(store, SetLockout { person: subject(&cast.subject("dave")), is_locked: true, command: ordered("lock_out") })
             }
             Self::Bind => {
-                let (person, account) = (subject(&cast.subject("dave")), Account::new("i", principal(&cast.subject("new"))));
+                let person = subject(&cast.subject("dave"));
+                let account = Account::new("i", principal(&cast.subject("new")));
                 spawned(store, Bind { person, account, replaces: true, command: ordered("bind") })
             }
             Self::Link => {
-                let (person, names) = (subject(&cast.subject("dave")), vec![subject(&cast.subject("dave-gh"))]);
+                let person = subject(&cast.subject("dave"));
+                let names = vec![subject(&cast.subject("dave-gh"))];
                 spawned(store, LinkNames { person, names, source: LinkSource::Operator, command: ordered("link") })
             }
             Self::Unlink => spawned(store, UnlinkName { name: subject(&cast.subject("erin")), command: ordered("unlink") }),
@@ -188,11 +190,14 @@ impl Command {
                 spawned(store, SetPartition { partition: partition_key(IDLE), wish, command: ordered("set_partition") })
             }
             Self::SplitPartition => {
-                let (partition, from, folders) = (partition_key("apps"), partition_key("default"), vec!["access/apps/".to_owned()]);
+                let partition = partition_key("apps");
+                let from = partition_key("default");
+                let folders = vec!["access/apps/".to_owned()];
                 spawned(store, SplitPartition { partition, from, folders, command: ordered("split_partition") })
             }
             Self::SetTarget => {
-                let (target, command) = (target("db"), ordered("set_target"));
+                let target = target("db");
+                let command = ordered("set_target");
                 spawned(store, SetTarget { target, partition: None, capacity: Some(Some(20)), closed: None, command })
             }
             Self::RecordCommand => {
@@ -201,7 +206,8 @@ impl Command {
                 spawned(store, RecordCommand { command: ordered("purge"), concerns, change })
             }
             Self::NoteTargets => {
-                let (source, targets) = (Some("c 1".to_owned()), Some("\ndb\n".to_owned()));
+                let source = Some("c 1".to_owned());
+                let targets = Some("\ndb\n".to_owned());
                 spawned(store, NoteTargets { partition: partition_key("default"), read_version: 1, source, targets })
             }
             Self::ExpectApply => spawned(store, crate::commands::expect_apply(batch, &cast.member)),

@@ -47,7 +47,8 @@ impl Passed {
         if label.starts_with(FORGE) && label.ends_with(": after") {
             self.calls += 1;
             if Some(self.calls) == failing_call {
-                (self.may_hold, self.may_postpone) = (true, true);
+                self.may_hold = true;
+                self.may_postpone = true;
             }
         }
         waits

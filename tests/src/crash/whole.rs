@@ -37,14 +37,18 @@ impl Run {
     }
 
     fn all(&mut self, step: &str, tasks: Vec<Task>) -> Vec<Row> {
-        let (total, mut rows, mut open) = (tasks.len(), Vec::new(), Vec::new());
+        let total = tasks.len();
+        let mut rows = Vec::new();
+        let mut open = Vec::new();
         for task in tasks {
             match self.journal.passed(&task) {
                 Some(row) => rows.push(row),
                 None => open.push(task),
             }
         }
-        let (stored, started, mut told) = (rows.len(), Instant::now(), Instant::now());
+        let stored = rows.len();
+        let started = Instant::now();
+        let mut told = Instant::now();
         eprintln!("{step}: {total}, of which {stored} passed in an earlier run");
         let open = &Mutex::new(open.into_iter());
         let next = || open.lock().unwrap_or_else(PoisonError::into_inner).next();
@@ -60,7 +64,8 @@ impl Run {
                 if told.elapsed() >= PROGRESS_EVERY {
                     told = Instant::now();
                     let each_s = started.elapsed().as_secs_f64() / (rows.len() - stored) as f64;
-                    let (done, failed) = (rows.len(), rows.iter().filter(|row| !row.has_passed()).count());
+                    let done = rows.len();
+                    let failed = rows.iter().filter(|row| !row.has_passed()).count();
                     let left_min = (each_s * (total - done) as f64 / 60.0).ceil();
                     eprintln!("{step}: {done} of {total}, {failed} failed, {each_s:.2} s each, about {left_min} min left");
                 }

@@ -69,7 +69,8 @@ async fn adopt(journey: &Journey, end_at_most: usize) -> Value {
 }
 
 async fn listed(journey: &Journey, at: Option<Moment>) -> Vec<String> {
-    let (filter, page) = (AccessFilter { at, ..AccessFilter::default() }, Page { after: None, limit: 100 });
+    let filter = AccessFilter { at, ..AccessFilter::default() };
+    let page = Page { after: None, limit: 100 };
     let found = accesses(&journey.relay.store, &filter, &page).await.expect("the database answers").items;
     found.iter().map(|access| format!("{} {}", access.subject_id, access.target_key)).collect()
 }
@@ -90,7 +91,9 @@ async fn adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have() {
     journey.world.admitted(request(&json!({ "subject_id": "eve", "target_key": "keys", "action": "grant", "change": two_files }))).await;
     journey.world.admitted(grant("dan", "web")).await;
     finish(&journey).await;
-    let (before, all, commits) = (now(&journey).await, listed(&journey, None).await, journey.forge.merge_requests().len());
+    let before = now(&journey).await;
+    let all = listed(&journey, None).await;
+    let commits = journey.forge.merge_requests().len();
 
     set_places(&journey, json!([teams])).await;
     push(&journey, &[(CORE, "members: [ann]\n"), ("teams/web.yaml", "members: [\n")]).await;

@@ -217,7 +217,8 @@ async fn callers_see_their_own_accesses_and_those_they_requested() {
 
 /// All pages of a list, each of so many accesses.
 async fn paged(scene: &Scene, who: &str, filter: &str, limit: u32) -> Vec<String> {
-    let (mut seen, mut cursor) = (Vec::new(), String::new());
+    let mut seen = Vec::new();
+    let mut cursor = String::new();
     loop {
         let page = scene.list(who, &format!("{filter}limit={limit}&cursor={cursor}")).await;
         seen.extend(page.each("accesses", "subject_id"));

@@ -66,7 +66,8 @@ async fn requests_that_arrive_during_an_admission_form_the_next_group() {
     let process = process(world.store_probed(pause.clone()));
     let mut tasks = JoinSet::new();
     let mut come = |name: &str| {
-        let (process, member) = (process.clone(), admit(grant(name, "db")).member());
+        let process = process.clone();
+        let member = admit(grant(name, "db")).member();
         tasks.spawn(async move { submit(&process, member).await });
     };
     come("first");
@@ -101,7 +102,8 @@ async fn one_key_sent_to_many_processes_admits_exactly_one_request() {
     let mut tasks = JoinSet::new();
     for number in 0..12 {
         let subject = if number % 3 == 0 { "mallory" } else { "alice" };
-        let (process, member) = (process(world.store_patient(1)), Admit { key: key("k"), ..admit(grant(subject, "db")) }.member());
+        let process = process(world.store_patient(1));
+        let member = Admit { key: key("k"), ..admit(grant(subject, "db")) }.member();
         tasks.spawn(async move { submit(&process, member).await });
     }
     let tally = tally(tasks).await;
@@ -129,7 +131,8 @@ async fn requests_for_an_uncounted_target_do_not_block_each_other() {
 async fn a_fault_at_any_statement_never_admits_a_request_twice() {
     let harms = [Harm::Refused(1213), Harm::Refused(1205), Harm::Refused(1290), Harm::Cut(Cut::BeforeServer), Harm::Cut(Cut::AfterServer)];
     let world = World::new().await.with_target("db", "default", Some(1_000)).await;
-    let (mut number, mut met) = (0, 0);
+    let mut number = 0;
+    let mut met = 0;
     for harm in harms {
         for moment in [Moment::Commit].into_iter().chain((1..).map(Moment::Statement)) {
             number += 1;

@@ -105,7 +105,8 @@ async fn a_group_gives_the_same_results_as_single_admissions() {
         ["", "", "", "UPDATE target SET closed_at = CURRENT_TIMESTAMP(6)", "UPDATE merge_partition SET closed_at = CURRENT_TIMESTAMP(6)"];
     for turn in 0..LISTS {
         let wishes = wishes().new_tree(&mut runner).expect("a list").current();
-        let (capacity, change) = ([Some(4), None, Some(50)][turn % 3], changes[turn % changes.len()]);
+        let capacity = [Some(4), None, Some(50)][turn % 3];
+        let change = changes[turn % changes.len()];
         let members: Vec<Member> = wishes.iter().map(Wish::member).collect();
         let alone = begun(capacity, change).await;
         let mut one_by_one = Vec::new();
@@ -218,11 +219,13 @@ async fn eight_callers_with_the_same_list_admit_each_request_once() {
     let calls: Vec<_> = (0..8)
         .map(|_| {
             let members = (0..20).map(|number| member(&format!("key-{number}"), grant(&format!("subject-{number}"), "db"))).collect();
-            let (store, transaction) = (store.clone(), group(members));
+            let store = store.clone();
+            let transaction = group(members);
             tokio::spawn(async move { admit_all(&store, &transaction).await })
         })
         .collect();
-    let (mut operations, mut admitted) = (vec![Vec::new(); 20], 0);
+    let mut operations = vec![Vec::new(); 20];
+    let mut admitted = 0;
     for call in calls {
         for (at, answer) in call.await.expect("no panic").into_iter().enumerate() {
             match answer.expect("no raw error") {
@@ -252,7 +255,8 @@ async fn competing_groups_get_exactly_the_free_seats() {
             tokio::spawn(async move { admit_all(&store, &transaction).await })
         })
         .collect();
-    let (mut admitted, mut refused) = (0, 0);
+    let mut admitted = 0;
+    let mut refused = 0;
     for call in calls {
         for answer in call.await.expect("no panic") {
             match answer.expect("no raw error") {

@@ -61,7 +61,8 @@ async fn a_single_grant_gives_the_same_result_as_one_in_a_group() {
         let of_single = stored(&alone).await;
         drop(alone);
         // The second member is refused, so it writes nothing.
-        let (together, members) = (changed_by(state).await, vec![asked.member(), admit(revoke("nobody", "db")).member()]);
+        let together = changed_by(state).await;
+        let members = vec![asked.member(), admit(revoke("nobody", "db")).member()];
         assert_eq!(together.run(&AdmitGroup { members, strict_targets: false }).await[0].name(), expected, "{here}");
         assert_eq!(of_single, stored(&together).await, "{here}");
     }

@@ -77,7 +77,8 @@ async fn the_transactions_make_the_transitions_of_the_table_and_no_other() {
     let written: BTreeSet<Edge> = table.iter().map(edge).collect();
     assert_eq!(written.len(), table.len(), "a row of the table is there twice");
     let made: BTreeSet<Edge> = seen.keys().cloned().collect();
-    let (undocumented, unmade): (Vec<_>, Vec<_>) = (made.difference(&written).collect(), written.difference(&made).collect());
+    let undocumented: Vec<_> = made.difference(&written).collect();
+    let unmade: Vec<_> = written.difference(&made).collect();
     assert!(undocumented.is_empty(), "made by a transaction, and missing in TRANSITIONS.md: {undocumented:#?}");
     assert!(unmade.is_empty(), "in TRANSITIONS.md, and made by no transaction: {unmade:#?}");
     for row in &table {

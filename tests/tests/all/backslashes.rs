@@ -39,7 +39,8 @@ async fn accepts(session: &mut Conn, insert: &str) -> bool {
 /// The valid value with each character of ASCII and some others at its start, in its middle and at its end, and values near the limits.
 fn variants(valid: &str) -> Vec<String> {
     let letters = ('\0'..='\u{7f}').chain("\u{80}\u{85}\u{9f}\u{a0}ö\u{17f}\u{212a}\u{200b}\u{2028}\u{2029}\u{3000}😀".chars());
-    let (head, tail) = (&valid[..valid.len() - 1], &valid[1..]);
+    let head = &valid[..valid.len() - 1];
+    let tail = &valid[1..];
     let mut all: Vec<String> = letters.flat_map(|one| [format!("{one}{tail}"), format!("{head}{one}"), format!("{head}{one}b")]).collect();
     all.extend(["", " ", ".", "..", "...", ". ", "a", "\u{200b}", "a \u{85}", "a \u{2028}", "a\r\n", "ö\n"].map(str::to_owned));
     all.extend([valid.to_owned(), format!("{valid}\n"), format!("{valid} "), valid.to_uppercase(), valid.replace('_', "x")]);
@@ -66,7 +67,8 @@ async fn accepted(url: &str) -> BTreeSet<(&'static str, &'static str, String)> {
 
 /// The tables that refuse a valid row, after a session with NO_BACKSLASH_ESCAPES has opened them first.
 async fn refusing(url: &str) -> Vec<&'static str> {
-    let (mut other, mut ours) = (connect(url, false).await, connect(url, false).await);
+    let mut other = connect(url, false).await;
+    let mut ours = connect(url, false).await;
     other.query_drop("SET sql_mode = 'NO_BACKSLASH_ESCAPES'").await.expect("set");
     ours.query_drop("SET autocommit = 0").await.expect("set");
     let mut refusing = Vec::new();

@@ -52,7 +52,8 @@ fn land_with_errors(requests: u64, bad: &BTreeSet<u64>, names: impl Fn(u64, u64)
         caller: String::new(),
     };
     let mut waiting: Vec<Candidate> = (1..=requests).map(fresh).collect();
-    let (limits, nothing_touched) = (ClaimLimits { max_requests: MAX_REQUESTS, max_bytes: u64::MAX }, BTreeMap::new());
+    let limits = ClaimLimits { max_requests: MAX_REQUESTS, max_bytes: u64::MAX };
+    let nothing_touched = BTreeMap::new();
     let mut course = Course::default();
     let mut last_was_suspects = false;
     for batch in 1.. {

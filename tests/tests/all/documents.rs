@@ -64,7 +64,8 @@ fn is_reachable(from: &Path, link: &str) -> bool {
 
 #[test]
 fn every_relative_link_reaches_its_file_and_heading() {
-    let (mut count, mut broken) = (0, Vec::new());
+    let mut count = 0;
+    let mut broken = Vec::new();
     for page in pages(local::places::checkout()) {
         for link in prose(&page).iter().flat_map(|line| links(line)) {
             count += 1;

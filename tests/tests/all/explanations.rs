@@ -122,7 +122,8 @@ async fn while_the_forge_refuses_commits_nobody_is_told_to_wait_for_a_pipeline()
 #[tokio::test]
 async fn a_blocked_batch_and_a_failed_revoke_are_explained_everywhere() {
     let journey = Journey::new().await;
-    let (world, api) = (&journey.world, Api::of(&journey.world));
+    let world = &journey.world;
+    let api = Api::of(&journey.world);
     world.admitted(grant("leaver", "db")).await;
     let _ = world.run(&succeed(world.claimed("access").await, "settler")).await;
     let leaver = world.admitted(revoke("leaver", "db")).await;

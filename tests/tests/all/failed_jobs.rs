@@ -34,7 +34,8 @@ pub(crate) async fn subjects(journey: &Journey, batch: BatchId) -> String {
 }
 
 async fn order(journey: &Journey, mut fields: Value) {
-    (fields["actor"], fields["reason"]) = (json!(OPERATOR), json!("because of a test"));
+    fields["actor"] = json!(OPERATOR);
+    fields["reason"] = json!("because of a test");
     let answer = ops::handle(&journey.relay, fields, stop_at()).await.expect("an answer");
     assert_eq!(answer["outcome"], "done", "{answer}");
 }

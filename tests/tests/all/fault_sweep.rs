@@ -29,7 +29,8 @@ const NEVER_REFUSED: [Command; 6] =
     [Command::ExpectApply, Command::Forget, Command::NoteForge, Command::RecordApply, Command::RecordCommand, Command::RecordMergeRequest];
 
 async fn meets(prepared: &Prepared, moment: Moment, harm: Harm) {
-    let (world, command) = (&prepared.state.world, prepared.command);
+    let world = &prepared.state.world;
+    let command = prepared.command;
     let here = format!("{command:?} of {} statements meets {harm:?} at {moment:?}", prepared.statements);
     let before = prepared.restore().await;
     let (store, proxy) = world.store_harmed(moment, harm, 1, |_| {}).await;
@@ -60,7 +61,8 @@ async fn meets(prepared: &Prepared, moment: Moment, harm: Harm) {
 
 /// While the transaction is stopped, no other session sees its writes.
 async fn pauses(prepared: &Prepared, at: At) {
-    let (world, command) = (&prepared.state.world, prepared.command);
+    let world = &prepared.state.world;
+    let command = prepared.command;
     let before = prepared.restore().await;
     let pause = Pause::new(command.transaction_name(), at);
     let running = tokio::spawn(command.run(world.store_probed(pause.clone()), &prepared.state, RUNNER));
@@ -75,7 +77,8 @@ async fn pauses(prepared: &Prepared, at: At) {
 /// The command is done, and another runner repeats it: it must be refused with every fault, and nothing may change.
 /// Returns the number of statements, and of faults.
 async fn refuses(prepared: &Prepared, one_of: usize) -> (u32, u32) {
-    let (world, command) = (&prepared.state.world, prepared.command);
+    let world = &prepared.state.world;
+    let command = prepared.command;
     let before = world.snapshot().await;
     let count = Count::new();
     command.run(world.store_probed(count.clone()), &prepared.state, LATECOMER).await.unwrap_or_else(|error| panic!("{command:?}: {error}"));

@@ -75,7 +75,8 @@ async fn a_temporary_role_ends_in_a_window_and_a_change_waits() {
     let journey = with_weekends().await;
     let world = &journey.world;
     let mut temporary = muster_tests::with_role("leaver", "db", "admin");
-    (temporary.expires_at, temporary.is_temporary) = (Moment::parse(BEGIN).ok(), true);
+    temporary.expires_at = Moment::parse(BEGIN).ok();
+    temporary.is_temporary = true;
     let before = at(&journey, BEGIN, -60).store;
     let _ = before.run(&admit(temporary)).await.expect("an outcome");
     let _ = before.run(&admit(muster_tests::set("shop", &[("tag", "v0")]))).await.expect("an outcome");

@@ -19,7 +19,8 @@ async fn read_so_far(session: &mut Conn) -> u64 {
 async fn reads(world: &World, sql: &str, params: impl Into<Params> + Send) -> u64 {
     let mut session = world.session().await;
     // This query itself reads the same number of rows each time.
-    let (first, second) = (read_so_far(&mut session).await, read_so_far(&mut session).await);
+    let first = read_so_far(&mut session).await;
+    let second = read_so_far(&mut session).await;
     session.exec_drop(sql, params.into()).await.unwrap_or_else(|why| panic!("{why}: {sql}"));
     read_so_far(&mut session).await - second - (second - first)
 }
@@ -81,7 +82,8 @@ async fn a_page_of_accesses_reads_as_many_rows_in_a_larger_table() {
         world.sql("UPDATE binding SET status = 2", ()).await;
         world.analyze().await;
         let at = || Value::from("2026-01-01 00:00:00");
-        let (of_target, of_all) = ([Value::from("db"), Value::from("")], [Value::from(""), Value::from(""), Value::from("")]);
+        let of_target = [Value::from("db"), Value::from("")];
+        let of_all = [Value::from(""), Value::from(""), Value::from("")];
         for (count, (name, moments, chosen)) in counts.iter_mut().zip([
             ("access_list.of_target", false, &of_target[..]),
             ("access_list.of_all", false, &of_all[..]),

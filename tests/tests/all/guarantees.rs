@@ -71,7 +71,8 @@ async fn holders() -> BTreeSet<String> {
 
 #[tokio::test]
 async fn every_name_in_the_guarantees_exists() {
-    let (tests, holders) = (Existing::read(), holders().await);
+    let tests = Existing::read();
+    let holders = holders().await;
     let mutants: BTreeSet<String> = mutants::all().expect("the list is of its form").into_iter().map(|one| one.id).collect();
     let mut wrong = Vec::new();
     for (_, rows) in sections() {

@@ -102,10 +102,12 @@ async fn operations_of_many_processes_form_one_ordered_chain() {
         for number in 0..16 {
             let process = process(world.store_patient(1), patient(mode));
             for turn in 0..8 {
-                let (process, reader) = (process.clone(), world.store());
+                let process = process.clone();
+                let reader = world.store();
                 let delta = if (number + turn) % 5 == 0 { 2 } else { -1 };
                 tasks.spawn(async move {
-                    let (operation, begun) = (OperationId::new(), Instant::now());
+                    let operation = OperationId::new();
+                    let begun = Instant::now();
                     let verdict = add(&process, &operation, delta).await.unwrap_or_else(|why| panic!("{mode:?}: {why}"));
                     let ended = Instant::now();
                     // Once a caller has a verdict, all others can read it.
@@ -150,7 +152,8 @@ async fn an_operation_id_sent_by_eight_processes_is_applied_once() {
     let operation = OperationId::new();
     let mut tasks = JoinSet::new();
     for number in 0..8 {
-        let (process, operation) = (process(world.store_patient(1), patient(Mode::Auto)), operation.clone());
+        let process = process(world.store_patient(1), patient(Mode::Auto));
+        let operation = operation.clone();
         tasks.spawn(async move {
             let first = add(&process, &operation, -3).await;
             let again = add(&process, &operation, -3).await;
@@ -218,7 +221,9 @@ async fn refusals_and_failures_on_one_row_do_not_delay_another_row() {
     world.session().await.query_drop(trigger).await.expect("the user of DATABASE_URL may create triggers");
     let mut tasks = JoinSet::new();
     for number in 0..200 {
-        let (counters, sold_out, poisoned) = (counters.clone(), sold_out.clone(), poisoned.clone());
+        let counters = counters.clone();
+        let sold_out = sold_out.clone();
+        let poisoned = poisoned.clone();
         tasks.spawn(async move {
             let deadline = Instant::now() + PATIENCE;
             let refused = counters.add(&sold_out, OperationId::new(), if number % 2 == 0 { 1 } else { -1 }, deadline).await;
@@ -250,7 +255,8 @@ async fn groups_with_shared_rows_in_opposite_orders_both_succeed() {
         let mut tasks = JoinSet::new();
         for (counter, ids) in [(stock(), ids.clone()), (other.clone(), ids.into_iter().rev().collect())] {
             for id in ids {
-                let (counters, counter) = (counters.clone(), counter.clone());
+                let counters = counters.clone();
+                let counter = counter.clone();
                 tasks.spawn(async move { (id.clone(), counters.add(&counter, id, 1, Instant::now() + PATIENCE).await) });
             }
         }
@@ -272,7 +278,8 @@ async fn an_operation_is_logged_only_if_its_counter_changed() {
     let world = with_stock(5, 10).await;
     let never = Mutated::statement("counters.set_read_counter", " AND sequence = ?", " AND sequence = ? + 1");
     let process = process(world.store_with(|options| options.probe = Some(never)), Merging::default());
-    let (one, other) = (OperationId::new(), OperationId::new());
+    let one = OperationId::new();
+    let other = OperationId::new();
     let (one, other) = tokio::join!(add(&process, &one, 1), add(&process, &other, 2));
     // Their group fails each time, and then each is applied alone.
     assert!(matches!((one, other), (Ok(Verdict::Applied { .. }), Ok(Verdict::Applied { .. }))));

@@ -40,7 +40,8 @@ async fn a_counter_keeps_its_bounds_and_a_record_of_each_operation() {
 async fn a_single_counter_operation_takes_one_round_trip() {
     let world = World::empty().await;
     let (store, network) = world.store_harmed(Moment::Commit, Harm::Reset, 0, |_| {}).await;
-    let (counters, stock) = (Counters::new(store, Merging::default()), CounterKey::parse("stock").expect("a key"));
+    let counters = Counters::new(store, Merging::default());
+    let stock = CounterKey::parse("stock").expect("a key");
     counters.create(&stock, Counter { value: 1, low: 0, high: 9, sequence: 0 }).await.expect("created");
     for verdict in [Verdict::Applied { sequence: 1, after: 0 }, Verdict::TooLow] {
         let before = network.trips();
@@ -52,7 +53,8 @@ async fn a_single_counter_operation_takes_one_round_trip() {
 #[tokio::test]
 async fn a_single_operation_returns_every_value_of_a_counter() {
     let world = World::empty().await;
-    let (counters, widest) = (Counters::new(world.store(), Merging::default()), CounterKey::parse("widest").expect("a key"));
+    let counters = Counters::new(world.store(), Merging::default());
+    let widest = CounterKey::parse("widest").expect("a key");
     counters.create(&widest, Counter { value: 1, low: i64::MIN, high: i64::MAX, sequence: 0 }).await.expect("created");
     let steps = [(-1, 0), (-1, -1), (i64::MIN + 1, i64::MIN), (0, i64::MIN), (i64::MAX, -1), (1, 0), (i64::MAX, i64::MAX)];
     for (sequence, (delta, after)) in (1..).zip(steps) {
@@ -130,7 +132,8 @@ impl HotRow for Account {
     }
 
     async fn apply(&self, _: &mut Tx<'_>, mut balance: i64, payments: &[Payment], _: bool) -> Result<Applied<Paid>, StoreError> {
-        let (mut verdicts, mut records) = (Vec::new(), Vec::new());
+        let mut verdicts = Vec::new();
+        let mut records = Vec::new();
         for Payment { id, amount } in payments {
             if balance + amount < 0 {
                 verdicts.push(Err(-balance - amount));
@@ -165,7 +168,8 @@ async fn operations_on_other_tables_can_be_merged() {
         let bank: Merger<Account> = Merger::new(world.store(), merging);
         let mut payments = JoinSet::new();
         for number in 0..15 {
-            let (bank, payment) = (bank.clone(), Payment { id: format!("{mode:?}-{number}"), amount: -1 });
+            let bank = bank.clone();
+            let payment = Payment { id: format!("{mode:?}-{number}"), amount: -1 };
             payments.spawn(async move { bank.submit(Account(1), payment, deadline()).await.expect("a verdict") });
         }
         let mut paid = payments.join_all().await;
@@ -179,7 +183,8 @@ async fn operations_on_other_tables_can_be_merged() {
 #[tokio::test]
 async fn a_counter_is_created_once() {
     let world = World::empty().await;
-    let (counters, stock) = (Counters::new(world.store(), Merging::default()), CounterKey::parse("stock").expect("a key"));
+    let counters = Counters::new(world.store(), Merging::default());
+    let stock = CounterKey::parse("stock").expect("a key");
     let first = Counter { value: 1, low: 0, high: 9, sequence: 0 };
     assert!(counters.create(&stock, first).await.expect("an outcome"));
     assert!(!counters.create(&stock, Counter { value: 5, ..first }).await.expect("an outcome"));

@@ -40,7 +40,9 @@ async fn pages_list_each_request_once() {
     }
     for filter in ["", "target=db&", "status=WAITING&"] {
         for who in [ALICE, OLGA] {
-            let (mut seen, mut cursor, mut pages) = (Vec::new(), String::new(), 0);
+            let mut seen = Vec::new();
+            let mut cursor = String::new();
+            let mut pages = 0;
             loop {
                 let page = api.get(who, &format!("/requests?{filter}limit=2&cursor={cursor}")).await;
                 seen.extend(page.each("requests", "operation_id"));
@@ -73,7 +75,8 @@ async fn a_wrong_or_unknown_query_parameter_is_refused() {
 async fn requesters_see_only_their_own_requests_of_a_batch() {
     let world = World::new().await;
     let api = Api::of(&world);
-    let (first, second) = (api.grant(ALICE, "s1").await, api.grant(BOB, "s2").await);
+    let first = api.grant(ALICE, "s1").await;
+    let second = api.grant(BOB, "s2").await;
     let batch = world.claimed("token").await;
     let path = format!("/batches/{batch}");
     let shown = api.get(OLGA, &path).await;

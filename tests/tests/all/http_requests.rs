@@ -18,7 +18,8 @@ async fn a_request_is_created_once_and_has_a_location() {
         "expires_at": "2099-12-31T23:00:00+01:00", "attributes": { "role": "reader" },
     });
     let first = api.post(ALICE, "k", &body).await;
-    let (id, created_at) = (first.text("operation_id"), first.text("created_at"));
+    let id = first.text("operation_id");
+    let created_at = first.text("created_at");
     assert_eq!((first.status, first.header("location")), (201, Some(format!("/requests/{id}").as_str())));
     let notice = first.text("notice");
     assert!(notice.starts_with("at expires_at all access of this subject to this target ends"), "{notice}");

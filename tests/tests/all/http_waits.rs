@@ -59,7 +59,8 @@ async fn the_position_follows_age_and_priority_and_ends_with_the_claim() {
     let world = World::new().await;
     let api = Api::of(&world);
     let position = async |who: &str, id: &str| shown(&api, who, id).await["waits"].get("position").and_then(Value::as_u64);
-    let (first, second) = (api.grant(ALICE, "ann").await, api.grant(BOB, "ben").await);
+    let first = api.grant(ALICE, "ann").await;
+    let second = api.grant(BOB, "ben").await;
     assert_eq!((position(ALICE, &first).await, position(BOB, &second).await), (Some(1), Some(2)));
     let urgent = json!({ "subject_id": "cy", "target_key": "db", "action": "grant", "priority": 9 });
     let urgent = api.post(BOB, "urgent", &urgent).await.text("operation_id");
@@ -98,7 +99,8 @@ async fn a_claimed_request_does_not_wait_for_the_end_of_its_own_batch() {
 async fn a_batch_failure_is_not_shown_as_the_failure_of_each_request() {
     let world = World::new().await;
     let api = Api::of(&world);
-    let (own, _) = (api.grant(ALICE, "ann").await, api.grant(BOB, "ben").await);
+    let own = api.grant(ALICE, "ann").await;
+    let _ = api.grant(BOB, "ben").await;
     let batch = world.claimed("round-1").await;
     let _ = world.run(&begin_fail(batch, FailCause::Content)).await;
     let _ = world.run(&fail(batch, "settler")).await;

@@ -60,7 +60,8 @@ async fn interleave_all(first: Command, others: impl Iterator<Item = (At, Comman
 
 /// The sample begins with the command itself before its COMMIT, where it holds all of its locks.
 async fn sample(first: Command) {
-    let (stops, all) = (stops(first), Command::ALL);
+    let stops = stops(first);
+    let all = Command::ALL;
     let other =
         |n: usize| (stops[stops.len() - 1 - n * stops.len() / SAMPLES], all[(first as usize + n * all.len() / SAMPLES) % all.len()]);
     interleave_all(first, (0..SAMPLES).map(other)).await;

@@ -280,7 +280,8 @@ async fn a_commit_with_other_content_blocks_the_batch_and_partition() {
     let url = format!("{}/api/v4/projects/7/merge_requests/1", journey.forge.url());
     let answer = reqwest::Client::new().get(url).header("PRIVATE-TOKEN", muster_tests::forge::TOKEN).send().await.expect("an answer");
     let mut merged: serde_json::Value = answer.json().await.expect("a merge request");
-    (merged["state"], merged["merge_commit_sha"]) = (json!("merged"), json!(commit));
+    merged["state"] = json!("merged");
+    merged["merge_commit_sha"] = json!(commit);
     journey.forge.inject(Fault::new("GET", "/merge_requests/1", FaultEffect::json(200, &merged.to_string())).times(1_000_000));
     journey.settle_until(batch, Progress::Blocked).await;
     assert_eq!(journey.status_of(&request).await, "IN_BATCH");

@@ -34,7 +34,8 @@ fn part(prepared: &Prepared, at: At, wait_timeout_s: u32) -> Part {
 
 /// Kills a process at this point. The database must then be as before, or as after a run without a fault.
 async fn dies(prepared: &Prepared, at: At) {
-    let (world, command) = (&prepared.state.world, prepared.command);
+    let world = &prepared.state.world;
+    let command = prepared.command;
     let here = format!("{command:?} killed at {at:?}");
     let before = prepared.restore().await;
     let connections = world.connections().await;

@@ -88,15 +88,16 @@ fn assert_refused(answer: &HttpAnswer, cause: &str) {
 #[tokio::test]
 async fn every_route_and_action_refuses_the_person_under_any_name_until_unlock() {
     let (journey, api) = company().await;
-    let (world, dana) = (&journey.world, operator(DANA));
+    let world = &journey.world;
+    let dana = operator(DANA);
     assert_eq!(me(&api, &dana).await.status, 200);
     let lockout = done(&journey, "offboard", " DANA@Example.com").await["lockout"].clone();
     assert_eq!(lockout, json!({ "is_new": true, "sub": dana.principal }));
 
     let before = world.snapshot().await;
     let token = Identity { kind: Kind::Token, ..Identity::named(principal("Dana@example.com"), true) };
-    let (unverified, moved) =
-        (Identity { person: None, ..dana.clone() }, Identity { is_operator: true, ..renamed(DANA, "new@example.com") });
+    let unverified = Identity { person: None, ..dana.clone() };
+    let moved = Identity { is_operator: true, ..renamed(DANA, "new@example.com") };
     let described = std::fs::read_to_string(local::places::checkout().join("docs/openapi.yaml")).expect("the description");
     let described: Value = serde_yaml_ng::from_str(&described).expect("YAML");
     for who in [&dana, &unverified, &moved, &renamed("other", DANA), &token] {
@@ -143,9 +144,11 @@ async fn only_an_operator_can_ask_for_the_person_but_others_can_revoke() {
 #[tokio::test]
 async fn her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address() {
     let (journey, api) = company().await;
-    let (world, issuer) = (&journey.world, json!({ "iss": "https://login.example.com" }));
+    let world = &journey.world;
+    let issuer = json!({ "iss": "https://login.example.com" });
     let dana = Identity { claims: issuer.as_object().expect("claims").clone(), ..person(DANA) };
-    let (open, ended) = (world.proposed(&person(ANN), grant(ANN, "vault")).await, world.proposed(&person(ANN), grant(ANN, "db")).await);
+    let open = world.proposed(&person(ANN), grant(ANN, "vault")).await;
+    let ended = world.proposed(&person(ANN), grant(ANN, "db")).await;
     let own = world.proposed(&dana, grant(CY, "db")).await;
     for proposal in [&open, &ended] {
         assert_eq!(approve(world, &api, &dana, proposal).await.status, 200);

@@ -164,7 +164,8 @@ fn random_histories_agree_with_the_reference_model() {
 #[ignore = "as long as SOAK_S says: `make soak`"]
 fn soak() {
     let seconds = local::environment::variable("SOAK_S").map_or(SOAK_S, |text| text.parse().expect("SOAK_S is a number of seconds"));
-    let (started, mut cases) = (Instant::now(), 0);
+    let started = Instant::now();
+    let mut cases = 0;
     while started.elapsed() < Duration::from_secs(seconds) {
         histories(&mut TestRunner::new(config(CASES)));
         cases += CASES;

@@ -103,7 +103,8 @@ impl Transaction<'_> {
 
 #[test]
 fn every_transaction_has_a_mutant_with_a_killer() {
-    let (all, sources) = (mutants::all().expect("the list is of its form"), statements::sources());
+    let all = mutants::all().expect("the list is of its form");
+    let sources = statements::sources();
     let transactions = transactions(&sources);
     assert!(transactions.len() >= 38, "only {} transactions were found", transactions.len());
     let has_mutant = |one: &Transaction<'_>| all.iter().any(|mutant| !mutant.killers.is_empty() && one.is_changed_by(mutant));

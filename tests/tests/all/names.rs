@@ -47,7 +47,8 @@ async fn names_from_directories_are_encoded_in_file_paths() {
 #[tokio::test]
 async fn a_very_long_name_needs_an_entry_template() {
     let journey = Journey::new().await;
-    let (longest, too_long) = ("ü".repeat(128), "ü".repeat(129));
+    let longest = "ü".repeat(128);
+    let too_long = "ü".repeat(129);
     journey.forge.push_as("carol", "main", &[("access/core.yaml", Some("members:\n  - carol\n"))], "By hand").await.expect("a push");
     let api = Api::of(&journey.world);
     let body = |name: &str| json!({ "subject_id": name, "target_key": "core", "action": "grant" });

@@ -73,7 +73,9 @@ async fn assert_agree(journey: &Journey) {
 
 /// A grant with these further members of its body.
 pub fn grant_with(subject: &str, target: &str, mut body: Value) -> Request {
-    (body["subject_id"], body["target_key"], body["action"]) = (json!(subject), json!(target), json!("grant"));
+    body["subject_id"] = json!(subject);
+    body["target_key"] = json!(target);
+    body["action"] = json!("grant");
     request(&body)
 }
 

@@ -77,7 +77,8 @@ fn import_deploy_branch(journey: &Journey) {
 
 /// The batch that was under way, with its merge request as that version opened it. Only the numbers belong to this forge.
 async fn with_merge_request(journey: &Journey) -> BatchId {
-    let (world, forge) = (&journey.world, &journey.relay.forge);
+    let world = &journey.world;
+    let forge = &journey.relay.forge;
     let running = "SELECT id, LOWER(HEX(claim_token)) FROM merge_batch WHERE status = 1";
     let (id, token) = world.rows::<(u64, String)>(running, ()).await.remove(0);
     let contents = "SELECT CAST(c.content AS CHAR) FROM merge_batch_member m JOIN operation_content c ON c.operation_id = m.operation_id \
@@ -230,7 +231,9 @@ const RULES: &str = r#"rules:
 async fn rules_proposals_sequences_and_the_freeze_hold_after_the_upgrade() {
     let journey = opened(V19).await;
     with_merge_request(&journey).await;
-    let (world, api, vera) = (&journey.world, Api::of(&journey.world), person("vera@example.com"));
+    let world = &journey.world;
+    let api = Api::of(&journey.world);
+    let vera = person("vera@example.com");
     let released = [("muster-rules.yaml", Some(RULES)), ("access/apps/shop.yaml", Some("tag: v42\n"))];
     journey.forge.push_as("carol", "apps", &released, "As released").await.expect("a commit");
     let set = async |sequence: u64, subject: &str| {

@@ -13,7 +13,8 @@ use crate::values::{SHOP, job};
 
 /// Another database with the same rows.
 async fn backup(world: &World) -> World {
-    let (copy, source) = (World::empty().await, world.scalar::<String>("SELECT DATABASE()", ()).await);
+    let copy = World::empty().await;
+    let source = world.scalar::<String>("SELECT DATABASE()", ()).await;
     let listed = "SELECT table_name, column_name FROM information_schema.columns \
         WHERE table_schema = DATABASE() AND COALESCE(generation_expression, '') = '' AND table_name NOT IN ('refinery_schema_history', 'hot_row_stats')";
     let mut tables = std::collections::BTreeMap::<String, Vec<String>>::new();
@@ -113,7 +114,8 @@ async fn two_installations_share_a_branch_without_an_alarm() {
 
 #[tokio::test]
 async fn a_slow_check_does_not_replace_a_later_checked_head() {
-    let (world, partition) = (World::new().await, partition_key("default"));
+    let world = World::new().await;
+    let partition = partition_key("default");
     for head in ["b", "a"] {
         world.run(&NoteCheckedHead { partition: partition.clone(), read_head: None, head_sha: head.repeat(40) }).await;
     }

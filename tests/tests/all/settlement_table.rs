@@ -161,13 +161,17 @@ const ALSO: [Also; 16] = [
     ("another partition has merged into the target branch", |batch, _| batch.sibling_merged = true),
     ("a merge train has dropped a member before", |_, answers| answers.dropped_before = Some(true)),
     ("a merge train has dropped a member before, and no script has failed now", |_, answers| {
-        (answers.dropped_before, answers.jobs) = (Some(true), Some(Jobs::Infrastructure));
+        answers.dropped_before = Some(true);
+        answers.jobs = Some(Jobs::Infrastructure);
     }),
     ("a merge train has dropped a member before, and the target's own pipeline is red", |_, answers| {
-        (answers.dropped_before, answers.target) = (Some(true), Some(Target::Red));
+        answers.dropped_before = Some(true);
+        answers.target = Some(Target::Red);
     }),
     ("it is one request alone, whose jobs have run once, and a merge train has dropped it alone before", |batch, answers| {
-        (batch.members, answers.dropped_before, answers.jobs) = (1, Some(true), Some(Jobs::Script { runs: 1 }));
+        batch.members = 1;
+        answers.dropped_before = Some(true);
+        answers.jobs = Some(Jobs::Script { runs: 1 });
     }),
     ("its start commit is no longer on the target branch", |_, answers| answers.start_on_target = Some(false)),
     ("runners, quotas or the forge failed its jobs", |_, answers| answers.jobs = Some(Jobs::Infrastructure)),
@@ -192,7 +196,8 @@ fn further() -> String {
     for (also, change) in ALSO {
         for (batch_name, status, failing) in batch_states() {
             for (merge_request_name, merge_request) in merge_request_states() {
-                let (mut batch, mut answers) = (plain(status, failing), ANSWERS);
+                let mut batch = plain(status, failing);
+                let mut answers = ANSWERS;
                 change(&mut batch, &mut answers);
                 // Only a running batch can have been unblocked.
                 batch.unblocked &= status == BatchStatus::Running && !failing;

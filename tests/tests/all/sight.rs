@@ -98,7 +98,8 @@ impl Scene {
 
     /// One member of all entries of a list, read in pages of two.
     async fn listed(&self, who: &Identity, list: &str, query: &str, member: &str) -> Vec<String> {
-        let (mut all, mut cursor) = (Vec::new(), String::new());
+        let mut all = Vec::new();
+        let mut cursor = String::new();
         loop {
             let page = self.get(who, &format!("/{list}?{query}&limit=2&cursor={cursor}")).await;
             all.extend(page.each(list, member));

@@ -100,7 +100,8 @@ fn allowed(met: Met) -> &'static [&'static str] {
 async fn a_command_follows_the_state_machine_or_changes_nothing() {
     for met in [Met::Running, Met::Failing, Met::Blocked, Met::BlockedFailing, Met::Succeeded, Met::Failed] {
         let (world, batch) = met.make().await;
-        let (saved, before) = (world.save().await, world.snapshot().await);
+        let saved = world.save().await;
+        let before = world.snapshot().await;
         for command in COMMANDS {
             world.restore(&saved).await;
             let lost = preempted(&world, command, batch).await;

@@ -90,7 +90,8 @@ where
     let running: Vec<_> = transactions
         .into_iter()
         .map(|transaction| {
-            let (store, start) = (store.clone(), start.clone());
+            let store = store.clone();
+            let start = start.clone();
             tokio::spawn(async move {
                 start.wait().await;
                 let outcome = store.run(&transaction).await;
@@ -159,7 +160,8 @@ async fn drain(world: &World, partition: &'static str) {
 async fn storm(size: Size) -> Tally {
     let world = world().await;
     let store = size.store(&world);
-    let (watching, calm) = (Arc::new(AtomicBool::new(true)), Arc::new(AtomicBool::new(false)));
+    let watching = Arc::new(AtomicBool::new(true));
+    let calm = Arc::new(AtomicBool::new(false));
     let watch = tokio::spawn(triggers::most_active(world.session().await, watching.clone(), calm.clone()));
     let mut tally = Tally::default();
     for round in 0..size.rounds {

@@ -50,7 +50,9 @@ async fn trips_with(requests: u32) -> Vec<(String, u32)> {
 
 #[tokio::test]
 async fn the_document_shows_the_trips_of_each_transaction() {
-    let (one, hundred, thousand) = (trips_with(1).await, trips_with(100).await, trips_with(1_000).await);
+    let one = trips_with(1).await;
+    let hundred = trips_with(100).await;
+    let thousand = trips_with(1_000).await;
     let mut table = "| transaction | outcome | 1 request | 100 | 1,000 |\n|---|---|---|---|---|\n".to_owned();
     for (((name, one), hundred), thousand) in one.into_iter().zip(hundred).zip(thousand) {
         assert_eq!([&hundred.0, &thousand.0], [&name; 2]);

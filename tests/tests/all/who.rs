@@ -56,7 +56,9 @@ impl Company {
 
     /// Ann asks for herself.
     async fn ask(&self, target: &str, role: &str, mut body: Value) -> HttpAnswer {
-        (body["subject_id"], body["target_key"], body["action"]) = (json!("ann@x.org"), json!(target), json!("grant"));
+        body["subject_id"] = json!("ann@x.org");
+        body["target_key"] = json!(target);
+        body["action"] = json!("grant");
         body["attributes"] = json!({ "role": role });
         self.api.call(&who("ann"), "POST", "/requests", Some(&body)).await
     }

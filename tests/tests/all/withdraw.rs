@@ -108,7 +108,8 @@ async fn an_unknown_request_cannot_be_withdrawn() {
 async fn a_withdrawal_during_a_claim_is_stored_for_later() {
     let world = World::with_waiting(1).await;
     let pause = probes::Pause::new("withdraw", probes::At::Named("withdraw.delete_waiting_row"));
-    let (store, transaction) = (world.store_probed(pause.clone()), withdraw(&world.waiting[0]));
+    let store = world.store_probed(pause.clone());
+    let transaction = withdraw(&world.waiting[0]);
     let running = tokio::spawn(async move { store.run(&transaction).await });
     pause.reached().await;
     world.claimed("round-1").await;
@@ -123,7 +124,8 @@ async fn a_withdrawal_at_the_end_of_the_batch_returns_the_final_state() {
     let world = World::with_waiting(1).await;
     let batch = world.claimed("round-1").await;
     let pause = probes::Pause::new("withdraw", probes::At::Named("withdraw.note_wish_of_unended_operation"));
-    let (store, transaction) = (world.store_probed(pause.clone()), withdraw(&world.waiting[0]));
+    let store = world.store_probed(pause.clone());
+    let transaction = withdraw(&world.waiting[0]);
     let running = tokio::spawn(async move { store.run(&transaction).await });
     pause.reached().await;
     assert_eq!(world.run(&succeed(batch, "settler-1")).await, SettleOutcome::Settled);
@@ -187,7 +189,8 @@ async fn a_request_is_either_claimed_or_withdrawn() {
         .waiting
         .iter()
         .map(|operation| {
-            let (store, transaction) = (store.clone(), withdraw(operation));
+            let store = store.clone();
+            let transaction = withdraw(operation);
             tokio::spawn(async move { store.run(&transaction).await })
         })
         .collect();

@@ -15,7 +15,8 @@ const MUCH_LATER_S: i64 = 7_200;
 async fn comes_back_to_nothing(label: &str) {
     let journey = Journey::new().await;
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let (log, spool) = (folder.path().join("boundaries"), folder.path().join("events"));
+    let log = folder.path().join("boundaries");
+    let spool = folder.path().join("events");
     let invocation = Story::Round.prepare(&journey).await;
     journey.forge.set_pipeline(PipelinePlan::Hang);
     let plan = plan(&journey, &invocation, log, spool).await;
@@ -36,7 +37,8 @@ async fn comes_back_to_nothing(label: &str) {
         let sql = format!("SELECT CONCAT('muster/default/', LOWER(HEX(claim_token))) FROM merge_batch ORDER BY id {nth} LIMIT 1");
         journey.world.scalar(&sql, ()).await
     };
-    let (first, second) = (branch_of("").await, branch_of("DESC").await);
+    let first = branch_of("").await;
+    let second = branch_of("DESC").await;
     let theirs = |branch: &str| journey.forge.merge_requests().into_iter().find(|found| found.source_branch == branch);
     // The forge refuses to arm a merge request whose pipeline has not appeared yet; the sweep asks again.
     until("auto-merge of the second batch", async || {

@@ -124,7 +124,8 @@ fn the_whole_crash_matrix() {
         let text = local::environment::variable(name)?;
         Some(text.parse::<std::num::NonZero<usize>>().unwrap_or_else(|_| panic!("{name} is {text:?}, not a number above 0")).get())
     };
-    let (parallel, every) = (number("CRASH_PARALLEL").unwrap_or(8), number("CRASH_EVERY").unwrap_or(1));
+    let parallel = number("CRASH_PARALLEL").unwrap_or(8);
+    let every = number("CRASH_EVERY").unwrap_or(1);
     let named = local::environment::variable("CRASH_STORIES");
     let stories: Vec<Story> =
         Story::ALL.into_iter().filter(|story| named.as_ref().is_none_or(|named| format!("{story:?}") == *named)).collect();

@@ -16,7 +16,8 @@ async fn a_batch_leaves_the_result_of_a_red_target_alone_and_lands_after_the_rep
         format!("name: CI\non: [push, pull_request]\njobs:\n  files:\n    runs-on: {RUNNER_LABEL}\n    steps: [{{run: check}}]\n");
     let site = Site::with_files(&[(".gitea/workflows/ci.yaml", &workflow), ("bad.yaml", FORBIDDEN_ROLE)]).await;
     site.protect(json!({ "status_check_contexts": ["CI / files (pull_request)"] })).await;
-    let (ci, runner) = (Ci::new(&site.repository), Runner::register(&site.repository).await.expect("a runner"));
+    let ci = Ci::new(&site.repository);
+    let runner = Runner::register(&site.repository).await.expect("a runner");
     let statuses = async |commit: &str| site.call(User::Person, "GET", &format!("/statuses/{commit}"), Value::Null).await;
     let run = async |commit: &str, jobs: usize| {
         until("the jobs", async || statuses(commit).await.as_array().is_some_and(|all| all.len() == jobs)).await;
@@ -43,7 +44,8 @@ async fn a_batch_leaves_the_result_of_a_red_target_alone_and_lands_after_the_rep
 
 /// A person pushes this file after Muster's last read of the target branch, and before its first commit.
 async fn push_before_the_commit(site: &mut Site, path: &'static str) {
-    let (repository, has_pushed) = (site.repository.clone(), AtomicBool::new(false));
+    let repository = site.repository.clone();
+    let has_pushed = AtomicBool::new(false);
     gateway::install(site, move |route, _| {
         if route.ends_with("/contents") && !has_pushed.swap(true, Ordering::Relaxed) {
             block_in_place(|| Handle::current().block_on(repository.push(TARGET_BRANCH, "By hand", &[(path, Some("x"))]))).expect("a push");

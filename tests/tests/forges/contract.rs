@@ -91,7 +91,8 @@ on_every_forge! {
 async fn files_are_read_completely_and_exactly(kind: ForgeKind) {
     let tested = TestForge::new(kind).await;
     let TestForge { forge, project, .. } = &tested;
-    let (odd, text) = ("main/ann%40x + ö#?.txt", "<b> \r\n");
+    let odd = "main/ann%40x + ö#?.txt";
+    let text = "<b> \r\n";
     let mut paths: Vec<String> = (0..35).map(|number| format!("teams/{}/{number}.txt", number % 7)).collect();
     paths.push(odd.to_owned());
     let commit = tested.push("main", &paths.iter().map(|path| (path.as_str(), Some(text))).collect::<Vec<_>>()).await;
@@ -167,7 +168,8 @@ async fn a_branch_begins_with_its_commit_and_only_at_its_start(kind: ForgeKind) 
     if kind != ForgeKind::Gitea {
         tested.git(&["config", "core.logAllRefUpdates", "true"]).await;
     }
-    let (plan, late) = (tested.plan(1, vec![create("a.txt", "a")]).await, tested.plan(2, vec![create("b.txt", "b")]).await);
+    let plan = tested.plan(1, vec![create("a.txt", "a")]).await;
+    let late = tested.plan(2, vec![create("b.txt", "b")]).await;
     let head = tested.commit(&plan).await;
     assert_eq!(tested.git(&["reflog", "show", "--format=%H", &plan.branch]).await, head);
 
@@ -204,7 +206,8 @@ async fn a_branch_has_one_merge_request_in_any_state(kind: ForgeKind) {
 
 async fn the_facts_say_who_ended_a_merge_request(kind: ForgeKind) {
     let tested = TestForge::new(kind).await;
-    let (closed, deleted) = (tested.propose(1).await, tested.propose(2).await);
+    let closed = tested.propose(1).await;
+    let deleted = tested.propose(2).await;
     tested.close_by_hand(&closed).await;
     tested.delete_by_hand(&deleted.plan.branch).await;
     // A forge that cannot tell a deleted branch from a close reports a close.
@@ -262,7 +265,8 @@ async fn a_foreign_head_is_not_merged(kind: ForgeKind) {
 }
 
 async fn a_hotfix_rejects_a_waiting_change_with_its_commit_and_author(kind: ForgeKind) {
-    let (tested, path) = (TestForge::new(kind).await, "access/apps/shop.yaml");
+    let tested = TestForge::new(kind).await;
+    let path = "access/apps/shop.yaml";
     tested.push("main", &[(path, Some("tag: v40\n"))]).await;
     let handlers = Handlers::new(&tested).await;
     handlers.order("pause", json!({ "partition": "default" })).await;

@@ -29,7 +29,8 @@ pub async fn install(site: &mut Site, rule: impl Fn(&str, &Value) -> Call + Send
     let forge = std::sync::Arc::new(adapter(gitea, &url).with_close_delay(Duration::ZERO));
     site.relay.forge = forge;
     let client = reqwest::Client::builder().no_proxy().build().expect("a client");
-    let (upstream, rule) = (gitea.url().to_owned(), Arc::new(rule));
+    let upstream = gitea.url().to_owned();
+    let rule = Arc::new(rule);
     let app = axum::Router::new().fallback(move |request| async move { forward(&client, &upstream, &*rule, request).await });
     tokio::spawn(axum::serve(listener, app).into_future());
 }
@@ -51,9 +52,11 @@ async fn forward(client: &reqwest::Client, upstream: &str, rule: &impl Fn(&str, 
 /// Sends a call to Gitea, and returns its whole answer.
 pub async fn pass_on(request: reqwest::RequestBuilder) -> Response<Bytes> {
     let answer = request.send().await.expect("Gitea answers");
-    let (status, mut headers) = (answer.status(), answer.headers().clone());
+    let status = answer.status();
+    let mut headers = answer.headers().clone();
     headers.remove(header::TRANSFER_ENCODING);
     let mut whole = Response::new(answer.bytes().await.expect("a body"));
-    (*whole.status_mut(), *whole.headers_mut()) = (status, headers);
+    *whole.status_mut() = status;
+    *whole.headers_mut() = headers;
     whole
 }

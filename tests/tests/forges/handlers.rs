@@ -24,7 +24,8 @@ pub struct Handlers {
 
 impl Handlers {
     pub async fn new(tested: &TestForge) -> Self {
-        let (world, published) = (World::empty().await, Arc::new(Published::default()));
+        let world = World::empty().await;
+        let published = Arc::new(Published::default());
         let relay = Relay { store: world.store(), forge: tested.forge.clone(), outbound: published.clone() };
         let handlers = Self { world, relay, published };
         let settings = json!({
@@ -92,7 +93,8 @@ impl Handlers {
 
     /// The checks of all parts of a trial.
     pub async fn trial(&self) -> Vec<Value> {
-        let (mut checks, mut part) = (Vec::new(), Value::Null);
+        let mut checks = Vec::new();
+        let mut part = Value::Null;
         loop {
             let mut answer = self.try_order("trial", json!({ "partition": "default", "part": part })).await;
             assert!(answer["audit_id"].is_string(), "{answer}");

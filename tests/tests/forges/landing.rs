@@ -38,7 +38,8 @@ async fn seconds_of_a_set_without_ci_and_webhook() {
     for hook in site.call(User::Admin, "GET", "/hooks", Value::Null).await.as_array().expect("a list") {
         site.call(User::Admin, "DELETE", &format!("/hooks/{}", hook["id"]), Value::Null).await;
     }
-    let (mut direct, mut through_muster) = (Vec::new(), Vec::new());
+    let mut direct = Vec::new();
+    let mut through_muster = Vec::new();
     for run in 1..=RUNS {
         let start = Instant::now();
         land_directly(&site, run).await;
@@ -51,7 +52,8 @@ async fn seconds_of_a_set_without_ci_and_webhook() {
         through_muster.push(start.elapsed());
     }
     println!("each run, directly: {direct:.2?}\neach run, through Muster: {through_muster:.2?}");
-    let (direct_s, muster_s) = (median_s(direct), median_s(through_muster));
+    let direct_s = median_s(direct);
+    let muster_s = median_s(through_muster);
     println!(
         "median in s on Gitea, without CI and webhook: directly {direct_s:.2}, Muster {muster_s:.2} (goal: {:.2})",
         3.0 * direct_s + 1.0

@@ -102,7 +102,8 @@ async fn adopt_by_size() {
     let mut table =
         "| files | accesses | `adopt` | `drift` | `offboard --dry-run` | grant to MERGED | peak memory of `muster serve` |\n".to_owned();
     table += "|---|---|---|---|---|---|---|\n";
-    let (mut goals, mut smaller) = (Vec::new(), None);
+    let mut goals = Vec::new();
+    let mut smaller = None;
     for count in sizes.split_whitespace().map(|size| size.parse::<usize>().expect("FILES has numbers")) {
         let site = with_teams(count).await;
         let (server, url) = serve(&site, "60").await;
@@ -119,7 +120,8 @@ async fn adopt_by_size() {
         goals.push((adopt_s <= limit_s, format!("{count} files in {limit_s:.0} s: {adopt_s:.1} s")));
         goals.push((peak < GOAL_MB, format!("{count} files below {GOAL_MB} MB: {peak} MB")));
         if let Some((files, seconds)) = smaller.replace((count, adopt_s)) {
-            let (limit, growth) = (GOAL_GROWTH * count as f64 / files as f64, adopt_s / seconds);
+            let limit = GOAL_GROWTH * count as f64 / files as f64;
+            let growth = adopt_s / seconds;
             goals.push((growth <= limit, format!("from {files} to {count} files at most {limit:.1} times as long: {growth:.1} times")));
         }
     }

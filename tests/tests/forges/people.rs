@@ -42,7 +42,8 @@ async fn a_persons_auto_merge_is_found_behind_a_page_of_comments_on_the_code() {
     let batch = site.opened().await;
     let comments = vec![json!({ "path": "access/db/ann.json", "new_position": 1, "body": "Why?" }); 50];
     site.call(User::Person, "POST", &format!("{}/reviews", route(&batch)), json!({ "event": "COMMENT", "comments": comments })).await;
-    let (merge, order) = (format!("{}/merge", route(&batch)), json!({ "Do": "merge", "merge_when_checks_succeed": true }));
+    let merge = format!("{}/merge", route(&batch));
+    let order = json!({ "Do": "merge", "merge_when_checks_succeed": true });
     site.call(User::Person, "POST", &merge, order).await;
     site.settle(&batch).await;
     assert_eq!(site.repository.call(User::Person, "DELETE", &merge, Value::Null).await.expect("an answer").status, 404);

@@ -79,7 +79,8 @@ impl Races {
         let mut site = Site::new().await;
         use_standard_hooks(&site.repository);
         drop(busy);
-        let (gitea, begins) = (site.repository.gitea(), Arc::new(MergeBegins::default()));
+        let gitea = site.repository.gitea();
+        let begins = Arc::new(MergeBegins::default());
         let options = adapters::forge::ForgeOptions {
             probe: Some(begins.clone()),
             ..muster_tests::forge::options(gitea.url(), gitea.token(local::gitea::User::Muster))
@@ -112,7 +113,8 @@ impl Races {
         });
         // The races of a kind are spread from the start of the merge to shortly after its end.
         let delay = self.merge_takes.get().mul_f64((number / KINDS.len() * 7 % 25) as f64 / 20.0);
-        let (begun, has_begun) = (merge_begins.notified(), Cell::new(false));
+        let begun = merge_begins.notified();
+        let has_begun = Cell::new(false);
         let disturbing = async {
             if kind.0 != Kind::PersonMerges {
                 begun.await;
@@ -208,7 +210,8 @@ async fn no_request_differs_from_git_after_a_race() {
         ends: RefCell::default(),
         differing: RefCell::default(),
     });
-    let (thread, mut lanes) = (LocalSet::new(), JoinSet::new());
+    let thread = LocalSet::new();
+    let mut lanes = JoinSet::new();
     for _ in 0..LANES.min(total) {
         lanes.spawn_local_on(Rc::clone(&races).lane(), &thread);
     }

@@ -132,7 +132,8 @@ async fn three_commands_merge_an_access_that_survives_a_kill() {
     let second = machine.run(&serve).await;
     assert!(second.status.code() == Some(1) && String::from_utf8_lossy(&second.stderr).contains("stop it first"), "{second:?}");
     let state = async || (std::fs::read(folder.join("muster.toml")).expect("the file"), machine.run("muster log").await.stdout);
-    let (before, again) = (state().await, machine.run(&setup).await);
+    let before = state().await;
+    let again = machine.run(&setup).await;
     assert!(again.status.success() && state().await == before, "{again:?}");
 
     assert!(machine.run("muster pause --reason restart").await.status.success());

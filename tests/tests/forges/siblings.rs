@@ -27,7 +27,8 @@ async fn production_does_not_hold_up_staging_and_does_not_starve() {
     site.set_partition(json!({ "infra_attempts": 1 })).await;
     let requests = [set(&site, "prod", "v1").await, set(&site, "stage", "v1").await];
     site.order("split_partition", json!({ "partition": "prod", "folders": ["teams/prod"] })).await;
-    let (prod, stage) = (opened(&site, "prod").await, opened(&site, "default").await);
+    let prod = opened(&site, "prod").await;
+    let stage = opened(&site, "default").await;
     site.check().await;
     site.end(&stage).await;
     assert_eq!([site.status_of(&requests[0]).await, site.status_of(&requests[1]).await], ["IN_BATCH", "MERGED"]);
@@ -39,7 +40,8 @@ async fn production_does_not_hold_up_staging_and_does_not_starve() {
     site.call(User::Admin, "PATCH", "", style).await;
     set(&site, "prod", "v2").await;
     set(&site, "stage", "v2").await;
-    let (prod, stage) = (opened(&site, "prod").await, opened(&site, "default").await);
+    let prod = opened(&site, "prod").await;
+    let stage = opened(&site, "default").await;
     site.check().await;
     site.end(&stage).await;
     site.end(&prod).await;

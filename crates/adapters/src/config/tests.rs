@@ -134,7 +134,8 @@ const TOKEN: (&str, &str) = ("FORGE_TOKEN", "hunter2");
 
 #[test]
 fn the_forge_is_read_from_the_general_names_or_from_those_of_gitlab() {
-    let (url, token) = (("GITLAB_URL", "https://a.example"), ("GITLAB_TOKEN", "hunter2"));
+    let url = ("GITLAB_URL", "https://a.example");
+    let token = ("GITLAB_TOKEN", "hunter2");
     for (given, forge) in [
         (&[URL, TOKEN][..], "gitlab"),
         (&[("FORGE", ""), ("FORGE_URL", ""), url, token], "gitlab"),

@@ -150,7 +150,9 @@ fn is_ours(commit: &Commit, carried: &Carried) -> bool {
 async fn search(git: &impl Git, carried: &Carried) -> ForgeResult<Containment> {
     let mut merged_by: BTreeMap<String, String> = BTreeMap::new();
     let mut judged_at = BTreeSet::new();
-    let (mut other, mut page, mut searched) = (None, None, 0);
+    let mut other = None;
+    let mut page = None;
+    let mut searched = 0;
     while searched < SEARCHED_MAX {
         let (commits, next) = git.commits_since(&carried.start_sha, page.as_deref()).await?;
         searched += commits.len().max(1);

@@ -69,7 +69,9 @@ impl Gitea {
     /// # Errors
     /// The address is not an `http` or `https` URL, or the token cannot stand in a header.
     pub fn new(options: ForgeOptions) -> Result<Self, BadForgeOptions> {
-        let (client, repositories, page_size) = (Client::new(API, options)?, Remembered::default(), OnceCell::new());
+        let client = Client::new(API, options)?;
+        let repositories = Remembered::default();
+        let page_size = OnceCell::new();
         let (trees, written, large) = Default::default();
         Ok(Self { client, close_delay: CLOSE_DELAY, repositories, page_size, trees, written, large })
     }

@@ -18,7 +18,8 @@ struct Line {
 
 /// The new text with all groups aligned, except those with a line that was in an unaligned group before.
 pub(super) fn realign(old: &str, new: &Written) -> String {
-    let (before, after) = (lines(old), lines(&new.text));
+    let before = lines(old);
+    let after = lines(&new.text);
     let mut spaces: Vec<(usize, usize)> = Vec::new();
     let mut growth = vec![0; after.len()];
     for column in [|line: &Line| line.equals, |line: &Line| line.comment] {
@@ -31,7 +32,8 @@ pub(super) fn realign(old: &str, new: &Written) -> String {
         }
     }
     spaces.sort_unstable();
-    let (mut text, mut read) = (String::with_capacity(new.text.len()), 0);
+    let mut text = String::with_capacity(new.text.len());
+    let mut read = 0;
     for (at, count) in spaces {
         text.push_str(new.text[read..at].trim_end_matches([' ', '\t']));
         text.push_str(&" ".repeat(count));
@@ -43,7 +45,8 @@ pub(super) fn realign(old: &str, new: &Written) -> String {
 /// Whether a list or map, written on one line, would join a group whose equals signs are in another column.
 pub(crate) fn collapsing_breaks_alignment(source: &Source<'_>, place: Place) -> bool {
     let column = |line: &str| Some(line[..lines(line).first()?.equals?].chars().count());
-    let (start, next) = (source.line_start(place.start), source.next_line(place.end));
+    let start = source.line_start(place.start);
+    let next = source.next_line(place.end);
     let above = &source.text[source.line_start(start.saturating_sub(1))..start];
     let Some(own) = column(&source.text[start..place.start]) else { return false };
     [above, &source.text[next..source.next_line(next)]].into_iter().filter_map(column).any(|other| other != own)
@@ -76,7 +79,10 @@ fn groups(text: &str, lines: &[Line], growth: &[isize], column: fn(&Line) -> Opt
 /// The lines of a text. A heredoc or a comment of several lines belongs to the line on which it starts.
 fn lines(text: &str) -> Vec<Line> {
     let bytes = text.as_bytes();
-    let (mut lines, mut line, mut depth, mut at) = (Vec::new(), Line::default(), 0_isize, 0);
+    let mut lines = Vec::new();
+    let mut line = Line::default();
+    let mut depth = 0_isize;
+    let mut at = 0;
     let line_stop = |at: usize| text[at..].find('\n').map_or(text.len(), |end| at + end);
     while at <= bytes.len() {
         at = match &bytes[at..] {

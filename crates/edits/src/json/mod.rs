@@ -28,7 +28,8 @@ impl Writer for Json {
         if parent.is_some() {
             brackets::replace(change, parent, old, new);
         } else {
-            let (place, text) = (change.place(old), layout::value(change, change.instead(None, new), Line { indent: "", is_own: true }));
+            let place = change.place(old);
+            let text = layout::value(change, change.instead(None, new), Line { indent: "", is_own: true });
             change.splice.cut(place.start..place.end);
             change.splice.put_lines(place.start, text);
         }

@@ -40,7 +40,8 @@ fn plant(tree: &mut Tree, text: &str, value: &Value<'_>, mark: Option<usize>) ->
         Value::Array(array) => Kind::List(array.elements.iter().map(|item| plant(tree, text, item, None)).collect()),
         Value::Object(object) => {
             let pair = |pair: &jsonc_parser::ast::ObjectProp<'_>| {
-                let (start, end) = (pair.name.range().start, pair.name.range().end);
+                let start = pair.name.range().start;
+                let end = pair.name.range().end;
                 let key = Place { mark: start, start, end, ..Place::default() };
                 Pair {
                     key: tree.add(Kind::Text(pair.name.as_str().to_owned()), Some(key)),

@@ -11,7 +11,8 @@ pub(crate) struct Lines;
 
 pub(crate) fn read(text: &str) -> Result<Tree, String> {
     let mut tree = Tree::default();
-    let (mut items, mut start) = (Vec::new(), 0);
+    let mut items = Vec::new();
+    let mut start = 0;
     for line in text.split_inclusive('\n') {
         let end = start + line.trim_end_matches(['\r', '\n']).len();
         let found = entry(line);

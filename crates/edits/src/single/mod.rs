@@ -29,7 +29,9 @@ impl Writer for Single {
     }
 
     fn value(&self, change: &mut Change<'_>, _: Option<Parent>, old: Id, new: Id) -> Result<(), Cause> {
-        let (tree, text, line) = (change.tree, change.source.text, change.place(old).start);
+        let tree = change.tree;
+        let text = change.source.text;
+        let line = change.place(old).start;
         let new = variables::one_line(tree, new)?;
         if let Kind::Text(old) = &tree.nodes[old].kind {
             let start = line + text[line..].find(old.as_str()).unwrap_or_default();

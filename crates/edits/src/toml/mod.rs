@@ -49,7 +49,9 @@ fn quote(text: &str, like: Shape) -> String {
 
 /// Writes the removed and added entries of a table. If it contains only tables with headers, a new object gets a header, too.
 fn table(change: &mut Change<'_>, id: Id) -> Result<(), Cause> {
-    let (source, entries, added) = (change.source, change.old_entries(id), change.added(id));
+    let source = change.source;
+    let entries = change.old_entries(id);
+    let added = change.added(id);
     let only_tables = !entries.is_empty() && entries.iter().all(|entry| change.place(entry.value).shape == Shape::Lines);
     let is_object = |new: &New| change.tree.live_pairs(new.value).next().is_some();
     if !only_tables || !added.iter().flat_map(|group| &group.entries).all(is_object) {
@@ -63,7 +65,8 @@ fn table(change: &mut Change<'_>, id: Id) -> Result<(), Cause> {
 
 /// Writes the removed and added entries of a list of `[[tables]]`.
 fn tables(change: &mut Change<'_>, id: Id) -> Result<(), Cause> {
-    let (tree, source) = (change.tree, change.source);
+    let tree = change.tree;
+    let source = change.source;
     let entries = change.old_entries(id);
     if tree.live_items(id).any(|item| !matches!(tree.nodes[item].kind, Kind::Map(_))) {
         return Err(Cause::NotWritable { reason: "a list of [[tables]] can contain only objects".into() });

@@ -16,7 +16,9 @@ pub(crate) fn is_in_name(c: char) -> bool {
 }
 
 pub(crate) fn read(text: &str, is_dockerfile: bool) -> Result<Tree, String> {
-    let (source, mut tree, mut pairs) = (Source::new(text, Comments::Yaml), Tree::default(), Vec::new());
+    let source = Source::new(text, Comments::Yaml);
+    let mut tree = Tree::default();
+    let mut pairs = Vec::new();
     let behind = |at: usize, skipped: &dyn Fn(char) -> bool| text.len() - text[at..].trim_start_matches(skipped).len();
     let mut mark = source.skip(0);
     while mark < text.len() {
@@ -55,11 +57,13 @@ pub(crate) fn read(text: &str, is_dockerfile: bool) -> Result<Tree, String> {
 
 /// The value behind an equals sign, without its quotes, and its place with them. `None`: a quote is not closed.
 fn value<'t>(source: &Source<'t>, after: usize, ends_at_space: bool) -> Option<(&'t str, Place)> {
-    let (text, line) = (source.text, &source.text[after..source.line_stop(after)]);
+    let text = source.text;
+    let line = &source.text[after..source.line_stop(after)];
     let comment = [" #", "\t#"].iter().filter_map(|mark| line.find(mark)).min();
     let end = if ends_at_space { line.find([' ', '\t']) } else { comment };
     let bare = line[..end.unwrap_or(line.len())].trim_end();
-    let (start, bare) = (after + bare.len() - bare.trim_start().len(), bare.trim_start());
+    let start = after + bare.len() - bare.trim_start().len();
+    let bare = bare.trim_start();
     let Some(quote) = bare.chars().next().filter(|first| "\"'".contains(*first)) else {
         return Some((bare, Place { after, start, end: start + bare.len(), ..Place::default() }));
     };
@@ -81,7 +85,9 @@ impl Writer for Variables {
         if self.0 == Format::Dockerfile {
             return Err(Cause::NotWritable { reason: "in a Dockerfile, only the default value that an ARG already has can change".into() });
         }
-        let (tree, source, old) = (change.tree, change.source, change.old_entries(id));
+        let tree = change.tree;
+        let source = change.source;
+        let old = change.old_entries(id);
         old.iter().filter(|entry| entry.gone).for_each(|gone| change.splice.cut_lines(source, gone.start..gone.end));
         let export = if old.last().is_some_and(|last| source.text[last.start..].starts_with("export ")) { "export " } else { "" };
         let at = old.last().map_or(source.text.len(), |last| source.next_line(last.end));

@@ -17,7 +17,8 @@ pub(crate) struct Yaml;
 
 impl Writer for Yaml {
     fn dialect(&self) -> Dialect {
-        let (text, needs_quotes) = (|text: &str, like| quote::quote(text, like, true), quote::needs_quotes);
+        let text = |text: &str, like| quote::quote(text, like, true);
+        let needs_quotes = quote::needs_quotes;
         Dialect { format: Format::Yaml, text, key: text, needs_quotes, key_needs_quotes: needs_quotes }
     }
 
@@ -42,7 +43,9 @@ impl Writer for Yaml {
 
 /// Replaces the root of a document. `text`: the text value that contains the document.
 fn fill_root(change: &mut Change<'_>, text: Option<Id>, old: Id, new: Id) {
-    let (source, place, new) = (change.source, change.place(old), change.instead(None, new));
+    let source = change.source;
+    let place = change.place(old);
+    let new = change.instead(None, new);
     change.splice.cut(place.start..place.end);
     if place.start < place.end {
         let indent = text.map_or(0, |_| source.line_indent(place.start).len());
@@ -58,11 +61,14 @@ fn fill_root(change: &mut Change<'_>, text: Option<Id>, old: Id, new: Id) {
 
 /// Replaces `old` with `new`.
 fn fill(change: &mut Change<'_>, parent: Option<Parent>, old: Id, new: Id) {
-    let (tree, source, place) = (change.tree, change.source, change.place(old));
+    let tree = change.tree;
+    let source = change.source;
+    let place = change.place(old);
     let Some(Parent { id: around, .. }) = parent.filter(|parent| !tree.embedded.contains_key(&parent.id)) else {
         return fill_root(change, parent.map(|text| text.id), old, new);
     };
-    let (new, in_lines) = (change.instead(parent, new), change.place(around).shape == Shape::Lines);
+    let new = change.instead(parent, new);
+    let in_lines = change.place(around).shape == Shape::Lines;
     let below_key = in_lines && matches!(tree.nodes[around].kind, Kind::Map(_));
     if below_key && let Some((header, lines)) = emit::below(change, new, source.indent_of(place.mark).len()) {
         change.splice.cut(place.after..place.end);

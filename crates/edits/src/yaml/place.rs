@@ -22,7 +22,8 @@ impl Walk<'_> {
         place.mark = mark;
         place.after = self.behind_properties(after, properties);
         if matches!(node.kind, Kind::Null) && place.start == place.end {
-            (place.start, place.end) = (place.after, place.after);
+            place.start = place.after;
+            place.end = place.after;
         } else {
             place.start = self.source.skip(place.after);
             if place.shape == Shape::BlockText {

@@ -72,7 +72,8 @@ fn changed(text: &str, old: &Value, new: &Value) -> String {
 
 #[test]
 fn an_entry_that_gets_another_role_keeps_its_line() {
-    let (dev, lead) = (json!({ "user": "ann", "role": "dev" }), json!({ "user": "ann", "role": "lead" }));
+    let dev = json!({ "user": "ann", "role": "dev" });
+    let lead = json!({ "user": "ann", "role": "lead" });
     let text = "members:\n  - user: Ann  # since May\n    role: dev\n    phone: 7\n  - {user: ben, role: dev}\n";
     assert_eq!(changed(text, &dev, &lead), text.replacen("role: dev", "role: lead", 1));
     let other_keys = "members:\n  - user: Ann  # since May\n    phone: 7\n    end: may\n  - {user: ben, role: dev}\n";
@@ -84,7 +85,8 @@ fn an_entry_that_gets_another_role_keeps_its_line() {
 
 #[test]
 fn an_entry_is_written_anew_if_its_line_does_not_tell_all() {
-    let (dev, lead) = (json!({ "user": "ann", "role": "dev" }), json!({ "user": "ann", "role": "lead" }));
+    let dev = json!({ "user": "ann", "role": "dev" });
+    let lead = json!({ "user": "ann", "role": "lead" });
     let only_lead = "members:\n  - {user: ann, role: lead}\n";
     // A person removed the entry, or wrote it twice.
     assert_eq!(changed("members:\n", &dev, &lead), "members:\n  - user: ann\n    role: lead\n");

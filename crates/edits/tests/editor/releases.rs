@@ -71,7 +71,8 @@ fn a_stored_edit_of_a_new_kind_has_something_that_the_previous_release_refuses()
         (json!({ "set": "2", "format": "text" }), true),
         (json!({ "at": ["a", "|yaml", { "name": "b" }, "c"], "set": "v2", "was": "v1", "document": 1, "anchors": "edit" }), false),
     ] {
-        let (read, stored) = (edit(written.clone()), json!(edit(written)));
+        let read = edit(written.clone());
+        let stored = json!(edit(written));
         let is_refused = !stored.as_object().expect("an object").iter().all(is_known);
         assert_eq!((is_refused, read.is_only_for_changes()), (is_new, is_new), "{stored}");
         assert_eq!(edit(stored), read);

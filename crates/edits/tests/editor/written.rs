@@ -59,14 +59,16 @@ fn edits_collide_if_one_contains_the_position_of_the_other() {
         (&admin, json!({"at": ["members", {"user": "ann"}, "role"], "set": "dev"}), true),
         (&admin, json!({"at": ["members", {"user": "ben"}, "role"], "set": "dev"}), false),
     ] {
-        let (a, b) = (edit(a.clone()), edit(b));
+        let a = edit(a.clone());
+        let b = edit(b);
         assert_eq!((collide(&a, &b), collide(&b, &a)), (expected, expected), "{a:?} {b:?}");
     }
 }
 
 #[test]
 fn a_refused_request_does_not_change_a_plain_list() {
-    let (ann, two_lines) = (edit(json!({"add": "ann"})), edit(json!({"add": "a\nb"})));
+    let ann = edit(json!({"add": "ann"}));
+    let two_lines = edit(json!({"add": "a\nb"}));
     let ben_goes = edit(json!({"remove": "ben"}));
     let members = [vec![ann.clone()], vec![ben_goes, two_lines], vec![ann.clone()]];
     let applied = apply("admins.txt", Some("# who may enter\r\nben # lead\r\n"), &members);

@@ -53,7 +53,8 @@ pub(super) fn description(
 
 /// The first lines that fit into `bytes_max`, and the number of the others.
 pub(super) fn listed(lines: impl Iterator<Item = String>, total: usize, bytes_max: usize, what: &str) -> String {
-    let (mut text, mut left) = (String::new(), total);
+    let mut text = String::new();
+    let mut left = total;
     for line in lines {
         if text.len() + line.len() >= bytes_max {
             break;

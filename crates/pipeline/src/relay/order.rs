@@ -155,7 +155,8 @@ async fn refusal_as_late(
     rest: &Change,
 ) -> Result<Option<Refusal>, EffectError> {
     let Some(first) = split.overtaken.first() else { return Ok(None) };
-    let (place, by) = (first.place.in_words(&first.own.path), first.by);
+    let place = first.place.in_words(&first.own.path);
+    let by = first.by;
     let (code, cause) = match (first.ruling, by.own_sequence()) {
         (Ruling::RunsAgain, _) => (
             LANDED_BEFORE,
@@ -188,7 +189,8 @@ async fn follows_older_builds(history: &mut History<'_>, own: &[&Mark], all: &[M
     for file in &mut change.writes_mut().files {
         let Some(older) = own.iter().find(|mark| mark.path == file.path).and_then(|mark| mark.older_build(all)) else { continue };
         if history.blob(history.head, &file.path).await? == older.blob_id {
-            (file.base, follows) = (Some(older.blob_id.clone().map_or(Base::Absent, Base::Written)), true);
+            file.base = Some(older.blob_id.clone().map_or(Base::Absent, Base::Written));
+            follows = true;
         }
     }
     Ok(follows)

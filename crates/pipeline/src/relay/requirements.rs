@@ -13,7 +13,8 @@ pub(super) async fn refused(store: &Store, learnt: &Members) -> Result<Vec<Expel
     for (operation, change) in learnt {
         let Some(purpose) = change.purpose() else { continue };
         for required in change.implied().iter().filter(|implied| implied.granted.is_some()) {
-            let (subject, target) = (SubjectId::parse(purpose.access.subject.as_str())?, spellings::target(store, &required.target).await?);
+            let subject = SubjectId::parse(purpose.access.subject.as_str())?;
+            let target = spellings::target(store, &required.target).await?;
             let clearance = rules::clearances(store, &[operation]).await?.pop();
             let why = if clearance.is_some_and(|(_, cleared)| !Pattern::any_name(&cleared.requires, target.as_str())) {
                 "the rule that allowed this grant does not list that target in \"requires\""

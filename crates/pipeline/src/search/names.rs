@@ -78,7 +78,8 @@ fn unescaped(text: &str) -> String {
 /// Whether the longer name may be the same person's, such as `ann@example.com`, `ann+ops@example.com`, `@ann` or `user:ann`.
 fn is_form_of(name: &str, longer: &str) -> bool {
     longer.match_indices(name).any(|(at, _)| {
-        let (before, behind) = (&longer[..at], &longer[at + name.len()..]);
+        let before = &longer[..at];
+        let behind = &longer[at + name.len()..];
         (matches!(before, "" | "@") || before.ends_with([':', '/', '\\'])) && (behind.is_empty() || behind.starts_with(['@', '+']))
     })
 }

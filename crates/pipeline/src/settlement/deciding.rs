@@ -26,7 +26,10 @@ pub(super) struct Decided {
 
 pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Decided, StoreError> {
     let mut asked = FetchedFacts::default();
-    let (mut merge_sha, mut missing, mut said, mut start_sha) = (None, Vec::new(), None, None);
+    let mut merge_sha = None;
+    let mut missing = Vec::new();
+    let mut said = None;
+    let mut start_sha = None;
     loop {
         match decide(&batch.state(), &observed.merge_request, asked) {
             Next::AskTarget if asked.on_target.is_none() => {
@@ -35,7 +38,8 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                     pause(&relay.store, batch).await?;
                 }
                 asked.on_target = Some(landed.on_target);
-                (merge_sha, missing) = (landed.commit, landed.missing);
+                merge_sha = landed.commit;
+                missing = landed.missing;
             }
             Next::AskHead if asked.head.is_none() => {
                 let Some(head_sha) = observed.facts.as_ref().and_then(|facts| facts.head_sha.as_deref()) else { return Ok(unknown(batch)) };
@@ -69,7 +73,8 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                     Ok(JobFailure::Infrastructure { reasons }) => (Jobs::Infrastructure, Some(reasons)),
                     Err(error) => return Ok(unanswered(&error, batch)),
                 };
-                (asked.jobs, said) = (Some(jobs), reasons.map(|reasons| format!("jobs failed with {reasons}")));
+                asked.jobs = Some(jobs);
+                said = reasons.map(|reasons| format!("jobs failed with {reasons}"));
             }
             Next::AskTargetPipeline if asked.target.is_none() => match &batch.start_sha {
                 // Nothing was rendered, so our content cannot have turned the pipeline red.

@@ -46,7 +46,8 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
         let said = format!("Muster cannot compare the head {head_sha}: it has too many commits or merges, or no single base");
         return Ok(Compared { head: Head::Outdated, start_sha: None, said: Some(said) });
     };
-    let (start, places) = (project.at(&*relay.forge, &start_sha), batch.layout.places());
+    let start = project.at(&*relay.forge, &start_sha);
+    let places = batch.layout.places();
     let members = batch::contents(&relay.store, batch.id).await?;
     let rendered = render_with_places(&places, &members, &base(start, &places, &members).await?, &[String::new()]);
     let differing = difference::between(start, At { commit: head_sha, ..start }).await?;

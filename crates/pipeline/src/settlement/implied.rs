@@ -38,10 +38,12 @@ pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Resul
     if !batch::find(store, batch.id).await?.is_some_and(|now| now.status.is_active()) {
         return Ok(());
     }
-    let (mut added, mut removed) = (Vec::new(), Vec::new());
+    let mut added = Vec::new();
+    let mut removed = Vec::new();
     for (number, (access, granted)) in implied.into_iter().enumerate() {
         let from = known.get(&access).cloned();
-        let (status, (subject, target)) = (from.as_ref().map(|from| from.status), access);
+        let status = from.as_ref().map(|from| from.status);
+        let (subject, target) = access;
         match granted {
             Some(change) if status.is_none_or(AccessStatus::is_reappliable) => {
                 added.push(Present { subject, target, operation: OperationId::new(), change, expires_at: None, from });
@@ -85,12 +87,14 @@ async fn revoke_required(store: &Store, batch: &Batch, members: &Members) -> Res
 
 /// A batch that is merged late may contain a grant whose access was revoked meanwhile. Its entry is back, so Muster revokes it again.
 pub(super) async fn revoke_again(store: &Store, batch: &Batch) -> Result<(), StoreError> {
-    let (members, mut revokes) = (batch::kept_contents(store, batch.id).await?, Vec::new());
+    let members = batch::kept_contents(store, batch.id).await?;
+    let mut revokes = Vec::new();
     revoke_required(store, batch, &members).await?;
     for (grant, change) in members {
         let Change::Grant(granted) = change else { continue };
         let Some(purpose) = &granted.purpose else { continue };
-        let (subject, target) = (SubjectId::parse(purpose.access.subject.as_str())?, TargetKey::parse(purpose.access.target.as_str())?);
+        let subject = SubjectId::parse(purpose.access.subject.as_str())?;
+        let target = TargetKey::parse(purpose.access.target.as_str())?;
         if accesses::is_revoked_since(store, &subject, &target, &grant).await? {
             let change = Change::Revoke(RevokeChange { removes_entries: true, ..undo(&granted).unwrap_or_default() });
             let request = Request { change: Some(change), ..Request::expiry_revoke(subject, target) };
@@ -102,7 +106,8 @@ pub(super) async fn revoke_again(store: &Store, batch: &Batch) -> Result<(), Sto
 }
 
 fn by_muster(key: String, request: Request) -> Result<Member, StoreError> {
-    let (principal, key) = (Principal::muster(), RequestKey::parse(key)?);
+    let principal = Principal::muster();
+    let key = RequestKey::parse(key)?;
     Ok(Member { principal, key, operation: OperationId::new(), request, is_operator: true, caller: None })
 }
 

@@ -19,7 +19,8 @@ use crate::relay::Relay;
 /// `Some`: the batch gives up its slot, with these findings. Each reason needs a request that has not failed on the red branch yet, so
 /// the batches end when no more requests arrive.
 pub(super) async fn gives_way(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Option<Findings>, StoreError> {
-    let (members, waiting) = (red_target::members(&relay.store, batch).await?, red_target::waiting(&relay.store, batch).await?);
+    let members = red_target::members(&relay.store, batch).await?;
+    let waiting = red_target::waiting(&relay.store, batch).await?;
     let has_withdrawn = withdraw_replaced(&relay.store, &waiting).await?;
     let untried: Vec<&Queued> = members.iter().filter(|one| !one.failed_on_red).collect();
     if members.len() > 1 && !untried.is_empty() && batch.step != WAITS_FOR_TARGET {

@@ -69,7 +69,8 @@ impl Findings {
             Err(why) => return self.unreadable.push(format!("{}: {why}", file.path)),
         };
         let mut reading = places.read(&file.path, &text);
-        let (subject, target) = (only.subject.map(SubjectId::folded), only.target.map(TargetKey::folded));
+        let subject = only.subject.map(SubjectId::folded);
+        let target = only.target.map(TargetKey::folded);
         let is_wanted = |wanted: &Option<String>, name: &str| wanted.as_ref().is_none_or(|wanted| *wanted == edits::folded(name));
         reading.entries.retain(|entry| is_wanted(&subject, &entry.access.subject) && is_wanted(&target, &entry.access.target));
         for entry in reading.entries {
@@ -122,7 +123,8 @@ impl Part {
 
     /// The values of the targets that are in the range of this part. The keys are the folded names of targets.
     pub fn within<'m, V>(&self, by_target: &'m BTreeMap<String, V>) -> impl Iterator<Item = &'m V> + use<'m, V> {
-        let (after, last) = (self.after.as_deref(), self.last.as_deref());
+        let after = self.after.as_deref();
+        let last = self.last.as_deref();
         let range = (after.map_or(Bound::Unbounded, Bound::Excluded), last.map_or(Bound::Unbounded, Bound::Included));
         by_target.range::<str, _>(range).map(|(_, value)| value)
     }

@@ -23,7 +23,8 @@ impl<'s> Survey<'s> {
         given: &Attributes,
     ) -> Result<(&'s Place, Marks), String> {
         let (offer, node) = self.choose(access, offers)?.ok_or_else(|| self.no_list(access, offers[0].role().as_ref()))?;
-        let (place, form) = (offer.place, &offer.place.forms()[offer.form]);
+        let place = offer.place;
+        let form = &offer.place.forms()[offer.form];
         if place.shape == Shape::File {
             return Err(format!("{}: a grant must bring the content of this file", node.path));
         }
@@ -119,7 +120,8 @@ impl<'s> Survey<'s> {
         }
         let folder = |path: &str| path.rsplit_once('/').map(|(folder, _)| folder.to_owned());
         Ok(offers.iter().filter(|offer| offer.place.wild_steps() == 0).find_map(|offer| {
-            let (place, path) = (offer.place, new_path(offer.place, &offer.marks)?);
+            let place = offer.place;
+            let path = new_path(offer.place, &offer.marks)?;
             let has_role_in_path = place.role.is_some() || place.path.captures().any(|capture| !capture.is_id);
             // The file of another place counts only if both places have the same folders, and show the target by the path alone.
             let is_by_path = |place: &Place| place.needed_steps() == 0 && place.path.captures().any(|capture| capture.is_id);

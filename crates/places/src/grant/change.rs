@@ -15,7 +15,9 @@ use crate::text::{Marks, is_same};
 impl Survey<'_> {
     /// Returns the marks of the entry afterwards. Takes the entries that it removes out of `others`.
     pub(super) fn change(&self, plan: &mut Plan, found: &Found, offer: &Offer<'_>, others: &mut Vec<&Found>) -> Result<Marks, String> {
-        let (place, node, form) = (offer.place, &*found.node, &offer.place.forms()[offer.form]);
+        let place = offer.place;
+        let node = &*found.node;
+        let form = &offer.place.forms()[offer.form];
         // The names keep their spelling, and a line keeps its rest.
         let is_kept =
             |name: &String| name.starts_with('*') && offer.form == found.form || place.captures().any(|one| one.is_id && one.name == *name);
@@ -51,7 +53,8 @@ impl Survey<'_> {
 }
 
 fn replace(plan: &mut Plan, found: &Found, offer: &Offer<'_>, new: Value, marks: Marks) -> Result<Marks, String> {
-    let (place, node) = (offer.place, &found.node);
+    let place = offer.place;
+    let node = &found.node;
     plan.remove(place, found, false);
     plan.push(&node.path, addition(place, &place.forms()[offer.form], node.document, node.at.clone(), &marks, new)?);
     Ok(marks)

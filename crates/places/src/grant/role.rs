@@ -75,7 +75,8 @@ impl<'s> Survey<'s> {
         if fits || named.is_empty() && !is_open && !is_optional || self.broken_file(access).is_some() {
             return None;
         }
-        let (target, known) = (&access.target, named.join(", "));
+        let target = &access.target;
+        let known = named.join(", ");
         let or_none = if is_optional { "; a grant without a role is also possible" } else { "" };
         Some(match role {
             Some(role) if named.is_empty() => {

@@ -73,8 +73,12 @@ impl Parser {
 
     /// Reads `path` and `at`. The steps that `at` does not share with its place must be known from an entry of this place.
     fn beside(&mut self, members: &Map<String, Value>, of: &Place, purpose: Purpose, member: &str) -> Place {
-        let (at, files) = (self.at(members.get("at")), Place::of_files(&of.pattern, of.path.clone()));
-        let (target, format, order, anchors) = (Text(Vec::new()), of.format, of.order, of.anchors);
+        let at = self.at(members.get("at"));
+        let files = Place::of_files(&of.pattern, of.path.clone());
+        let target = Text(Vec::new());
+        let format = of.format;
+        let order = of.order;
+        let anchors = of.anchors;
         let mut place = Place { purpose, at, has_own_path: false, target, format, order, anchors, ..files };
         if let Some(pattern) = self.string(members, "path") {
             let format = of.format.filter(|_| Format::of(pattern).is_none());

@@ -29,7 +29,9 @@ impl Places {
             Value::Object(one) if one.contains_key("path") => std::slice::from_ref(list),
             _ => return Err(vec!["places must be a list with at least one place".to_owned()]),
         };
-        let (mut all, mut beside, mut problems) = (Vec::new(), Vec::new(), Vec::new());
+        let mut all = Vec::new();
+        let mut beside = Vec::new();
+        let mut problems = Vec::new();
         for (index, written) in list.iter().enumerate() {
             let mut parser = Parser::default();
             match written.as_object() {

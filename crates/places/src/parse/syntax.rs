@@ -88,7 +88,8 @@ impl Parser {
     }
 
     fn parts(&mut self, text: &str, is_path: bool) -> Text {
-        let (mut parts, mut rest) = (Vec::new(), text);
+        let mut parts = Vec::new();
+        let mut rest = text;
         while let Some(next) = rest.chars().next() {
             let stars = rest.strip_prefix("**").filter(|_| is_path);
             rest = &rest[next.len_utf8()..];

@@ -74,7 +74,8 @@ fn many_wishes_and_files() {
     let grants: Vec<_> = (0..1000).map(|n| grant(&format!("new-{n}"), &format!("team-{}", n % 700), json!({}))).collect();
     let revokes: Vec<_> = (0..200).map(|team| revoke("person-1-0@example.com", &format!("team-{team}"))).collect();
     for wishes in [&grants[..1], &grants, &revokes] {
-        let (files, start) = (large.sources(&[None]), std::time::Instant::now());
+        let files = large.sources(&[None]);
+        let start = std::time::Instant::now();
         assert!(large.places.write(&files, wishes).outcomes.iter().all(|outcome| !outcome.as_ref().unwrap().edits.is_empty()));
         println!("{} wishes, {} bytes: {:?}", wishes.len(), text.len(), start.elapsed());
     }

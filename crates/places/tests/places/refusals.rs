@@ -162,7 +162,8 @@ fn an_edit_of_a_caller_may_change_only_the_own_entry() {
     let entry = json!({ "user": "{subject_id}", "role": "{role}" });
     let record = json!({ "path": "people/{subject_id}.toml", "value": { "a": 1 } });
     let places = json!([{ "path": "t.yaml", "at": ["teams", { "name": "{target_key}" }, "m"], "entry": entry, "record": record }]);
-    let (places, access) = (Places::parse(&places).unwrap(), revoke("ann", "db").access);
+    let places = Places::parse(&places).unwrap();
+    let access = revoke("ann", "db").access;
     let at = |team: &str, more: Value| {
         [json!(["teams", { "name": team }]), more].iter().flat_map(|at| at.as_array().unwrap().clone()).collect::<Value>()
     };

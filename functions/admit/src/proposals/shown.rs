@@ -15,7 +15,8 @@ use shared::transactions::proposals::Content;
 use crate::sight::{About, Sight};
 
 pub(super) fn shown(sight: &Sight<'_>, ProposalView { mut row, content, clearance, decisions }: ProposalView) -> ProposalAnswer {
-    let (caller, is_open) = (sight.identity, row.status == ProposalStatus::Open);
+    let caller = sight.identity;
+    let is_open = row.status == ProposalStatus::Open;
     let rule = sight.rule(&row.partition, &row.rule);
     let requester = row.requester.as_ref().unwrap_or(&row.requested_by);
     let approvers: Vec<SubjectId> =

@@ -25,7 +25,9 @@ impl NamedFile {
     /// `None`: the query has no `path`.
     pub fn of(query: &mut Query) -> Option<Self> {
         let mut text = |name: &str| query.optional(name, |text| Ok(text.to_owned()));
-        let (path, key, document) = (text("path"), text("key"), text("document"));
+        let path = text("path");
+        let key = text("key");
+        let document = text("document");
         let target = query.optional("target", |text| TargetKey::parse(text).map_err(|why| why.to_string()));
         Some(Self { path: path?, key, document, target: target.or_else(|| TargetKey::parse(NO_TARGET).ok())? })
     }

@@ -20,10 +20,13 @@ const PRESENT_MAX: usize = 100;
 
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["path", "key", "document", "target", "cursor", "limit"]);
-    let (file, skipped, limit) = (NamedFile::of(&mut query), cursor(&mut query), query.limit() as usize);
+    let file = NamedFile::of(&mut query);
+    let skipped = cursor(&mut query);
+    let limit = query.limit() as usize;
     query.end()?;
     let file = file.ok_or_else(|| problems::invalid(vec!["the query parameter path is missing".to_owned()]))?;
-    let (store, sight) = (&state.store, Sight::of(state, caller).await?);
+    let store = &state.store;
+    let sight = Sight::of(state, caller).await?;
     let branches = Branches::read(store).await.map_err(|error| problems::store(&error))?;
     let history = file.history(store, &sight, &branches).await?;
     let open = Open::read(store, &Vec::from_iter(&history)).await.map_err(|error| problems::store(&error))?;
@@ -38,7 +41,8 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, request: &Request)
 
 /// If a change has found another value than the change before it left, another commit has changed the key in between.
 fn entries(history: &[Landed], open: &Open) -> Vec<HistoryEntry> {
-    let (mut entries, mut left) = (Vec::new(), BTreeMap::<&str, &Kept>::new());
+    let mut entries = Vec::new();
+    let mut left = BTreeMap::<&str, &Kept>::new();
     for change in history.iter().rev() {
         let entry = |old: &Kept, new: &Kept| {
             let (old, new) = Kept::pair_in_words(old, new);

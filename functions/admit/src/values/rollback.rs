@@ -21,10 +21,12 @@ use crate::{AdmitState, problems};
 
 pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["path", "key", "document", "target", "to", "request"]);
-    let (file, to) = (NamedFile::of(&mut query), query.optional("to", |text| Ok(text.to_owned())));
+    let file = NamedFile::of(&mut query);
+    let to = query.optional("to", |text| Ok(text.to_owned()));
     let operation = query.optional("request", |text| OperationId::parse(text).map_err(|why| why.to_string()));
     query.end()?;
-    let (store, sight) = (&state.store, Sight::of(state, caller).await?);
+    let store = &state.store;
+    let sight = Sight::of(state, caller).await?;
     let branches = Branches::read(store).await.map_err(|error| problems::store(&error))?;
     match (file, operation) {
         (Some(file), None) => {

@@ -26,7 +26,9 @@ const LIMIT: Duration = Duration::from_secs(8);
 pub(super) async fn look(relay: &Relay, order: &Command, stop_at: Instant) -> Result<AuditedAccesses, StoreError> {
     let Sample { accesses: all, count, hour } = accesses::some(&relay.store, ACCESSES_MAX).await?;
     let partitions: BTreeSet<&PartitionKey> = all.iter().map(|access| &access.partition).collect();
-    let (mut differing, mut unasked, mut looked_at) = (Vec::new(), Vec::new(), 0);
+    let mut differing = Vec::new();
+    let mut unasked = Vec::new();
+    let mut looked_at = 0;
     for partition in partitions {
         let here: Vec<&Access> = all.iter().filter(|access| access.partition == *partition).collect();
         let Some(scope) = partitions::partition(&relay.store, partition).await?.map(Scope::of) else { continue };

@@ -115,7 +115,8 @@ impl Pass<'_> {
         if report.has_progressed && is_late() {
             return Ok(Progress::OutOfTime);
         }
-        let (key, project) = (&self.partition.key, ProjectRef::of(&self.partition.settings));
+        let key = &self.partition.key;
+        let project = ProjectRef::of(&self.partition.settings);
         let commit = match &self.cursor.commit {
             // The caller has sent the cursor, and the commit becomes a part of addresses.
             Some(commit) if !commit.is_empty() && commit.bytes().all(|digit| digit.is_ascii_hexdigit()) => commit.clone(),

@@ -79,7 +79,9 @@ impl<'t> Trial<'t> {
 
     /// An error or the time limit is reported under the name of the step that has begun last.
     pub fn begin(&mut self, step: &'static str) {
-        (self.step, self.waits_for, self.pause) = (step, "an answer of the forge".to_owned(), FIRST_PAUSE);
+        self.step = step;
+        self.waits_for = "an answer of the forge".to_owned();
+        self.pause = FIRST_PAUSE;
     }
 
     fn name(&self) -> String {
@@ -132,7 +134,9 @@ impl<'t> Trial<'t> {
         }
         if self.has_committed {
             self.begin("clean_up");
-            let (branch, target, word) = (&self.branch, &self.project.target_branch, self.forge.words().merge_request);
+            let branch = &self.branch;
+            let target = &self.project.target_branch;
+            let word = self.forge.words().merge_request;
             let todo = format!("close the {word} of {branch}, and delete that branch and {target}");
             let problems = self.clean_up().await.err().map(|Stop(problem)| problem);
             self.checks.extend(Check::all(&self.name(), problems.into_iter().collect(), &todo));

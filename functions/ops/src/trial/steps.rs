@@ -69,11 +69,13 @@ impl Trial<'_> {
     }
 
     pub async fn commit_and_close(&mut self) -> Result<(), Stop> {
-        let (forge, project) = (self.forge, &self.project.clone());
+        let forge = self.forge;
+        let project = &self.project.clone();
         self.begin("commit_and_open");
         let proposal = self.propose().await?;
         let Proposal { plan, request, iid } = &proposal;
-        let (facts, listed) = (self.facts(*iid).await?, forge.open_with_prefix(project, &plan.branch).await?);
+        let facts = self.facts(*iid).await?;
+        let listed = forge.open_with_prefix(project, &plan.branch).await?;
         self.judge([
             (facts.state == MrState::Opened, "it is not open after Muster has opened it"),
             (facts.head_sha.is_none_or(|head| head == request.head_sha), "its head is not Muster's commit"),
@@ -81,7 +83,8 @@ impl Trial<'_> {
         ]);
 
         self.begin("read_files");
-        let (path, start) = (self.path("changed"), &plan.start_sha);
+        let path = self.path("changed");
+        let start = &plan.start_sha;
         let queries = [path.clone(), self.path("absent")].map(|path| PathQuery { path, hash: true });
         let found = forge.existing_paths(project, start, &queries).await?;
         let content = forge.read_file(project, start, &path, &blob_id(OLD)).await?;
@@ -97,7 +100,8 @@ impl Trial<'_> {
         ]);
 
         self.begin("repeat");
-        let (head, again) = (self.commit(plan).await?, forge.ensure_merge_request(project, request).await?);
+        let head = self.commit(plan).await?;
+        let again = forge.ensure_merge_request(project, request).await?;
         self.judge([
             (head == request.head_sha, "a repeated call makes a second commit"),
             (again.iid == *iid, "a repeated call opens a second one"),
@@ -105,7 +109,8 @@ impl Trial<'_> {
 
         self.begin("close");
         let facts = forge.withdraw(project, *iid).await?;
-        let (again, contained) = (forge.ensure_merge_request(project, request).await?, self.contains(&proposal, Vec::new()).await?);
+        let again = forge.ensure_merge_request(project, request).await?;
+        let contained = self.contains(&proposal, Vec::new()).await?;
         if again.iid != *iid {
             return Err(Stop("Muster does not find the closed one, and opens a second one".to_owned()));
         }
@@ -119,7 +124,9 @@ impl Trial<'_> {
     /// Continues the step `close` of an earlier call.
     pub async fn confirm_close(&mut self) -> Result<(), Stop> {
         self.begin("close");
-        (self.has_committed, self.has_proposed, self.awaits_close) = (true, true, true);
+        self.has_committed = true;
+        self.has_proposed = true;
+        self.awaits_close = true;
         while self.awaits_close {
             self.wait_for("the forge to confirm the close").await;
             let found = self.forge.observe(&self.project, &self.branch, None).await?;
@@ -158,7 +165,8 @@ impl Trial<'_> {
     pub async fn merge(&mut self) -> Result<(), Stop> {
         self.begin("merge");
         let proposal = self.propose().await?;
-        let (start, head) = (&proposal.plan.start_sha, &proposal.request.head_sha);
+        let start = &proposal.plan.start_sha;
+        let head = &proposal.request.head_sha;
         let mut is_ordered = false;
         let facts = loop {
             let facts = self.facts(proposal.iid).await?;
@@ -180,7 +188,8 @@ impl Trial<'_> {
 
         self.begin("find_merge");
         let named = [facts.merge_commit_sha, facts.squash_commit_sha].into_iter().flatten().collect();
-        let (by_name, by_search) = (self.contains(&proposal, named).await?, self.contains(&proposal, Vec::new()).await?);
+        let by_name = self.contains(&proposal, named).await?;
+        let by_search = self.contains(&proposal, Vec::new()).await?;
         let has_start = self.forge.is_on_target(&self.project, start).await?;
         let kept = match self.forge.target_head(&ProjectRef { target_branch: self.branch.clone(), ..self.project.clone() }).await {
             Err(ForgeError::NotFound { .. }) => None,

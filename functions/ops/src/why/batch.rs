@@ -37,7 +37,8 @@ pub(super) async fn why(relay: &Relay, id: BatchId) -> Result<Option<Why>, Store
 }
 
 fn outcome(batch: &BatchView) -> String {
-    let (id, cause) = (batch.batch_id, batch.code.as_deref());
+    let id = batch.batch_id;
+    let cause = batch.code.as_deref();
     if batch.status == BatchStatus::Succeeded {
         return format!("batch {id} has succeeded{}", cause.map_or(String::new(), |_| format!(", {}", cause_of(cause, None))));
     }
@@ -47,11 +48,14 @@ fn outcome(batch: &BatchView) -> String {
 }
 
 pub(super) async fn active(relay: &Relay, batch: &ActiveBatch, details: &BatchDetails) -> Result<Why, StoreError> {
-    let (id, wait, pending) = (batch.batch_id, Wait::of_batch(batch), pending(&relay.store, batch.batch_id).await?);
+    let id = batch.batch_id;
+    let wait = Wait::of_batch(batch);
+    let pending = pending(&relay.store, batch.batch_id).await?;
     let effect = |kind: &str| pending.iter().find(|effect| effect.kind == kind);
     let ForgeWords { merge_request, sign, .. } = relay.forge.words();
     let (iid, url) = batch.merge_request.as_ref().map_or(("?", None), |opened| (opened.iid.as_str(), opened.url.as_deref()));
-    let (forge, url) = (json!({ "forge": url }), url.unwrap_or("no address was recorded"));
+    let forge = json!({ "forge": url });
+    let url = url.unwrap_or("no address was recorded");
     let merger = if relay.forge.has_auto_merge() { "the forge" } else { "Muster" };
     let cause = cause_of(batch.cause(), details.message.as_deref());
     // Not `updated_at`, which also changes when auto-merge is cancelled again.

@@ -48,7 +48,8 @@ async fn in_batch(relay: &Relay, request: &RequestView) -> Result<Why, StoreErro
 }
 
 fn failed(request: &RequestView) -> Why {
-    let (id, cause) = (&request.operation_id, cause_of(request.code.as_deref(), request.message.as_deref()));
+    let id = &request.operation_id;
+    let cause = cause_of(request.code.as_deref(), request.message.as_deref());
     let batch = request.batch_id.map_or(String::new(), |batch| format!(" in batch {batch}"));
     let reason = format!("request {id} failed{batch}, {cause}");
     if let Some(at) = &request.withdraw_requested_at {
@@ -74,7 +75,9 @@ fn failed(request: &RequestView) -> Why {
 }
 
 async fn waiting(relay: &Relay, request: &RequestView) -> Result<Why, StoreError> {
-    let (store, id, partition) = (&relay.store, &request.operation_id, &request.partition);
+    let store = &relay.store;
+    let id = &request.operation_id;
+    let partition = &request.partition;
     let situation = situation(store, partition, Some(id)).await?;
     if let Some(at) = &situation.expired_at {
         let reason = format!("request {id} expired before a round took it");
@@ -146,7 +149,8 @@ async fn next_round(store: &Store, request: &RequestView, plan: &Plan) -> Result
 
 /// The request waits and nothing stops the round, but the round does not take it.
 fn passed_over(request: &RequestView, plan: &Plan) -> Why {
-    let (id, since) = (&request.operation_id, Some(request.created_at.as_str()));
+    let id = &request.operation_id;
+    let since = Some(request.created_at.as_str());
     let say = |code, holder: Value, reason: String, next: &str| held(code, holder, since, reason, next);
     if plan.seen.has_only_holds {
         let reason = format!("a hold waits, and a round takes holds before request {id}");

@@ -60,7 +60,8 @@ impl Home {
             fs::write(self.path.join(name), text)?;
             self.hand_over(&self.path.join(name))?;
         }
-        let (program, inside) = (std::path::absolute(program)?, self.path.join("gitea"));
+        let program = std::path::absolute(program)?;
+        let inside = self.path.join("gitea");
         if output(self.command("test").current_dir("/").arg("-x").arg(&program)).await.is_ok() {
             symlink(&program, &inside)?;
         } else {

@@ -39,7 +39,8 @@ impl User {
 
 /// Creates the database and its first user, before the server starts. Returns that user's token.
 pub async fn create_admin(home: &Home) -> Result<String> {
-    let (name, email) = (User::Admin.name(), User::Admin.email());
+    let name = User::Admin.name();
+    let email = User::Admin.email();
     output(&mut home.gitea(&["migrate"])).await?;
     let mut create = home.gitea(&["admin", "user", "create", "--admin", "--username", name, "--email", &email]);
     output(create.args(["--random-password", "--must-change-password=false"])).await?;
@@ -59,7 +60,8 @@ pub async fn create_writers(gitea: &mut Gitea) -> Result<String> {
 
 /// Returns the new user's password.
 async fn create_member(gitea: &mut Gitea, team: &Value, user: User, scopes: &[&str]) -> Result<String> {
-    let (name, password) = (user.name(), secret());
+    let name = user.name();
+    let password = secret();
     let account = json!({ "username": name, "email": user.email(), "password": password, "must_change_password": false });
     gitea.call(User::Admin, "POST", "/admin/users", account).await?.ok()?;
     gitea.call(User::Admin, "PUT", &format!("/teams/{team}/members/{name}"), Value::Null).await?.ok()?;

@@ -52,13 +52,15 @@ impl World {
     }
 
     pub(super) async fn make_tree(&self, body: &Value) -> Result<StatusAndBody> {
-        let (base, entries) = (body["base_tree"].as_str(), body["tree"].as_array().map(Vec::as_slice).unwrap_or_default());
+        let base = body["base_tree"].as_str();
+        let entries = body["tree"].as_array().map(Vec::as_slice).unwrap_or_default();
         if entries.len() >= NEW_ENTRIES_MAX {
             return Ok(refused(422, "Sorry, your request timed out. It's likely that your input was too large to process."));
         }
         let contents: Vec<Vec<u8>> = entries.iter().filter_map(|entry| entry["content"].as_str()).map(Vec::from).collect();
         let mut written = self.repo.write_blobs(&contents).await?.into_iter();
-        let (mut removed, mut added) = (Vec::new(), Files::new());
+        let mut removed = Vec::new();
+        let mut added = Files::new();
         for entry in entries {
             let path = text(&entry["path"]);
             match if entry["content"].is_string() { written.next() } else { entry["sha"].as_str().map(str::to_owned) } {
@@ -92,7 +94,8 @@ impl World {
 
     pub(super) async fn git_commit(&self, status: u16, id: &str) -> Result<StatusAndBody> {
         let Some(outer) = self.commits(&["-1", id]).await.ok().and_then(|mut found| found.pop()) else { return Ok(not_found()) };
-        let (url, inner) = (&self.url, &outer["commit"]);
+        let url = &self.url;
+        let inner = &outer["commit"];
         let commit = json!({
             "sha": outer["sha"], "node_id": "commit", "url": url, "html_url": url, "author": inner["author"], "committer": inner["committer"],
             "message": inner["message"], "tree": inner["tree"], "parents": outer["parents"],
@@ -113,8 +116,10 @@ impl World {
             _ => "diverged",
         };
         let number = |name: &str, default: usize| call.query.get(name).and_then(|value| value.parse().ok()).unwrap_or(default).max(1);
-        let (url, page) = (&self.url, ahead.chunks(number("per_page", 250)).nth(number("page", 1) - 1).unwrap_or_default());
-        let (base_commit, merge_base) = (self.commits(&["-1", base]).await?.pop(), self.commits(&["-1", &common]).await?.pop());
+        let url = &self.url;
+        let page = ahead.chunks(number("per_page", 250)).nth(number("page", 1) - 1).unwrap_or_default();
+        let base_commit = self.commits(&["-1", base]).await?.pop();
+        let merge_base = self.commits(&["-1", &common]).await?.pop();
         let comparison = json!({
             "url": url, "html_url": url, "permalink_url": url, "diff_url": url, "patch_url": url, "base_commit": base_commit,
             "merge_base_commit": merge_base, "status": status, "ahead_by": ahead.len(), "behind_by": behind, "total_commits": ahead.len(),

@@ -16,13 +16,15 @@ fn error(kind: &str, path: &[&str], message: &str) -> Value {
 
 fn page(all: &[Value], after: &Value) -> Value {
     let start = text(after).parse().unwrap_or(0);
-    let (nodes, end): (Vec<&Value>, _) = (all.iter().skip(start).take(PAGE_SIZE).collect(), start + PAGE_SIZE);
+    let nodes: Vec<&Value> = all.iter().skip(start).take(PAGE_SIZE).collect();
+    let end = start + PAGE_SIZE;
     json!({ "pageInfo": { "hasNextPage": end < all.len(), "endCursor": end.to_string() }, "nodes": nodes })
 }
 
 impl World {
     pub(super) async fn graphql(&mut self, call: &Call) -> Result<Value> {
-        let (variables, mut errors) = (&call.body["variables"], Vec::new());
+        let variables = &call.body["variables"];
+        let mut errors = Vec::new();
         let name = format!("{}/{}", text(&variables["owner"]), text(&variables["name"]));
         let (field, data) = if call.operation().starts_with("mutation") {
             let field = text(&call.body["query"]).split(['{', '(']).nth(2).unwrap_or_default().trim();
@@ -42,8 +44,9 @@ impl World {
         Ok(match call.operation() {
             "query Settings" => {
                 let mut settings = self.settings.clone();
-                (settings["id"], settings["databaseId"], settings["nameWithOwner"]) =
-                    (json!("repository"), json!(PROJECT_ID), json!(self.name));
+                settings["id"] = json!("repository");
+                settings["databaseId"] = json!(PROJECT_ID);
+                settings["nameWithOwner"] = json!(self.name);
                 settings["mergeQueue"] = json!(self.has_queue(text(&variables["branch"])).then(|| json!({ "id": "queue" })));
                 settings
             }
@@ -85,7 +88,8 @@ impl World {
         let status = if check.result.is_some() { "COMPLETED" } else { "IN_PROGRESS" };
         let first = self.checks.iter().position(|other| other.commit == check.commit).unwrap_or(at);
         let time = |second: usize| format!("2027-01-31T09:00:{second:02}Z");
-        let (started, ended) = (time(at - first), check.result.map(|_| time(at - first + 1)));
+        let started = time(at - first);
+        let ended = check.result.map(|_| time(at - first + 1));
         json!({
             "startedAt": started, "completedAt": ended,
             "__typename": "CheckRun", "databaseId": at + 1, "name": check.name, "status": status, "conclusion": check.result, "detailsUrl": self.url,
@@ -128,7 +132,8 @@ impl World {
         let paths: Vec<&str> = asked.iter().map(|(_, path)| text(path)).collect();
         let Ok(entries) = self.repo.entries_at(text(&variables["commit"]), &paths).await else { return Ok(Value::Null) };
         let ids: Vec<String> = entries.iter().filter(|entry| entry.kind == "blob").map(|entry| entry.id.clone()).collect();
-        let (blobs, mut found) = (self.repo.blobs(&ids).await?, Map::new());
+        let blobs = self.repo.blobs(&ids).await?;
+        let mut found = Map::new();
         for (alias, path) in asked {
             let file = match entries.iter().find(|entry| entry.path == text(path)) {
                 // GitHub cuts only much longer texts.
@@ -152,7 +157,8 @@ impl World {
     /// The inner error is GitHub's refusal.
     async fn mutate(&mut self, field: &str, input: &Value) -> Result<Result<Value, &'static str>> {
         if field == "createPullRequest" {
-            let (branch, base) = (text(&input["headRefName"]).to_owned(), text(&input["baseRefName"]).to_owned());
+            let branch = text(&input["headRefName"]).to_owned();
+            let base = text(&input["baseRefName"]).to_owned();
             let Some(head) = self.repo.branch(&branch).await? else { return Ok(Err("Head sha can't be blank")) };
             if text(&input["body"]).chars().count() > 65_536 {
                 return Ok(Err("Body is too long (maximum is 65536 characters)"));

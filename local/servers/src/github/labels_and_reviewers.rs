@@ -26,7 +26,8 @@ impl World {
 
     /// One name without access refuses the whole call.
     pub(super) fn request_reviewers(&mut self, at: usize, body: &Value) -> StatusAndBody {
-        let (accounts, teams) = (names(&body["reviewers"]), names(&body["team_reviewers"]));
+        let accounts = names(&body["reviewers"]);
+        let teams = names(&body["team_reviewers"]);
         if accounts.iter().any(|name| name != PERSON) || teams.iter().any(|name| name != TEAM) {
             return refused(422, "Reviews may only be requested from collaborators.");
         }

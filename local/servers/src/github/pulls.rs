@@ -53,7 +53,8 @@ impl World {
     }
 
     pub(super) fn listed(&self, at: usize) -> Value {
-        let (pull, url) = (&self.pulls[at], format!("{}/{}/pull/{}", self.url, self.name, at + 1));
+        let pull = &self.pulls[at];
+        let url = format!("{}/{}/pull/{}", self.url, self.name, at + 1);
         json!({ "number": at + 1, "url": url, "headRefName": pull.branch, "isCrossRepository": pull.is_from_fork })
     }
 
@@ -92,7 +93,8 @@ impl World {
     }
 
     pub(super) async fn merge(&mut self, at: usize, body: &Value) -> Result<StatusAndBody> {
-        let (pull, squashes) = (&self.pulls[at], body["merge_method"] == "squash");
+        let pull = &self.pulls[at];
+        let squashes = body["merge_method"] == "squash";
         let is_allowed = match text(&body["merge_method"]) {
             "merge" => self.settings["mergeCommitAllowed"] == true && !self.has_rule(&pull.base, "required_linear_history"),
             _ => squashes && self.settings["squashMergeAllowed"] == true,
@@ -138,7 +140,8 @@ impl World {
         if self.settings["deleteBranchOnMerge"] == true {
             self.repo.delete_branch(&pull.branch).await?;
         }
-        (self.pulls[at].merged_as, self.pulls[at].is_queued) = (Some(sha.clone()), false);
+        self.pulls[at].merged_as = Some(sha.clone());
+        self.pulls[at].is_queued = false;
         Ok(sha)
     }
 
@@ -152,7 +155,9 @@ impl World {
             let tested = self.commit(BOT, &tree, &[&self.pulls[at].head], "Tested by the queue\n").await?;
             self.report(&tested, Some(result));
             let pull = &mut self.pulls[at];
-            (pull.is_queued, pull.removal, pull.queue_commit) = (false, Some(("github-merge-queue", "failed_checks")), Some(tested));
+            pull.is_queued = false;
+            pull.removal = Some(("github-merge-queue", "failed_checks"));
+            pull.queue_commit = Some(tested);
         }
         Ok(())
     }

@@ -8,7 +8,8 @@ use super::world::{BOT, SOME_TIME, World};
 
 impl World {
     pub(super) async fn rest(&mut self, call: &Call, route: &str) -> Result<StatusAndBody> {
-        let (parts, body): (Vec<&str>, _) = (route.split('/').collect(), &call.body);
+        let parts: Vec<&str> = route.split('/').collect();
+        let body = &call.body;
         Ok(match (call.method.as_str(), parts.as_slice()) {
             ("GET", ["git", "ref", "heads", branch @ ..]) => self.reference(200, &branch.join("/")).await?,
             ("POST", ["git", "refs"]) => self.make_reference(text(&body["ref"]), text(&body["sha"])).await?,
@@ -31,7 +32,8 @@ impl World {
             ("GET", ["compare", range]) => self.compare(range, call).await?,
             ("GET", ["branches", "main", "protection", "required_status_checks"]) => match self.protection_is_strict {
                 Some(strict) => {
-                    let (url, contexts) = (&self.url, &self.protected_checks);
+                    let url = &self.url;
+                    let contexts = &self.protected_checks;
                     (200, json!({ "url": url, "strict": strict, "contexts": contexts, "checks": [], "contexts_url": url }))
                 }
                 None => refused(403, "Resource not accessible by integration"),
@@ -71,7 +73,8 @@ impl World {
 
     async fn branch(&self, name: &str) -> Result<StatusAndBody> {
         let Some(head) = self.repo.branch(name).await? else { return Ok(not_found()) };
-        let (url, contexts) = (&self.url, if name == "main" { self.protected_checks.clone() } else { Vec::new() });
+        let url = &self.url;
+        let contexts = if name == "main" { self.protected_checks.clone() } else { Vec::new() };
         let checks: Vec<Value> = contexts.iter().map(|name| json!({ "context": name, "app_id": null })).collect();
         let level = if contexts.is_empty() { "off" } else { "non_admins" };
         let required = json!({ "enforcement_level": level, "contexts": contexts, "checks": checks });
@@ -85,7 +88,8 @@ impl World {
 
     /// A run has the number of its first job.
     fn run(&mut self, first: usize, method: &str, action: &str) -> StatusAndBody {
-        let (url, commit) = (&self.url, self.checks[first].commit.clone());
+        let url = &self.url;
+        let commit = self.checks[first].commit.clone();
         let mut jobs: Vec<_> = self.checks.iter_mut().enumerate().filter(|(_, check)| check.commit == commit).collect();
         let is_running = jobs.iter().any(|(_, check)| check.result.is_none());
         match (method, action) {
@@ -108,7 +112,8 @@ impl World {
             ("POST", "rerun-failed-jobs") => {
                 // A skipped job keeps its result until the jobs that it needs have ended.
                 for (_, check) in jobs.iter_mut().filter(|(_, check)| check.result != Some("SKIPPED")) {
-                    (check.result, check.attempt) = (None, check.attempt + 1);
+                    check.result = None;
+                    check.attempt = check.attempt + 1;
                 }
                 (201, json!({}))
             }

@@ -37,7 +37,9 @@ impl World {
         key.verify(signed.as_bytes(), &URL_SAFE_NO_PAD.decode(signature).ok()?).ok()?;
         let json = |part: &str| serde_json::from_slice::<Value>(&URL_SAFE_NO_PAD.decode(part).ok()?).ok();
         let (header, claims) = signed.split_once('.')?;
-        let (header, claims, now) = (json(header)?, json(claims)?, OffsetDateTime::now_utc().unix_timestamp());
+        let header = json(header)?;
+        let claims = json(claims)?;
+        let now = OffsetDateTime::now_utc().unix_timestamp();
         let is_in_time = claims["iat"].as_i64()? <= now && (now..=now + 600).contains(&claims["exp"].as_i64()?);
         Some(header["alg"] == "RS256" && claims["iss"] == APP_ID && is_in_time)
     }

@@ -33,7 +33,8 @@ fn view(app: &App, fields: &[&str]) -> Value {
     let [id, parents, author, author_email, authored, committer, committer_email, committed, title, message, trailers] = fields else {
         return Value::Null;
     };
-    let (mut last, mut all) = (Map::new(), Map::<String, Value>::new());
+    let mut last = Map::new();
+    let mut all = Map::<String, Value>::new();
     for (name, value) in trailers.lines().filter_map(|line| line.split_once(": ")) {
         last.insert(name.to_owned(), json!(value));
         if let Value::Array(values) = all.entry(name).or_insert_with(|| json!([])) {
@@ -62,7 +63,8 @@ fn view(app: &App, fields: &[&str]) -> Value {
 /// Lines added and deleted by a commit against its first parent.
 pub(crate) async fn stats(app: &App, id: &str) -> Result<Value> {
     let list = app.repo.text(&["diff-tree", "--root", "--numstat", "--no-commit-id", "-r", "-m", "--first-parent", id]).await?;
-    let (mut added, mut deleted) = (0_u64, 0_u64);
+    let mut added = 0_u64;
+    let mut deleted = 0_u64;
     for line in list.lines() {
         let mut numbers = line.split('\t').map(|word| word.parse::<u64>().unwrap_or(0));
         added += numbers.next().unwrap_or(0);

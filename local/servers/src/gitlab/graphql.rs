@@ -147,7 +147,8 @@ impl Scope<'_> {
     }
 
     async fn blobs(&mut self, field: &Field) -> Answer {
-        let (reference, paths) = (self.argument(field, "ref")?, self.argument(field, "paths")?);
+        let reference = self.argument(field, "ref")?;
+        let paths = self.argument(field, "paths")?;
         let paths: Vec<&str> = paths.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
         if paths.len() > MOST_PATHS {
             return refuse(format!("paths: at most {MOST_PATHS} paths can be asked for at once, {} were given", paths.len()));
@@ -160,7 +161,8 @@ impl Scope<'_> {
         let reads_contents = wanted.iter().any(|field| field.name == "rawBlob");
         self.cost += paths.len() * if reads_contents { OF_A_CONTENT } else { OF_A_PATH };
         if self.cost > MOST_COMPLEXITY {
-            let (cost, most) = (self.cost.div_ceil(1_000), MOST_COMPLEXITY / 1_000);
+            let cost = self.cost.div_ceil(1_000);
+            let most = MOST_COMPLEXITY / 1_000;
             return refuse(format!("Query has complexity of {cost}, which exceeds max complexity of {most}"));
         }
         let found = match self.app.repo.commit_of(reference.as_str().unwrap_or("HEAD")).await? {

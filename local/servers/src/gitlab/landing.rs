@@ -71,7 +71,8 @@ impl App {
         let author = by.signature();
         let (squashes, method, alters) = {
             let mut world = self.world();
-            let (squashes, method) = (world.knobs.project.squashes(params.squash || seen.squash), world.knobs.project.merge_method);
+            let squashes = world.knobs.project.squashes(params.squash || seen.squash);
+            let method = world.knobs.project.merge_method;
             (squashes, method, method != MergeMethod::Ff && take(&mut world.knobs.merged_other_content))
         };
         for _try in 0..TARGET_MOVED_LIMIT {

@@ -163,7 +163,8 @@ pub(crate) async fn list(call: Call) -> ApiResult<Response> {
 
 /// `GET repository/commits/:sha/statuses?ref=`: the statuses that a test has reported. The jobs of pipelines are left out.
 pub(crate) async fn statuses(call: Call) -> ApiResult<Response> {
-    let (id, reference) = (named(&call).await?, call.params.filled("ref"));
+    let id = named(&call).await?;
+    let reference = call.params.filled("ref");
     let is_asked = |status: &&Value| status["sha"] == id && reference.as_ref().is_none_or(|reference| status["ref"] == *reference);
     let statuses: Vec<Value> = call.app.world().statuses.iter().filter(is_asked).cloned().collect();
     Ok(paged(&call, &statuses))

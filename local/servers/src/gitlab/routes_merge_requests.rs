@@ -20,7 +20,8 @@ use super::{
 pub(crate) async fn create(call: Call) -> ApiResult {
     let Call { app, params, .. } = &call;
     params.require(&["source_branch", "target_branch", "title"])?;
-    let (source, target) = (params.expect("source_branch")?, params.expect("target_branch")?);
+    let source = params.expect("source_branch")?;
+    let target = params.expect("target_branch")?;
     if source == target {
         let text = "You can't use same project/branch for source and target";
         return Err(ApiError::messages(StatusCode::UNPROCESSABLE_ENTITY, text));

@@ -94,7 +94,8 @@ pub(crate) async fn retry(call: Call) -> ApiResult {
 pub(crate) async fn jobs(call: Call) -> ApiResult<Response> {
     let Call { app, params, .. } = &call;
     let id = call.id("pid")?;
-    let (scope, retried) = (params.list("scope"), params.flag("include_retried"));
+    let scope = params.list("scope");
+    let retried = params.flag("include_retried");
     let views: Vec<Value> = {
         let world = app.world();
         let found = world.pipelines.get(&id).ok_or_else(|| ApiError::not_found(""))?;
@@ -121,14 +122,16 @@ pub(crate) async fn jobs(call: Call) -> ApiResult<Response> {
 
 /// `GET jobs/:job/trace`. The id of a job is that of its pipeline with two more digits.
 pub(crate) async fn trace(call: Call) -> ApiResult<String> {
-    let (world, pipeline) = (call.app.world(), call.id("job")? / 100);
+    let world = call.app.world();
+    let pipeline = call.id("job")? / 100;
     Ok(world.pipelines.get(&pipeline).and_then(|found| found.log.clone()).unwrap_or_else(|| world.knobs.job_log.clone()))
 }
 
 /// `GET pipelines/:id/bridges?scope[]=`: the trigger job of a pipeline with a child.
 pub(crate) async fn bridges(call: Call) -> ApiResult<Response> {
     let Call { app, params, .. } = &call;
-    let (id, scope) = (call.id("pid")?, params.list("scope"));
+    let id = call.id("pid")?;
+    let scope = params.list("scope");
     let views: Vec<Value> = {
         let world = app.world();
         let found = world.pipelines.get(&id).ok_or_else(|| ApiError::not_found(""))?;

@@ -65,7 +65,8 @@ pub(crate) async fn merge_base(call: Call) -> ApiResult {
     if refs.len() < 2 {
         return Err(ApiError::bad("Provide at least 2 refs"));
     }
-    let (mut commits, mut unknown) = (Vec::new(), Vec::new());
+    let mut commits = Vec::new();
+    let mut unknown = Vec::new();
     for name in &refs {
         match call.app.repo.commit_of(name).await? {
             Some(id) => commits.push(id),

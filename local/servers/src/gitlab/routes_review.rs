@@ -21,7 +21,8 @@ pub(crate) async fn notes(call: Call) -> ApiResult {
 
 /// `POST merge_requests/:iid/notes`
 pub(crate) async fn add_note(call: Call) -> ApiResult {
-    let (iid, body) = (find(&call).await?.iid, call.params.expect("body")?);
+    let iid = find(&call).await?.iid;
+    let body = call.params.expect("body")?;
     let mut world = call.app.world();
     let found = world.merge_requests.get_mut(&iid).ok_or_else(|| ApiError::not_found(""))?;
     found.notes.push(body.clone());
@@ -30,7 +31,9 @@ pub(crate) async fn add_note(call: Call) -> ApiResult {
 
 /// `PUT merge_requests/:iid/notes/:note`
 pub(crate) async fn change_note(call: Call) -> ApiResult {
-    let (iid, id, body) = (find(&call).await?.iid, call.id("note")?, call.params.expect("body")?);
+    let iid = find(&call).await?.iid;
+    let id = call.id("note")?;
+    let body = call.params.expect("body")?;
     let mut world = call.app.world();
     let note = world.merge_requests.get_mut(&iid).and_then(|found| found.notes.get_mut((id as usize).wrapping_sub(1)));
     note.ok_or_else(|| ApiError::not_found("Note"))?.clone_from(&body);
@@ -39,7 +42,8 @@ pub(crate) async fn change_note(call: Call) -> ApiResult {
 
 /// `PUT merge_requests/:iid/rebase`. Unlike GitLab, it joins the commits of the branch into the first one. Approvals stay.
 pub(crate) async fn rebase(call: Call) -> ApiResult {
-    let (found, repo) = (find(&call).await?, &call.app.repo);
+    let found = find(&call).await?;
+    let repo = &call.app.repo;
     let target = repo.text(&["rev-parse", &format!("refs/heads/{}", found.target_branch)]).await?;
     if !repo.is_ancestor(&target, &found.head).await?
         && let Some(tree) = repo.merged_tree(&target, &found.head).await?

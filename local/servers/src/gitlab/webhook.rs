@@ -118,7 +118,8 @@ impl App {
         let idempotency_key = uuid::Uuid::now_v7().to_string();
         let outgoing = Outgoing { hook, event, action: action.to_owned(), idempotency_key, body: body.to_string() };
         if take(&mut world.knobs.webhooks_delayed) {
-            let (queue, delay) = (self.outgoing.clone(), Duration::from_millis(world.knobs.webhooks_delay_ms));
+            let queue = self.outgoing.clone();
+            let delay = Duration::from_millis(world.knobs.webhooks_delay_ms);
             tokio::spawn(async move {
                 tokio::time::sleep(delay).await;
                 // The queue has no reader if the stand-in has stopped.

@@ -50,7 +50,8 @@ impl Cluster {
     /// If a program cannot be fetched or started, or a server does not join the group.
     pub async fn start() -> Result<Self> {
         let program = find(Brand::MySql).await?;
-        let (mut members, mut seeds) = (Vec::new(), Vec::new());
+        let mut members = Vec::new();
+        let mut seeds = Vec::new();
         for _ in 0..MEMBERS {
             seeds.push(format!("127.0.0.1:{}", free_port().await?));
         }

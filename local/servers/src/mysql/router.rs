@@ -30,7 +30,8 @@ impl Router {
     /// Starts a router for the group whose servers listen on these ports.
     pub async fn start(group: &str, ports: &[u16]) -> Result<Self> {
         let root = tokio::task::spawn_blocking(|| apt::fetch(&SOURCE)).await.context("fetching MySQL Router was interrupted")??;
-        let (folder, port) = (RunFolder::create("router")?, free_port().await?);
+        let folder = RunFolder::create("router")?;
+        let port = free_port().await?;
         let here = folder.path();
         let servers: Vec<String> = ports.iter().map(|port| format!("mysql://127.0.0.1:{port}")).collect();
         let state = json!({ "version": "1.0.0", "metadata-cache": { "group-replication-id": group, "cluster-metadata-servers": servers } });
@@ -75,7 +76,8 @@ fn keyring(root: &Path, folder: &Path, verb: &str, entry: &[&str]) -> Result<()>
 
 /// The route for writes, as `mysqlrouter --bootstrap` sets it up, but without a certificate of the router.
 fn configuration(root: &Path, folder: &Path, port: u16) -> String {
-    let (root, folder) = (root.display(), folder.display());
+    let root = root.display();
+    let folder = folder.display();
     format!(
         "[DEFAULT]
 plugin_folder = {root}/usr/lib/mysqlrouter/plugin

@@ -85,7 +85,8 @@ async fn until_ended(http: &reqwest::Client, api: &str, person: &str) -> Result<
 
 async fn send(call: reqwest::RequestBuilder, person: &str) -> Result<Value> {
     let reply = call.bearer_auth(person).send().await?;
-    let (status, answer) = (reply.status(), reply.json::<Value>().await?);
+    let status = reply.status();
+    let answer = reply.json::<Value>().await?;
     ensure!(status.is_success() && answer["outcome"] != "refused", "Muster answers {answer}");
     Ok(answer)
 }

@@ -88,7 +88,8 @@ pub async fn adopt_all(client: &Client, order: &orders::Adopt, signed: &Signed, 
     let mut adopted = 0;
     loop {
         let mut answered = all_parts(client, order.clone(), Some(signed), screen).await?;
-        let (more, left) = (answered.typed.adopted(), answered.typed.more.left);
+        let more = answered.typed.adopted();
+        let left = answered.typed.more.left;
         adopted += more;
         if more == 0 || left == 0 || signed.dry_run {
             answered.update(|answer| answer.after.get_or_insert_default().adopted = Some(adopted));
@@ -116,7 +117,8 @@ impl InParts for orders::Adopt {
         if answer.outcome == Outcome::Already {
             answer.outcome = earlier.outcome;
         }
-        let (sum, earlier) = (&mut answer.more, earlier.more);
+        let sum = &mut answer.more;
+        let earlier = earlier.more;
         sum.held += earlier.held;
         sum.targets += earlier.targets;
         sum.vanished += earlier.vanished;

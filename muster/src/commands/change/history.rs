@@ -49,7 +49,8 @@ pub(super) fn file_and_key(file: &str, key: Option<&str>, target: &str) -> Resul
 
 pub async fn history(client: &Client, history: History, screen: &Screen) -> Result<(), Failure> {
     let named = file_and_key(&history.file, history.key.as_deref(), &history.target).map_err(wrong)?;
-    let (mut changes, mut cursor) = (Vec::new(), None);
+    let mut changes = Vec::new();
+    let mut cursor = None;
     let present = loop {
         let mut query = named.clone();
         query.push(("limit", (usize::from(history.limit) - changes.len()).min(PAGE).to_string()));

@@ -87,7 +87,8 @@ fn holder_by_id(holds: &[Answer<Hold>], typed: &str) -> Result<Option<String>, F
 pub async fn release(client: &Client, Release { held, keys: wanted, reason }: Release, screen: &Screen) -> Result<(), Failure> {
     let (file, document) = held.rsplit_once('#').map_or((held.as_str(), None), |(file, document)| (file, Some(document)));
     let repository_path = |file: &str| Location::current().and_then(|location| location.repository_path(Path::new(file))).map_err(wrong);
-    let (path, without_document) = (repository_path(&held)?, repository_path(file)?);
+    let path = repository_path(&held)?;
+    let without_document = repository_path(file)?;
     let spelled = |key: &String| assignment::place(key).map(|at| edits::place(&at)).map_err(wrong);
     let wanted = wanted.iter().map(spelled).collect::<Result<Vec<_>, _>>()?;
     let mut holds = call(client, Call::get("/holds")).await?;

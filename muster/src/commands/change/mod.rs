@@ -107,7 +107,9 @@ impl Options {
     }
 
     fn explained(&self, failure: Failure, body: &NewRequest, screen: &Screen) -> Failure {
-        let (problem, facts, target) = (failure.to_json(), failure.facts(), &self.target);
+        let problem = failure.to_json();
+        let facts = failure.facts();
+        let target = &self.target;
         let later = screen.id(facts.operation_id.as_deref().unwrap_or_default());
         match failure.name() {
             "stale-sequence" if facts.without_value.is_some() => failure.then("Start a new job, or set these keys by another command."),

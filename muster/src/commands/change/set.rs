@@ -122,7 +122,9 @@ fn is_file(word: &str) -> bool {
 
 impl Set {
     fn edits(&self, location: &Location) -> Result<Vec<FileEdit>, String> {
-        let (mut edits, mut files, mut has_keys) = (Vec::<FileEdit>::new(), vec![&self.file], false);
+        let mut edits = Vec::<FileEdit>::new();
+        let mut files = vec![&self.file];
+        let mut has_keys = false;
         for word in &self.words {
             let Some((at, action)) = operand(word)? else {
                 files.retain(|_| !has_keys);
@@ -173,7 +175,8 @@ fn expect(edits: &mut [FileEdit], typed: &str) -> Result<(), String> {
         }
         _ => return Err("the command sets several keys; write --was KEY=VALUE".to_owned()),
     };
-    let (key, was) = (edits::place(&at), Some(value).filter(|value| *value != Value::Null));
+    let key = edits::place(&at);
+    let was = Some(value).filter(|value| *value != Value::Null);
     let earlier: Vec<_> = edits.iter_mut().filter(|file| file.edit.at == at).map(|file| file.edit.was.replace(was.clone())).collect();
     match earlier.first() {
         None => Err(format!("the command does not set {key}; write --was KEY=VALUE with a key that it sets")),

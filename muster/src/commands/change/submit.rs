@@ -24,7 +24,8 @@ pub struct Submit {
 }
 
 pub async fn submit(connection: &Connection, submit: Submit, screen: &Screen) -> Result<(), Failure> {
-    let (location, options) = (Location::current().map_err(wrong)?, &submit.options);
+    let location = Location::current().map_err(wrong)?;
+    let options = &submit.options;
     if !location.is_checkout {
         return Err(wrong(format!("{} is not in a Git checkout; run the command in one, or use `muster set`", location.root.display())));
     }

@@ -43,7 +43,8 @@ pub fn changed_files(root: &Path, paths: &[String]) -> Result<Vec<Changed>, Stri
     if entries.len() > FILES_MAX {
         return Err(format!("{} files have changed, and a request may have {FILES_MAX}; name fewer with PATH", entries.len()));
     }
-    let (mut files, mut problems) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut problems = Vec::new();
     for [entry, path] in entries {
         match shared::paths::check_path(path).and_then(|()| git.changed(entry, path)) {
             Ok(file) => files.push(file),

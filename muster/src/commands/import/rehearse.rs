@@ -20,7 +20,8 @@ const PROGRESS_EVERY: usize = 500;
 pub async fn all(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(), Failure> {
     let rows: Vec<&mut Row> = rows.iter_mut().filter(|row| row.result == Outcome::NotSent).collect();
     let targets: BTreeSet<Option<String>> = rows.iter().map(|row| Some(row.target_key.clone())).collect();
-    let (mut accesses, mut open) = (BTreeMap::new(), BTreeMap::new());
+    let mut accesses = BTreeMap::new();
+    let mut open = BTreeMap::new();
     for target in if targets.len() > TARGETS_MAX { BTreeSet::from([None]) } else { targets } {
         let found = lists::accesses(client, &[("target", target)], usize::MAX).await?;
         accesses.extend(found.into_iter().map(|one| (key(&one.subject_id, &one.target_key), one)));

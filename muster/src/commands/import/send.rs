@@ -43,7 +43,9 @@ pub async fn all(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(
         rows.iter_mut().filter(|row| row.result == Outcome::NotSent).map(|row| (row, String::new())).collect();
     // Revokes free seats for the grants, and have no limit of waiting requests.
     open.sort_by_key(|(row, _)| row.action != Some(Action::Revoke));
-    let (count, mut progress_at, mut shown) = (open.len(), Instant::now(), String::new());
+    let count = open.len();
+    let mut progress_at = Instant::now();
+    let mut shown = String::new();
     while !open.is_empty() {
         let mut bytes = 0;
         let items = open.iter().take(ROWS_AT_ONCE).map(|(row, after)| item(&row.body, after)).take_while(|item| {
@@ -52,7 +54,9 @@ pub async fn all(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(
         });
         let results = call(client, items.collect()).await?;
         let rest = open.split_off(results.len());
-        let (mut again, mut later, mut patience) = (Vec::new(), Vec::new(), None);
+        let mut again = Vec::new();
+        let mut later = Vec::new();
+        let mut patience = None;
         for ((row, after), result) in open.into_iter().zip(&results) {
             match judge(row, result) {
                 Next::Done => {}
@@ -135,7 +139,8 @@ fn judge(row: &mut Row, result: &RowAnswer) -> Next {
 fn judge_refusal(row: &mut Row, result: &RowAnswer) -> Next {
     let problem = result.problem.clone().unwrap_or_default();
     let facts = &problem.facts;
-    let (access, proposal) = (facts.binding.clone().flatten(), facts.proposal_id.clone().flatten());
+    let access = facts.binding.clone().flatten();
+    let proposal = facts.proposal_id.clone().flatten();
     let is_denied = facts.proposal_status == Some(ProposalStatus::Denied.into());
     match (problem.name(), row.action, access.as_ref().and_then(|access| access.status.known())) {
         // Rounds make room for waiting requests. Only decisions make room for proposals.

@@ -74,10 +74,13 @@ impl Choice {
     fn survey(folder: &Path) -> Result<Self, Failure> {
         let checkout = Checkout::open(folder).map_err(|why| Failure::new(Kind::Usage, format!("{}: {why}", folder.display())))?;
         let (lists, mut evidence) = evidence::gather(&checkout);
-        let (mut found, mut others) = (Vec::new(), checkout.unlisted.clone());
-        let (mut has_required, mut taken) = (true, BTreeSet::new());
+        let mut found = Vec::new();
+        let mut others = checkout.unlisted.clone();
+        let mut has_required = true;
+        let mut taken = BTreeSet::new();
         for place in propose::places(lists, evidence.leavers.clone()) {
-            let (name, requires) = (format!("{} at {}", place.path, place.at), place.requires.is_some());
+            let name = format!("{} at {}", place.path, place.at);
+            let requires = place.requires.is_some();
             let before = found.len();
             let is_possible = has_required || !requires;
             match is_possible.then(|| matches::of(&checkout, &evidence, &mut taken, place)) {

@@ -59,7 +59,8 @@ pub fn gather(checkout: &Checkout) -> (Vec<List>, Evidence) {
     let parents: BTreeSet<String> = named.iter().flat_map(|group| &group.lists).map(parent).collect();
     let mut accepted: Vec<List> = Vec::new();
     for Group { lists, objection, names, is_named, has_teams } in groups {
-        let (first, known) = (&lists[0], names.intersection(&evidence.persons).count());
+        let first = &lists[0];
+        let known = names.intersection(&evidence.persons).count();
         let is_sibling = first.key.is_some() && lists.iter().any(|list| parents.contains(&parent(list)));
         let has_persons = if is_named {
             known * 3 >= names.len().max(1) || lists.iter().flat_map(surroundings).any(|one| near.contains(&one))
@@ -148,7 +149,8 @@ impl Evidence {
     fn learn(&mut self, all: &[List]) {
         let mut persons: BTreeSet<String> = BTreeSet::new();
         for list in all {
-            let (names, team) = (list.persons.iter().map(|name| folded(name)), list.team.as_deref().filter(|_| list.is_named).map(folded));
+            let names = list.persons.iter().map(|name| folded(name));
+            let team = list.team.as_deref().filter(|_| list.is_named).map(folded);
             let own = list.names.last().map_or(split(&list.path).1, String::as_str);
             self.in_use.extend(list.has_rights.then(|| folded(own)));
             if list.is_map || words::is_permission(list.key.as_deref().unwrap_or(own)) {
@@ -224,7 +226,8 @@ fn samples(all: &[List]) -> BTreeSet<String> {
         (0..parts.len()).for_each(|at| *beside.entry(around(&parts, at)).or_default() += 1);
     }
     let is_real = |list: &&&List| {
-        let (parts, is_known) = (parts(&list.path), list.persons.iter().any(|name| persons.contains(name)));
+        let parts = parts(&list.path);
+        let is_known = list.persons.iter().any(|name| persons.contains(name));
         (0..parts.len()).filter(|at| words::is_sample(parts[*at])).all(|at| {
             let is_one_of_many = beside.get(&around(&parts, at)).is_some_and(|count| at > 0 || *count > 1);
             is_one_of_many && (is_known || at > 0 && !words::is_example(parts[at]))

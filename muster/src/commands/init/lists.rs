@@ -159,7 +159,9 @@ fn has_members(value: &Value) -> bool {
 }
 
 fn walk_map(here: &List, word: &str, map: &Map<String, Value>, found: &mut Vec<List>) {
-    let (is_people, is_groups, is_root) = (words::is_people(word), words::is_groups(word), here.at.is_empty() && here.key.is_none());
+    let is_people = words::is_people(word);
+    let is_groups = words::is_groups(word);
+    let is_root = here.at.is_empty() && here.key.is_none();
     let has_teams = map.values().any(has_members);
     if most(map.keys(), is_address) || is_people && most(map.keys(), is_name) && !has_teams {
         let below = List { kind: Kind::Targets, is_named: true, ..here.then(json!(PERSON)) };
@@ -171,7 +173,8 @@ fn walk_map(here: &List, word: &str, map: &Map<String, Value>, found: &mut Vec<L
     found.extend(keys(here, word, map));
     let is_empty = |value: &Value| value.is_null() || *value == json!([]) || *value == json!({});
     let has_rights = here.has_rights || map.iter().any(|(key, value)| words::is_rights(key) && !is_empty(value));
-    let (here, has_targets) = (List { has_rights, ..here.clone() }, words::is_targets(word) || are_alike(map));
+    let here = List { has_rights, ..here.clone() };
+    let has_targets = words::is_targets(word) || are_alike(map);
     for (key, value) in map.iter().filter(|(key, value)| !(value.is_object() && words::is_contacts(key))) {
         let is_permission = value.is_array() && words::is_permission(key);
         // A file named teams.yaml may have the key `teams` or `members`. Below the key `teams`, every key is the name of a team.
@@ -204,7 +207,9 @@ fn are_alike(map: &Map<String, Value>) -> bool {
 }
 
 fn walk_list(here: &List, word: &str, items: &[Value], found: &mut Vec<List>) {
-    let (is_named, has_targets, before) = (words::is_people(word) || words::is_leavers(word), words::is_targets(word), found.len());
+    let is_named = words::is_people(word) || words::is_leavers(word);
+    let has_targets = words::is_targets(word);
+    let before = found.len();
     for map in items.iter().filter_map(Value::as_object) {
         match (person(map, is_named).filter(|_| !has_targets), text_key(map, &NAME_KEYS)) {
             (Some((key, name)), _) => {

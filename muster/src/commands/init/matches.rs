@@ -88,7 +88,8 @@ fn read(checkout: &Checkout, evidence: &Evidence, place: &Draft) -> Result<Match
     // The place is read without the place that it requires.
     let alone = Draft { requires: None, ..place.clone() };
     let places = Places::parse(&json!([alone])).map_err(|problems| problems.join("; "))?;
-    let (mut found, mut entries) = (Matches { place: place.clone(), ..Matches::default() }, Vec::new());
+    let mut found = Matches { place: place.clone(), ..Matches::default() };
+    let mut entries = Vec::new();
     for path in checkout.paths.iter().filter(|path| places.is_source(path, None)) {
         let Ok(text) = checkout.text(path).map_err(|why| found.unreadable.push(format!("{path}: {why}"))) else { continue };
         let reading = places.read(path, &text);
@@ -104,7 +105,8 @@ fn read(checkout: &Checkout, evidence: &Evidence, place: &Draft) -> Result<Match
         found.names.extend(reading.targets);
         entries.extend(reading.entries);
     }
-    (found.entries, found.targets) = (entries.len(), found.names.iter().map(|target| folded(target)).collect::<BTreeSet<_>>().len());
+    found.entries = entries.len();
+    found.targets = found.names.iter().map(|target| folded(target)).collect::<BTreeSet<_>>().len();
     for entry in entries.iter().step_by(entries.len().div_ceil(EXAMPLES).max(1)) {
         found.examples.push(Example {
             subject_id: entry.access.subject.clone(),

@@ -60,7 +60,8 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
     }
     let asking: Asking<'_> = if asks { Some(&is_confirmed) } else { None };
     let choice = Choice::make(&init.folder, asking, screen)?;
-    let (found, accepted) = (&choice.found, choice.taken());
+    let found = &choice.found;
+    let accepted = choice.taken();
     let rules = FirstRules::new(&init.approvers, accepted.iter().any(|place| place.requires.is_some()))?;
     let rules = rules.propose(&init.folder, || init.yes || asks && is_confirmed("Write these rules"), screen)?;
     let writes = (asks || init.yes) && !found.is_empty();

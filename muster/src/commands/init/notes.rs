@@ -58,7 +58,9 @@ pub fn requirement(all: &[Matches], at: usize) -> Option<String> {
 /// The members with which `inner` requires `outer`. The path of `outer` is like `orgs/{target_key}/org.yaml`.
 fn requiring(inner: &Matches, outer: &Matches) -> Option<Vec<(&'static str, Value)>> {
     let target_of = |place: &Draft| place.target.as_deref().unwrap_or("{target_key}").to_owned();
-    let (inner_path, outer_path, outer_target) = (&inner.place.path, &outer.place.path, target_of(&outer.place));
+    let inner_path = &inner.place.path;
+    let outer_path = &outer.place.path;
+    let outer_target = target_of(&outer.place);
     let (outer_folders, ..) = split(outer_path);
     let (capture, above) = outer_folders.split_last().filter(|(last, _)| last.starts_with('{'))?;
     let (inner_folders, ..) = split(inner_path);

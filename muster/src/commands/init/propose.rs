@@ -27,7 +27,9 @@ enum Lists {
 
 /// A place with `requires` follows the place that it requires.
 pub fn places(lists: Vec<List>, mut leavers: Vec<List>) -> Vec<Draft> {
-    let (mut taken, mut named, mut all) = (BTreeSet::new(), Vec::new(), Vec::new());
+    let mut taken = BTreeSet::new();
+    let mut named = Vec::new();
+    let mut all = Vec::new();
     for family in families::of(lists) {
         let naming = naming::of(&family, &taken);
         taken.extend(naming.targets.iter().cloned());
@@ -81,7 +83,8 @@ fn has_role_in_entry(family: &Family) -> bool {
 
 /// The names of a family's lists, and the roles that other families have below the same keys. Its files may get those lists later.
 fn roles<'f>(family: &'f Family, with_roles: &[&'f Family]) -> BTreeSet<&'f str> {
-    let (own, at) = (keys(family), &family.lists[0].at);
+    let own = keys(family);
+    let at = &family.lists[0].at;
     // Lists at the root of different files have no key in common.
     let alike = with_roles.iter().filter(|other| !at.is_empty() && other.lists[0].at == *at);
     let all: BTreeSet<&str> = alike.flat_map(|other| keys(other)).collect();
@@ -161,8 +164,8 @@ fn forms(lists: &[&List]) -> Vec<Value> {
 /// Muster sees no order in a short list. Several lists show it, if nine of ten neighbours are in order.
 fn order(lists: &[&List]) -> Option<&'static str> {
     let pairs = || lists.iter().flat_map(|list| list.persons.windows(2));
-    let (caseless, bytes) =
-        (pairs().filter(|two| folded(&two[0]) <= folded(&two[1])).count(), pairs().filter(|two| two[0] <= two[1]).count());
+    let caseless = pairs().filter(|two| folded(&two[0]) <= folded(&two[1])).count();
+    let bytes = pairs().filter(|two| two[0] <= two[1]).count();
     let is_sorted = lists.len() > 1 && pairs().count() > 2 && caseless.max(bytes) * 10 >= pairs().count() * 9;
     is_sorted.then_some(if bytes > caseless { "bytes" } else { "caseless" })
 }

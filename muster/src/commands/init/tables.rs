@@ -14,11 +14,13 @@ pub fn rows(here: &List, lines: &[String], is_named: bool) -> Vec<List> {
     let rows: Vec<csv::StringRecord> = reader.from_reader(text.as_bytes()).into_records().flatten().collect();
     let Some(first) = rows.first() else { return Vec::new() };
     let column = |known: &[&str]| first.iter().position(|cell| known.contains(&cell.to_lowercase().as_str()));
-    let (role, target) = (column(&ROLE_KEYS), column(&["team", "group", "repo", "repository", "project"]));
+    let role = column(&ROLE_KEYS);
+    let target = column(&["team", "group", "repo", "repository", "project"]);
     // `ann,member` is no heading.
     let is_heading = |cell: &&str| *cell == &first[0] || !words::is_role(cell) || role.or(target).or(column(&NAME_KEYS)).is_some();
     let heading = words::person_key(first.iter(), is_named).filter(is_heading);
-    let (person, target) = (first.iter().position(|cell| Some(cell) == heading).unwrap_or(0), heading.and(target));
+    let person = first.iter().position(|cell| Some(cell) == heading).unwrap_or(0);
+    let target = heading.and(target);
     let capture = |(at, cell): (usize, &str)| match at {
         _ if at == person => PERSON.to_owned(),
         _ if Some(at) == target => NAME.to_owned(),

@@ -30,7 +30,8 @@ pub const ROLE_KEYS: [&str; 5] = ["role", "permission", "access", "access_level"
 
 /// The words of `team_members`, `team-members` or `teamMembers`, in lower case.
 fn words(name: &str) -> Vec<String> {
-    let (name, mut spaced) = (name.replace("GitHub", "Github").replace("GitLab", "Gitlab"), String::new());
+    let name = name.replace("GitHub", "Github").replace("GitLab", "Gitlab");
+    let mut spaced = String::new();
     for (letter, before) in name.chars().zip(std::iter::once(' ').chain(name.chars())) {
         spaced.extend((letter.is_uppercase() && before.is_lowercase()).then_some(' '));
         spaced.extend(letter.to_lowercase());

@@ -52,7 +52,8 @@ pub async fn login(connection: &Connection, login: Login, screen: &Screen) -> Re
 
 pub async fn logout(connection: &Connection, screen: &Screen) -> Result<(), Failure> {
     let client = Client::without_credentials(connection)?;
-    let (file, url) = (client.profile().session()?, &client.profile().url);
+    let file = client.profile().session()?;
+    let url = &client.profile().url;
     let had_session = file.exists();
     if had_session
         && let Some(Session { settings, tokens }) = file.remove().await?

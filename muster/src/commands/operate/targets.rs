@@ -52,7 +52,8 @@ async fn set(client: &Client, SetTarget { target, partition, capacity, closed, s
         screen,
         |answer, screen| {
             let Some(after) = &answer.after else { return };
-            let (name, state) = (&after.target_key, described(after));
+            let name = &after.target_key;
+            let state = described(after);
             let (done, would) = if answer.before.is_some() { ("Changed", "change") } else { ("Created", "create") };
             screen.say(&result(
                 answer.outcome,

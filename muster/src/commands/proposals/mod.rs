@@ -99,7 +99,8 @@ pub async fn instead_of_request(client: &Client, id: &str, failure: Failure) -> 
 
 /// Waits until the proposal has ended, and returns it.
 pub async fn wait(client: &Client, id: &str, until: Option<Instant>, screen: &Screen) -> Result<Answer<ProposalAnswer>, Failure> {
-    let (mut shown, mut pause) = (String::new(), LOOK_EVERY);
+    let mut shown = String::new();
+    let mut pause = LOOK_EVERY;
     loop {
         let read = || client.read::<ProposalAnswer>(Call::get(path(id)));
         let proposal = super::outage::read_again(client, id, until, screen, read).await?;

@@ -27,7 +27,8 @@ pub async fn find(options: &Setup, remote: &Remote, screen: &Screen) -> Result<O
     }
     if let Some(own) = Installation::of(remote) {
         for folder in unknown {
-            let (folder, own) = (folder.display(), own.folder.display());
+            let folder = folder.display();
+            let own = own.folder.display();
             screen.say(&format!(
                 "Warning: this makes a new installation. If {folder} is for the same repository, stop and rename it to {own}."
             ));

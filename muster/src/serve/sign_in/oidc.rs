@@ -194,7 +194,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_token_needs_the_right_issuer_audience_and_time() {
-        let (ours, foreign) = (Signer::new("k1"), Signer::new("k1"));
+        let ours = Signer::new("k1");
+        let foreign = Signer::new("k1");
         let verifier = issuer(&[&ours]).await;
         let now = get_current_timestamp();
         let claims = |change: Value| {

@@ -39,7 +39,8 @@ impl Block {
 
 pub fn blocks_of(guide: &str) -> VecDeque<Block> {
     let guide = std::fs::read_to_string(local::places::checkout().join("docs/guides").join(guide)).expect("the guide");
-    let (mut blocks, mut heading) = (VecDeque::new(), "");
+    let mut blocks = VecDeque::new();
+    let mut heading = "";
     let parts: Vec<&str> = guide.split("```").collect();
     for pair in parts.chunks_exact(2) {
         heading = pair[0].lines().rev().find_map(|line| line.strip_prefix("## ")).unwrap_or(heading);

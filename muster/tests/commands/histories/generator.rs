@@ -127,7 +127,8 @@ impl Generator {
                 Step::Send(change)
             }
             Kind::SeveralFiles => {
-                let (places, number) = (self.several_places(seen, place), self.any_number(seen, place));
+                let places = self.several_places(seen, place);
+                let number = self.any_number(seen, place);
                 Step::Send(self.change(Author::Job, places, Some(number)))
             }
             Kind::Set => {

@@ -188,7 +188,8 @@ impl Installation {
 
     /// The values in the open merge requests.
     pub fn tested(&mut self) -> Vec<Tested> {
-        let (forge, mut tested) = (&self.journey.forge, Vec::new());
+        let forge = &self.journey.forge;
+        let mut tested = Vec::new();
         for open in forge.merge_requests().into_iter().filter(|one| one.state == MrState::Opened) {
             let pipeline = open.pipeline.expect("a pipeline").id;
             let read = || written_by(&forge.git(&["show", "--format=", &open.sha]).expect("a commit"));

@@ -48,7 +48,8 @@ impl Played {
 fn play(mut next: impl FnMut(&Player) -> Option<Step>) -> Played {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(Box::pin(async {
-        let (mut player, mut chosen) = (Player::new().await, Vec::new());
+        let mut player = Player::new().await;
+        let mut chosen = Vec::new();
         let verdict = loop {
             let Some(step) = next(&player) else { break player.finish().await };
             let verdict = player.play(&step).await;
@@ -91,7 +92,8 @@ fn in_thread<T: Send>(seed: u64, work: impl FnOnce() -> T + Send) -> T {
 }
 
 fn play_seeds(seeds: impl Iterator<Item = u64> + Send) -> BTreeMap<u64, Played> {
-    let (seeds, played) = (Mutex::new(seeds), Mutex::new(BTreeMap::new()));
+    let seeds = Mutex::new(seeds);
+    let played = Mutex::new(BTreeMap::new());
     let next_seed = || seeds.lock().expect("no panic").next();
     std::thread::scope(|scope| {
         for _ in 0..THREADS {

@@ -136,7 +136,8 @@ impl Player {
     async fn send(&mut self, change: &Change) -> Verdict {
         let kind = self.kind_of(change);
         note(&mut self.kinds, kind, &change.places);
-        let (started, index) = (self.seen.tick(), self.seen.runs.len());
+        let started = self.seen.tick();
+        let index = self.seen.runs.len();
         let change = change.clone();
         self.seen.runs.push(Run { change, started, id: None, exit: None, is_decided: false, is_approved: false, is_withdrawn: false });
         self.look_at_run(index).await?;
@@ -245,7 +246,8 @@ impl Player {
 
     /// Moves the folder of the place out of `default`. Out of another partition, it moves only the file.
     async fn split(&mut self, place: Place) {
-        let (from, name) = (self.seen.partitions[place].clone(), format!("part-{}", self.steps));
+        let from = self.seen.partitions[place].clone();
+        let name = format!("part-{}", self.steps);
         let path = if from == "default" { FILES[place].rsplit_once('/').expect("a folder").0 } else { FILES[place] };
         let moved: Vec<Place> = (0..FILES.len()).filter(|other| FILES[*other].starts_with(path)).collect();
         note(&mut self.kinds, Kind::Split, &moved);

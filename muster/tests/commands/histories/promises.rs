@@ -58,7 +58,9 @@ fn may_be_late(seen: &Seen, change: &Change, place: Place) -> bool {
 
 /// Muster has merged the value of this change into this place.
 pub fn judge_landing(seen: &Seen, change: &Change, place: Place) -> Verdict {
-    let (value, file, before) = (&change.value, FILES[place], &seen.landed[place]);
+    let value = &change.value;
+    let file = FILES[place];
+    let before = &seen.landed[place];
     if let Some(present) = before.last().filter(|present| is_later(seen, present, change)) {
         let rule = match (present.author, has_higher_number(present, change)) {
             (_, true) => "an older change replaced a higher number",

@@ -44,7 +44,8 @@ fn login_end(text: &str) -> Option<usize> {
 /// Hides tokens of a known form, and the values of names such as `DB_PASSWORD`.
 fn without_values(line: &str) -> String {
     let is_in_word = |c: char| c.is_ascii_alphanumeric() || "_-.".contains(c);
-    let (mut shown, mut rest) = (String::new(), line);
+    let mut shown = String::new();
+    let mut rest = line;
     while let Some(start) = rest.find(is_in_word) {
         shown += &rest[..start];
         rest = &rest[start..];

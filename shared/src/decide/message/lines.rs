@@ -13,7 +13,9 @@ pub fn width(line: &str) -> usize {
 /// Breaks a long line at spaces. A word that fills more than a line is broken before its digest, or else at the line's end. A backslash
 /// marks such a break.
 pub fn wrapped(line: &str) -> String {
-    let (mut text, mut indent, mut rest) = (String::new(), String::new(), line.trim_end());
+    let mut text = String::new();
+    let mut indent = String::new();
+    let mut rest = line.trim_end();
     while width(&indent) + width(rest) > LINE_MAX {
         let mut room = LINE_MAX - width(&indent);
         let mut end = 0;

@@ -73,7 +73,8 @@ fn a_title_gives_up_its_changes_first_and_then_all_approvals_but_one() {
     let title = |refs: &[&str]| text_of("chore: {changes} {approval_refs}", &Values { changes: changes.clone(), ..values(refs) });
     assert_eq!(title(&[]), format!("chore: {}", changes[0]));
     assert_eq!(title(&["OPS-1"]), "chore: change a.yaml OPS-1");
-    let (a, b) = ("A".repeat(45), "B".repeat(45));
+    let a = "A".repeat(45);
+    let b = "B".repeat(45);
     assert_eq!(title(&[&a, &b]), format!("chore: change a.yaml {a}, 1 more\n\nFor {a}, {b}"));
     let long = "C".repeat(95);
     assert!(title(&[&long]).ends_with(&long), "a rule of the project may need it");

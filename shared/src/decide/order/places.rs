@@ -77,7 +77,8 @@ fn hash(value: &Value) -> u64 {
 impl Terms {
     /// The terms for each file of a change, in the order of [`Writes::paths`].
     pub fn of(writes: &Writes) -> Vec<Self> {
-        let (files, digest) = (writes.paths().len(), hash(&json!([writes.files, writes.edits])));
+        let files = writes.paths().len();
+        let digest = hash(&json!([writes.files, writes.edits]));
         let whole = writes.files.iter().map(|file| {
             // A file without a base is written only if it is absent.
             let base = file.base.clone().or(file.content.as_ref().map(|_| Base::Absent));

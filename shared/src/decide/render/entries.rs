@@ -51,7 +51,8 @@ pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, 
             .unzip();
         let written = places.write(&files, &wanted);
         overlay(&mut files, written.files.iter());
-        let (mut outcomes, mut refused) = (Outcomes::new(), Vec::new());
+        let mut outcomes = Outcomes::new();
+        let mut refused = Vec::new();
         for ((operation, wish), outcome) in operations.into_iter().zip(&wanted).zip(written.outcomes) {
             match outcome {
                 Ok(outcome) => drop(outcomes.insert(operation, (wish, outcome))),
@@ -133,7 +134,8 @@ fn add_written(
     }
     for (path, content) in written {
         if texts.get(&path).and_then(|text| text.as_ref().ok()) != content.as_ref() {
-            let (exists, edits) = (at(base, &path).is_some(), edits.remove(&path).unwrap_or_default());
+            let exists = at(base, &path).is_some();
+            let edits = edits.remove(&path).unwrap_or_default();
             files.push(RenderedFile { path, content, exists, edits });
         }
     }

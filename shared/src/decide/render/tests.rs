@@ -167,7 +167,8 @@ fn after_round(text: &str, change: Change) -> (String, GrantChange) {
 
 /// Renders each grant as a change of the one before it, then the revoke. A grant is a list of edits of the key `role`.
 fn assert_revoke_restores(start: &str, grants: &Value) {
-    let (mut text, mut granted) = (start.to_owned(), GrantChange::default());
+    let mut text = start.to_owned();
+    let mut granted = GrantChange::default();
     for mut edits in grants.as_array().unwrap().iter().cloned() {
         for edit in edits.as_array_mut().unwrap() {
             edit["path"] = json!("a/t.yaml");

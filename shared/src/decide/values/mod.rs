@@ -202,7 +202,8 @@ mod tests {
     #[test]
     fn a_text_has_quotes_beside_another_value_that_reads_the_same() {
         for (text, other) in [("3", Kept::Value(json!(3))), ("true", Kept::Value(json!(true))), ("(none)", Kept::Missing)] {
-            let (old, quoted) = (Kept::Value(json!(text)), format!("{text:?}"));
+            let old = Kept::Value(json!(text));
+            let quoted = format!("{text:?}");
             assert!(old.is_named(&quoted) && !other.is_named(&quoted), "{text}");
             assert_eq!(Kept::pair_in_words(&old, &other), (Some(quoted), Some(text.to_owned())));
             assert_eq!(Kept::pair_in_words(&old, &old), (Some(text.to_owned()), Some(text.to_owned())));

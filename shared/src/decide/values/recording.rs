@@ -35,7 +35,8 @@ impl ValueChange {
     }
 
     fn of_edit(operation: &OperationId, path: &str, edit: &Edit, old: Kept, new: Kept) -> Self {
-        let (key, place) = (Place(Some(edit)).key(), place_of(edit.clone()));
+        let key = Place(Some(edit)).key();
+        let place = place_of(edit.clone());
         if key.len() > KEY_BYTES_MAX {
             return Self::unknown(operation, path, String::new());
         }
@@ -53,7 +54,8 @@ impl ValueChange {
 /// The changes of the members that `rendered` has not expelled. Each file is read once.
 pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: &Rendered) -> Vec<ValueChange> {
     let expelled: BTreeSet<&OperationId> = rendered.expelled.iter().map(|gone| &gone.operation).collect();
-    let (mut changes, mut edited) = (Vec::new(), BTreeMap::<&str, Vec<(&OperationId, &Edit)>>::new());
+    let mut changes = Vec::new();
+    let mut edited = BTreeMap::<&str, Vec<(&OperationId, &Edit)>>::new();
     for (operation, change) in members.iter().filter(|(operation, change)| change.sets_values() && !expelled.contains(operation)) {
         changes.extend(change.files().iter().map(|file| ValueChange::unknown(operation, &file.path, String::new())));
         for file in change.edits() {

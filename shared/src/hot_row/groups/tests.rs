@@ -125,7 +125,9 @@ async fn a_full_group_leaves_the_rest_in_order() {
 async fn a_cancelled_operation_is_applied_only_if_its_group_started() {
     let row = row(false);
     let groups = groups(&row, 10, 10);
-    let (first, dropped, third) = (submitted(&groups, 1).await, submitted(&groups, 2).await, submitted(&groups, 3).await);
+    let first = submitted(&groups, 1).await;
+    let dropped = submitted(&groups, 2).await;
+    let third = submitted(&groups, 3).await;
     dropped.abort();
     assert!(verdict(dropped).await.is_err());
     row.lock.add_permits(1);
@@ -189,7 +191,8 @@ async fn a_panic_or_failure_affects_only_its_own_group() {
 async fn a_failure_before_the_group_starts_reaches_all_callers() {
     let row = row(true);
     let groups = groups(&row, 10, 10);
-    let (first, second) = (submitted(&groups, 1).await, submitted(&groups, 2).await);
+    let first = submitted(&groups, 1).await;
+    let second = submitted(&groups, 2).await;
     row.lock.add_permits(1);
     assert!(matches!(first.await, Ok(Err(Unanswered::Failed(error))) if *error == "no connection"));
     assert!(matches!(second.await, Ok(Err(Unanswered::Failed(_)))));
@@ -215,7 +218,8 @@ async fn thousands_of_operations_each_get_their_own_result() {
             (operation, handle)
         })
         .collect();
-    let (mut applied, mut refused) = (Vec::new(), Vec::new());
+    let mut applied = Vec::new();
+    let mut refused = Vec::new();
     for (operation, handle) in all {
         match handle.await {
             Ok(Ok(verdict)) => {

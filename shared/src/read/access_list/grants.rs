@@ -70,7 +70,9 @@ pub(super) async fn complete(store: &Store, accesses: &mut [AccessView]) -> Resu
         access.adopted = grants.first().is_some_and(is_adopted);
         let mut grants = in_force(grants);
         let Some(present) = grants.pop() else { continue };
-        (access.requested_by, access.approval_ref, access.origin) = (present.requested_by, present.approval_ref, present.origin);
+        access.requested_by = present.requested_by;
+        access.approval_ref = present.approval_ref;
+        access.origin = present.origin;
         for Grant { origin, .. } in grants {
             add_new(&mut access.earlier.approvers, origin.approvers);
             add_new(&mut access.earlier.reasons, origin.reason);

@@ -139,7 +139,8 @@ fn wrong_columns(expected: &Blueprint, found: &[ColumnRow]) -> Vec<String> {
         }
         let collation = collation.as_deref();
         (want.collation.is_some() && collation != want.collation).then(|| {
-            let (has, wants) = (collation.unwrap_or("none"), want.collation.unwrap_or_default());
+            let has = collation.unwrap_or("none");
+            let wants = want.collation.unwrap_or_default();
             format!("the column {at} has the collation {has} instead of {wants}, so two different ids may count as equal")
         })
     };

@@ -63,7 +63,8 @@ const UNIT_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The members' positions, one list for each transaction. A revoke ends only a grant that is stored, so it does not share a transaction
 /// with an earlier grant of its access.
 fn parts_of(members: &[Member]) -> Vec<Vec<usize>> {
-    let (mut parts, mut bytes): (Vec<Vec<usize>>, usize) = (Vec::new(), 0);
+    let mut parts: Vec<Vec<usize>> = Vec::new();
+    let mut bytes: usize = 0;
     let has_revokes = members.iter().any(|member| member.request.action == Action::Revoke);
     let mut granted = BTreeSet::new();
     for (at, member @ Member { request, .. }) in members.iter().enumerate() {

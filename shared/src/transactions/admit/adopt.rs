@@ -52,9 +52,11 @@ pub(super) fn operations(admitted: &[Admitted<'_>], now: &str) -> Vec<Statement>
 pub(super) fn bindings(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let mut sorted: Vec<_> = adopted(admitted).collect();
     sorted.sort_by_key(|(one, _)| (&one.member.request.subject, &one.member.request.target));
-    let (mut absent, mut known) = (Vec::new(), Vec::new());
+    let mut absent = Vec::new();
+    let mut known = Vec::new();
     for (one, grant) in sorted {
-        let (request, operation) = (&one.member.request, &one.member.operation);
+        let request = &one.member.request;
+        let operation = &one.member.operation;
         match &one.from {
             None => absent.push((&request.subject, &request.target, operation, grant).into()),
             Some(old) => known.push(read_binding(one, old)),

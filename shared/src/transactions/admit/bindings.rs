@@ -68,10 +68,14 @@ pub(super) fn rows(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let mut sorted: Vec<&Admitted<'_>> = admitted.iter().filter(|one| one.adopted.is_none() && one.to().is_some()).collect();
     let key = |one: &Admitted<'_>| (one.member.request.subject.clone(), one.member.request.target.clone());
     sorted.sort_by_cached_key(|one| key(one));
-    let (mut absent, mut reset, mut changed, mut revoked) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut absent = Vec::new();
+    let mut reset = Vec::new();
+    let mut changed = Vec::new();
+    let mut revoked = Vec::new();
     let mut unfinished = Vec::new();
     for one @ Admitted { member, from, .. } in sorted {
-        let (operation, request) = (&member.operation, &member.request);
+        let operation = &member.operation;
+        let request = &member.request;
         let Some(old) = from else {
             absent.push((&request.subject, &request.target, operation, request.expires_at.map(Moment::to_sql)).into());
             continue;

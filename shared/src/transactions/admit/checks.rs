@@ -110,7 +110,8 @@ fn path_rows(change: &Change, partition: &Partition) -> Vec<PathRow> {
 
 /// Checks the partition's limits for callers who are not operators. Revokes have no limit.
 fn within_limits(member: &Member, key: &PartitionKey, partition: &Partition, state: &StoredState) -> Result<(), AdmitOutcome> {
-    let (priority, most) = (u64::from(member.request.priority), partition.priority_max);
+    let priority = u64::from(member.request.priority);
+    let most = partition.priority_max;
     if priority > most {
         let problem = format!("priority {priority} is for operators; in this partition a caller may give 0 to {most}");
         return Err(refused(vec![problem]));

@@ -91,7 +91,8 @@ impl Marks {
     /// The new marks of a change, one for each file. `has_rules`: a rule has allowed it.
     pub fn draft(&self, admitted: &Admitted<'_>, is_proposal: bool, has_rules: bool, now: Moment) -> Vec<Mark> {
         let Admitted { member, partition, change, paths, .. } = admitted;
-        let (request, named) = (&member.request, change.writes().paths());
+        let request = &member.request;
+        let named = change.writes().paths();
         let is_before =
             |(at, mark): &(usize, &Mark)| *at >= self.stored || mark.partition_key == *partition && named.contains(&&*mark.path);
         let created_at = self.all.iter().enumerate().filter(is_before).map(|(_, mark)| mark.created_at.plus_us(1)).fold(now, Moment::max);

@@ -86,7 +86,8 @@ impl Numbers {
         if request.sequence.is_none_or(|own| own >= last.sequence) || waits_in_turn && !is_merged {
             return Ok(());
         }
-        let (sequence, operation) = (last.sequence, last.operation_id.clone());
+        let sequence = last.sequence;
+        let operation = last.operation_id.clone();
         Err(if last.has_marks {
             AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value }
         } else {

@@ -60,7 +60,8 @@ pub(super) fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
 /// Events of the withdrawn changes. A change in a batch gets its event when the batch ends.
 pub(super) fn effects(admitted: &[Admitted<'_>]) -> Vec<Effect> {
     let event = |(one, operation, change): (&Admitted<'_>, &OperationId, &Underway)| {
-        let (version, status) = (change.version + 1, OperationStatus::Withdrawn);
+        let version = change.version + 1;
+        let status = OperationStatus::Withdrawn;
         let grant = PublishedRequest { operation, version, action: Action::Grant, status, ..one.published() };
         Effect::publish_request("request.withdrawn", &grant)
     };

@@ -100,7 +100,8 @@ impl Proposals {
         if self.open.is_empty() && self.opened.is_empty() {
             return Ok(());
         }
-        let (request, key) = (&member.request, key_of(&member.request));
+        let request = &member.request;
+        let key = key_of(&member.request);
         let passes = member.caller.is_none() || request.action == Action::Revoke || request.is_break_glass;
         let stored = self.open.get(&key).filter(|open| !open.is_late && !passes);
         let Some(open) = stored.or_else(|| self.opened.get(&key).map(|(heading, ..)| heading)) else { return Ok(()) };
@@ -213,7 +214,8 @@ pub(super) fn open(
     state: &mut StoredState,
     now: Moment,
 ) -> Result<AdmitOutcome, StoreError> {
-    let (member, request) = (one.member, &one.member.request);
+    let member = one.member;
+    let request = &one.member.request;
     let person = member.caller.as_ref().and_then(|caller| caller.person.as_ref());
     let waiting_max = state.partitions.get(&one.partition).map_or(0, |partition| partition.waiting_max);
     let open_max = if person.is_some() { OPEN_OF_PERSON_MAX.min(waiting_max) } else { waiting_max };
@@ -238,7 +240,8 @@ pub(super) fn open(
         is_late: false,
         sequence: request.sequence,
     };
-    let (payload_hash, content_hash) = (request.payload_hash().to_vec(), hex::encode(Sha256::digest(&content)));
+    let payload_hash = request.payload_hash().to_vec();
+    let content_hash = hex::encode(Sha256::digest(&content));
     let names: Params = (&heading.proposal_id, &one.partition, &rule.name, &member.principal, &member.key, &payload_hash, person).into();
     let access: Params =
         (&request.subject, &request.target, request.action, edits::folded(requester(member)), request.subject.folded()).into();

@@ -131,7 +131,8 @@ async fn look_around(
     mut reads: Vec<Statement>,
     state: &mut StoredState,
 ) -> Result<Vec<Vec<Row>>, StoreError> {
-    let (parties, count) = (super::lockouts::parties(members), reads.len());
+    let parties = super::lockouts::parties(members);
+    let count = reads.len();
     reads.extend((!parties.is_empty()).then(|| standing::read_locked(&parties)));
     reads.extend((!parties.is_empty()).then(|| super::linked::parties(members).statement()));
     let mut answers = rules::look_around(tx, members, targets, reads, state).await?;
@@ -160,7 +161,8 @@ fn callers(members: &[Member], names: &[Names]) -> Value {
 /// The paths of the members' own changes with their targets, and the ids that these paths may contain. Operators are left out: they may
 /// change any file.
 fn named_paths(members: &[Member], names: &[Names]) -> (Vec<Value>, BTreeSet<String>) {
-    let (mut touched, mut named) = (Vec::new(), BTreeSet::new());
+    let mut touched = Vec::new();
+    let mut named = BTreeSet::new();
     for (member, names) in members.iter().zip(names).filter(|(member, _)| !member.is_operator) {
         let Some(change) = &member.request.change else { continue };
         let paths = change.writes().paths();

@@ -63,9 +63,11 @@ pub(super) fn operations(admitted: &[Admitted<'_>]) -> Vec<Statement> {
 pub(super) fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let row = |(one, old, failed): (&Admitted<'_>, &Access, &FailedGrant)| -> Params {
         let state = |status: OperationStatus, version: u64| json!({ "status": status.name(), "version": version }).to_string();
-        let (before, after) = (state(OperationStatus::Failed, failed.version), state(OperationStatus::Closed, failed.version + 1));
+        let before = state(OperationStatus::Failed, failed.version);
+        let after = state(OperationStatus::Closed, failed.version + 1);
         let how = if one.member.request.action == Action::Grant { "sent again as" } else { "revoked by" };
-        let (key, reason) = (format!("close_failed:{}", old.operation), format!("{how} {}", one.member.operation));
+        let key = format!("close_failed:{}", old.operation);
+        let reason = format!("{how} {}", one.member.operation);
         (key, &one.member.principal, reason, &failed.partition, &old.operation, before, after).into()
     };
     insert(INSERT_CLOSINGS, replaced(admitted).map(row))

@@ -114,9 +114,13 @@ pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState, beside: Besid
 
 /// The rows that a round reads. A round claims them in the order of this list.
 fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_>, now: &str) -> Result<Vec<Statement>, StoreError> {
-    let (mut waiting, mut contents, mut paths, mut operations) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut waiting = Vec::new();
+    let mut contents = Vec::new();
+    let mut paths = Vec::new();
+    let mut operations = Vec::new();
     for one @ Admitted { member, partition, change, turn, position, .. } in admitted {
-        let (operation, request) = (&member.operation, &member.request);
+        let operation = &member.operation;
+        let request = &member.request;
         let bytes = change.bytes();
         let grant_expires_at = request.expires_at.filter(|_| request.action == Action::Grant).map(Moment::to_sql);
         let admitted_at = position.as_ref().map(|position| position.admitted_at.to_sql());
@@ -141,7 +145,8 @@ fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_>, now: &str) -
 
 /// The values of [`INSERT_OPERATIONS`], in the order of its columns.
 fn operation_row(one @ Admitted { member, cleared, .. }: &Admitted<'_>, created_at: &str) -> Result<Params, StoreError> {
-    let (request, updated_at) = (&member.request, created_at);
+    let request = &member.request;
+    let updated_at = created_at;
     Ok(Params::Positional(vec![
         (&member.operation).into(),
         (&one.partition).into(),
@@ -164,12 +169,14 @@ fn operation_row(one @ Admitted { member, cleared, .. }: &Admitted<'_>, created_
 
 fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let history = |one: &Admitted<'_>| {
-        let (member, request) = (one.member, &one.member.request);
+        let member = one.member;
+        let request = &one.member.request;
         let from = one.from.as_ref().map(|old| old.status);
         Some((&request.subject, &request.target, &member.operation, from, one.to()?, &member.principal).into())
     };
     let audit = |one: &Admitted<'_>| {
-        let (member, request) = (one.member, &one.member.request);
+        let member = one.member;
+        let request = &one.member.request;
         let mut after = json!(recorded(request));
         after["status"] = OperationStatus::Waiting.name().into();
         after["action"] = request.action.name().into();
@@ -196,7 +203,8 @@ fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
 
 fn effects(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Effect> {
     let event = |one: &Admitted<'_>| {
-        let (request, admitted) = (&one.member.request, one.published());
+        let request = &one.member.request;
+        let admitted = one.published();
         let rules =
             state.rules.get(&one.partition).filter(|_| one.cleared.clearance.as_ref().is_some_and(|cleared| cleared.is_break_glass));
         let emergency = rules.map(|set| Effect::publish_break_glass(&admitted, request, &set.rules.owners(&request.target)));
@@ -223,7 +231,8 @@ fn guards(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Statement> {
         *adopted += u64::from(one.adopted.is_some());
         partitions.insert(partition);
     }
-    let (mut merged, mut guards) = (Vec::new(), Vec::new());
+    let mut merged = Vec::new();
+    let mut guards = Vec::new();
     for (key, (seats, adopted)) in wanted {
         let Some(target) = state.targets.get(key) else { continue };
         let partition = &target.partition;

@@ -55,7 +55,9 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let Some(last) = next_window(tx, WINDOW_OF_CONTENTS, after).await? else { return Ok(Found::default()) };
     let [first, second, third] = person.patterns();
     let rows = tx.look_one::<ContentRow>(FIND_CONTENTS, (after, &last, first, second, third)).await?;
-    let (mut ended, mut waiting, mut paths) = (Vec::new(), Vec::new(), 0);
+    let mut ended = Vec::new();
+    let mut waiting = Vec::new();
+    let mut paths = 0;
     let mut found = Found { after: Some(last), ..Found::default() };
     for row in rows.into_iter().filter(|row| person.is_in(&row.content)) {
         if row.has_ended {

@@ -51,7 +51,8 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let [first, second, third] = person.patterns();
     let renamed = format!("{}%", person.pseudonym());
     let rows = tx.look_one::<KeyRow>(FIND_KEYS, (after, &last, renamed, first, second, third)).await?;
-    let (mut requesters, mut keys): (Vec<(String, [Statement; 2])>, Vec<Statement>) = (Vec::new(), Vec::new());
+    let mut requesters: Vec<(String, [Statement; 2])> = Vec::new();
+    let mut keys: Vec<Statement> = Vec::new();
     for row in rows {
         let KeyRow { principal, request_key: key, operation_id: operation, subject_id: subject, payload_hash: hash } = row;
         let is_about = subject.starts_with(person.pseudonym()) || person.id(&subject).is_some();

@@ -35,7 +35,8 @@ pub(crate) async fn lock_branch(tx: &mut Tx<'_>, key: &PartitionKey) -> Result<V
 
 /// Locks and returns the other partitions on the branch of these settings.
 pub(super) async fn lock_siblings(tx: &mut Tx<'_>, key: &PartitionKey, settings: &Settings) -> Result<Vec<Partition>, StoreError> {
-    let (branch, mut locked) = ((&settings.target_branch, &settings.project, settings.project_id, key), Vec::<Partition>::new());
+    let branch = (&settings.target_branch, &settings.project, settings.project_id, key);
+    let mut locked = Vec::<Partition>::new();
     // The found partition may leave the branch before it is locked. So the search is repeated under the locks.
     while let Some((found,)) = tx.first::<(PartitionKey,)>(FIND_ON_BRANCH, branch).await? {
         if locked.iter().any(|one| one.key == found) {

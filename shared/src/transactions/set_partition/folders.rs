@@ -79,7 +79,9 @@ pub(super) async fn take(
     for (operation, status, row, path) in tx.rows::<(OperationId, OperationStatus, u64, String)>(READ_OPEN_CHANGES, (from,)).await? {
         changes.entry((operation, status == OperationStatus::InBatch, row)).or_default().push(path);
     }
-    let (mut rows, mut operations, mut paths) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let mut rows = BTreeSet::new();
+    let mut operations = BTreeSet::new();
+    let mut paths = BTreeSet::new();
     let mut marks = BTreeSet::new();
     for prefix in prefixes {
         let start = format!("{}%", prefix.replace('%', "\\%").replace('_', "\\_"));
@@ -113,7 +115,8 @@ pub(super) async fn take(
             "the value of the replaced request {operation} may return, and it also changes {path:?}, which would not move; run a round first"
         )));
     }
-    let (moved, operations) = (rows.len(), operations.into_iter().map(|operation| json!(operation)).collect());
+    let moved = rows.len();
+    let operations = operations.into_iter().map(|operation| json!(operation)).collect();
     let rows: Vec<Value> = rows.into_iter().map(Value::from).collect();
     let paths = paths.into_iter().map(|(operation, path)| json!({ "o": operation, "p": path })).collect();
     let marks = marks.into_iter().map(|(operation, path, position)| json!({ "o": operation, "p": path, "n": position })).collect();

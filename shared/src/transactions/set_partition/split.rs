@@ -35,7 +35,9 @@ impl Guarded for SplitPartition {
     type Outcome = CommandOutcome<String>;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<Self::Outcome> {
-        let (key, from, refused) = (&self.partition, &self.from, |why: String| refuse(CommandOutcome::Refused(why)));
+        let key = &self.partition;
+        let from = &self.from;
+        let refused = |why: String| refuse(CommandOutcome::Refused(why));
         let branch = lock_branch(tx, from).await?;
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
@@ -83,7 +85,8 @@ impl SplitPartition {
         }
         let (rest, own) = paths::divide(&now.allowed_prefixes, &self.folders).map_err(|why| vec![why])?;
         let rest = PartitionWish { allowed_prefixes: Some(rest), ..PartitionWish::default() }.over(Some(now))?;
-        let (project, target_branch) = (Some(now.project.clone()), Some(now.target_branch.clone()));
+        let project = Some(now.project.clone());
+        let target_branch = Some(now.target_branch.clone());
         let Settings { path_template, listing, allowed_prefixes, .. } =
             PartitionWish { project, target_branch, allowed_prefixes: Some(own), ..PartitionWish::default() }.over(None)?;
         Ok((rest, Settings { path_template, listing, allowed_prefixes, ..now.clone() }))

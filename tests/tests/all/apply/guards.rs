@@ -8,7 +8,8 @@ use shared::state::{ApplyStatus, FailCause};
 #[tokio::test]
 async fn only_the_present_batch_stores_files_and_they_count_after_the_merge() {
     let world = World::new().await;
-    let (request, store) = (world.admitted(grant("alice", "db")).await, world.store());
+    let request = world.admitted(grant("alice", "db")).await;
+    let store = world.store();
     let first = world.claimed("first").await;
     let _ = world.run(&begin_fail(first, FailCause::Infrastructure)).await;
     let _ = world.run(&fail(first, "settler")).await;

@@ -46,7 +46,8 @@ async fn a_later_success_mends_a_failure_and_a_silence_of_its_own_application() 
     after(&journey, PAUSE_S).await;
     assert_eq!(events(&journey, &shop), ["request.apply_failed", "request.applied"]);
     land(&journey, tag("shop", "v2")).await;
-    let (api, ann) = (Api::of(&journey.world), person("ann"));
+    let api = Api::of(&journey.world);
+    let ann = person("ann");
     let history = api.call(&ann, "GET", &format!("/values/history?path={SHOP}"), None).await.body;
     let changes = history["changes"].as_array().expect("a list").iter().map(|one| json!([one["new"], one["apply"]["status"]]));
     assert_eq!(changes.collect::<Vec<_>>(), [json!(["v2", "PENDING"]), json!(["v1", "APPLIED"])]);

@@ -59,7 +59,8 @@ async fn a_person_counts_once_in_any_spelling() {
 #[tokio::test]
 async fn a_removed_owner_cannot_decide_and_stops_counting() {
     let world = with_rules().await;
-    let (begun, untouched) = (world.proposed(&person(ANN), grant(ANN, "vault")).await, asked(&world).await);
+    let begun = world.proposed(&person(ANN), grant(ANN, "vault")).await;
+    let untouched = asked(&world).await;
     let _ = world.approve(&begun, BOB).await;
     world.set_rules(&RULES.replace("[bob@example.com, cy", "[cy")).await;
     assert_eq!(world.approve(&untouched, BOB).await, DecideOutcome::NotAnOwner);
@@ -72,7 +73,8 @@ async fn a_removed_owner_cannot_decide_and_stops_counting() {
 #[tokio::test]
 async fn a_stricter_rule_applies_to_open_proposals() {
     let world = with_rules().await;
-    let (long, vault) = (asked(&world).await, world.proposed(&person(ANN), grant(ANN, "vault")).await);
+    let long = asked(&world).await;
+    let vault = world.proposed(&person(ANN), grant(ANN, "vault")).await;
     let _ = world.approve(&vault, BOB).await;
     world.set_rules(&RULES.replace("longest: 30d", "longest: 2h").replace("approvals: 2", "approvals: 3")).await;
     assert_eq!(world.approve(&vault, CY).await, DecideOutcome::Counted { given: 2, needed: 3 });

@@ -83,8 +83,10 @@ async fn two_hundred_races_of_approve_deny_and_withdraw_end_exactly_once() {
         // Each kind of decision starts first in some races.
         let mut verdicts = [OwnerVerdict::Approve, OwnerVerdict::Approve, OwnerVerdict::Deny];
         verdicts.rotate_left(number % 3);
-        let (a, b) = (world.decision(proposal, BOB, verdicts[0]).await, world.decision(proposal, CY, verdicts[1]).await);
-        let (c, withdrawal) = (world.decision(proposal, DEE, verdicts[2]).await, ending(proposal, Ending::Withdrawn));
+        let a = world.decision(proposal, BOB, verdicts[0]).await;
+        let b = world.decision(proposal, CY, verdicts[1]).await;
+        let c = world.decision(proposal, DEE, verdicts[2]).await;
+        let withdrawal = ending(proposal, Ending::Withdrawn);
         let withdraw = async {
             // An approval reads twice, so a withdrawal that starts with it would nearly always win.
             for _ in 0..number % 8 {

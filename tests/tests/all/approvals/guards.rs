@@ -54,7 +54,8 @@ async fn a_decision_is_refused_if_the_proposal_or_its_owners_change_after_the_re
 async fn an_approval_follows_rules_that_change_after_its_read() {
     let world = with_rules().await;
     let proposal = asked(&world).await;
-    let (approval, stricter) = (world.decision(&proposal, BOB, OwnerVerdict::Approve).await, RULES.replace("longest: 30d", "longest: 2h"));
+    let approval = world.decision(&proposal, BOB, OwnerVerdict::Approve).await;
+    let stricter = RULES.replace("longest: 30d", "longest: 2h");
     // The admission inside the decision reads the new version of the partition, but the decision has read the old rules.
     let _ = around(&world, &approval, "admit.read_target", world.set_rules(&stricter)).await;
     assert_eq!(state(&world, &proposal).await, "REFUSED rule_changed");

@@ -86,7 +86,8 @@ pub async fn all_transitions() -> Transitions {
     let world = World::empty().await;
     // Without this row, an adoption could meet another walker's first request for the same person, and be preempted.
     world.sql("INSERT INTO spelling (kind, folded, spelled) VALUES (1, 'alice', 'alice')", ()).await;
-    let (map, scenes) = (RefCell::default(), Cell::new(0));
+    let map = RefCell::default();
+    let scenes = Cell::new(0);
     let walkers = [(); 4].map(|()| Walker::new(&world, &map, &scenes));
     let [a, b, c, d] = walkers;
     let (a, b, c, d) = tokio::join!(a, b, c, d);
@@ -157,7 +158,8 @@ impl<'w> Walker<'w> {
     async fn scene(&self) -> (Scene<'_>, Look) {
         let number = self.scenes.get() + 1;
         self.scenes.set(number);
-        let (partition, target) = (format!("p{number}"), format!("t{number}"));
+        let partition = format!("p{number}");
+        let target = format!("t{number}");
         self.world
             .sql(
                 "INSERT INTO merge_partition (partition_key, project, target_branch, path_template, allowed_prefixes) \
@@ -174,7 +176,8 @@ impl Scene<'_> {
     /// Does nothing if the step has no object yet.
     async fn perform(&mut self, step: Step) {
         let target = format!("t{}", self.number);
-        let (operation, batch) = (self.operation.clone(), self.batch);
+        let operation = self.operation.clone();
+        let batch = self.batch;
         let muster = Principal::muster();
         match (step, operation, batch) {
             (Step::Grant, ..) => self.admit(admit(self.grant(&target, "reader"))).await,
@@ -306,7 +309,8 @@ impl Scene<'_> {
                           ELSE 'no batch' END) \
                  FROM binding b LEFT JOIN operation o ON o.operation_id = b.operation_id LEFT JOIN merge_batch m ON m.id = ? \
                  WHERE b.target_key = ?";
-        let (partition, target) = (format!("p{}", self.number), format!("t{}", self.number));
+        let partition = format!("p{}", self.number);
+        let target = format!("t{}", self.number);
         let batch = self.batch.map(|batch| batch.0);
         let mut look = Look::default();
         for (machine, key, state) in

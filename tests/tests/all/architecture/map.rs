@@ -164,7 +164,8 @@ impl Map {
             self.under_way += 1;
             return Next::Try(step);
         }
-        let (mut seen, mut front) = (BTreeSet::from([here]), VecDeque::from([(here, None)]));
+        let mut seen = BTreeSet::from([here]);
+        let mut front = VecDeque::from([(here, None)]);
         while let Some((place, first)) = front.pop_front() {
             if let (Some(first), Some(_)) = (first, self.untried(place)) {
                 self.under_way += 1;

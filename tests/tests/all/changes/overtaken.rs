@@ -90,7 +90,8 @@ async fn a_change_does_not_end_while_its_revoke_is_being_withdrawn() {
     let store = world.store_probed(pause.clone());
     let withdrawing = tokio::spawn(async move { store.run(&withdraw(&revoke)).await });
     pause.reached().await;
-    let (settles, store) = (succeed(batch, "settler"), world.store());
+    let settles = succeed(batch, "settler");
+    let store = world.store();
     let mut settling = Box::pin(store.run(&settles));
     tokio::select! {
         outcome = &mut settling => panic!("the batch ended first: {outcome:?}"),

@@ -16,7 +16,9 @@ use crate::ops::rules::{push, rules, set_fence};
 #[tokio::test]
 async fn each_function_has_its_rights_for_rules_and_proposals() {
     let all = Divided::new().await;
-    let (journey, world, store) = (&all.journey, &all.journey.world, &all.store("admit").await);
+    let journey = &all.journey;
+    let world = &all.journey.world;
+    let store = &all.store("admit").await;
     set_fence(world, Fence::On).await;
     push(journey, "main", FILE, Some(&rules("bob"))).await;
     all.ordered(json!({"action": "set_rules", "partition": "default", "on": true})).await;

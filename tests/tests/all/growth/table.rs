@@ -56,7 +56,8 @@ async fn round(world: &World) {
 }
 
 async fn looks_of_a_sweep(world: &World) {
-    let (store, page) = (world.store(), Page { limit: 200, skip: 0 });
+    let store = world.store();
+    let page = Page { limit: 200, skip: 0 };
     status(&store).await.expect("a status");
     expired_waiting(&store, page).await.expect("a page");
     expired_accesses(&store, page).await.expect("a page");
@@ -115,7 +116,8 @@ async fn ratios() {
     let waiting_max = number("--waiting", if is_quick { 1_000 } else { 100_000 });
     let waiting: Vec<u32> = [100, 1_000, 10_000, 100_000].into_iter().filter(|waiting| *waiting <= waiting_max).collect();
     let partitions = if is_quick { vec![1, 5] } else { vec![1, 10, 100] };
-    let (mut heads, mut times) = (String::new(), [const { Vec::new() }; 4]);
+    let mut heads = String::new();
+    let mut times = [const { Vec::new() }; 4];
     for ended in ended {
         for &waiting in &waiting {
             let _ = write!(heads, " {waiting} behind {ended} |");

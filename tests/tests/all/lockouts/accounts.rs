@@ -21,7 +21,8 @@ async fn the_first_sign_in_binds_and_only_an_operator_changes_that() {
     let first: [_; 3] = tokio::join!(me(&api, &ann), me(&api, &ann), ask(&api, &ann, "grant", ANN, "wiki")).into();
     assert_eq!(first.map(|answer| answer.status), [200, 200, 201]);
     assert_eq!(me(&api, &here(renamed(ANN, "ANN@example.com"))).await.status, 200);
-    let (as_bob, stranger) = (here(renamed(ANN, BOB)), here(renamed("stranger", ANN)));
+    let as_bob = here(renamed(ANN, BOB));
+    let stranger = here(renamed("stranger", ANN));
     for (who, cause) in
         [(&as_bob, "another person"), (&stranger, "another account"), (&at("https://other", person(ANN)), "another account")]
     {
@@ -43,8 +44,10 @@ async fn the_first_sign_in_binds_and_only_an_operator_changes_that() {
 #[tokio::test]
 async fn an_account_with_a_new_name_decides_neither_twice_nor_for_itself() {
     let (journey, api) = company().await;
-    let (world, account) = (&journey.world, |name| at("https://login.example.com", renamed(BOB, name)));
-    let (of_ann, for_bob) = (world.proposed(&person(ANN), grant(ANN, "vault")).await, world.proposed(&person(ANN), grant(BOB, "db")).await);
+    let world = &journey.world;
+    let account = |name| at("https://login.example.com", renamed(BOB, name));
+    let of_ann = world.proposed(&person(ANN), grant(ANN, "vault")).await;
+    let for_bob = world.proposed(&person(ANN), grant(BOB, "db")).await;
     assert_eq!(approve(world, &api, &account(BOB), &of_ann).await.body["given"], 1);
     assert_eq!(bind(&journey, DANA, &account(DANA)).await["outcome"], "done");
     assert_eq!(approve(world, &api, &account(DANA), &of_ann).await.problem(), (409, "already-decided".to_owned()));

@@ -103,8 +103,8 @@ async fn an_owner_cannot_decide_for_their_other_name_as_subject_or_requester() {
 async fn a_link_makes_two_approvals_one_and_voids_that_of_the_subject() {
     let (journey, api) = company().await;
     let world = &journey.world;
-    let (of_ann, of_login) =
-        (world.proposed(&person(ANN), grant(ANN, "vault")).await, world.proposed(&person(ANN), grant("cy-gh", "vault")).await);
+    let of_ann = world.proposed(&person(ANN), grant(ANN, "vault")).await;
+    let of_login = world.proposed(&person(ANN), grant("cy-gh", "vault")).await;
     assert_eq!(world.approve(&of_ann, BOB).await, DecideOutcome::Counted { given: 1, needed: 2 });
     assert_eq!(world.approve(&of_login, CY).await, DecideOutcome::Counted { given: 1, needed: 2 });
     link(world, BOB, DANA).await;
@@ -167,8 +167,8 @@ async fn two_earlier_approvals_of_one_person_count_once() {
 async fn an_owner_decides_under_a_linked_name_and_unlink_deletes_only_that_approval() {
     let (journey, api) = company().await;
     let world = &journey.world;
-    let (first, second) =
-        (world.proposed(&person(ANN), grant(ANN, "vault")).await, world.proposed(&person(ANN), grant("fay", "vault")).await);
+    let first = world.proposed(&person(ANN), grant(ANN, "vault")).await;
+    let second = world.proposed(&person(ANN), grant("fay", "vault")).await;
     assert_eq!(approve(world, &api, &person(CY), &second).await.status, 200);
     link(world, CY, "cy-gh").await;
     link(world, BOB, "eve").await;
@@ -185,7 +185,8 @@ async fn offboard_locks_all_names_out_and_ends_their_proposals_and_approvals() {
     let (journey, api) = company().await;
     let world = &journey.world;
     link(world, DANA, "dana-gh").await;
-    let (own, approved) = (world.proposed(&person(ANN), grant(DANA, "db")).await, world.proposed(&person(ANN), grant(ANN, "vault")).await);
+    let own = world.proposed(&person(ANN), grant(DANA, "db")).await;
+    let approved = world.proposed(&person(ANN), grant(ANN, "vault")).await;
     assert_eq!(approve(world, &api, &person(DANA), &approved).await.status, 200);
     let answer = done(&journey, "offboard", "dana-gh").await;
     assert_eq!((&answer["ended_proposals"], &answer["named_in_rules"]), (&json!([own]), &json!(["default"])));

@@ -47,7 +47,8 @@ fn admission(caller: &str, subject: &str, target: &str) -> AdmitGroup {
 #[tokio::test]
 async fn a_write_is_refused_if_the_lockout_comes_after_its_read() {
     let world = with_rules().await;
-    let (of_ann, vault) = (world.proposed(&person(ANN), grant(ANN, "db")).await, world.proposed(&person(ANN), grant(ANN, "vault")).await);
+    let of_ann = world.proposed(&person(ANN), grant(ANN, "db")).await;
+    let vault = world.proposed(&person(ANN), grant(ANN, "vault")).await;
     assert_eq!(world.approve(&vault, DANA).await, DecideOutcome::Counted { given: 1, needed: 2 });
     let last = world.decision(&vault, BOB, OwnerVerdict::Approve).await;
     assert_eq!(overtaken(&world, &last).await, DecideOutcome::Counted { given: 1, needed: 2 });
@@ -55,7 +56,8 @@ async fn a_write_is_refused_if_the_lockout_comes_after_its_read() {
     for (caller, subject, target) in [(DANA, ANN, "wiki"), (ANN, DANA, "wiki"), (ANN, DANA, "db")] {
         assert_eq!(overtaken(&world, &admission(caller, subject, target)).await[0].name(), "not_allowed", "{caller} {subject} {target}");
     }
-    let (rounds, command) = (Rounds::Paused { until: None, spares_revokes: false }, Command::new("pause", principal(DANA), "x", false));
+    let rounds = Rounds::Paused { until: None, spares_revokes: false };
+    let command = Command::new("pause", principal(DANA), "x", false);
     assert_eq!(overtaken(&world, &pause::Pause { partition: partition_key("default"), rounds, command }).await, CommandOutcome::Preempted);
     let transaction = &ending(&of_ann, Ending::Withdrawn);
     assert_eq!(overtaken(&world, &Called { transaction, caller: &person(DANA) }).await, None);
@@ -66,7 +68,8 @@ async fn a_write_is_refused_if_the_lockout_comes_after_its_read() {
 async fn a_lockout_waits_for_a_write_that_has_passed_its_guard() {
     let world = with_rules().await;
     let pause = Pause::new("admit", At::BeforeCommit);
-    let (store, request) = (world.store_probed(pause.clone()), admission(DANA, DANA, "wiki"));
+    let store = world.store_probed(pause.clone());
+    let request = admission(DANA, DANA, "wiki");
     let offboarding = async {
         pause.reached().await;
         let lockout = locking(DANA);
@@ -95,13 +98,17 @@ async fn of_two_operators_who_lock_each_other_out_one_remains() {
 /// In each race, a person asks, is asked for, gets an approval and gives one, while an operator offboards her.
 async fn race(count: u64) {
     let (journey, api) = company().await;
-    let (world, mut admitted) = (&journey.world, 0);
+    let world = &journey.world;
+    let mut admitted = 0;
     for number in 0..count {
-        let (name, friend) = (format!("leaver-{number}@example.com"), format!("friend-{number}@example.com"));
-        let (leaver, bob, ann) = (person(&name), person(BOB), person(ANN));
+        let name = format!("leaver-{number}@example.com");
+        let friend = format!("friend-{number}@example.com");
+        let leaver = person(&name);
+        let bob = person(BOB);
+        let ann = person(ANN);
         world.set_rules(&RULES.replace(DANA, &name)).await;
-        let (own, other) =
-            (world.proposed(&leaver, grant(&name, "db")).await, world.proposed(&person(&friend), grant(&friend, "vault")).await);
+        let own = world.proposed(&leaver, grant(&name, "db")).await;
+        let other = world.proposed(&person(&friend), grant(&friend, "vault")).await;
         // The delay only varies the order.
         let offboard = async {
             tokio::time::sleep(Duration::from_millis(number * 7 % 60)).await;

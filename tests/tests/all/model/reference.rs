@@ -176,7 +176,8 @@ impl Reference {
 
     /// A grant for an active access changes its end, if a grant of it was merged. A grant without an end keeps the present one, so it changes nothing.
     fn grant(&mut self, subject: usize) {
-        let (request, ends_s) = (self.requests.len(), subject.is_multiple_of(2).then_some(self.now_s + LASTS_S));
+        let request = self.requests.len();
+        let ends_s = subject.is_multiple_of(2).then_some(self.now_s + LASTS_S);
         let failed =
             self.accesses[subject].as_ref().filter(|one| one.status == AccessStatus::Failed && !self.requests[one.request].revokes);
         let failed = failed.map(|one| one.request);
@@ -188,7 +189,8 @@ impl Reference {
         let is_changeable = self.is_in_force(subject) && ends_s.is_some();
         let changes = match &mut self.accesses[subject] {
             Some(access) if access.status == AccessStatus::Active && is_changeable && access.ends_s != ends_s => {
-                (access.status, access.request) = (AccessStatus::Changing, request);
+                access.status = AccessStatus::Changing;
+                access.request = request;
                 true
             }
             Some(access) if failed.is_none() && !matches!(access.status, AccessStatus::Rejected | AccessStatus::Closed) => return,
@@ -208,13 +210,15 @@ impl Reference {
         let Some(access) = self.accesses[subject].as_mut() else { return };
         let has_failed_grant = access.status == AccessStatus::Failed && !self.requests[access.request].revokes;
         if access.status == AccessStatus::Applying || has_failed_grant {
-            (access.granted, access.ends_s) = (Some(access.request), Some(self.now_s));
+            access.granted = Some(access.request);
+            access.ends_s = Some(self.now_s);
         } else if !matches!(access.status, AccessStatus::Active | AccessStatus::Changing) {
             return;
         }
         let behind = access.granted.filter(|grant| self.requests[*grant].status != OperationStatus::Merged);
         let change = (access.status != AccessStatus::Active).then_some(access.request);
-        (access.status, access.request) = (AccessStatus::Revoking, request);
+        access.status = AccessStatus::Revoking;
+        access.request = request;
         if let Some(change) = change.map(|n| &mut self.requests[n]) {
             match change.status {
                 OperationStatus::Waiting => change.status = OperationStatus::Withdrawn,
@@ -245,7 +249,8 @@ impl Reference {
     }
 
     fn admit(&mut self, subject: usize, revokes: bool, expires_s: Option<u32>) {
-        let (status, created_s) = (OperationStatus::Waiting, self.now_s);
+        let status = OperationStatus::Waiting;
+        let created_s = self.now_s;
         self.requests.push(Request {
             subject,
             revokes,
@@ -305,7 +310,8 @@ impl Reference {
     }
 
     fn touch(&self, a: usize, b: usize) -> bool {
-        let (a, b) = (self.requests[a].subject, self.requests[b].subject);
+        let a = self.requests[a].subject;
+        let b = self.requests[b].subject;
         a == b || has_pager(a) && has_pager(b)
     }
 
@@ -375,9 +381,11 @@ impl Reference {
         self.requests[n].status = to;
         let Request { subject, expires_s, .. } = self.requests[n];
         let Some(access) = self.accesses[subject].as_mut() else { return };
-        let (is_own, is_there) = (access.request == n, matches!(access.status, R::Active | R::Changing | R::Revoking));
+        let is_own = access.request == n;
+        let is_there = matches!(access.status, R::Active | R::Changing | R::Revoking);
         if to == O::Merged && is_there && access.granted < Some(n) {
-            (access.granted, access.ends_s) = (Some(n), expires_s);
+            access.granted = Some(n);
+            access.ends_s = expires_s;
         }
         if is_own {
             access.status = if matches!(to, O::Waiting | O::InBatch) { R::Changing } else { R::Active };

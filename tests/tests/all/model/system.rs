@@ -259,7 +259,9 @@ impl StateMachineTest for Model {
             let began_s = world.scalar("SELECT CAST(UNIX_TIMESTAMP() AS SIGNED)", ()).await;
             (world, began_s)
         });
-        let (requests, batches, branch) = (Vec::new(), Vec::new(), Branch::new());
+        let requests = Vec::new();
+        let batches = Vec::new();
+        let branch = Branch::new();
         System { runtime: Arc::new(runtime), world: Some(world), began_s, now_s: 0, requests, batches, branch, commands: 0 }
     }
 

@@ -69,7 +69,8 @@ async fn the_largest_bodies_fit_into_the_memory_of_the_function() {
         .output()
         .await
         .expect("a shell can be started");
-    let (said, wrong) = (String::from_utf8_lossy(&child.stdout), String::from_utf8_lossy(&child.stderr));
+    let said = String::from_utf8_lossy(&child.stdout);
+    let wrong = String::from_utf8_lossy(&child.stderr);
     assert!(child.status.success() && said.contains("within its memory"), "{said}\n{wrong}");
     println!("{said}");
 }

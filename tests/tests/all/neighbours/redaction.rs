@@ -15,7 +15,8 @@ use crate::http::{ALICE, Api, BOB, OLGA, event, grant_body};
 async fn only_operators_see_gitlabs_message_about_a_file() {
     let journey = Journey::new().await;
     let api = Api::of(&journey.world);
-    let (own, _) = (api.grant(ALICE, "ann").await, api.grant(BOB, "ben").await);
+    let own = api.grant(ALICE, "ann").await;
+    let _ = api.grant(BOB, "ben").await;
     let said = json!({ "message": "File name access/db/ben.json was blacklisted by the pattern ben." }).to_string();
     journey.forge.inject(Fault::new("POST", "repository/commits", FaultEffect::json(400, &said)));
     let batch = journey.claimed().await;

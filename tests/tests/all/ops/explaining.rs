@@ -79,7 +79,8 @@ async fn a_revoke_does_not_wait_for_a_pause_that_spares_it() {
     let journey = Journey::new().await;
     journey.world.admitted(grant("alice", "db")).await;
     let _ = journey.world.run(&succeed(journey.world.claimed("token-1").await, "settler")).await;
-    let (leaver, joiner) = (journey.world.admitted(revoke("alice", "db")).await, journey.world.admitted(grant("bob", "db")).await);
+    let leaver = journey.world.admitted(revoke("alice", "db")).await;
+    let joiner = journey.world.admitted(grant("bob", "db")).await;
     order(&journey, "pause", json!({ "partition": "default", "except": "revokes" })).await;
     assert_why(&journey, of(&leaver), "next_round", "waits for the next round, which takes 1 request", "round").await;
     assert_why(&journey, of(&joiner), "paused", "because of a test", "an operator resumes it").await;

@@ -164,7 +164,8 @@ async fn a_folder_moves_with_its_waiting_changes_and_their_sequence_numbers() {
     let numbered = |sequence: u64| Request { sequence: Some(sequence), ..tag(&[PROD], &format!("v{sequence}")) };
     let sent = admit(numbered(7));
     let _ = world.run(&sent).await;
-    let (staying, other) = (world.admitted(tag(&[STAGE], "v7")).await, world.admitted(tag(&["apps/prod/bank.yaml"], "v1")).await);
+    let staying = world.admitted(tag(&[STAGE], "v7")).await;
+    let other = world.admitted(tag(&["apps/prod/bank.yaml"], "v1")).await;
     done(&journey, "set_partition", json!({ "partition": "default", "max_requests": 7 })).await;
     done(&journey, "pause", json!({ "partition": "default" })).await;
 
@@ -207,7 +208,8 @@ async fn a_hold_follows_its_folder_into_a_new_partition_and_back() {
     let journey = journey().await;
     let world = &journey.world;
     let mut rollback = tag(&[PROD], "v1");
-    (rollback.order.hold, rollback.reason) = (true, Some("an incident".to_owned()));
+    rollback.order.hold = true;
+    rollback.reason = Some("an incident".to_owned());
     world.admitted(rollback).await;
     let _ = world.run(&succeed(round(world, "default").await.0, "settler")).await;
     let is_held = async || matches!(world.run(&admit(tag(&[PROD], "v2"))).await, AdmitOutcome::PlaceHeld { .. });

@@ -11,7 +11,8 @@ const REQUESTS: [&str; 2] = ["01890000-0000-7000-8000-000000000000", "01890000-0
 /// The ids of the records of all pages, and the number of pages.
 async fn pages(journey: &Journey, mut event: Value) -> (Vec<String>, usize) {
     event["action"] = json!("log");
-    let (mut ids, mut count) = (Vec::new(), 0);
+    let mut ids = Vec::new();
+    let mut count = 0;
     loop {
         let answer = ask(journey, event.clone()).await;
         let records = answer["records"].as_array().unwrap_or_else(|| panic!("{event}: {answer}"));

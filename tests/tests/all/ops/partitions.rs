@@ -52,7 +52,8 @@ async fn omitted_settings_of_a_partition_keep_their_values() {
     let journey = Journey::new().await;
     let fields = json!({ "partition": "default", "max_requests": 1000, "min_requests": 5 });
     let done = rehearsed_then_done(&journey, "set_partition", fields).await;
-    let (before, after) = (&done["before"], &done["after"]);
+    let before = &done["before"];
+    let after = &done["after"];
     assert_eq!((&after["max_requests"], &after["min_requests"], &after["content_attempts"]), (&json!(1000), &json!(5), &json!(11)));
     for kept in ["project", "target_branch", "path_template", "allowed_prefixes", "max_wait_s", "created_at"] {
         assert_eq!(before[kept], after[kept], "{kept}");

@@ -187,7 +187,8 @@ async fn a_request_is_recovered_once_and_only_if_unchanged() {
     let store = world.store_patient(4);
     let mut closing = Vec::new();
     for _ in 0..8 {
-        let (store, transaction) = (store.clone(), recover(&operation, version));
+        let store = store.clone();
+        let transaction = recover(&operation, version);
         closing.push(tokio::spawn(async move { store.run(&transaction).await.expect("an outcome") }));
     }
     let mut recovered = 0;

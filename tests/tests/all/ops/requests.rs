@@ -105,7 +105,8 @@ async fn a_failed_grant_is_closed_once_despite_concurrent_attempts() {
     let store = world.store_patient(4);
     let mut closing = Vec::new();
     for _ in 0..8 {
-        let (store, transaction) = (store.clone(), close(&operation));
+        let store = store.clone();
+        let transaction = close(&operation);
         closing.push(tokio::spawn(async move { store.run(&transaction).await.expect("an outcome") }));
     }
     let mut closed = 0;

@@ -186,7 +186,8 @@ async fn many_active_accesses_do_not_hide_ended_ones_from_purge() {
 async fn a_dry_run_of_purge_removes_nothing() {
     let world = World::with_waiting(1).await;
     let _ = world.run(&withdraw(&world.waiting[0])).await;
-    let (later, before) = (world.store_in(31 * DAY_S).await, world.snapshot().await);
+    let later = world.store_in(31 * DAY_S).await;
+    let before = world.snapshot().await;
     let dated = later.run(&PurgeDated { dry_run: true }).await.expect("an outcome");
     let contents = later.run(&PurgeContents { after: None, dry_run: true }).await.expect("an outcome");
     assert_eq!((dated.idempotency, contents.contents), (1, 1));

@@ -14,8 +14,10 @@ async fn resume_accepts_the_batches_that_a_force_push_removed_and_no_others() {
     let force_push = |commit: &str| drop(journey.forge.git(&["update-ref", "refs/heads/main", commit]).expect("a force-push"));
     let reported = async || order(&journey, "audit", json!({})).await["breaches"][0]["ids"].clone();
     let resumed = async || rehearsed_then_done(&journey, "resume", json!({ "partition": "default" })).await["accepted_batches"].take();
-    let (without_both, first) = (head(), landed(&journey, "alice").await);
-    let (without_second, second) = (head(), landed(&journey, "bob").await);
+    let without_both = head();
+    let first = landed(&journey, "alice").await;
+    let without_second = head();
+    let second = landed(&journey, "bob").await;
 
     force_push(&without_second);
     assert_eq!((reported().await, resumed().await, reported().await), (json!([second]), json!([second]), Value::Null));

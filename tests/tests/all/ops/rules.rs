@@ -149,7 +149,8 @@ async fn the_sweep_follows_the_file_and_keeps_the_last_valid_rules() {
 #[tokio::test]
 async fn an_older_read_changes_nothing() {
     let journey = with_rules("bob").await;
-    let (world, store) = (&journey.world, journey.world.store());
+    let world = &journey.world;
+    let store = journey.world.store();
     let is_refused = async |read: &RulesFile| {
         let before = world.snapshot().await;
         let refreshed = refresh(&store, &*journey.relay.forge, read).await.expect("the database answers");

@@ -95,7 +95,8 @@ async fn a_capacity_set_during_an_admission_has_the_right_seat_count() {
         let alice = world.admitted(grant("alice", "db")).await;
         world.admitted(grant("bob", "db")).await;
         let pause = Pause::new(held, At::BeforeCommit);
-        let (first, second) = (world.store_probed(pause.clone()), world.store());
+        let first = world.store_probed(pause.clone());
+        let second = world.store();
         let transaction = withdraw(&alice);
         let (a, b) = match held {
             "admit" => (tokio::spawn(async move { drop(first.run(&admit(grant("carol", "db"))).await.expect("an outcome")) }), None),

@@ -23,7 +23,8 @@ fn files(value: &Value) -> Vec<(&str, &str)> {
 }
 
 async fn step(journey: &Journey, step: &Value) {
-    let (subject, target) = (text(&step["subject"]), text(&step["target"]));
+    let subject = text(&step["subject"]);
+    let target = text(&step["target"]);
     let request = match text(&step["action"]) {
         "revoke" if target == "*" => {
             assert_eq!(order(journey, "offboard", json!({ "subject_id": subject })).await["outcome"], "done");

@@ -58,7 +58,9 @@ impl History {
     }
 
     async fn step(&mut self) {
-        let (person, team, role) = (PERSONS[self.below(2)], TEAMS[self.below(2)], ROLES[self.below(2)]);
+        let person = PERSONS[self.below(2)];
+        let team = TEAMS[self.below(2)];
+        let role = ROLES[self.below(2)];
         let kind =
             ["grant", "grant", "ending grant", "revoke", "revoke", "revoke", "expiry", "failure", "hand edit", "offboard"][self.below(10)];
         self.steps.push(format!("{kind} {person} {team} {role}"));

@@ -26,7 +26,8 @@ async fn offboard_removes_recorded_and_unrecorded_entries_in_one_commit() {
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
     journey.world.admitted(grant("kim", "waiting")).await;
 
-    let (before, commits) = (journey.world.snapshot().await, journey.forge.merge_requests().len());
+    let before = journey.world.snapshot().await;
+    let commits = journey.forge.merge_requests().len();
     let rehearsed = order(&journey, "offboard", json!({ "subject_id": "KIM", "dry_run": true })).await;
     assert_eq!(journey.world.snapshot().await, before, "a dry run wrote something");
     let done = order(&journey, "offboard", json!({ "subject_id": "KIM" })).await;

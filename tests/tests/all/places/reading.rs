@@ -27,7 +27,8 @@ async fn unreadable_files_and_entries_and_unmatched_places_are_named() {
 
 #[tokio::test]
 async fn a_file_with_a_literal_name_is_adopted_and_revoked() {
-    let (journey, path) = (Journey::new().await, "access/vpn/hand@example.com.json");
+    let journey = Journey::new().await;
+    let path = "access/vpn/hand@example.com.json";
     push(&journey, &[(path, "{}\n")]).await;
     assert_eq!(adopt(&journey).await["after"]["adopted"], 1);
     assert_eq!((ended(&journey, revoke("hand@example.com", "vpn")).await.as_str(), journey.file_on_main(path)), ("MERGED", None));
@@ -72,7 +73,8 @@ async fn a_large_repository_is_read_in_parts_that_continue_one_another() {
     // A part has 500 files. `drift` does not read own files.
     let paths: Vec<String> = (0..1_100).map(|number| format!("access/t{}/p{number}.json", number % 11)).collect();
     push(&journey, &paths.iter().map(|path| (path.as_str(), "{}\n")).collect::<Vec<_>>()).await;
-    let (mut after, mut counts) = (Value::Null, Vec::new());
+    let mut after = Value::Null;
+    let mut counts = Vec::new();
     loop {
         let mut event = json!({ "action": "drift", "actor": OPERATOR, "partition": "default" });
         if !after.is_null() {

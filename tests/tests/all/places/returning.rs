@@ -125,7 +125,8 @@ fn own_temporary(target: &str, year: u32, edits: Value) -> Request {
 #[tokio::test]
 async fn the_end_of_a_temporary_grant_with_its_own_change_leaves_what_was_there() {
     let journey = with_places(teams(), &[(CORE, NOBODY)]).await;
-    let (a, b) = (adding(SHARED, "a"), adding(SHARED, "b"));
+    let a = adding(SHARED, "a");
+    let b = adding(SHARED, "b");
     let role = json!({ "path": SHARED, "at": ["roles", "ann"], "set": "dev" });
     let mut key = role.clone();
     key["was"] = Value::Null;

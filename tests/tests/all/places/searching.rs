@@ -106,10 +106,12 @@ async fn a_shared_branch_is_searched_once_in_parts_that_read_one_commit() {
         "places": [{ "path": "web/{target_key}.yaml", "at": ["members"] }],
     });
     assert_eq!(order(&journey, "set_partition", web).await["outcome"], "done");
-    let (mut fields, mut found) = (json!({ "subject_id": "kim", "dry_run": true }), Vec::new());
+    let mut fields = json!({ "subject_id": "kim", "dry_run": true });
+    let mut found = Vec::new();
     loop {
         // With less than ten seconds, an order reads one part.
-        let (event, stop_at) = (muster_tests::journey::order("offboard", fields.clone()), Instant::now() + Duration::from_millis(9_900));
+        let event = muster_tests::journey::order("offboard", fields.clone());
+        let stop_at = Instant::now() + Duration::from_millis(9_900);
         let answer = ops::handle(&journey.relay, event, stop_at).await.expect("an answer");
         found.push(texts(&answer["unexplained"]).join(" "));
         if found.last().is_some_and(|last| last == "a.yaml:1") {

@@ -55,7 +55,8 @@ async fn owners_review_other_persons_and_operators_only_without_another_owner() 
         assert_eq!(company.get(name, "/me").await["has_reviews"], has_reviews, "{name}");
     }
 
-    let (own, other) = ("own_access", "not_a_reviewer");
+    let own = "own_access";
+    let other = "not_a_reviewer";
     assert_eq!(company.decide("ann", "keep", &all).await, [own, other, own, other, own, other]);
     assert_eq!(company.decide("olga", "keep", &all).await, [other, other, other, "kept", "kept", own]);
     assert_eq!(company.decide("bob", "keep", &all).await, ["kept", own, "kept", own, other, other]);

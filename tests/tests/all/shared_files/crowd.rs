@@ -94,7 +94,9 @@ async fn join_and_leave(form: Form, rounds: usize, requests: u64) {
     journey.forge.push_as("dora", "main", &[(path, Some(written))], "Our team").await.expect("a push");
     let file = || journey.file_on_main(path).expect("the team's file") + "\n";
     let mut draw = Draw(7);
-    let (mut active, mut entries, mut pushes) = (BTreeSet::new(), BTreeSet::new(), 0);
+    let mut active = BTreeSet::new();
+    let mut entries = BTreeSet::new();
+    let mut pushes = 0;
     // The file as it would be without any request.
     let mut alone = written.to_owned();
     for _ in 0..rounds {
@@ -112,7 +114,8 @@ async fn join_and_leave(form: Form, rounds: usize, requests: u64) {
         journey.forge.set_pipeline(PipelinePlan::Hang);
         let batch = journey.claimed().await;
         for _ in 0..=draw.below(2) {
-            let (kind, mut text) = (draw.below(3), file());
+            let kind = draw.below(3);
+            let mut text = file();
             // Sometimes a colleague removes a member; the access stays ACTIVE until it is revoked.
             if let Some(line) = text.lines().find(|line| requester(line).is_some() && !line.ends_with('"')).filter(|_| draw.below(2) == 0) {
                 entries.remove(requester(line).expect("an entry"));
@@ -134,7 +137,8 @@ async fn join_and_leave(form: Form, rounds: usize, requests: u64) {
     assert_eq!(of_others(&file), of_others(&alone), "{file}");
     assert_eq!(journey.world.count("operation WHERE status <> 3").await, 0, "no request is refused");
     journey.world.assert_invariants().await;
-    let (asked, opened) = (journey.world.count("operation").await, journey.forge.merge_requests().len());
+    let asked = journey.world.count("operation").await;
+    let opened = journey.forge.merge_requests().len();
     println!("{form:?}: {asked} requests and {pushes} pushes by hand for one file: {opened} merge requests");
 }
 
@@ -169,7 +173,8 @@ async fn one_merge_request_adds_a_thousand_entries_to_a_file() {
     journey.forge.clear_calls();
     let began = std::time::Instant::now();
     let batch = journey.claimed().await;
-    let (opened_ms, calls) = (began.elapsed().as_millis(), journey.forge.calls().len());
+    let opened_ms = began.elapsed().as_millis();
+    let calls = journey.forge.calls().len();
     journey.settle_until(batch, Progress::Succeeded).await;
     println!("1,000 joiners of one file: 1 merge request, {calls} calls to open it, claimed and opened in {opened_ms} ms");
     assert!(calls <= 8 + 1_000 / 100 + 1, "{calls} calls");

@@ -12,7 +12,8 @@ async fn the_offers_are_the_open_targets_that_a_caller_may_ask_for() {
     let world = world.with_target("db-old", "default", None).await.with_target("DB-Ü", "default", None).await;
     let scene = Scene { world: world.with_target("vault", "default", None).await, api };
     scene.world.sql("UPDATE target SET closed_at = CURRENT_TIMESTAMP(6) WHERE target_key = 'db-old'", ()).await;
-    let (sue, job) = (person("sue"), caller(Kind::Job, "job"));
+    let sue = person("sue");
+    let job = caller(Kind::Job, "job");
     for (who, query, expected) in [
         (&sue, "search=", "DB-Ü db db-other wiki"),
         (&sue, "search=Db-", "DB-Ü db-other"),
@@ -83,7 +84,8 @@ async fn everyone_is_warned_about_the_rules_and_operators_get_the_cause() {
     let warnings = async |name: &str| scene.get(&person(name), "/me").await.body["warnings"].to_string();
     assert!(warnings("sue").await.contains("partition other has no rules"));
     scene.world.sql("UPDATE rule_set SET problem = 'line 3 names eve'", ()).await;
-    let (of_employee, of_operator) = (warnings("sue").await, warnings("olga").await);
+    let of_employee = warnings("sue").await;
+    let of_operator = warnings("olga").await;
     assert!(of_employee.contains("earlier rules still apply") && !of_employee.contains("line 3"), "{of_employee}");
     assert!(of_operator.contains("line 3 names eve"), "{of_operator}");
     scene.world.sql("UPDATE rule_set SET confirmed_at = confirmed_at - INTERVAL 2 HOUR", ()).await;

@@ -13,7 +13,8 @@ fn members(body: &Value, names: &str) -> Value {
 #[tokio::test]
 async fn the_request_and_the_access_name_the_requester_and_the_approvers() {
     let scene = Scene::new().await;
-    let (sue, olivia) = (person("sue"), person("olivia"));
+    let sue = person("sue");
+    let olivia = person("olivia");
     let mut body = grant("sue", "db");
     body["reason"] = json!("for the audit");
     let proposal = scene.asked(&sue, &body).await;
@@ -63,7 +64,8 @@ async fn a_proposal_is_shown_by_the_present_rules_and_time() {
 async fn the_pages_of_each_view_have_each_proposal_once() {
     let scene = Scene::new().await;
     scene.world.set_rules(&RULES.replace("approvals: 2", "approvals: 1")).await;
-    let (olivia, mut ids) = (person("olivia"), Vec::new());
+    let olivia = person("olivia");
+    let mut ids = Vec::new();
     for (at, (sender, subject)) in
         [("olivia", "ann"), ("ann", "ann"), ("ann", "OLIVIA"), ("ben", "ben"), ("olivia", "olivia"), ("cem", "cem")].into_iter().enumerate()
     {
@@ -114,7 +116,8 @@ async fn an_approver_reads_a_change_in_the_form_in_which_it_was_sent() {
 #[tokio::test]
 async fn bad_input_is_refused_with_its_cause() {
     let scene = Scene::new().await;
-    let (olivia, hash) = (person("olivia"), "0".repeat(64));
+    let olivia = person("olivia");
+    let hash = "0".repeat(64);
     let proposal = scene.asked(&person("sue"), &grant("sue", "db")).await;
     let decisions = format!("{proposal}/decisions");
     for (path, body, status, cause) in [

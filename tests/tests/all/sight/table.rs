@@ -30,7 +30,9 @@ async fn each_caller_reads_only_what_concerns_them() {
     let proposal = scene.asked(&portal(), &grant("Sue", "db-prod")).await;
     let elsewhere = scene.asked(&portal(), &grant("ned", "db-other")).await;
     scene.world.sql("UPDATE merge_partition SET pause_by = 'olga', pause_reason = CONCAT('paused-', partition_key)", ()).await;
-    let (request_id, proposal_id, elsewhere_id) = (id(&request), id(&proposal), id(&elsewhere));
+    let request_id = id(&request);
+    let proposal_id = id(&proposal);
+    let elsewhere_id = id(&elsewhere);
     for (path, text, expected) in [
         (request.as_str(), "@example.com", OF_TARGET),
         ("/requests", &request_id, WITHOUT_OWNER),

@@ -15,7 +15,8 @@ const CALLERS: usize = 4;
 pub async fn of_the_same_keys(store: &Store, keys: usize, round: usize, tally: &mut Tally) {
     let name = |number: usize| format!("round-{round}-key-{number}");
     let transactions = (0..keys * CALLERS).map(|at| {
-        let (number, caller) = (at % keys, at / keys);
+        let number = at % keys;
+        let caller = at / keys;
         // Even keys have one body, odd ones two.
         let body = if number.is_multiple_of(2) { 0 } else { caller % 2 };
         let request = grant(&format!("{}-body-{body}", name(number)), PARTITIONS[number % PARTITIONS.len()]);

@@ -26,7 +26,9 @@ const LEAVER: &str = "dana";
 
 fn change(path: &str, tag: &str, mut body: Value) -> Request {
     let edit = json!({ "path": path, "at": ["tag"], "set": tag });
-    (body["subject_id"], body["action"], body["change"]) = (json!(path), json!("change"), json!({ "edits": [edit] }));
+    body["subject_id"] = json!(path);
+    body["action"] = json!("change");
+    body["change"] = json!({ "edits": [edit] });
     request(&body)
 }
 
@@ -48,7 +50,8 @@ async fn incident(number: u64, tally: &mut Tally) {
     let journey = Journey::new().await;
     let world = &journey.world;
     push(&journey, &[(SHOP, "tag: v0\n"), (CART, "tag: v0\n")]).await;
-    let (store, relay) = (world.store_patient(8), journey.runner(|options| options.connections = 8));
+    let store = world.store_patient(8);
+    let relay = journey.runner(|options| options.connections = 8);
     let mut requests =
         vec![change(SHOP, "hotfix", json!({ "hold": true })), grant("ann", "db"), grant(LEAVER, "db"), grant(LEAVER, "wiki")];
     requests.extend((1..=JOBS).flat_map(|build| [job(SHOP, build), job(CART, build)]));

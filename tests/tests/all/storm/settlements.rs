@@ -28,7 +28,8 @@ where
     G: Guarded + Send + 'static,
     G::Outcome: 'static,
 {
-    let (store, start) = (store.clone(), start.clone());
+    let store = store.clone();
+    let start = start.clone();
     tokio::spawn(async move {
         start.wait().await;
         let outcome = store.run(&transaction).await;

@@ -96,7 +96,9 @@ async fn a_merged_number_counts_without_its_marks_after_the_next_one_is_withdraw
 async fn a_change_replaces_only_changes_whose_effect_it_overwrites() {
     // `a` sets the key a; `a?1` only if it was 1; `a+` also creates it; `F` writes the file; `F?1` if it has the base 1.
     let change = |subject: &str, number: usize, text: &str| {
-        let (path, mut files, mut edits) = (format!("access/apps/{subject}.yaml"), Vec::new(), Vec::new());
+        let path = format!("access/apps/{subject}.yaml");
+        let mut files = Vec::new();
+        let mut edits = Vec::new();
         for word in text.split(' ') {
             let (name, was) = word.split_once('?').map_or((word, None), |(name, was)| (name, Some(was)));
             let mut part = match name {
@@ -131,7 +133,8 @@ async fn a_change_replaces_only_changes_whose_effect_it_overwrites() {
         (&["F?1", "a"], "F?1", &[false, false]),
     ];
     for (case, (open, new, expected)) in cases.into_iter().enumerate() {
-        let (subject, mut older) = (format!("case-{case}"), Vec::new());
+        let subject = format!("case-{case}");
+        let mut older = Vec::new();
         for (number, text) in open.iter().enumerate() {
             older.push(world.admitted(change(&subject, number, text)).await);
         }
@@ -160,7 +163,8 @@ async fn a_change_that_a_round_claims_after_the_read_is_not_replaced() {
 #[tokio::test]
 async fn only_a_caller_with_a_change_of_the_same_pair_may_read_another_callers_change() {
     let world = World::new().await;
-    let (change, access) = (world.admitted(tag("v1")).await, world.admitted(grant("shop", "production")).await);
+    let change = world.admitted(tag("v1")).await;
+    let access = world.admitted(grant("shop", "production")).await;
     for (caller, request) in [("same-pair", tag("v2")), ("other-pair", set("cart", &[("tag", "v2")]))] {
         let _ = world.run(&Admit { principal: principal(caller), ..admit(request) }).await;
     }

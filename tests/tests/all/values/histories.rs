@@ -37,7 +37,9 @@ impl Branch {
 #[tokio::test]
 async fn no_history_puts_an_older_value_over_a_newer_one() {
     for seed in 0..6 {
-        let (world, mut random, mut branch) = (World::new().await, StdRng::seed_from_u64(seed), Branch::default());
+        let world = World::new().await;
+        let mut random = StdRng::seed_from_u64(seed);
+        let mut branch = Branch::default();
         world.sql("UPDATE merge_partition SET max_requests = 3, infra_attempts = 1000", ()).await;
         let mut running: Option<(BatchId, Vec<OperationId>)> = None;
         for _ in 0..120 {

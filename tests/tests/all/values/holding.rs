@@ -139,7 +139,8 @@ async fn rules_say_who_may_hold_and_release() {
             "callers": [format!("person:{name}")], "hold": hold })
     };
     world.set_rules(&json!({ "rules": [rule("ann", true), rule("ben", false)] }).to_string()).await;
-    let (api, [ann, ben, eve]) = (Api::of(&world), ["ann", "ben", "eve"].map(person));
+    let api = Api::of(&world);
+    let [ann, ben, eve] = ["ann", "ben", "eve"].map(person);
     let body = |hold: bool| {
         json!({ "subject_id": "shop", "target_key": "production", "action": "change", "hold": hold, "reason": "checkout fails",
             "change": { "edits": [{ "path": "access/apps/shop.yaml", "at": ["image", "tag"], "set": "v1" }] } })

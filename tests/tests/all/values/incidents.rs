@@ -50,7 +50,8 @@ pub async fn assert_ends(journey: &Journey, operation: &OperationId, wanted: &st
 #[tokio::test]
 async fn only_a_commit_after_the_admission_and_in_the_same_place_rejects_a_change() {
     let journey = shop().await;
-    let (tag, other) = (sent(&journey, job(41, &[("tag", "v41")])).await, sent(&journey, job(1, &[("replicas", "two")])).await);
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let other = sent(&journey, job(1, &[("replicas", "two")])).await;
     push(&journey, &[("notes.txt", "before")]).await;
     let hotfix = by_hand(&journey, "main", &text("hotfix", "one")).await;
     push(&journey, &[(SHOP, &(text("hotfix", "one") + "# after\n"))]).await;
@@ -189,7 +190,8 @@ async fn a_lower_number_does_not_land_after_the_retry_of_a_higher_one() {
 async fn a_hold_stops_jobs_that_wait_or_are_in_a_batch() {
     let journey = shop().await;
     journey.forge.set_pipeline(PipelinePlan::Hang);
-    let (batched, other) = (sent(&journey, job(41, &[("tag", "v41")])).await, sent(&journey, job(1, &[("replicas", "two")])).await);
+    let batched = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let other = sent(&journey, job(1, &[("replicas", "two")])).await;
     let batch = journey.claimed().await;
     let waiting = sent(&journey, job(42, &[("tag", "v42")])).await;
     sent(&journey, hold(&[("tag", "v39")])).await;

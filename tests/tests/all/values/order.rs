@@ -75,7 +75,8 @@ async fn no_round_claims_the_newer_request_while_the_older_one_is_recovered() {
     let older = failed(&world, build("v1", Action::Change), FailCause::Content).await;
     world.admitted(build("v2", Action::Change)).await;
     let pause = Pause::new("recover", At::Named("recover.reset_kept_row"));
-    let (store, transaction) = (world.store_probed(pause.clone()), recovery(&world, &older, RecoverTo::Waiting).await);
+    let store = world.store_probed(pause.clone());
+    let transaction = recovery(&world, &older, RecoverTo::Waiting).await;
     let recovering = tokio::spawn(async move { store.run(&transaction).await });
     pause.reached().await;
     assert_eq!(world.run(&claim("meanwhile")).await, ClaimOutcome::Contended);

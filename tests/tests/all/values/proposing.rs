@@ -58,7 +58,8 @@ async fn code(journey: &Journey, proposal: &ProposalId) -> String {
 #[tokio::test]
 async fn a_newer_build_replaces_the_proposal_of_an_older_one() {
     let journey = with_rules().await;
-    let (older, other) = (proposed(&journey, build(73)).await, proposed(&journey, job(73, &[("replicas", "two")])).await);
+    let older = proposed(&journey, build(73)).await;
+    let other = proposed(&journey, job(73, &[("replicas", "two")])).await;
     let newer = proposed(&journey, job(74, &[("tag", "v74"), ("schema", "s")])).await;
     assert_eq!([code(&journey, &older).await, code(&journey, &other).await], ["superseded", "OPEN"]);
     let refused = AdmitOutcome::ProposalOpen { proposal: Some(newer.clone()) };
@@ -71,7 +72,8 @@ async fn a_newer_build_replaces_the_proposal_of_an_older_one() {
 async fn a_subject_has_one_open_proposal_also_for_other_places() {
     let journey = with_rules().await;
     let of_shop = |number, key| Request { subject: subject("shop"), ..job(number, &[(key, "x")]) };
-    let (older, newer) = (proposed(&journey, of_shop(1, "tag")).await, proposed(&journey, of_shop(3, "replicas")).await);
+    let older = proposed(&journey, of_shop(1, "tag")).await;
+    let newer = proposed(&journey, of_shop(3, "replicas")).await;
     assert_eq!(code(&journey, &older).await, "superseded");
     assert_eq!(journey.world.ask(&person("ann"), of_shop(2, "schema")).await, AdmitOutcome::ProposalOpen { proposal: Some(newer) });
 }

@@ -194,7 +194,8 @@ async fn the_view_answers_within_a_second_for_5000_values_with_100000_changes() 
     let world = World::new().await;
     world.add_history(0).await;
     let numbers = "WITH RECURSIVE numbers (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM numbers WHERE n < 99999)";
-    let (id, batch) = ("CONCAT('01880000-0000-7000-8000-', LPAD(LOWER(HEX(n)), 12, '0'))", "1000000 + n DIV 1000");
+    let id = "CONCAT('01880000-0000-7000-8000-', LPAD(LOWER(HEX(n)), 12, '0'))";
+    let batch = "1000000 + n DIV 1000";
     let path = "CONCAT('apps/app-', n % 5000 DIV 2, '/', IF(n % 2, 'staging', 'production'), '/values.yaml')";
     for insert in [
         format!(

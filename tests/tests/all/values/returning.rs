@@ -41,7 +41,8 @@ async fn successor(journey: &Journey, operation: &OperationId) -> OperationId {
 async fn a_replaced_value_lands_if_its_replacement_does_not() {
     for cause in [Some(FailCause::Content), Some(FailCause::Rejected), None] {
         let journey = shop().await;
-        let (world, reason) = (&journey.world, Some("release 2".to_owned()));
+        let world = &journey.world;
+        let reason = Some("release 2".to_owned());
         let good = sent(&journey, Request { reason: reason.clone(), ..build(2) }).await;
         let bad = sent(&journey, build(3)).await;
         assert_eq!(state(world, &good).await, superseded_by(&bad));
@@ -63,7 +64,8 @@ async fn a_replaced_value_lands_if_its_replacement_does_not() {
 #[tokio::test]
 async fn replaced_values_return_one_at_a_time_and_the_newest_first() {
     let world = World::new().await;
-    let (first, second) = (world.admitted(build(1)).await, world.admitted(build(2)).await);
+    let first = world.admitted(build(1)).await;
+    let second = world.admitted(build(2)).await;
     let third = world.admitted(build(3)).await;
     assert_eq!(sent_again(&world).await, None, "the replacement waits");
     let (batch, _) = round(&world).await.expect("a batch");
@@ -95,7 +97,8 @@ async fn a_value_that_is_withdrawn_after_the_read_does_not_return() {
     let replaced = world.admitted(build(1)).await;
     let _ = world.run(&withdraw(&world.admitted(build(2)).await)).await;
     let pause = Pause::new("send_again", At::Named("admit.insert_next_marks"));
-    let (store, transaction) = (world.store_probed(pause.clone()), sending_again(&world).await);
+    let store = world.store_probed(pause.clone());
+    let transaction = sending_again(&world).await;
     let sending = tokio::spawn(async move { store.run(&transaction).await });
     pause.reached().await;
     let _ = world.run(&withdraw(&replaced)).await;

@@ -157,7 +157,9 @@ async fn a_renamed_repository_is_followed_but_another_one_with_its_name_is_not()
 #[tokio::test]
 async fn the_preflight_names_each_scope_that_the_token_lacks() {
     let tested = TestForge::new(ForgeKind::Gitea).await;
-    let (gitea, name, password) = (tested.gitea().gitea(), format!("reader{}", tested.gitea().id()), "only-for-this-test");
+    let gitea = tested.gitea().gitea();
+    let name = format!("reader{}", tested.gitea().id());
+    let password = "only-for-this-test";
     let account = json!({ "username": name, "email": format!("{name}@example.com"), "password": password, "must_change_password": false });
     gitea.call(User::Admin, "POST", "/admin/users", account).await.and_then(|answer| answer.ok()).expect("a user");
     tested.call_gitea(User::Admin, "PUT", &format!("/collaborators/{name}"), json!({ "permission": "write" })).await;
@@ -182,7 +184,8 @@ async fn a_warning_or_a_cancellation_of_another_ci_system_merges_nothing() {
     use adapters::forge::PipelineState::{Canceled, Failed};
     use adapters::forge::TargetHealth::{Green, Red};
     let tested = TestForge::new(ForgeKind::Gitea).await;
-    let (proposal, target) = (tested.propose(1).await, tested.head().await);
+    let proposal = tested.propose(1).await;
+    let target = tested.head().await;
     for (state, description, of_batch, of_target) in [
         ("warning", "This commit has test failures", Failed, Red),
         ("warning", "Pipeline was rejected", Canceled, Green),

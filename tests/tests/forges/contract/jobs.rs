@@ -68,7 +68,8 @@ impl Workflow {
 pub async fn a_cancelled_pipeline_is_no_failure(kind: ForgeKind) {
     let workflow = Workflow::new(kind, "").await;
     if kind == ForgeKind::GitLab {
-        let (proposal, stand_in) = (workflow.tested.propose(1).await, workflow.tested.gitlab_stand_in());
+        let proposal = workflow.tested.propose(1).await;
+        let stand_in = workflow.tested.gitlab_stand_in();
         let pipeline = until("the pipeline's start", async || stand_in.merge_requests().pop()?.pipeline).await;
         stand_in.end_pipeline(pipeline.id, PipelineStatus::Canceled);
         workflow.tested.facts_when(&proposal, "the cancellation", |facts| facts.pipeline == PipelineState::Canceled).await;

@@ -34,7 +34,8 @@ pub async fn a_request_that_fails_only_in_the_merge_queue_is_found(kind: ForgeKi
         tested.github().await.protection_has_queue = true;
     }
     let handlers = Handlers::new(&tested).await;
-    let (good, bad) = (handlers.grant("ann").await, handlers.grant("mallory").await);
+    let good = handlers.grant("ann").await;
+    let bad = handlers.grant("mallory").await;
     until("the end of both requests", async || {
         handlers.round().await;
         if let Some(head) = handlers.active().await.and_then(|batch| batch.head_sha) {

@@ -138,7 +138,8 @@ pub async fn an_approved_batch_keeps_its_merge_request_when_it_is_outdated(kind:
     team.tested.approve(iid(&batch)).await;
     if kind == ForgeKind::Gitea {
         // Gitea notices the push in the background, and would merge until then. With a wrong head, this call never merges.
-        let (route, merge) = (format!("/pulls/{}/merge", iid(&batch)), json!({ "Do": "merge", "head_commit_id": pushed }));
+        let route = format!("/pulls/{}/merge", iid(&batch));
+        let merge = json!({ "Do": "merge", "head_commit_id": pushed });
         until("an outdated pull request", async || {
             let answer = team.tested.gitea().call(local::gitea::User::Person, "POST", &route, merge.clone()).await.expect("an answer");
             answer.body.to_string().contains("behind the base branch").then_some(())

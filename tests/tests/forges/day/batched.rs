@@ -46,8 +46,8 @@ pub async fn run(gitea: &Gitea, load: &Load, way: Way) -> [Run; 2] {
         peak_mb: Some(peak_mb(server.id().expect("the server runs"))),
         ..Run::new(load, way, calls.heads.len(), calls.count(), &merges, &left)
     };
-    let (opening_s, merging_s) =
-        (calls.opening.as_secs_f64() / calls.heads.len() as f64, calls.merging.as_secs_f64() / calls.merges as f64);
+    let opening_s = calls.opening.as_secs_f64() / calls.heads.len() as f64;
+    let merging_s = calls.merging.as_secs_f64() / calls.merges as f64;
     [muster, ideal::run(load, opening_s, merging_s)]
 }
 
@@ -58,7 +58,8 @@ async fn set_partitions(site: &Site, load: &Load, way: Way) {
     }
     let environments: BTreeSet<&str> = load.changes.iter().map(|change| change.environment.as_str()).collect();
     for (number, environment) in environments.into_iter().enumerate() {
-        let (partition, folder) = (if number == 0 { "default" } else { environment }, format!("apps/{environment}/"));
+        let partition = if number == 0 { "default" } else { environment };
+        let folder = format!("apps/{environment}/");
         let settings = json!({
             "partition": partition, "project": site.repository.project(), "target_branch": TARGET_BRANCH,
             "path_template": format!("{folder}access/{{target_key}}/{{subject_id}}.json"), "allowed_prefixes": [folder],
@@ -78,9 +79,15 @@ async fn only_waits(site: &Site, pipelines: &VecDeque<(f64, String)>) -> bool {
 /// Returns the merges, and the number of requests that were refused, or ended neither merged, nor FAILED, nor replaced.
 async fn replay(site: &Site, meter: &Meter, url: &str, load: &Load) -> (Merges, usize) {
     let client = reqwest::Client::builder().no_proxy().build().expect("a client");
-    let (mut clock, mut last_skip, mut ci) = (Clock::start(), Instant::now(), Ci::new(load));
-    let (mut coming, mut pipelines) = (load.changes.as_slice(), VecDeque::new());
-    let (mut merges, mut refused, mut heads_seen, mut merges_seen) = (Merges::default(), 0, 0, 0);
+    let mut clock = Clock::start();
+    let mut last_skip = Instant::now();
+    let mut ci = Ci::new(load);
+    let mut coming = load.changes.as_slice();
+    let mut pipelines = VecDeque::new();
+    let mut merges = Merges::default();
+    let mut refused = 0;
+    let mut heads_seen = 0;
+    let mut merges_seen = 0;
     let mut rechecked_at = 0.0;
     loop {
         let (due, later) = coming.split_at(coming.partition_point(|change| change.second <= clock.now()));

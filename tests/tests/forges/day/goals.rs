@@ -16,7 +16,8 @@ pub struct Goal {
 }
 
 fn goal(name: &str, result: Option<f64>, relation: &str, limit: f64, holds: fn(&f64, &f64) -> bool) -> Goal {
-    let (goal, is_met) = (format!("{relation} {limit}"), result.is_some_and(|result| holds(&result, &limit)));
+    let goal = format!("{relation} {limit}");
+    let is_met = result.is_some_and(|result| holds(&result, &limit));
     Goal { name: name.to_owned(), goal, result: result.map(|result| (result * 100.0).round() / 100.0), is_met }
 }
 
@@ -27,8 +28,13 @@ pub fn judged(results: &Results) -> Vec<Goal> {
     let minutes = |runs, figure| Some(of(runs, figure)? / 60.0);
     let ratio = |runs, others, figure| Some(of(runs, figure)? / of(others, figure)?);
     let total = |figure: Figure| results.runs.iter().filter(|run| run.way.is_muster()).map(figure).reduce(|sum, one| sum + one);
-    let (median, p95, pipelines): (Figure, Figure, Figure) = (|run| run.median_s, |run| run.p95_s, |run| run.pipelines as f64);
-    let (three, one, six, day) = ((RoughDay, ThreePartitions), (RoughDay, Muster), (RoughDay, SixRunners), (Day, Muster));
+    let median: Figure = |run| run.median_s;
+    let p95: Figure = |run| run.p95_s;
+    let pipelines: Figure = |run| run.pipelines as f64;
+    let three = (RoughDay, ThreePartitions);
+    let one = (RoughDay, Muster);
+    let six = (RoughDay, SixRunners);
+    let day = (Day, Muster);
     let peak_mb = results.runs_of(TenfoldDay, Muster).find_map(|run| run.peak_mb).map(|mb| mb as f64);
     let reviewed = results.runs_of(ReviewedDay, Muster).next();
     let reviews = |figure: fn(Reviews) -> usize| Some(figure(reviewed?.reviews?) as f64);

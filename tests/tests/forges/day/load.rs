@@ -141,7 +141,8 @@ impl Load {
 
     /// Calls `create` with the files before the first change.
     pub async fn with_first_files<T>(&self, create: impl AsyncFnOnce(&[(&str, &str)]) -> T) -> T {
-        let (paths, first): (BTreeSet<String>, _) = (self.changes.iter().map(Change::path).collect(), content("v0"));
+        let paths: BTreeSet<String> = self.changes.iter().map(Change::path).collect();
+        let first = content("v0");
         create(&paths.iter().map(|path| (path.as_str(), first.as_str())).collect::<Vec<_>>()).await
     }
 }

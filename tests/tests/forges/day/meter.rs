@@ -51,7 +51,8 @@ impl Meter {
     pub async fn before(gitea: &str) -> Self {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let meter = Self { url: format!("http://{}", listener.local_addr().expect("an address")), calls: Arc::default() };
-        let (own, gitea) = (meter.clone(), gitea.to_owned());
+        let own = meter.clone();
+        let gitea = gitea.to_owned();
         let client = reqwest::Client::builder().no_proxy().build().expect("a client");
         // The task completes the call and its record, also if Muster hangs up.
         let app = axum::Router::new().fallback(move |request| async move {
@@ -76,7 +77,8 @@ impl Meter {
         let answer = pass_on(client.request(head.method, format!("{gitea}{}", head.uri)).headers(head.headers).body(body)).await;
         let mut calls = self.calls();
         *calls.routes.entry(route).or_default() += 1;
-        (calls.running, calls.last_ended) = (calls.running - 1, Some(Instant::now()));
+        calls.running = calls.running - 1;
+        calls.last_ended = Some(Instant::now());
         match written.as_deref().filter(|_| answer.status().is_success()) {
             Some("contents") => (calls.files, calls.opening) = (calls.files + files, calls.opening + started.elapsed()),
             Some("pulls") => {

@@ -70,7 +70,8 @@ async fn the_busy_day_and_a_burst() {
     let words = local::environment::variable("DAY").unwrap_or_default();
     let (options, names): (Vec<&str>, Vec<&str>) = words.split_whitespace().partition(|word| word.starts_with('-'));
     assert!(options.iter().all(|option| ["--quick", "--report"].contains(option)), "the options are --quick and --report, not {options:?}");
-    let (is_quick, is_report) = (options.contains(&"--quick"), options.contains(&"--report"));
+    let is_quick = options.contains(&"--quick");
+    let is_report = options.contains(&"--report");
     let parts = parts::all(is_quick);
     let known: Vec<&str> = parts.iter().map(|part| part.name.as_str()).collect();
     assert!(names.iter().all(|name| known.iter().any(|one| one.starts_with(name))), "the parts are {known:?}, not {names:?}");

@@ -79,7 +79,8 @@ fn table(results: &Results, load: Kind) -> String {
     let _ = writeln!(table, "|---|{}", "--:|".repeat(5 + counts.len()));
     for way in results.ways(load) {
         let mean = |figure: Figure| results.mean(load, way, figure).expect("the way has a run");
-        let (pipelines, calls) = (mean(|run| run.pipelines as f64), mean(|run| run.forge_calls as f64));
+        let pipelines = mean(|run| run.pipelines as f64);
+        let calls = mean(|run| run.forge_calls as f64);
         let times = [mean(|run| run.median_s), mean(|run| run.p95_s), mean(|run| run.longest_s)].map(time).join(" | ");
         let sums: Vec<String> = counts.iter().map(|(_, figure)| results.runs_of(load, way).map(figure).sum::<f64>().to_string()).collect();
         let _ = writeln!(table, "| {} | {pipelines:.0} | {calls:.0} | {times} | {} |", results.name(load, way), sums.join(" | "));
@@ -94,7 +95,8 @@ fn notes(results: &Results, load: Kind) -> String {
         text += "| | seed | pipelines | median | P95 |\n|---|--:|--:|--:|--:|\n";
         for run in results.runs.iter().filter(|run| run.load == load) {
             let name = if run.is_calculated { format!("{}, calculated", run.way.name(load)) } else { run.way.name(load).to_owned() };
-            let (median, p95) = (time(run.median_s), time(run.p95_s));
+            let median = time(run.median_s);
+            let p95 = time(run.p95_s);
             let _ = writeln!(text, "| {name} | {} | {} | {median} | {p95} |", run.seed.unwrap_or_default(), run.pipelines);
         }
         for way in [Way::ThreePartitions, Way::Muster].into_iter().filter(|way| results.runs_of(load, *way).count() < SEEDS.len()) {

@@ -38,7 +38,8 @@ pub fn all(is_quick: bool) -> Vec<Part> {
 
 impl Part {
     pub async fn measure(&self, gitea: &Gitea) -> Results {
-        let (started, mut loads) = (Instant::now(), Vec::new());
+        let started = Instant::now();
+        let mut loads = Vec::new();
         let watch = async {
             loop {
                 loads.extend(machine_load());
@@ -84,7 +85,8 @@ async fn pull_requests_on_a_rough_day_repeat_failed_pipelines_and_wait_for_few_r
     for seed in SEEDS {
         let day = Load::day(usize::MAX).rough(seed);
         assert_eq!(day.changes.iter().filter(|change| change.is_bad).count(), 6);
-        let (any, six) = (single::in_order(None, &day, Way::InOrder).await, single::in_order(None, &day, Way::SixRunners).await);
+        let any = single::in_order(None, &day, Way::InOrder).await;
+        let six = single::in_order(None, &day, Way::SixRunners).await;
         assert!((301..320).contains(&any.pipelines), "{any:?}");
         assert!(any.median_s < 310.0 && six.median_s > 2.0 * any.median_s, "{any:?} {six:?}");
     }

@@ -36,7 +36,8 @@ fn colour(way: Way) -> &'static str {
 }
 
 pub fn svg(results: &Results) -> String {
-    let (mut panels, mut top) = (String::new(), 0.0);
+    let mut panels = String::new();
+    let mut top = 0.0;
     for load in [Kind::RoughDay, Kind::Day, Kind::Burst] {
         let Some(changes) = results.runs.iter().find(|run| run.load == load).map(|run| run.changes) else { continue };
         let more = match load {
@@ -67,11 +68,13 @@ fn panel(svg: &mut String, results: &Results, load: Kind, top: f64, title: &str)
     }
     for (column, (heading, figure, label)) in COLUMNS.into_iter().enumerate() {
         let value = |way: &Way| results.mean(load, *way, figure).expect("the way has a run");
-        let (left, largest) = (LEFT + COLUMN * column as f64, ways.iter().map(value).fold(1.0, f64::max));
+        let left = LEFT + COLUMN * column as f64;
+        let largest = ways.iter().map(value).fold(1.0, f64::max);
         let _ = writeln!(svg, "<text x=\"{left}\" y=\"{}\">{heading}</text>", top + 48.0);
         let _ = writeln!(svg, "<path d=\"M{left} {}v{}\" stroke=\"{TEXT}\" stroke-opacity=\"0.4\"/>", top + 56.0, ROW * ways.len() as f64);
         for (row, way) in ways.iter().enumerate() {
-            let (y, width) = (baseline(row), BAR_MAX * value(way) / largest);
+            let y = baseline(row);
+            let width = BAR_MAX * value(way) / largest;
             let _ = writeln!(svg, "<rect x=\"{left}\" y=\"{}\" width=\"{width:.1}\" height=\"17\" fill=\"{}\"/>", y - 13.0, colour(*way));
             let _ = writeln!(svg, "<text x=\"{:.1}\" y=\"{y}\"{}>{}</text>", left + width + 6.0, emphasis(*way), label(value(way)));
         }

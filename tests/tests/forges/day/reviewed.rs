@@ -61,10 +61,17 @@ pub async fn run(gitea: &Gitea, load: &Load) -> Run {
     let meter = Meter::before(gitea.url()).await;
     let (_server, url) = serve_with(&site, SCHEDULE_S, &[("FORGE_URL", &meter.url), ("RUST_LOG", "warn")]).await;
     let client = reqwest::Client::builder().no_proxy().build().expect("a client");
-    let (mut clock, mut last_skip, mut ci) = (Clock::start(), Instant::now(), Ci::new(load));
+    let mut clock = Clock::start();
+    let mut last_skip = Instant::now();
+    let mut ci = Ci::new(load);
     let mut people = People { next_review: REVIEW_EVERY_S, next_push: FIRST_PUSH_S, approved: BTreeSet::new(), operator_actions: 0 };
-    let (mut coming, mut pipelines, mut heads) = (load.changes.as_slice(), VecDeque::new(), BTreeSet::new());
-    let (mut merges, mut merges_seen, mut refused, mut rechecked_at) = (Merges::default(), 0, 0, 0.0);
+    let mut coming = load.changes.as_slice();
+    let mut pipelines = VecDeque::new();
+    let mut heads = BTreeSet::new();
+    let mut merges = Merges::default();
+    let mut merges_seen = 0;
+    let mut refused = 0;
+    let mut rechecked_at = 0.0;
     loop {
         let (due, later) = coming.split_at(coming.partition_point(|change| change.second <= clock.now()));
         refused += send(&client, &url, due).await;
@@ -72,7 +79,8 @@ pub async fn run(gitea: &Gitea, load: &Load) -> Run {
         if !due.is_empty() {
             tokio::time::sleep(REACTION).await;
         }
-        let (active, is_idle) = (site.active().await, site.world.count("operation WHERE status IN (1, 2)").await == 0);
+        let active = site.active().await;
+        let is_idle = site.world.count("operation WHERE status IN (1, 2)").await == 0;
         let (merged, is_quiet) = {
             let calls = meter.calls();
             (calls.merges, calls.is_quiet())
@@ -110,7 +118,8 @@ pub async fn run(gitea: &Gitea, load: &Load) -> Run {
     let landed: Vec<u64> = site.world.rows("SELECT mr_iid FROM merge_batch WHERE status = 2 AND mr_iid IS NOT NULL", ()).await;
     let without_merge = people.approved.iter().filter(|number| !landed.contains(number)).count();
     let reviews = Some(Reviews { approvals: people.approved.len(), without_merge, operator_actions: people.operator_actions });
-    let (left, refused) = (builds_in(&site.repository).await, refused + lost(&site).await);
+    let left = builds_in(&site.repository).await;
+    let refused = refused + lost(&site).await;
     let calls = meter.calls();
     Run { refused, reviews, routes: calls.routes.clone(), ..Run::new(load, Way::Muster, heads.len(), calls.count(), &merges, &left) }
 }

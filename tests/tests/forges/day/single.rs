@@ -31,7 +31,8 @@ pub async fn in_turn(gitea: &Gitea, load: &Load) -> Run {
 /// (b) Each change starts its pipeline at once. If its file has changed when the pipeline ends, the job starts again with its own value.
 pub async fn in_parallel(gitea: &Gitea, load: &Load) -> Run {
     let mut jobs = Jobs::new(Some(gitea), load, false).await;
-    let (mut coming, mut running) = (load.changes.iter().peekable(), VecDeque::<(&Change, Branch)>::new());
+    let mut coming = load.changes.iter().peekable();
+    let mut running = VecDeque::<(&Change, Branch)>::new();
     loop {
         let first_end = running.front().map_or(f64::INFINITY, |(_, branch)| branch.pipeline_ends);
         if let Some(change) = coming.next_if(|change| change.second <= first_end) {
@@ -58,7 +59,9 @@ pub async fn in_parallel(gitea: &Gitea, load: &Load) -> Run {
 pub async fn in_order(gitea: Option<&Gitea>, load: &Load, way: Way) -> Run {
     let runners = if way == Way::SixRunners { 6 } else { usize::MAX };
     let mut jobs = Jobs::new(gitea, load, false).await;
-    let (mut coming, mut waiting, mut good_failed) = (load.changes.iter().peekable(), Vec::<&Change>::new(), 0);
+    let mut coming = load.changes.iter().peekable();
+    let mut waiting = Vec::<&Change>::new();
+    let mut good_failed = 0;
     // With each job, whether its pipeline has failed before.
     let mut running = VecDeque::<(&Change, Branch, bool)>::new();
     loop {
@@ -112,7 +115,8 @@ impl Jobs {
         let mut repository = None;
         if let Some(gitea) = gitea {
             let made = load.with_first_files(async |files| gitea.repository(files).await).await.expect("a repository");
-            let (path, rule) = (format!("/branch_protections/{TARGET_BRANCH}"), json!({ "block_on_outdated_branch": must_be_up_to_date }));
+            let path = format!("/branch_protections/{TARGET_BRANCH}");
+            let rule = json!({ "block_on_outdated_branch": must_be_up_to_date });
             made.call(User::Admin, "PATCH", &path, rule).await.expect("Gitea answers").ok().expect("Gitea accepts the rule");
             repository = Some(made);
         }

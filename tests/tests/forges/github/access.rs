@@ -73,7 +73,8 @@ async fn a_personal_token_has_an_end() {
 async fn lost_access_is_an_error_and_never_an_absence() {
     let tested = as_user().await;
     let proposal = tested.propose(1).await;
-    let (forge, project) = (&tested.forge, &tested.project);
+    let forge = &tested.forge;
+    let project = &tested.project;
     tested.github().await.is_hidden = true;
     let errors = [
         forge.observe(project, &proposal.plan.branch, Some(proposal.iid)).await.err(),

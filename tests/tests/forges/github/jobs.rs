@@ -38,7 +38,8 @@ async fn a_cancellation_after_the_start_of_a_job_does_not_excuse_its_failure() {
 
 #[tokio::test]
 async fn a_skipped_job_makes_the_target_red_only_after_an_earlier_failure() {
-    let (skipped, failed) = ((local::github::CHECK, "SKIPPED"), ("other", "FAILURE"));
+    let skipped = (local::github::CHECK, "SKIPPED");
+    let failed = ("other", "FAILURE");
     for (jobs, expected) in [([skipped, failed], TargetHealth::Green), ([failed, skipped], TargetHealth::Red)] {
         let tested = as_user().await;
         let head = tested.head().await;
@@ -52,7 +53,8 @@ async fn a_skipped_job_makes_the_target_red_only_after_an_earlier_failure() {
 #[tokio::test]
 async fn a_job_that_may_fail_does_not_fail_a_skipped_one() {
     let tested = as_user().await;
-    let (head, proposal) = (tested.head().await, tested.propose(1).await);
+    let head = tested.head().await;
+    let proposal = tested.propose(1).await;
     for commit in [&head, &proposal.head] {
         tested.github().await.report_job(commit, "nightly", Some("FAILURE")).may_fail = true;
         tested.github().await.report(commit, Some("SKIPPED"));

@@ -102,7 +102,8 @@ async fn a_batch_lands_through_the_merge_queue_after_the_queue_has_dropped_it_on
     handlers.grant_all(&["ann", "bob"]).await;
     let queue = async |world: &mut World| {
         if world.pulls[0].is_queued {
-            (world.pulls[0].is_queued, world.pulls[0].removal) = (false, Some(("github-merge-queue", "failed_checks")));
+            world.pulls[0].is_queued = false;
+            world.pulls[0].removal = Some(("github-merge-queue", "failed_checks"));
         }
         world.run_queue().await.expect("the queue merges");
     };
@@ -193,7 +194,8 @@ async fn a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_ch
 async fn a_low_budget_makes_batches_larger_and_fewer() {
     let tested = as_user().await;
     let handlers = Handlers::new(&tested).await;
-    let (follow_up, schedule) = (follow_up_event(&PartitionKey::default_partition()), json!({ "detail-type": "Scheduled Event" }));
+    let follow_up = follow_up_event(&PartitionKey::default_partition());
+    let schedule = json!({ "detail-type": "Scheduled Event" });
     let outcome_with = async |calls_left, subject, event: &Value| {
         tested.github().await.calls_left = calls_left;
         // One call to each API shows Muster both budgets.

@@ -32,7 +32,8 @@ async fn muster_bypasses_no_rule_and_never_merges_without_required_checks() {
     tested.github().await.is_blocked = true;
     for (can_bypass, is_admin) in [(false, true), (true, false)] {
         let mut world = tested.github().await;
-        (world.can_bypass, world.is_admin) = (can_bypass, is_admin);
+        world.can_bypass = can_bypass;
+        world.is_admin = is_admin;
         drop(world);
         assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits);
         assert_eq!(facts(&tested, &proposal).await.mergeability, Mergeability::Blocked);
@@ -115,11 +116,14 @@ async fn a_branch_that_must_be_up_to_date_needs_a_new_batch() {
 async fn only_a_failed_step_or_status_blames_the_content() {
     let tested = as_user().await;
     let proposal = tested.propose(1).await;
-    let (forge, project, facts) = (&tested.forge, &tested.project, facts(&tested, &proposal).await);
+    let forge = &tested.forge;
+    let project = &tested.project;
+    let facts = facts(&tested, &proposal).await;
     let failure = async |result, has_steps, is_status| {
         let mut world = tested.github().await;
         let check = world.report(&proposal.head, Some(result));
-        (check.has_steps, check.is_status) = (has_steps, is_status);
+        check.has_steps = has_steps;
+        check.is_status = is_status;
         drop(world);
         forge.job_failure(project, &facts).await.expect("an answer")
     };

@@ -101,7 +101,8 @@ async fn the_settings_of_the_classic_protection_are_named_too() {
 async fn a_protection_that_muster_may_not_read_is_a_warning_of_doctor_and_no_failure() {
     let tested = as_app().await;
     let mut world = tested.github().await;
-    (world.protected_checks, world.protection_is_strict) = (vec![local::github::CHECK], None);
+    world.protected_checks = vec![local::github::CHECK];
+    world.protection_is_strict = None;
     drop(world);
     let answer = crate::handlers::Handlers::new(&tested).await.try_order("doctor", json!({})).await;
     let checks = answer["doctor"]["checks"].as_array().unwrap_or_else(|| panic!("{answer}"));

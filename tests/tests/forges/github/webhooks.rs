@@ -43,7 +43,8 @@ fn only_a_body_signed_with_one_of_the_secrets_is_read() {
 #[test]
 fn a_published_example_causes_a_hint_only_if_it_names_a_batch() {
     let text = std::fs::read_to_string(local::places::checkout().join(EXAMPLES)).expect("`make test-github` has installed the examples");
-    let (branch, message) = (format!("muster/default/{TOKEN}"), format!("Grant\n\nMuster-Batch: {TOKEN}"));
+    let branch = format!("muster/default/{TOKEN}");
+    let message = format!("Grant\n\nMuster-Batch: {TOKEN}");
     let mut kinds = BTreeSet::new();
     for event in serde_json::from_str::<Vec<Value>>(&text).expect("JSON") {
         let name = event["name"].as_str().expect("a name");

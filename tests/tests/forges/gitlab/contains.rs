@@ -76,7 +76,8 @@ async fn a_squashed_batch_is_found_on_the_target() {
     let iid = world.open(&head).await;
     assert_eq!(world.arm_until(iid, &head, |answer| !is_waiting(answer)).await, ArmAnswer::Merged);
     let facts = world.facts(iid).await;
-    let (merge, squash) = (facts.merge_commit_sha.unwrap(), facts.squash_commit_sha.unwrap());
+    let merge = facts.merge_commit_sha.unwrap();
+    let squash = facts.squash_commit_sha.unwrap();
     let by_both = asked(&world, &world.carried(&plan, Some(&head), &[&merge, &squash])).await;
     assert_eq!(by_both, Containment::Yes { commit: merge });
     assert_eq!(asked(&world, &world.carried(&plan, Some(&head), &[&squash])).await, Containment::Yes { commit: squash });

@@ -58,10 +58,8 @@ async fn all_pages_of_a_folder_are_listed() {
     let commit = world.push("main", &files, "Many").await;
     let listed = async |folder, depth| world.gitlab.list_folder(&world.project, &commit, folder, depth).await.unwrap();
     let all = listed("access", Depth::All).await;
-    let (mut found, mut expected): (Vec<&str>, Vec<&str>) = (
-        all.iter().filter(|entry| entry.kind == Kind::File).map(|entry| entry.path.as_str()).collect(),
-        paths.iter().map(String::as_str).collect(),
-    );
+    let mut found: Vec<&str> = all.iter().filter(|entry| entry.kind == Kind::File).map(|entry| entry.path.as_str()).collect();
+    let mut expected: Vec<&str> = paths.iter().map(String::as_str).collect();
     found.sort_unstable();
     expected.sort_unstable();
     assert_eq!(found, expected);
@@ -107,7 +105,8 @@ async fn a_graphql_timeout_with_null_blobs_is_a_transient_error() {
 #[tokio::test]
 async fn a_file_is_read_completely_at_the_given_commit() {
     let world = World::new().await;
-    let (page, large) = ("<members>\nä\n", "x".repeat(EDITED_BYTES_MAX + 1));
+    let page = "<members>\nä\n";
+    let large = "x".repeat(EDITED_BYTES_MAX + 1);
     let commit = world.push("main", &[("teams/a b.xml", Some(page)), ("large", Some(&large))], "One").await;
     world.push("main", &[("teams/a b.xml", Some("later"))], "Two").await;
     let read = async |path, content| world.gitlab.read_file(&world.project, &commit, path, &world.blob_id(content)).await;

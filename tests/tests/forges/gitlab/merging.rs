@@ -102,7 +102,8 @@ async fn arming_before_the_required_pipeline_exists_merges_nothing() {
     let world = World::with(PipelinePlan::fail(Duration::from_millis(20))).await;
     world.standin.set_knobs(|knobs| knobs.pipeline_appears_ms = 5_000);
     let (head, iid) = world.proposed().await;
-    let (mut early, mut facts) = (0, world.facts(iid).await);
+    let mut early = 0;
+    let mut facts = world.facts(iid).await;
     while facts.pipeline == PipelineState::Absent {
         let answer = world.arm(iid, &head).await.unwrap();
         assert!(matches!(answer, ArmAnswer::NotYet { .. } | ArmAnswer::Armed | ArmAnswer::Never { .. }), "{answer:?}");

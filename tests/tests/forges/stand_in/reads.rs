@@ -54,7 +54,8 @@ async fn lists_have_pages_with_links() {
         forge.post("/projects/:id/merge_requests", json!({ "source_branch": name, "target_branch": "main", "title": name })).await;
     }
     let mut url = format!("{}/api/v4/projects/7/merge_requests?state=opened&sort=asc&per_page=2", forge.standin.url());
-    let (mut found, mut pages) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut pages = 0;
     loop {
         let answer = reqwest::Client::new().get(&url).header("PRIVATE-TOKEN", muster_tests::forge::TOKEN).send().await.unwrap();
         assert_eq!(answer.headers()["x-total"], "3");

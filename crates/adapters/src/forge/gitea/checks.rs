@@ -101,7 +101,8 @@ impl Repository<'_> {
         if commit.is_empty() {
             return Ok(checks_of(Vec::new(), patterns, ""));
         }
-        let (route, full) = (format!("commits/{commit}/status"), self.gitea.page_size().await?);
+        let route = format!("commits/{commit}/status");
+        let full = self.gitea.page_size().await?;
         let statuses = self.list("read the statuses", &route, full, |page: Combined| page.statuses).await?;
         Ok(checks_of(statuses, patterns, self.gitea.client.base()))
     }

@@ -18,7 +18,8 @@ struct Written {
 
 impl Repository<'_> {
     pub async fn ensure_comment(&self, number: u64, comment: &Comment) -> ForgeResult<()> {
-        let (route, body) = (format!("issues/{number}/comments"), json!({ "body": comment.text }));
+        let route = format!("issues/{number}/comments");
+        let body = json!({ "body": comment.text });
         let all: Vec<Written> = self.find("list comments", &route).await?.unwrap_or_default();
         let answer = match all.iter().find(|one| one.body.contains(&comment.mark)) {
             Some(known) if known.body == comment.text => return Ok(()),

@@ -100,7 +100,8 @@ impl Repository<'_> {
         // A close does not stop a merge that has begun, and Gitea does not show such a merge.
         let may_merge = plain.state == MrState::Closed && pipeline == PipelineState::Passed && self.was_just_closed(&pull, reply.clock);
         let state = if may_merge && !self.may_conflict(&pull, &target).await? { MrState::Locked } else { plain.state };
-        let (is_open, is_closed) = (state == MrState::Opened, state == MrState::Closed);
+        let is_open = state == MrState::Opened;
+        let is_closed = state == MrState::Closed;
         let (mergeability, approvals, is_reviewed) =
             if is_open { self.mergeability(&pull, &target).await? } else { (Mergeability::Waiting, None, false) };
         let events = if is_open || is_closed { self.timeline(&pull).await? } else { Vec::new() };

@@ -56,7 +56,8 @@ impl Objects {
         }
         // The objects stand between a header of 12 bytes and a checksum.
         let mut rest = pack.get(12..pack.len().saturating_sub(ID_BYTES)).unwrap_or_default();
-        let (mut objects, mut bytes_left) = (Self::default(), BYTES_MAX);
+        let mut objects = Self::default();
+        let mut bytes_left = BYTES_MAX;
         while let Some((kind, content)) = objects.next(&mut rest, bytes_left) {
             bytes_left -= content.len();
             objects.0.insert(object_id(kind, &content), (kind, content));

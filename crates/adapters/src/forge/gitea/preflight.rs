@@ -12,7 +12,9 @@ use crate::forge::{CiSigns, ForgeError, ForgeResult, Preflight};
 
 impl Repository<'_> {
     pub async fn preflight(&self) -> ForgeResult<Preflight> {
-        let (settings, branch, target) = (&self.settings, self.target_branch, self.target().await?);
+        let settings = &self.settings;
+        let branch = self.target_branch;
+        let target = self.target().await?;
         // A token cannot read its own scopes. Gitea checks the scope first, and then refuses a branch without a name, so nothing is written.
         let cannot_write = is_forbidden(self.gitea.client.post("check the token", &self.route("branches"), &json!({})).await)?;
         let cannot_read_issues = is_forbidden(self.get("check the token", "issues/comments?limit=1&page=1").await)?;

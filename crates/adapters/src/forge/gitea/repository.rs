@@ -92,7 +92,8 @@ impl Repository<'_> {
         full: usize,
         items: fn(P) -> Option<Vec<T>>,
     ) -> ForgeResult<Vec<T>> {
-        let (size, mut all) = (self.gitea.page_size().await?, Vec::new());
+        let size = self.gitea.page_size().await?;
+        let mut all = Vec::new();
         let joint = if rest.contains('?') { '&' } else { '?' };
         for page in 1..=PAGES_MAX {
             let reply = self.get(call, &format!("{rest}{joint}limit={size}&page={page}")).await?;

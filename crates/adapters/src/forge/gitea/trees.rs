@@ -84,7 +84,8 @@ impl Repository<'_> {
     /// Lists one level of the folder, or all levels if that needs fewer calls to find the paths.
     async fn list_towards(&self, tree: &Tree, paths: &BTreeSet<&str>) -> ForgeResult<(Vec<FolderEntry>, Depth)> {
         let subfolders = tree.inner(paths).filter_map(|path| Some(path.split_once('/')?.0)).collect::<BTreeSet<_>>().len();
-        let (is_root, name) = (tree.prefix.is_empty(), &self.settings.full_name);
+        let is_root = tree.prefix.is_empty();
+        let name = &self.settings.full_name;
         let may_be_small = is_root && self.settings.size < SMALL_KB && self.gitea.large.get(name).is_none();
         if subfolders > if may_be_small { 0 } else { FEW_SUBFOLDERS } {
             let (first, pages) = self.page(tree, Depth::All, 1).await?;

@@ -47,7 +47,8 @@ fn check_of(node: &Value) -> Check {
             Some(_) => RunState::Other,
         },
     });
-    let (name, url) = (first(&["context", "name"]).unwrap_or_default(), first(&["targetUrl", "detailsUrl"]));
+    let name = first(&["context", "name"]).unwrap_or_default();
+    let url = first(&["targetUrl", "detailsUrl"]);
     Check { name, word, state, url, description: String::new(), run: run["databaseId"].as_u64(), job, cause: None }
 }
 
@@ -69,7 +70,8 @@ impl Repository<'_> {
 
     /// The check runs and statuses of a commit, from all pages of this query.
     pub async fn contexts(&self, call: &'static str, query: &str, commit: &str) -> ForgeResult<Vec<Value>> {
-        let (mut nodes, mut after) = (Vec::new(), None::<String>);
+        let mut nodes = Vec::new();
+        let mut after = None::<String>;
         for _ in 0..PAGES_MAX {
             let graph = self.query(call, query, json!({ "commit": commit, "after": after })).await?;
             let page: Option<Page<Value>> = graph.take("/repository/object/statusCheckRollup/contexts")?;
@@ -128,7 +130,8 @@ mod tests {
             let run = json!({ "databaseId": id, "event": event, "workflow": { "id": "w" } });
             json!({ "databaseId": id, "name": "test", "status": "QUEUED", "conclusion": conclusion, "checkSuite": { "workflowRun": run } })
         };
-        let (lint, passed) = (|| status("lint", "SUCCESS"), || job(2, "push", Some("SUCCESS")));
+        let lint = || status("lint", "SUCCESS");
+        let passed = || job(2, "push", Some("SUCCESS"));
         for (nodes, expected) in [
             (vec![status("optional", "SUCCESS")], Absent),
             (vec![lint()], Underway),

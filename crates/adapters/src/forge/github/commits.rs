@@ -66,7 +66,9 @@ impl Repository<'_> {
     async fn tree_entries(&self, plan: &CommitPlan) -> ForgeResult<Vec<Value>> {
         let updated: Vec<&str> = plan.actions.iter().filter(|one| matches!(one, FileAction::Update { .. })).map(FileAction::path).collect();
         let before = self.entries(&plan.start_sha, &updated).await?;
-        let (mut deleted, mut written, mut empty_blob) = (Vec::new(), Vec::new(), None);
+        let mut deleted = Vec::new();
+        let mut written = Vec::new();
+        let mut empty_blob = None;
         for action in &plan.actions {
             let mode = before.get(action.path()).map_or_else(|| PLAIN_FILE.to_owned(), |entry| entry.mode());
             let mut entry = json!({ "path": action.path(), "mode": mode, "type": "blob" });

@@ -114,7 +114,9 @@ impl Pull {
 
     fn mergeability(&self, rules: &Rules, pipeline: PipelineState, needs_no_checks: bool) -> (Mergeability, Option<Approvals>) {
         let reviews = |state: &str| self.reviews.iter().flat_map(|page| &page.nodes).filter(|review| review.state == state).count() as u64;
-        let (given, decision, status) = (reviews("APPROVED"), self.review_decision.as_deref(), self.merge_state_status.as_str());
+        let given = reviews("APPROVED");
+        let decision = self.review_decision.as_deref();
+        let status = self.merge_state_status.as_str();
         let mergeability = match self.queue() {
             _ if self.state() != MrState::Opened => Mergeability::Waiting,
             Queue::Inside | Queue::Dropped => Mergeability::Waiting,
@@ -159,7 +161,8 @@ impl Repository<'_> {
     pub async fn facts_of(&self, pull: Pull) -> ForgeResult<MrFacts> {
         let rules = self.rules().await?;
         let checks = self.checks(pull.tested_commit(), &rules.checks).await?;
-        let (state, queue) = (pull.state(), pull.queue());
+        let state = pull.state();
+        let queue = pull.queue();
         let needs_no_checks = rules.checks.is_empty() && self.project.has_no_checks();
         let of_checks = if needs_no_checks { PipelineState::Passed } else { checks.state() };
         let (mut mergeability, approvals) = pull.mergeability(&rules, of_checks, needs_no_checks);

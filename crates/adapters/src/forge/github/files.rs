@@ -57,7 +57,8 @@ impl Entry {
 
 /// Splits files into the groups of one call each.
 pub(super) fn chunks<T>(files: Vec<T>, bytes_of: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
-    let (mut all, mut bytes) = (Vec::<Vec<T>>::new(), 0);
+    let mut all = Vec::<Vec<T>>::new();
+    let mut bytes = 0;
     for file in files {
         let size = bytes_of(&file);
         bytes += size;
@@ -75,7 +76,9 @@ pub(super) fn chunks<T>(files: Vec<T>, bytes_of: impl Fn(&T) -> usize) -> Vec<Ve
 impl Repository<'_> {
     /// Reads these fields of each path that exists, in one call.
     async fn at_paths<T: DeserializeOwned>(&self, commit: &str, paths: &[&str], fields: &str) -> ForgeResult<BTreeMap<String, T>> {
-        let (mut variables, mut declared, mut selected) = (json!({ "commit": commit }), String::new(), String::new());
+        let mut variables = json!({ "commit": commit });
+        let mut declared = String::new();
+        let mut selected = String::new();
         for (at, path) in paths.iter().enumerate() {
             variables[format!("p{at}")] = json!(path);
             declared += &format!(", $p{at}: String!");

@@ -50,7 +50,8 @@ impl Repository<'_> {
 
     /// No field gives the reason of a failure. A job without a failed step of the project has lost its runner, or never got one.
     pub async fn job_failure(&self, commit: &str) -> ForgeResult<JobFailure> {
-        let (mut runs, mut reasons) = (Vec::new(), Vec::new());
+        let mut runs = Vec::new();
+        let mut reasons = Vec::new();
         for check in self.ended_badly(commit).await? {
             match (check.state, check.run) {
                 (CheckState::Failed, None) => return Ok(JobFailure::ScriptWithoutRerun),

@@ -99,7 +99,8 @@ mod tests {
 
     #[test]
     fn the_tightest_limit_counts_until_its_window_ends() {
-        let (limits, start) = (Limits::default(), Instant::now());
+        let limits = Limits::default();
+        let start = Instant::now();
         let after = |seconds| limits.tightest(start + Duration::from_secs(seconds)).map(|budget| (budget.left, budget.limit));
         limits.note(start, &headers("graphql", "2000"), false);
         for _ in 0..60 {
@@ -110,7 +111,8 @@ mod tests {
 
     #[test]
     fn a_wait_comes_from_the_headers_or_doubles() {
-        let (limits, mut named) = (Limits::default(), headers("core", "0"));
+        let limits = Limits::default();
+        let mut named = headers("core", "0");
         named.insert("retry-after", 17.into());
         let waits = [headers("core", "9"), headers("core", "9"), headers("core", "0"), named].map(|headers| limits.refusal(&headers));
         assert_eq!(waits, [60, 120, 601, 17].map(|retry_after_s| ForgeError::RateLimited { retry_after_s }));

@@ -39,7 +39,8 @@ const RECENT_HEADS: &str = "query RecentHeads($owner: String!, $name: String!) {
 
 impl Repository<'_> {
     pub async fn preflight(&self) -> ForgeResult<Preflight> {
-        let (settings, branch) = (&self.settings, &self.project.target_branch);
+        let settings = &self.settings;
+        let branch = &self.project.target_branch;
         let mut refusals = self.lacking_rights().await?;
         if !refusals.is_empty() {
             return Ok(Preflight {

@@ -163,7 +163,8 @@ impl Repository<'_> {
     /// Adds the variables `owner` and `name`.
     pub async fn query(&self, call: &'static str, query: &str, mut variables: Value) -> ForgeResult<Graph> {
         let (owner, name) = self.settings.name_with_owner.split_once('/').unwrap_or_default();
-        (variables["owner"], variables["name"]) = (json!(owner), json!(name));
+        variables["owner"] = json!(owner);
+        variables["name"] = json!(name);
         self.github.graphql(self.project, call, query, variables).await
     }
 

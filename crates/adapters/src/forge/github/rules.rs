@@ -56,11 +56,13 @@ impl Repository<'_> {
     }
 
     pub async fn rules(&self) -> ForgeResult<Rules> {
-        let (settings, target) = (&self.settings, &self.project.target_branch);
+        let settings = &self.settings;
+        let target = &self.project.target_branch;
         // Unlike the route of the protection, this one needs no right of an administrator.
         let branch: Value = self.get("read the protection", &format!("branches/{}", encoded_path(target))).await?;
         let rules = self.rules_of(target).await?;
-        let (plan_lacks_rules, rules) = (rules.is_none(), rules.unwrap_or_default());
+        let plan_lacks_rules = rules.is_none();
+        let rules = rules.unwrap_or_default();
         let of_kind = |kind: &'static str| rules.iter().filter(move |rule| rule.kind == kind).map(|rule| &rule.parameters);
         let has = |kind| of_kind(kind).next().is_some();
 

@@ -9,7 +9,8 @@ use crate::forge::{ForgeError, ForgeResult, Update};
 
 impl Repository<'_> {
     pub async fn update_branch(&self, number: u64, head_sha: &str) -> ForgeResult<Update> {
-        let (route, body) = (format!("pulls/{number}/update-branch"), json!({ "expected_head_sha": head_sha }));
+        let route = format!("pulls/{number}/update-branch");
+        let body = json!({ "expected_head_sha": head_sha });
         match self.call("update the branch", Method::PUT, &route, Some(&body)).await {
             // The second answer means that the branch has a new head already.
             Ok(reply) if reply.is_success() || says(&reply.text(), &["expected head"]) => Ok(Update::Started),

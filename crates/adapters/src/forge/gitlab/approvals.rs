@@ -79,8 +79,9 @@ mod tests {
 
     #[test]
     fn missing_approvals_do_not_name_users_who_have_approved() {
-        let (ana, ben, eva) =
-            (json!({"id": 1, "username": "ana"}), json!({"id": 2, "username": "ben"}), json!({"id": 3, "username": "eva"}));
+        let ana = json!({"id": 1, "username": "ana"});
+        let ben = json!({"id": 2, "username": "ben"});
+        let eva = json!({"id": 3, "username": "eva"});
         let state = json!({"rules": [
             {"name": "Security", "approvals_required": 2, "eligible_approvers": [ana, ben, eva], "approved_by": [ana], "approved": false},
             {"name": "All", "approvals_required": 1, "eligible_approvers": [], "approved_by": [ana], "approved": true},

@@ -15,7 +15,9 @@ struct Note {
 impl Repository<'_> {
     /// It searches the hundred newest notes.
     pub async fn ensure_comment(&self, iid: u64, comment: &Comment) -> ForgeResult<()> {
-        let (route, what, body) = (format!("merge_requests/{iid}/notes"), format!("merge request !{iid}"), json!({ "body": comment.text }));
+        let route = format!("merge_requests/{iid}/notes");
+        let what = format!("merge request !{iid}");
+        let body = json!({ "body": comment.text });
         let notes: Vec<Note> = self.required(&self.get("list comments", &format!("{route}?per_page=100")).await?, &what)?;
         let reply = match notes.iter().find(|note| note.body.contains(&comment.mark)) {
             Some(known) if known.body == comment.text => return Ok(()),

@@ -25,7 +25,8 @@ impl Git for Repository<'_> {
     }
 
     async fn commits_since(&self, start: &str, page: Option<&str>) -> ForgeResult<(Vec<git::Commit>, Option<String>)> {
-        let (base, range) = ("repository/commits", format!("{start}..{}", self.project.target_branch));
+        let base = "repository/commits";
+        let range = format!("{start}..{}", self.project.target_branch);
         let route = page.map_or_else(|| with_query(base, &[("ref_name", &range), ("per_page", "100")]), |query| format!("{base}?{query}"));
         let reply = self.get("list commits", &route).await?;
         let commits: Vec<Commit> = self.required(&reply, &format!("commits {range}"))?;

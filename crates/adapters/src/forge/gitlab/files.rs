@@ -32,7 +32,8 @@ pub(super) async fn existing_paths(
     paths: &[PathQuery],
 ) -> ForgeResult<BTreeMap<String, ExistingFile>> {
     let names = Vec::from_iter(paths.iter().map(|query| query.path.as_str()).collect::<BTreeSet<_>>());
-    let (mut project_path, mut found) = (project.path.clone(), BTreeMap::new());
+    let mut project_path = project.path.clone();
+    let mut found = BTreeMap::new();
     for chunk in names.chunks(PATHS_A_CALL) {
         for node in blobs(client, project, &mut project_path, commit, chunk, "path oid mode").await? {
             if let (Some(path), Some(blob_id)) = (node.path, node.oid) {

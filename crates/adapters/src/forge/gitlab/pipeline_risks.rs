@@ -24,7 +24,8 @@ struct Lint {
 impl Protection {
     fn covers_batches(&self) -> bool {
         // A `*` of the matcher would stop at a slash.
-        let (pattern, branch) = (self.name.replace('/', "\0"), format!("{BRANCH_ROOT}default/{:032}", 0).replace('/', "\0"));
+        let pattern = self.name.replace('/', "\0");
+        let branch = format!("{BRANCH_ROOT}default/{:032}", 0).replace('/', "\0");
         (self.name.starts_with(BRANCH_ROOT) && self.name.contains('*')) || fast_glob::glob_match(pattern, branch)
     }
 }

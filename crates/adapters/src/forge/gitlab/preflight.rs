@@ -24,7 +24,9 @@ struct Version {
 
 impl Repository<'_> {
     pub async fn preflight(&self) -> ForgeResult<Preflight> {
-        let (settings, project, client) = (self.settings().await?, self.project, &self.gitlab.client);
+        let settings = self.settings().await?;
+        let project = self.project;
+        let client = &self.gitlab.client;
         let mut refusals = hopeless_settings(&settings, project);
         let mut problems: Vec<String> =
             too_low_a_role(&settings).into_iter().chain(slow_merges(&settings)).chain(unjudged(&settings, project)).collect();

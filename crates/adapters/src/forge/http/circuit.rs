@@ -140,7 +140,8 @@ mod tests {
 
     #[test]
     fn a_rate_limit_stops_all_calls_until_it_ends() {
-        let (circuit, start) = (Circuit::default(), Instant::now());
+        let circuit = Circuit::default();
+        let start = Instant::now();
         assert_eq!(circuit.admit(start), Ok(()));
         circuit.note(start, Some(&ForgeError::RateLimited { retry_after_s: 17 }));
         let later = start + Duration::from_millis(5_500);
@@ -150,7 +151,8 @@ mod tests {
 
     #[test]
     fn repeated_failures_stop_the_calls_for_a_pause() {
-        let (circuit, start) = (Circuit::default(), Instant::now());
+        let circuit = Circuit::default();
+        let start = Instant::now();
         for _ in 1..FAILURES_MAX {
             circuit.note(start, Some(&unreachable()));
             assert_eq!(circuit.admit(start), Ok(()));
@@ -169,7 +171,9 @@ mod tests {
 
     #[test]
     fn a_process_applies_the_rate_limit_that_another_received() {
-        let (circuit, other, now) = (Circuit::default(), Circuit::default(), Instant::now());
+        let circuit = Circuit::default();
+        let other = Circuit::default();
+        let now = Instant::now();
         assert_eq!(circuit.condition(now), ForgeCondition::default());
         circuit.note(now, Some(&ForgeError::RateLimited { retry_after_s: 17 }));
         circuit.note_budget(Budget { left: 0, limit: 600 });
@@ -186,7 +190,8 @@ mod tests {
 
     #[test]
     fn one_failure_after_a_shared_pause_stops_the_calls_again() {
-        let (circuit, now) = (Circuit::default(), Instant::now());
+        let circuit = Circuit::default();
+        let now = Instant::now();
         circuit.heed(now, &ForgeCondition { state: ForgeState::Down, hold_s: 10, ..ForgeCondition::default() });
         assert!(circuit.admit(now).is_err());
         let over = now + Duration::from_secs(10);
@@ -197,7 +202,8 @@ mod tests {
 
     #[test]
     fn an_error_response_shows_that_the_forge_is_reachable() {
-        let (circuit, now) = (Circuit::default(), Instant::now());
+        let circuit = Circuit::default();
+        let now = Instant::now();
         for _ in 0..2 * FAILURES_MAX {
             circuit.note(now, Some(&unreachable()));
             circuit.note(now, Some(&ForgeError::Unauthorized { detail: "401".into(), needs: "" }));

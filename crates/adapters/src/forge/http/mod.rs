@@ -30,7 +30,8 @@ pub struct ForgeOptions {
 impl ForgeOptions {
     /// With 3 s to connect, and 15 s for a whole call.
     pub fn new(base_url: impl Into<String>, token: impl Into<String>) -> Self {
-        let (connect_timeout, call_timeout) = (Duration::from_secs(3), Duration::from_secs(15));
+        let connect_timeout = Duration::from_secs(3);
+        let call_timeout = Duration::from_secs(15);
         Self { base_url: base_url.into(), token: token.into(), connect_timeout, call_timeout, probe: None }
     }
 }

@@ -116,7 +116,8 @@ impl AccessRow {
         // The version of the last request, if that is a grant.
         let grant = self.request_version.filter(|_| self.action == Some(Action::Grant));
         let is_open = matches!(self.request_status, Some(OperationStatus::Waiting | OperationStatus::InBatch));
-        let (waiting_row, is_prolonging) = (self.row_id.filter(|_| !self.is_claimed), self.is_prolonging(now)?);
+        let waiting_row = self.row_id.filter(|_| !self.is_claimed);
+        let is_prolonging = self.is_prolonging(now)?;
         let underway = grant.filter(|_| is_open).map(|version| Underway { version, waiting_row, is_prolonging });
         let failed_grant = match (self.status, grant, self.row_id, self.partition_key.clone()) {
             (AccessStatus::Failed, Some(version), Some(row), Some(partition)) => Some(FailedGrant { version, row, partition }),

@@ -21,7 +21,8 @@ pub(super) async fn read(tx: &mut Tx<'_>, members: &[Member], has_seen_rules: &A
     if request.action != Action::Grant || request.change.is_some() {
         return Ok(None);
     }
-    let (subject, target) = (&request.subject, &request.target);
+    let subject = &request.subject;
+    let target = &request.target;
     let reads = vec![
         (READ_TARGET, (target,).into()),
         (READ_TURNS, (target, principal).into()),

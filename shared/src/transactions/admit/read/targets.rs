@@ -43,7 +43,9 @@ pub(super) fn add(rows: Vec<TargetRow>, state: &mut StoredState) -> Result<(), S
             let corrupt = |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of {key}: {why}"));
             let allowed_prefixes = serde_json::from_str(&prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
             let layout = Layout::stored(&path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
-            let (is_closed, is_idle, has_rules) = (row.partition_is_closed, row.is_idle, row.has_rules);
+            let is_closed = row.partition_is_closed;
+            let is_idle = row.is_idle;
+            let has_rules = row.has_rules;
             let partition = Partition { version, is_closed, is_idle, has_rules, layout, allowed_prefixes, priority_max, waiting_max };
             state.partitions.insert(key, partition);
         }

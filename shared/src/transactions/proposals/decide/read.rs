@@ -103,7 +103,8 @@ pub(super) async fn state(tx: &mut Tx<'_>, Decide { proposal: id, actor, person,
     reads.push((of_account, parameters));
     let mut answers = tx.look(reads).await?.into_iter();
     let mut next = || answers.next().unwrap_or_default();
-    let (proposal, heading) = (typed::<Proposal>(READ_PROPOSAL, next())?.pop(), typed::<Heading>(READ_HEADING, next())?.pop());
+    let proposal = typed::<Proposal>(READ_PROPOSAL, next())?.pop();
+    let heading = typed::<Heading>(READ_HEADING, next())?.pop();
     let Some((proposal, heading)) = proposal.zip(heading) else { return Ok(None) };
     let verdicts: Vec<Verdict> = typed(READ_VERDICTS, next())?;
     let rules = typed::<RuleSet>(READ_RULES, next())?.pop();

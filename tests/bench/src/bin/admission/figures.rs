@@ -116,11 +116,13 @@ impl Measure {
 impl Figure {
     /// The value, the baseline's value and the ratios of the worst cell.
     fn worst(&self, results: &Results) -> Option<(f64, f64, Spread)> {
-        let (Measure { value, ratio, is_cost }, (modes, delays, callers)) = (self.measure, self.cells);
+        let Measure { value, ratio, is_cost } = self.measure;
+        let (modes, delays, callers) = self.cells;
         let all =
             modes.iter().flat_map(|mode| delays.iter().flat_map(move |delay| callers.iter().map(move |callers| (*mode, *delay, *callers))));
         let measured = all.filter_map(|(mode, delay, callers)| {
-            let (cells, base) = (results.cells(delay, callers, mode), results.cells(delay, callers, self.baseline));
+            let cells = results.cells(delay, callers, mode);
+            let base = results.cells(delay, callers, self.baseline);
             let ratios = Spread::of(cells.iter().zip(base).filter_map(|(cell, base)| Some(ratio(value(cell)?, value(base)?))))?;
             Some((self.measure.spread(cells)?.median, self.measure.spread(base)?.median, ratios))
         });
@@ -131,9 +133,12 @@ impl Figure {
 
 /// The table for the page, and one JSON entry for each goal.
 pub fn of(results: &Results, landings: &[Landing]) -> (Table, Value) {
-    let (mut table, mut list) = (Table::new(["figure", "factor", "value", "baseline"]), Vec::new());
+    let mut table = Table::new(["figure", "factor", "value", "baseline"]);
+    let mut list = Vec::new();
     let mut entry = |name: &str, (value, baseline, ratio): (f64, f64, f64), goal: f64, is_cost: bool| {
-        let (value, baseline, ratio) = (rounded(value), rounded(baseline), rounded(ratio));
+        let value = rounded(value);
+        let baseline = rounded(baseline);
+        let ratio = rounded(ratio);
         let met = if is_cost { ratio <= goal } else { ratio >= goal };
         list.push(json!({ "name": name, "value": value, "baseline": baseline, "ratio": ratio, "goal": goal, "met": met }));
     };

@@ -30,7 +30,10 @@ fn forward(client: TcpStream, server: &str, delay: Duration) -> io::Result<()> {
     server.set_nodelay(true)?;
     // A request may come in several parts, and is delayed once.
     let is_answered = Arc::new(AtomicBool::new(true));
-    let (from_client, to_client, from_server, to_server) = (client.try_clone()?, client, server.try_clone()?, server);
+    let from_client = client.try_clone()?;
+    let to_client = client;
+    let from_server = server.try_clone()?;
+    let to_server = server;
     let is_next = Arc::clone(&is_answered);
     thread::spawn(move || {
         carry(from_client, to_server, || {

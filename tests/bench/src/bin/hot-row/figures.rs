@@ -44,7 +44,8 @@ pub fn table(results: &Results) -> Table {
 
 pub fn goals(results: &Results) -> Value {
     let entry = |(name, goal, ratio): Figure| {
-        let (goal, ratio) = (goal?, rounded(ratio.median));
+        let goal = goal?;
+        let ratio = rounded(ratio.median);
         Some(json!({ "name": name, "ratio": ratio, "goal": goal, "met": ratio >= goal }))
     };
     figures(results).into_iter().filter_map(entry).collect()

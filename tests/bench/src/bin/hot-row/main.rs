@@ -56,7 +56,8 @@ async fn benchmark() -> Result<()> {
     books::are_empty(&mut servers.source).await?;
 
     let before = servers.counts().await?;
-    let (commit_before, load_before) = (idle::commit_ms(&mut servers).await?, machine::load_at_start());
+    let commit_before = idle::commit_ms(&mut servers).await?;
+    let load_before = machine::load_at_start();
     let mut results = Results::default();
     let mut number = 0;
     for round in 1..=rounds {
@@ -89,7 +90,8 @@ async fn benchmark() -> Result<()> {
         cell::measure(&mut servers, &addresses.source, number, (Mode::OneProcess, clients), seconds, None).await?;
         profiles.push((head.to_owned(), profiling.end(&mut servers.source).await?));
     }
-    let (commit_after, load_after) = (idle::commit_ms(&mut servers).await?, machine::load());
+    let commit_after = idle::commit_ms(&mut servers).await?;
+    let load_after = machine::load();
     let after = servers.counts().await?;
 
     let around = Surroundings {

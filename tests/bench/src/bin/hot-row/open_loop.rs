@@ -15,7 +15,8 @@ pub async fn run(merged: &Arc<Merged>, rate: f64, until: Instant) -> Tally {
     let gathering = tokio::spawn(async move {
         let mut tally = Tally::default();
         // Number of operations under way, and the start of the time without an answer.
-        let (mut waiting, mut silent_since) = (0_u64, Instant::now());
+        let mut waiting = 0_u64;
+        let mut silent_since = Instant::now();
         while let Some(event) = answered.recv().await {
             match event {
                 Event::Came(at) => {
@@ -38,7 +39,9 @@ pub async fn run(merged: &Arc<Merged>, rate: f64, until: Instant) -> Tally {
     let mut due = Instant::now();
     while due < until {
         tokio::time::sleep_until(due.into()).await;
-        let (merged, answers, this) = (Arc::clone(merged), answers.clone(), due);
+        let merged = Arc::clone(merged);
+        let answers = answers.clone();
+        let this = due;
         let _ = answers.send(Event::Came(Instant::now()));
         tokio::spawn(async move {
             let answer = merged.take_one().await.map(|()| 0);

@@ -11,7 +11,8 @@ use shared::transactions::set_partition::{SetPartition, SplitPartition};
 use super::{PROD, STAGE, partition_of, round, tag, with_apps};
 
 fn owning(key: &str, prefixes: &[&str]) -> SetPartition {
-    let (project, target_branch) = (Some("acme/access".into()), Some("main".into()));
+    let project = Some("acme/access".into());
+    let target_branch = Some("main".into());
     let allowed_prefixes = Some(prefixes.iter().map(ToString::to_string).collect());
     let wish = PartitionWish { project, target_branch, allowed_prefixes, ..PartitionWish::default() };
     SetPartition { partition: partition_key(key), wish, command: Command::new("set_partition", principal(OPERATOR), "a test", false) }
@@ -27,7 +28,8 @@ async fn of_two_operators_who_take_one_folder_the_second_is_refused() {
     for (is_empty, second) in [(true, "b"), (false, "b"), (false, "default")] {
         let world = if is_empty { World::empty().await } else { World::new().await };
         let pause = Pause::new("set_partition", At::BeforeCommit);
-        let (paused, store) = (world.store_probed(pause.clone()), world.store());
+        let paused = world.store_probed(pause.clone());
+        let store = world.store();
         let first = tokio::spawn(async move { paused.run(&owning("a", &["infra/"])).await });
         pause.reached().await;
         let prefixes: &[&str] = if second == "default" { &["access/", "Infra/dns/"] } else { &["Infra/dns/"] };
@@ -48,8 +50,11 @@ async fn a_change_that_is_admitted_during_the_split_waits_in_the_new_partition()
     for (at, split_waits) in [(At::Named("admit.insert_waiting_rows"), false), (At::BeforeCommit, true)] {
         let world = with_apps().await;
         world.admitted(tag(&[STAGE], "v1")).await;
-        let (pause, sent) = (Pause::new("admit", at), admit(tag(&[PROD], "v1")));
-        let (paused, store, operation) = (world.store_probed(pause.clone()), world.store(), sent.operation.clone());
+        let pause = Pause::new("admit", at);
+        let sent = admit(tag(&[PROD], "v1"));
+        let paused = world.store_probed(pause.clone());
+        let store = world.store();
+        let operation = sent.operation.clone();
         let admitting = tokio::spawn(async move { paused.run(&sent).await });
         pause.reached().await;
         let split = tokio::spawn(async move { store.run(&splitting("prod")).await });

@@ -53,7 +53,8 @@ async fn only_the_merge_of_a_sibling_uses_up_no_attempt() {
     world.sql("UPDATE merge_partition SET infra_attempts = 1", ()).await;
     let outdated =
         async |id| infrastructure(&batch::find(&world.store(), id).await.expect("an answer").expect("a batch").state(), "needs_rebase");
-    let (first, winner) = (opened(&world, "prod").await, opened(&world, "default").await);
+    let first = opened(&world, "prod").await;
+    let winner = opened(&world, "default").await;
     let _ = world.run(&succeed(winner, "settler")).await;
     assert_eq!(outdated(first).await, Next::BeginFail { cause: FailCause::Infrastructure, code: SIBLING_MERGED });
     lose(&world, first, SIBLING_MERGED).await;

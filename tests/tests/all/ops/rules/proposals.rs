@@ -39,7 +39,8 @@ async fn states(world: &World) -> Vec<String> {
 #[tokio::test]
 async fn an_action_ends_only_the_proposals_that_it_makes_obsolete() {
     let journey = with_rules("bob, zara").await;
-    let (world, store) = (&journey.world, &journey.world.store());
+    let world = &journey.world;
+    let store = &journey.world.store();
     order(&journey, "set_target", json!({ "target_key": "old" })).await;
     let of_target = proposed(store, "ann", grant("ann", "old")).await;
     let of_person = [proposed(store, "ann", grant("Zara", "db")).await, proposed(store, "ZARA", grant("ben", "db")).await];
@@ -60,7 +61,8 @@ async fn an_action_ends_only_the_proposals_that_it_makes_obsolete() {
 #[tokio::test]
 async fn the_sweep_ends_obsolete_proposals_and_removes_them_after_30_days() {
     let journey = with_rules("bob").await;
-    let (world, store) = (&journey.world, &journey.world.store());
+    let world = &journey.world;
+    let store = &journey.world.store();
     order(&journey, "set_target", json!({ "target_key": "old" })).await;
     proposed(store, "ann", grant("ann", "old")).await;
     proposed(store, "ann", grant("ben", "db")).await;
@@ -82,7 +84,8 @@ async fn the_sweep_ends_obsolete_proposals_and_removes_them_after_30_days() {
 #[tokio::test]
 async fn forget_waits_for_a_persons_request_and_keeps_the_proposal_of_a_longer_name() {
     let journey = with_rules("bob").await;
-    let (world, store) = (&journey.world, &journey.world.store());
+    let world = &journey.world;
+    let store = &journey.world.store();
     proposed(store, "jo.ann@example.com", grant("jo.ann@example.com", "db")).await;
     let own = proposed(store, "ann@example.com", grant("cleo", "db")).await;
     let DecideOutcome::Approved(admitted) = decided(store, &own, "bob", OwnerVerdict::Approve, "").await else { panic!("not approved") };
@@ -98,7 +101,8 @@ async fn forget_waits_for_a_persons_request_and_keeps_the_proposal_of_a_longer_n
 async fn forget_removes_a_subject_a_requester_and_an_approver_from_all_but_the_rules() {
     const ZARA: &str = "Z.Quill";
     let journey = with_rules(&format!("bob, {ZARA}")).await;
-    let (world, store) = (&journey.world, &journey.world.store());
+    let world = &journey.world;
+    let store = &journey.world.store();
     let with_reason =
         |subject: &str, reason: &str| request(&json!({ "subject_id": subject, "target_key": "db", "action": "grant", "reason": reason }));
     // The pseudonym is longer than the name, and this reason has the greatest length.

@@ -124,7 +124,8 @@ mod tests {
     #[test]
     fn only_the_two_keys_of_a_rotation_are_valid() {
         let now = NOW.to_string();
-        let (old, new) = (sign(OLD, "id-1", &now, BODY), sign(NEW, "id-1", &now, BODY));
+        let old = sign(OLD, "id-1", &now, BODY);
+        let new = sign(NEW, "id-1", &now, BODY);
         let foreign = sign("Zm9yZWlnbmZvcmVpZ25mb3JlaWdu", "id-1", &now, BODY);
         for signatures in
             [old.clone(), new.clone(), format!("{foreign} {old}"), format!("v2,xyz {foreign} {new}"), format!("v1a,AAAA v1,! {new}")]
