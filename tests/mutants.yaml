@@ -1716,8 +1716,8 @@
 - id: S-members-withdrawn-ends
   what: "a grant that was withdrawn too late ends at once"
   statement: members.move_applied_bindings
-  text: "j.ends_now = 1"
-  replacement: "j.ends_now = 1 AND j.changes = 0"
+  text: "asked.ends_now = 1"
+  replacement: "asked.ends_now = 1 AND asked.changes = 0"
   killers: [places::returning::the_earlier_role_returns_if_a_promotion_is_withdrawn_in_its_batch]
 
 - id: R-entries-file-lost
@@ -2185,14 +2185,14 @@
 - id: S-change-ends-whole
   what: "an access whose change came to nothing rests on its grant again"
   statement: members.move_applied_bindings
-  text: "IF(j.changes = 1 AND j.is_granted = 0, b.granted_by_operation_id, b.operation_id)"
-  replacement: "b.operation_id"
+  text: "IF(asked.changes = 1 AND asked.is_granted = 0, binding.granted_by_operation_id, binding.operation_id)"
+  replacement: "binding.operation_id"
   killers: [changes::states::a_change_in_a_failed_batch_does_not_alter_the_access]
 
 - id: S-change-renews-older
   what: "a change that merges late does not undo a newer one"
   statement: members.renew_older_grants
-  text: " AND b.granted_by_operation_id < j.operation_id"
+  text: " AND binding.granted_by_operation_id < asked.operation_id"
   replacement: ""
   killers: [changes::states::a_late_merge_of_an_older_change_does_not_undo_a_newer_one]
 
@@ -2360,14 +2360,14 @@
 - id: S-end-binding-state
   what: "the access is in the state that the request brought it to"
   statement: members.move_applied_bindings
-  text: "b.status = j.from_status AND "
+  text: "binding.status = asked.from_status AND "
   replacement: ""
   killers: [stale_writes::a_manually_changed_access_is_not_overwritten]
 
 - id: S-end-binding-holder
   what: "the access is this request's"
   statement: members.move_applied_bindings
-  text: " AND b.operation_id = j.operation_id"
+  text: " AND binding.operation_id = asked.operation_id"
   replacement: ""
   killers: [stale_writes::a_manually_changed_access_is_not_overwritten]
 
@@ -2987,7 +2987,7 @@
 - id: S-wish-ends-access
   what: "an access that was taken back too late ends"
   statement: members.move_applied_bindings
-  text: "j.ends_now = 1"
+  text: "asked.ends_now = 1"
   replacement: "FALSE"
   killers: [revokes::a_grant_withdrawn_too_late_is_revoked_automatically]
 

@@ -107,7 +107,7 @@ const MOVE_WAITING_OPERATIONS: &str = sql!(
 const RECORD_MEMBERS: &str = "/* claim.record_members */ \
     INSERT INTO merge_batch_member (batch_id, operation_id, position) \
     SELECT ?, j.operation_id, j.position FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id VARCHAR(36) PATH '$.o', position INT UNSIGNED PATH '$.p')) AS j";
+        operation_id VARCHAR(36) PATH '$.operation', position INT UNSIGNED PATH '$.position')) AS j";
 
 impl Guarded for Claim {
     const NAME: &'static str = "claim";
@@ -206,7 +206,7 @@ impl Claim {
         let mut operations: Vec<&OperationId> = members.iter().map(|one| &one.operation).collect();
         operations.sort_unstable();
         writes.extend(in_chunks(MOVE_WAITING_OPERATIONS, operations, |rows| (rows, batch), Some(EXPECT_CHANGED)));
-        let history = members.iter().enumerate().map(|(at, one)| json!({ "o": one.operation, "p": at }));
+        let history = members.iter().enumerate().map(|(at, one)| json!({ "operation": one.operation, "position": at }));
         writes.extend(in_chunks(RECORD_MEMBERS, history, |rows| (batch, rows), None));
         let effects =
             [Effect::on_batch(kind::OPEN_MERGE_REQUEST, &causing), Effect::publish_batch("batch.claimed", &causing, BatchStatus::Running)];

@@ -27,7 +27,7 @@ use crate::transactions::fail::{COMMIT_TOO_SLOW, TARGET_MOVED};
 use crate::transactions::seats;
 use crate::tx::{Ended, Tx, typed};
 use bindings::move_bindings;
-pub(super) use bindings::{record_history, renew};
+pub(super) use bindings::{HistoryEntry, record_history, renew};
 
 /// After this many rejections of an expiry revoke its access is FAILED, and an operator must look at it.
 const EXPIRY_REJECTIONS_MAX: u64 = 3;

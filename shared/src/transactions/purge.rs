@@ -94,8 +94,8 @@ const FIND_EXPIRED_KEYS: &str = sql!(
 const DELETE_EXPIRED_KEYS: &str = sql!(
     "/* purge.delete_expired_keys */ \
     DELETE i FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
-        principal {ASCII_TEXT} PATH '$.p', \
-        request_key {ASCII_TEXT} PATH '$.k')) AS j \
+        principal {ASCII_TEXT} PATH '$.principal', \
+        request_key {ASCII_TEXT} PATH '$.key')) AS j \
     STRAIGHT_JOIN idempotency_record i FORCE INDEX (PRIMARY) ON i.principal = j.principal AND i.request_key = j.request_key \
     WHERE i.expires_at <= CURRENT_TIMESTAMP(6)"
 );
@@ -194,7 +194,7 @@ async fn dated(tx: &mut Tx<'_>) -> Result<Purged, StoreError> {
     let outbox = tx.write_list(DELETE_OLD_DELIVERIES, &deliveries).await?;
     let mut keys = tx.rows::<(String, String)>(FIND_EXPIRED_KEYS, (DATED_MAX,)).await?;
     keys.sort_unstable();
-    let keys: Vec<_> = keys.into_iter().map(|(principal, key)| json!({ "p": principal, "k": key })).collect();
+    let keys: Vec<_> = keys.into_iter().map(|(principal, key)| json!({ "principal": principal, "key": key })).collect();
     let idempotency = tx.write_list(DELETE_EXPIRED_KEYS, &keys).await?;
     let proposals = proposals::remove_old(tx).await?;
     Ok(Purged { outbox, idempotency, proposals, values: values::remove_old(tx).await?, ..Purged::default() })

@@ -18,7 +18,7 @@ use crate::packet::CHUNK;
 use crate::sql::sql;
 use crate::state::{AccessStatus, Action, BatchStatus, OperationStatus};
 use crate::transactions::batch_row::lock_gate_of;
-use crate::transactions::members::{record_history, renew};
+use crate::transactions::members::{HistoryEntry, record_history, renew};
 use crate::transactions::seats;
 use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse, rerun};
 
@@ -198,15 +198,22 @@ impl ReconcileLateMerge {
         for chunk in moving.chunks(CHUNK) {
             let rows = chunk.iter().map(|(member, (from, to, version))| {
                 json!({
-                    "o": member.operation, "u": member.subject_id, "t": member.target_key, "f": from.stored(), "h": from.code(),
+                    "o": member.operation, "u": member.subject_id, "t": member.target_key, "f": from.stored(),
                     "s": to.code(), "v": version, "c": i64::from(member.changes), "x": member.expires_at,
                 })
             });
             let rows = rows.collect::<Value>().to_string();
-            if tx.write(MOVE_READ_BINDINGS, (rows.clone(),)).await? != chunk.len() as u64 {
+            if tx.write(MOVE_READ_BINDINGS, (rows,)).await? != chunk.len() as u64 {
                 return Ok(false);
             }
-            let (sql, params) = record_history(self.batch, &self.by, rows);
+            let history = chunk.iter().map(|(member, (from, to, _))| HistoryEntry {
+                operation: &member.operation,
+                subject: &member.subject_id,
+                target: &member.target_key,
+                from: *from,
+                to: *to,
+            });
+            let (sql, params) = record_history(self.batch, &self.by, history);
             tx.write_exactly(chunk.len(), sql, params).await?;
         }
         let overtaken = members.iter().filter(|member| member.changes && !member.is_last_request);

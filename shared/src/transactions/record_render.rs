@@ -59,8 +59,8 @@ const STORE_START_OF_UNRENDERED_BATCH: &str = sql!(
 
 const STORE_LEARNT: &str = sql!(
     "/* record_render.store_learnt */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.o', \
-        content LONGTEXT CHARACTER SET utf8mb4 PATH '$.c')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.operation', \
+        content LONGTEXT CHARACTER SET utf8mb4 PATH '$.content')) AS j \
     STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = j.operation_id SET c.content = j.content"
 );
 
@@ -123,7 +123,8 @@ impl Guarded for RecordRender {
             tx.write(INSERT_VALUES, (json!(chunk).to_string(), self.batch)).await?;
         }
         for chunk in self.learnt.chunks(LEARNT_AT_ONCE) {
-            let rows: Vec<_> = chunk.iter().map(|(operation, change)| json!({ "o": operation, "c": json!(change).to_string() })).collect();
+            let rows: Vec<_> =
+                chunk.iter().map(|(operation, change)| json!({ "operation": operation, "content": json!(change).to_string() })).collect();
             // These contents may be large, and a packet of text would double their quotes. Rows with an equal content do not change.
             tx.write(STORE_LEARNT, (json!(rows).to_string(),)).await?;
         }

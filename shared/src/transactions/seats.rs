@@ -13,7 +13,7 @@ use crate::tx::{Ended, Tx};
 const READ_COUNTED: &str = sql!(
     "/* seats.read_counted */ \
     SELECT t.target_key, t.capacity IS NOT NULL FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
-        target_key {NAME} PATH '$.t')) AS j \
+        target_key {NAME} PATH '$.target')) AS j \
     STRAIGHT_JOIN target t FORCE INDEX (PRIMARY) ON t.target_key = j.target_key"
 );
 
@@ -55,7 +55,7 @@ async fn moves(tx: &mut Tx<'_>, transitions: &[Transition<'_>]) -> Result<Vec<St
     if by_target.is_empty() {
         return Ok(moves);
     }
-    let keys: Vec<_> = by_target.keys().map(|target| json!({ "t": target })).collect();
+    let keys: Vec<_> = by_target.keys().map(|target| json!({ "target": target })).collect();
     let counted: BTreeMap<String, bool> = tx.rows(READ_COUNTED, (json!(keys).to_string(),)).await?.into_iter().collect();
     for (target, (taken, given_back)) in by_target {
         match counted.get(target) {

@@ -16,7 +16,7 @@ pub(crate) const DELIVER_LEASED_ROW: &str = "/* deliveries.deliver_leased_row */
 
 const DELIVER_LEASED_ROWS: &str = sql!(
     "/* deliveries.deliver_leased_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.k')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.key')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.delivered_at = CURRENT_TIMESTAMP(6), o.lease_token = NULL, o.leased_until = NULL, o.last_error = NULL, o.version = o.version + 1 \
     WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?"
@@ -24,8 +24,8 @@ const DELIVER_LEASED_ROWS: &str = sql!(
 
 const POSTPONE_LEASED_ROWS: &str = sql!(
     "/* deliveries.postpone_leased_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.k', \
-        delay_s INT UNSIGNED PATH '$.d', error VARCHAR(1024) PATH '$.e')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.key', \
+        delay_s INT UNSIGNED PATH '$.delay_s', error VARCHAR(1024) PATH '$.error')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.due_at = CURRENT_TIMESTAMP(6) + INTERVAL j.delay_s SECOND, o.last_error = j.error, o.lease_token = NULL, o.leased_until = NULL, \
         o.version = o.version + 1 \
@@ -34,7 +34,7 @@ const POSTPONE_LEASED_ROWS: &str = sql!(
 
 const RETURN_LEASED_ROWS: &str = sql!(
     "/* deliveries.return_leased_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.k')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.key')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.attempts = o.attempts - 1, o.lease_token = NULL, o.leased_until = NULL, o.version = o.version + 1 \
     WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?"
@@ -42,8 +42,8 @@ const RETURN_LEASED_ROWS: &str = sql!(
 
 const GIVE_UP_LEASED_ROWS: &str = sql!(
     "/* deliveries.give_up_leased_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.k', \
-        error VARCHAR(1024) PATH '$.e')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.key', \
+        error VARCHAR(1024) PATH '$.error')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.given_up_at = CURRENT_TIMESTAMP(6), o.last_error = j.error, o.lease_token = NULL, o.leased_until = NULL, o.version = o.version + 1 \
     WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?"
@@ -127,9 +127,9 @@ const RECORDS: [Record; 4] = [
 impl DeliveryOutcome {
     fn row(&self, key: &str) -> serde_json::Value {
         match self {
-            Self::Delivered | Self::Returned => json!({ "k": key }),
-            Self::Postponed { delay_s, error } => json!({ "k": key, "d": delay_s, "e": clip(error) }),
-            Self::GivenUp { error } => json!({ "k": key, "e": clip(error) }),
+            Self::Delivered | Self::Returned => json!({ "key": key }),
+            Self::Postponed { delay_s, error } => json!({ "key": key, "delay_s": delay_s, "error": clip(error) }),
+            Self::GivenUp { error } => json!({ "key": key, "error": clip(error) }),
         }
     }
 }

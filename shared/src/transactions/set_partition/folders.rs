@@ -50,7 +50,8 @@ const MOVE_OPERATIONS: &str = sql!(
 
 /// The paths of merged requests move too, because `recover` looks for newer values in the partition of its request.
 const MOVE_PATHS: &str = sql!(
-    "/* folders.move_paths */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.o', path {FILE_PATH} PATH '$.p')) AS j \
+    "/* folders.move_paths */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.operation', \
+        path {FILE_PATH} PATH '$.path')) AS j \
     STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id AND p.path = j.path SET p.partition_key = ?"
 );
 
@@ -62,8 +63,8 @@ const READ_MARKS: &str = "/* folders.read_marks */ \
     FROM place_mark m FORCE INDEX (uk_mark_position) WHERE m.path LIKE ? AND m.partition_key = ? AND m.holds >= 0";
 
 const MOVE_MARKS: &str = sql!(
-    "/* folders.move_marks */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.o', path {FILE_PATH} PATH '$.p', \
-        position BIGINT UNSIGNED PATH '$.n')) AS j \
+    "/* folders.move_marks */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.operation', \
+        path {FILE_PATH} PATH '$.path', position BIGINT UNSIGNED PATH '$.position')) AS j \
     STRAIGHT_JOIN place_mark m FORCE INDEX (PRIMARY) ON m.operation_id = j.operation_id AND m.path = j.path \
     SET m.partition_key = ?, m.position = j.position, m.version = m.version + 1"
 );
@@ -118,8 +119,11 @@ pub(super) async fn take(
     let moved = rows.len();
     let operations = operations.into_iter().map(|operation| json!(operation)).collect();
     let rows: Vec<Value> = rows.into_iter().map(Value::from).collect();
-    let paths = paths.into_iter().map(|(operation, path)| json!({ "o": operation, "p": path })).collect();
-    let marks = marks.into_iter().map(|(operation, path, position)| json!({ "o": operation, "p": path, "n": position })).collect();
+    let paths = paths.into_iter().map(|(operation, path)| json!({ "operation": operation, "path": path })).collect();
+    let marks = marks
+        .into_iter()
+        .map(|(operation, path, position)| json!({ "operation": operation, "path": path, "position": position }))
+        .collect();
     for (sql, items) in [(MOVE_MARKS, marks), (MOVE_ROWS, rows), (MOVE_OPERATIONS, operations), (MOVE_PATHS, paths)] {
         for chunk in items.chunks(CHUNK) {
             tx.write(sql, (json!(chunk).to_string(), to)).await?; // A request that was withdrawn meanwhile has no waiting row.
