@@ -3290,7 +3290,7 @@
 - id: S-blame-cleared-count
   what: "a failure also counts for the members that the errors do not name"
   statement: fail.clear_claimed_rows
-  text: ", r.content_attempts = r.content_attempts + 1"
+  text: ", claimed.content_attempts = claimed.content_attempts + 1"
   replacement: ""
   killers: [failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
 
@@ -3304,7 +3304,7 @@
 - id: S-blame-lone-count
   what: "a request that fails alone gets only job_retries more batches"
   statement: fail.count_lone_failure
-  text: "r.lone_failures + 1"
+  text: "claimed.lone_failures + 1"
   replacement: "0"
   killers: [github::journeys::a_status_that_fails_a_single_request_gets_a_second_batch]
 
@@ -3325,8 +3325,8 @@
 - id: S-blame-red-noted
   what: "requests that failed on a red target branch go last"
   statement: fail.note_red_target
-  text: "r.failed_on_red = 1"
-  replacement: "r.failed_on_red = 0"
+  text: "claimed.failed_on_red = 1"
+  replacement: "claimed.failed_on_red = 0"
   killers: [red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
 
 - id: S-blame-red-new

@@ -45,27 +45,25 @@ const REDUCE_BATCHES: &str = "/* fail.reduce_batches */ \
     UPDATE merge_partition SET reduced_max_requests = ?, reduced_until = CURRENT_TIMESTAMP(6) + INTERVAL 30 MINUTE, version = version + 1 \
     WHERE partition_key = ?";
 
-/// Notes on waiting rows of the batch how their requests are tried next. Guard: each row is still claimed by the batch.
-macro_rules! update_claimed_rows {
-    ($name:literal, $set:literal) => {
-        concat!(
-            "/* ",
-            $name,
-            " */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
-            STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id SET ",
-            $set,
-            ", r.version = r.version + 1 WHERE r.batch_id = ?"
-        )
-    };
-}
-
 /// The errors name other members, so these are claimed with the new requests.
-const CLEAR_CLAIMED_ROWS: &str = update_claimed_rows!(
-    "fail.clear_claimed_rows",
-    "r.suspect_of = NULL, r.peer_limit = NULL, r.content_attempts = r.content_attempts + 1"
-);
-const COUNT_LONE_FAILURE: &str = update_claimed_rows!("fail.count_lone_failure", "r.lone_failures = r.lone_failures + 1");
-const NOTE_RED_TARGET: &str = update_claimed_rows!("fail.note_red_target", "r.failed_on_red = 1");
+const CLEAR_CLAIMED_ROWS: &str = "/* fail.clear_claimed_rows */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
+    STRAIGHT_JOIN merge_batch_request claimed FORCE INDEX (PRIMARY) ON claimed.id = asked.id \
+    SET claimed.suspect_of = NULL, claimed.peer_limit = NULL, claimed.content_attempts = claimed.content_attempts + 1, \
+        claimed.version = claimed.version + 1 \
+    WHERE claimed.batch_id = ?";
+
+const COUNT_LONE_FAILURE: &str = "/* fail.count_lone_failure */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
+    STRAIGHT_JOIN merge_batch_request claimed FORCE INDEX (PRIMARY) ON claimed.id = asked.id \
+    SET claimed.lone_failures = claimed.lone_failures + 1, claimed.version = claimed.version + 1 \
+    WHERE claimed.batch_id = ?";
+
+const NOTE_RED_TARGET: &str = "/* fail.note_red_target */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
+    STRAIGHT_JOIN merge_batch_request claimed FORCE INDEX (PRIMARY) ON claimed.id = asked.id \
+    SET claimed.failed_on_red = 1, claimed.version = claimed.version + 1 \
+    WHERE claimed.batch_id = ?";
 
 impl Guarded for Fail {
     const NAME: &'static str = "fail";

@@ -1,7 +1,7 @@
 //! Revokes an access that was given without Muster. A grant for it is stored as MERGED first, so that the access has the same
 //! records as any other.
 
-use super::bindings::{read_binding, update_read_bindings};
+use super::bindings::{asked_bindings, read_binding};
 use super::decide::Admitted;
 use crate::ids::OperationId;
 use crate::outbox::{Effect, PublishedRequest};
@@ -21,12 +21,14 @@ const INSERT_ADOPTED_BINDINGS: &str = sql!(
     INSERT INTO binding (subject_id, target_key, status, operation_id, granted_by_operation_id) VALUES (?, ?, {AccessStatus::Revoking}, ?, ?)"
 );
 
-const ADOPT_READ_BINDINGS: &str = sql!(update_read_bindings!(
-    "admit.adopt_read_bindings",
-    "binding.status = {AccessStatus::Revoking}, binding.granted_by_operation_id = asked.adopted, binding.expires_at = NULL, \
-        binding.expiry_rejections = 0",
-    "binding.status = asked.read_status"
-));
+const ADOPT_READ_BINDINGS: &str = sql!(
+    "/* admit.adopt_read_bindings */ UPDATE ",
+    asked_bindings!(),
+    " SET binding.status = {AccessStatus::Revoking}, binding.granted_by_operation_id = asked.adopted, binding.expires_at = NULL, \
+        binding.expiry_rejections = 0, \
+        binding.operation_id = asked.operation_id, binding.updated_at = CURRENT_TIMESTAMP(6), binding.version = binding.version + 1 \
+    WHERE binding.status = asked.read_status AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
+);
 
 /// The audit gets the same record as for an operator's statement that the access is on the target branch.
 const INSERT_ADOPTIONS: &str = "/* admit.insert_adoptions */ \

@@ -1,4 +1,6 @@
 //! The writes of an admission to the accesses of its requests.
+//!
+//! Guard of each UPDATE: the access has a status that allows the request, and the last request and the version that were read.
 
 use serde_json::{Value, json};
 
@@ -14,55 +16,57 @@ const INSERT_ABSENT_BINDINGS: &str = sql!(
     INSERT INTO binding (subject_id, target_key, status, operation_id, expires_at) VALUES (?, ?, {AccessStatus::Applying}, ?, ?)"
 );
 
-/// An UPDATE of the accesses in a list, each for a new request. Guard: the access has a status that allows the request, and the last request
-/// and the version that were read.
-macro_rules! update_read_bindings {
-    ($name:literal, $assignments:literal, $status:literal) => {
-        concat!(
-            "/* ",
-            $name,
-            " */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target', \
-                operation_id {UUID} PATH '$.operation', expires_at VARCHAR(26) PATH '$.expires_at' ERROR ON ERROR, \
-                adopted {UUID} PATH '$.adopted', read_status TINYINT PATH '$.read_status', read_operation {UUID} PATH '$.read_operation', \
-                read_version BIGINT UNSIGNED PATH '$.read_version')) AS asked \
-            STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key \
-            SET ",
-            $assignments,
-            ", binding.operation_id = asked.operation_id, binding.updated_at = CURRENT_TIMESTAMP(6), binding.version = binding.version + 1 \
-            WHERE ",
-            $status,
-            " AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
-        )
+/// The list `asked`, whose rows come from [`read_binding`], joined with the stored accesses.
+macro_rules! asked_bindings {
+    () => {
+        "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target', \
+            operation_id {UUID} PATH '$.operation', expires_at VARCHAR(26) PATH '$.expires_at' ERROR ON ERROR, \
+            adopted {UUID} PATH '$.adopted', read_status TINYINT PATH '$.read_status', read_operation {UUID} PATH '$.read_operation', \
+            read_version BIGINT UNSIGNED PATH '$.read_version')) AS asked \
+        STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key"
     };
 }
-pub(super) use update_read_bindings;
+pub(super) use asked_bindings;
 
-const RESET_READ_BINDINGS: &str = sql!(update_read_bindings!(
-    "admit.reset_read_bindings",
-    "binding.status = {AccessStatus::Applying}, binding.granted_by_operation_id = NULL, \
-        binding.expires_at = CAST(asked.expires_at AS DATETIME(6)), binding.expiry_rejections = 0",
-    "binding.status = asked.read_status"
-));
+const RESET_READ_BINDINGS: &str = sql!(
+    "/* admit.reset_read_bindings */ UPDATE ",
+    asked_bindings!(),
+    " SET binding.status = {AccessStatus::Applying}, binding.granted_by_operation_id = NULL, \
+        binding.expires_at = CAST(asked.expires_at AS DATETIME(6)), binding.expiry_rejections = 0, \
+        binding.operation_id = asked.operation_id, binding.updated_at = CURRENT_TIMESTAMP(6), binding.version = binding.version + 1 \
+    WHERE binding.status = asked.read_status AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
+);
 
 /// The access stays ACTIVE and keeps its grant until this request merges.
-const CHANGE_ACTIVE_BINDINGS: &str = sql!(update_read_bindings!(
-    "admit.change_active_bindings",
-    "binding.status = {AccessStatus::Active}",
-    "binding.status = {AccessStatus::Active}"
-));
+const CHANGE_ACTIVE_BINDINGS: &str = sql!(
+    "/* admit.change_active_bindings */ UPDATE ",
+    asked_bindings!(),
+    " SET binding.status = {AccessStatus::Active}, \
+        binding.operation_id = asked.operation_id, binding.updated_at = CURRENT_TIMESTAMP(6), binding.version = binding.version + 1 \
+    WHERE binding.status = {AccessStatus::Active} AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
+);
 
-const REVOKE_ACTIVE_BINDINGS: &str = sql!(update_read_bindings!(
-    "admit.revoke_active_bindings",
-    "binding.status = {AccessStatus::Revoking}",
-    "binding.status = {AccessStatus::Active}"
-));
+const REVOKE_ACTIVE_BINDINGS: &str = sql!(
+    "/* admit.revoke_active_bindings */ UPDATE ",
+    asked_bindings!(),
+    " SET binding.status = {AccessStatus::Revoking}, \
+        binding.operation_id = asked.operation_id, binding.updated_at = CURRENT_TIMESTAMP(6), binding.version = binding.version + 1 \
+    WHERE binding.status = {AccessStatus::Active} AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
+);
 
 /// The access expires at once. So if this revoke does not merge, the sweep revokes the access again, and it never counts as granted.
-const REVOKE_UNFINISHED_BINDINGS: &str = sql!(update_read_bindings!(
-    "admit.revoke_unfinished_bindings",
-    "binding.status = {AccessStatus::Revoking}, binding.expires_at = CURRENT_TIMESTAMP(6), binding.granted_by_operation_id = asked.read_operation",
-    "binding.status IN ({AccessStatus::Applying}, {AccessStatus::Failed})"
-));
+///
+/// `granted_by_operation_id` then names a grant that has not merged. So that column alone does not show that an access is in force:
+/// [`crate::access`] decides that.
+const REVOKE_UNFINISHED_BINDINGS: &str = sql!(
+    "/* admit.revoke_unfinished_bindings */ UPDATE ",
+    asked_bindings!(),
+    " SET binding.status = {AccessStatus::Revoking}, binding.expires_at = CURRENT_TIMESTAMP(6), \
+        binding.granted_by_operation_id = asked.read_operation, \
+        binding.operation_id = asked.operation_id, binding.updated_at = CURRENT_TIMESTAMP(6), binding.version = binding.version + 1 \
+    WHERE binding.status IN ({AccessStatus::Applying}, {AccessStatus::Failed}) \
+        AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
+);
 
 pub(super) fn rows(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let mut sorted: Vec<&Admitted<'_>> = admitted.iter().filter(|one| one.adopted.is_none() && one.to().is_some()).collect();
@@ -97,7 +101,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     rows
 }
 
-/// A row of the list in `update_read_bindings!`.
+/// A row of the list in `asked_bindings!`.
 pub(super) fn read_binding(one: &Admitted<'_>, read: &Access) -> Value {
     let request = &one.member.request;
     json!({

@@ -26,25 +26,17 @@ const FIND_UNENDED_ACCESS: &str = sql!(
     WHERE spelling.kind = {Spelling::Subject} AND spelling.folded = ? AND binding.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed})"
 );
 
-/// Accesses that the branch has or had, next to a target in the order of names. Targets of one place usually have similar names.
-macro_rules! examples {
-    ($name:literal, $comparison:literal, $order:literal) => {
-        concat!(
-            "/* admit.read_examples_",
-            $name,
-            " */ SELECT near.subject_id, near.target_key FROM (SELECT subject_id, target_key FROM binding FORCE INDEX (idx_target_subject) \
-                WHERE target_key ",
-            $comparison,
-            " ? AND granted_by_operation_id IS NOT NULL ORDER BY ",
-            $order,
-            " LIMIT 200) AS near \
-            STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = near.target_key WHERE target.partition_key = ?"
-        )
-    };
-}
+/// Accesses that the branch has or had, from a target on in the order of names. Targets of one place usually have similar names.
+const READ_EXAMPLES_FROM: &str = "/* admit.read_examples_from */ \
+    SELECT near.subject_id, near.target_key FROM (SELECT subject_id, target_key FROM binding FORCE INDEX (idx_target_subject) \
+        WHERE target_key >= ? AND granted_by_operation_id IS NOT NULL ORDER BY target_key, subject_id LIMIT 200) AS near \
+    STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = near.target_key WHERE target.partition_key = ?";
 
-const READ_EXAMPLES_FROM: &str = examples!("from", ">=", "target_key, subject_id");
-const READ_EXAMPLES_BEFORE: &str = examples!("before", "<", "target_key DESC, subject_id DESC");
+/// As [`READ_EXAMPLES_FROM`], for the targets before it.
+const READ_EXAMPLES_BEFORE: &str = "/* admit.read_examples_before */ \
+    SELECT near.subject_id, near.target_key FROM (SELECT subject_id, target_key FROM binding FORCE INDEX (idx_target_subject) \
+        WHERE target_key < ? AND granted_by_operation_id IS NOT NULL ORDER BY target_key DESC, subject_id DESC LIMIT 200) AS near \
+    STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = near.target_key WHERE target.partition_key = ?";
 
 /// The names of the callers and of their subjects. Muster's own requests name their accesses exactly.
 pub(super) fn parties(members: &[Member]) -> AskedNames {

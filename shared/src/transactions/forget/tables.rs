@@ -34,70 +34,39 @@ pub(super) struct Table {
 }
 
 /// The last key of the next window; NULL: there is no row after the given key.
+#[rustfmt::skip]
 macro_rules! window_of {
     ($table:literal, $key:literal) => {
         concat!(
-            "/* forget.window_of_",
-            $table,
-            " */ SELECT CAST(MAX(",
-            $key,
-            ") AS CHAR) FROM (SELECT ",
-            $key,
-            " FROM ",
-            $table,
-            " FORCE INDEX (PRIMARY) WHERE ",
-            $key,
-            " > ? ORDER BY ",
-            $key,
-            " LIMIT 2000) AS w"
+            "/* forget.window_of_", $table, " */ SELECT CAST(MAX(", $key, ") AS CHAR) ",
+            "FROM (SELECT ", $key, " FROM ", $table, " FORCE INDEX (PRIMARY) WHERE ", $key, " > ? ORDER BY ", $key, " LIMIT 2000) AS w"
         )
     };
 }
 
 /// The same for keys that are numbers without large gaps.
+#[rustfmt::skip]
 macro_rules! numbers_of {
     ($table:literal, $key:literal, $count:literal) => {
         concat!(
-            "/* forget.window_of_",
-            $table,
-            " */ SELECT CAST(MIN(",
-            $key,
-            ") + ",
-            $count,
-            " AS CHAR) FROM ",
-            $table,
-            " WHERE ",
-            $key,
-            " > ?"
+            "/* forget.window_of_", $table, " */ ",
+            "SELECT CAST(MIN(", $key, ") + ", $count, " AS CHAR) FROM ", $table, " WHERE ", $key, " > ?"
         )
     };
 }
 
+/// The rows of a window whose columns match one of three patterns. `$key` bounds the window, and `$keys` identify a row for its write.
+#[rustfmt::skip]
 macro_rules! rows_of {
     ($table:literal, $columns:literal, $keys:literal, $key:literal) => {
         concat!(
-            "/* forget.rows_of_",
-            $table,
-            " */ SELECT ",
-            $columns,
-            ", ",
-            $keys,
-            " FROM ",
-            $table,
-            " FORCE INDEX (PRIMARY) WHERE ",
-            $key,
-            " > ? AND ",
-            $key,
-            " <= ? AND (CONVERT(CONCAT_WS(' ', ",
-            $columns,
-            ") USING utf8mb4) COLLATE utf8mb4_unicode_ci LIKE ? \
-             OR CONVERT(CONCAT_WS(' ', ",
-            $columns,
-            ") USING utf8mb4) COLLATE utf8mb4_unicode_ci LIKE ? \
-             OR CONVERT(CONCAT_WS(' ', ",
-            $columns,
-            ") USING utf8mb4) COLLATE utf8mb4_unicode_ci LIKE ?) ORDER BY ",
-            $key
+            "/* forget.rows_of_", $table, " */ ",
+            "SELECT ", $columns, ", ", $keys, " FROM ", $table, " FORCE INDEX (PRIMARY) ",
+            "WHERE ", $key, " > ? AND ", $key, " <= ? ",
+            "AND (CONVERT(CONCAT_WS(' ', ", $columns, ") USING utf8mb4) COLLATE utf8mb4_unicode_ci LIKE ? ",
+              "OR CONVERT(CONCAT_WS(' ', ", $columns, ") USING utf8mb4) COLLATE utf8mb4_unicode_ci LIKE ? ",
+              "OR CONVERT(CONCAT_WS(' ', ", $columns, ") USING utf8mb4) COLLATE utf8mb4_unicode_ci LIKE ?) ",
+            "ORDER BY ", $key
         )
     };
 }
