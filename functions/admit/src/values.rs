@@ -10,7 +10,7 @@ use adapters::Request;
 use shared::StoreError;
 use shared::answers::apply::Apply;
 use shared::answers::deploys::{HoldOfValue, PresentValue, ValuePage, ValueRow, WaitingValue};
-use shared::decide::order::{Mark, Place, Stage};
+use shared::decide::order::{ChangedPlace, Mark, Stage};
 use shared::decide::values::Kept;
 use shared::decide::values::environments::{Family, families};
 use shared::ids::OperationId;
@@ -111,7 +111,7 @@ impl Open {
 
     fn shown(&self, sight: &Sight<'_>, branches: &Branches, landed: &Landed) -> PresentValue {
         let is_in_file = |mark: &&Mark| mark.path == landed.path && branches.of(&mark.partition_key) == branches.of(&landed.partition_key);
-        let touches = |mark: &&Mark| mark.each_place().any(|place| place.touches(Place(landed.place.as_ref())));
+        let touches = |mark: &&Mark| mark.each_place().any(|place| place.touches(ChangedPlace(landed.place.as_ref())));
         let waiting = |mark: &Mark| {
             let at = mark.each_place().position(|place| place.key() == landed.key);
             WaitingValue {

@@ -18,7 +18,7 @@ use shared::ids::{OperationId, SubjectId};
 use shared::read::persons::names_of;
 use shared::store::Store;
 use shared::transactions::command::{Change, Command, CommandOutcome};
-use shared::transactions::forget::rows::{ForgetRows, ForgetRowsOutcome, Place};
+use shared::transactions::forget::rows::{ForgetRows, ForgetRowsOutcome, TablePosition};
 use shared::transactions::forget::{EndForgetting, Forget, forgotten};
 use shared::transactions::proposals::{EndProposal, Ending};
 
@@ -34,13 +34,13 @@ const SHOWN_MAX: usize = 100;
 struct Position {
     /// The number of names after the present one.
     names_left: usize,
-    place: Place,
+    place: TablePosition,
 }
 
 impl Position {
     fn parse(text: &str) -> Option<Self> {
         let (names_left, place) = text.strip_prefix('+').map_or(Some(("0", text)), |rest| rest.split_once(' '))?;
-        Some(Self { names_left: names_left.parse().ok()?, place: Place::parse(place)? })
+        Some(Self { names_left: names_left.parse().ok()?, place: TablePosition::parse(place)? })
     }
 }
 
@@ -109,7 +109,7 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
             // No access had this name. It may still be the name of an operator or a requester, or a typing error.
             let mut found = Done::default();
             let rehearsal = Command { dry_run: true, ..begin.command.clone() };
-            let next = walk(store, person, Place::default(), &rehearsal, stop_at, &mut found).await?;
+            let next = walk(store, person, TablePosition::default(), &rehearsal, stop_at, &mut found).await?;
             if next.is_none() && found.rows.is_empty() {
                 return Ok(OpsAnswer::already(Value::Null).and(&found.shown(named_in_rules)));
             }
@@ -140,7 +140,7 @@ async fn replace_names(store: &Store, order: &Forget, pseudonym: &str, from: Opt
             Some(from) if from.names_left == names_left => from.place.clone(),
             // A dry run removes no name that it has finished.
             Some(from) if command.dry_run && from.names_left < names_left => continue,
-            _ => Place::default(),
+            _ => TablePosition::default(),
         };
         let pseudonym = if names_left == 0 { pseudonym.to_owned() } else { mark_other_name(store, &name, command).await? };
         let (person, _) = forgotten(store, &name, &pseudonym).await?;
@@ -174,11 +174,11 @@ async fn mark_other_name(store: &Store, name: &SubjectId, order: &Command) -> An
 async fn walk(
     store: &Store,
     person: Forgotten,
-    place: Place,
+    place: TablePosition,
     command: &Command,
     stop_at: Instant,
     done: &mut Done,
-) -> Result<Option<Place>, StoreError> {
+) -> Result<Option<TablePosition>, StoreError> {
     let person = Arc::new(person);
     let dry_run = command.dry_run;
     let mut next = Some(place);

@@ -7,7 +7,7 @@ use mysql_async::prelude::FromRow;
 use places::Access;
 use serde_json::json;
 
-use crate::decide::order::Place;
+use crate::decide::order::ChangedPlace;
 use crate::decide::render::Members;
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal};
@@ -95,7 +95,7 @@ pub async fn skipped(store: &Store, operation: &OperationId, change: &Change) ->
             continue;
         };
         let is_left = |place: &&Edit| change.edits().iter().any(|file| file.path == path && place_of(file.edit.clone()) == **place);
-        skipped.extend(places.iter().filter(|place| !is_left(place)).map(|place| Place(Some(place)).in_words(&path)));
+        skipped.extend(places.iter().filter(|place| !is_left(place)).map(|place| ChangedPlace(Some(place)).in_words(&path)));
     }
     Ok(skipped)
 }

@@ -29,7 +29,7 @@ use shared::transactions::commanded::{Commanded, Subject};
 use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseToken, RecordDeliveries, Scope};
 use shared::transactions::end_absent::{Absent, EndAbsent};
 use shared::transactions::fail_as_ordered::FailAsOrdered;
-use shared::transactions::forget::rows::{ForgetRows, Place};
+use shared::transactions::forget::rows::{ForgetRows, TablePosition};
 use shared::transactions::forget::{EndForgetting, Forget};
 use shared::transactions::names::{LinkNames, LinkSource, UnlinkName};
 use shared::transactions::note_checked_head::NoteCheckedHead;
@@ -283,7 +283,7 @@ pub(super) fn forget(cast: &Cast) -> Forget {
 pub(super) fn forget_rows(cast: &Cast, table: &str) -> ForgetRows {
     let unit = forget(cast);
     let person = Forgotten::new(&unit.subject, &unit.pseudonym(), &[], &[]);
-    ForgetRows { person: person.into(), place: Place::parse(table).expect("a table"), dry_run: false }
+    ForgetRows { person: person.into(), place: TablePosition::parse(table).expect("a table"), dry_run: false }
 }
 
 fn recover(cast: &Cast, to: RecoverTo) -> Recover {

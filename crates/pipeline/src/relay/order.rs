@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use shared::decide::order::verdict::{Split, Verdict, has_skipped, held_by, landed_run};
-use shared::decide::order::{CHANGED_BY_OTHERS, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark, PARTLY_LATE, Place, Ruling, Stage};
+use shared::decide::order::{CHANGED_BY_OTHERS, ChangedPlace, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark, PARTLY_LATE, Ruling, Stage};
 use shared::decide::render::{Expelled, Members};
 use shared::read::batch::Batch;
 use shared::read::marks;
@@ -119,10 +119,10 @@ async fn judged(
 }
 
 /// The change with only these of its places.
-fn with_places(change: &Change, is_wanted: impl Fn(&str, Place<'_>) -> bool) -> Change {
+fn with_places(change: &Change, is_wanted: impl Fn(&str, ChangedPlace<'_>) -> bool) -> Change {
     let mut part = change.clone();
-    part.writes_mut().files.retain(|file| is_wanted(&file.path, Place(None)));
-    part.writes_mut().edits.retain(|file| is_wanted(&file.path, Place(Some(&place_of(file.edit.clone())))));
+    part.writes_mut().files.retain(|file| is_wanted(&file.path, ChangedPlace(None)));
+    part.writes_mut().edits.retain(|file| is_wanted(&file.path, ChangedPlace(Some(&place_of(file.edit.clone())))));
     part
 }
 
@@ -132,7 +132,7 @@ async fn changed_since_landing<'m>(
     own: &[&'m Mark],
     all: &[Mark],
     change: &Change,
-) -> Result<Vec<(&'m String, Place<'m>)>, EffectError> {
+) -> Result<Vec<(&'m String, ChangedPlace<'m>)>, EffectError> {
     let mut changed = Vec::new();
     for mark in own {
         for place in mark.each_place() {

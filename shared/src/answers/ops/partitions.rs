@@ -52,12 +52,12 @@ impl PartitionView {
     /// The patterns of the files that have its accesses. Empty: it keeps none.
     pub fn access_paths(&self) -> Vec<String> {
         #[derive(Deserialize)]
-        struct Place {
+        struct WithPath {
             path: String,
         }
         let places = match (&self.places, &self.entry_template) {
-            (Some(places), _) => Vec::<Place>::deserialize(places).unwrap_or_default(),
-            (None, Some(template)) => Vec::from_iter(Place::deserialize(template).ok()),
+            (Some(places), _) => Vec::<WithPath>::deserialize(places).unwrap_or_default(),
+            (None, Some(template)) => Vec::from_iter(WithPath::deserialize(template).ok()),
             (None, None) => return Vec::from_iter(self.path_template.clone()),
         };
         let mut paths: Vec<String> = places.into_iter().map(|place| place.path).collect();

@@ -6,7 +6,7 @@ use edits::{Edit, folded};
 use mysql_async::prelude::FromRow;
 
 use super::places::PlaceTerms;
-use super::{Facts, Kind, Order, Place, Ruling, Stage, Terms, judge};
+use super::{ChangedPlace, Facts, Kind, Order, Ruling, Stage, Terms, judge};
 use crate::decide::values::Kept;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::moment::Moment;
@@ -108,12 +108,12 @@ impl Mark {
         }
     }
 
-    pub fn each_place(&self) -> impl Iterator<Item = Place<'_>> {
-        let whole = self.places.is_none().then_some(Place(None));
-        self.places.iter().flatten().map(|edit| Place(Some(edit))).chain(whole)
+    pub fn each_place(&self) -> impl Iterator<Item = ChangedPlace<'_>> {
+        let whole = self.places.is_none().then_some(ChangedPlace(None));
+        self.places.iter().flatten().map(|edit| ChangedPlace(Some(edit))).chain(whole)
     }
 
-    pub(super) fn places_with_terms(&self) -> impl Iterator<Item = (Place<'_>, PlaceTerms)> {
+    pub(super) fn places_with_terms(&self) -> impl Iterator<Item = (ChangedPlace<'_>, PlaceTerms)> {
         self.each_place().enumerate().map(|(at, place)| (place, self.terms.places.get(at).copied().unwrap_or_default()))
     }
 
@@ -125,7 +125,7 @@ impl Mark {
         self.is_in_file_of(other) && self.each_place().any(|own| other.each_place().any(|place| own.touches(place)))
     }
 
-    pub fn covers_place(&self, place: Place<'_>) -> bool {
+    pub fn covers_place(&self, place: ChangedPlace<'_>) -> bool {
         self.each_place().any(|own| own.covers(place))
     }
 
@@ -186,7 +186,7 @@ impl Mark {
     }
 
     /// Judges this change against each other change of one of its places.
-    pub fn meetings_on<'m>(&self, place: Place<'_>, all: &'m [Self]) -> Vec<Meeting<'m>> {
+    pub fn meetings_on<'m>(&self, place: ChangedPlace<'_>, all: &'m [Self]) -> Vec<Meeting<'m>> {
         let is_there = |other: &&Self| {
             if !self.is_in_file_of(other) || other.operation_id == self.operation_id {
                 return false;
@@ -245,7 +245,7 @@ impl Mark {
     }
 
     /// Notes that the change leaves these places as they are.
-    pub fn skip(&mut self, is_skipped: impl Fn(Place<'_>) -> bool) {
+    pub fn skip(&mut self, is_skipped: impl Fn(ChangedPlace<'_>) -> bool) {
         let skipped: Vec<bool> = self.each_place().map(is_skipped).collect();
         for (terms, is_skipped) in self.terms.places.iter_mut().zip(skipped) {
             terms.is_skipped |= is_skipped;
@@ -258,7 +258,7 @@ impl Mark {
     }
 
     pub fn keys(&self) -> Vec<String> {
-        self.each_place().map(Place::key).filter(|key| !key.is_empty()).collect()
+        self.each_place().map(ChangedPlace::key).filter(|key| !key.is_empty()).collect()
     }
 
     /// Who holds the place, and why.

@@ -12,7 +12,7 @@ pub mod verdict;
 
 pub(crate) use last_release::complete_marks;
 pub use mark::{Mark, Meeting};
-pub use places::{Place, Terms};
+pub use places::{ChangedPlace, Terms};
 
 /// Code of a change whose place is held, and of a batch that is withdrawn for a hold.
 pub const HELD: &str = "held";

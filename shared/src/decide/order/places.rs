@@ -8,16 +8,16 @@ use crate::request::{Base, Writes, canonical};
 
 /// A key or a list entry, as an edit without its value. `None`: the whole file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Place<'e>(pub Option<&'e Edit>);
+pub struct ChangedPlace<'e>(pub Option<&'e Edit>);
 
-impl Place<'_> {
+impl ChangedPlace<'_> {
     /// Whether both may be the same place, or one may contain the other.
-    pub fn touches(self, other: Place<'_>) -> bool {
+    pub fn touches(self, other: ChangedPlace<'_>) -> bool {
         self.0.zip(other.0).is_none_or(|(own, other)| collide(own, other))
     }
 
     /// Whether a value for this place surely replaces the whole value of the other place.
-    pub fn covers(self, other: Place<'_>) -> bool {
+    pub fn covers(self, other: ChangedPlace<'_>) -> bool {
         let Some(own) = self.0 else { return true };
         let Some(other) = other.0 else { return false };
         if own.named != other.named || own.document.unwrap_or_default() != other.document.unwrap_or_default() {

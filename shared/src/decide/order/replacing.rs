@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::places::PlaceTerms;
-use super::{Mark, Order, Place, Ruling, Stage};
+use super::{ChangedPlace, Mark, Order, Ruling, Stage};
 use crate::ids::OperationId;
 use crate::state::OperationStatus;
 
@@ -24,19 +24,19 @@ fn covers(new: &[&Mark], older: &[&Mark]) -> bool {
     older.len() == older[0].terms.files && older.iter().all(|old| new.iter().any(|mark| mark.covers(old)))
 }
 
-fn each_place<'m>(change: &[&'m Mark]) -> impl Iterator<Item = (&'m str, Place<'m>, PlaceTerms)> {
+fn each_place<'m>(change: &[&'m Mark]) -> impl Iterator<Item = (&'m str, ChangedPlace<'m>, PlaceTerms)> {
     change.iter().flat_map(|mark| mark.places_with_terms().map(|(place, terms)| (mark.path.as_str(), place, terms)))
 }
 
 /// Whether the new change alone has the result that both would have. So it expects nothing that the older one may write.
 fn has_same_result(new: &[&Mark], older: &[&Mark]) -> bool {
-    let is_set = |(path, place, old): (&str, Place<'_>, PlaceTerms)| {
+    let is_set = |(path, place, old): (&str, ChangedPlace<'_>, PlaceTerms)| {
         each_place(new).any(|(own_path, own, terms)| {
             let has_same_edit = terms.list_edit.is_none() || terms.list_edit == old.list_edit;
             own_path == path && own.covers(place) && has_same_edit && (terms.creates || !old.creates)
         })
     };
-    let expects_the_same = |(path, _, terms): (&str, Place<'_>, PlaceTerms)| {
+    let expects_the_same = |(path, _, terms): (&str, ChangedPlace<'_>, PlaceTerms)| {
         terms.expects.is_none() || each_place(older).any(|(old_path, _, old)| old_path == path && old.expects == terms.expects)
     };
     covers(new, older) && each_place(older).all(is_set) && each_place(new).all(expects_the_same)

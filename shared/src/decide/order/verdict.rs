@@ -1,12 +1,12 @@
 //! Whether a whole change may land, from the rulings on each of its places. Admission, rendering and `recover` ask this.
 
-use super::{Mark, Meeting, Order, Place, Ruling, Stage};
+use super::{ChangedPlace, Mark, Meeting, Order, Ruling, Stage};
 
 /// A place of a change that has a later value, or will have one.
 #[derive(Debug, Clone, Copy)]
 pub struct Overtaken<'m> {
     pub own: &'m Mark,
-    pub place: Place<'m>,
+    pub place: ChangedPlace<'m>,
     /// The later change. For a job that runs again: its run that has landed.
     pub by: &'m Mark,
     pub ruling: Ruling,
@@ -20,7 +20,7 @@ pub struct Overtaken<'m> {
 #[derive(Debug, Default)]
 pub struct Split<'m> {
     pub overtaken: Vec<Overtaken<'m>>,
-    pub free: Vec<(&'m Mark, Place<'m>)>,
+    pub free: Vec<(&'m Mark, ChangedPlace<'m>)>,
 }
 
 /// What becomes of a change.
@@ -36,7 +36,7 @@ pub enum Verdict {
 
 impl<'m> Split<'m> {
     /// `is_later` chooses the meetings that count. `all` has the marks of the change's files.
-    pub fn of(own: &[&'m Mark], all: &'m [Mark], is_later: impl Fn(&Mark, Place<'_>, &Meeting<'_>) -> bool) -> Self {
+    pub fn of(own: &[&'m Mark], all: &'m [Mark], is_later: impl Fn(&Mark, ChangedPlace<'_>, &Meeting<'_>) -> bool) -> Self {
         let mut split = Self::default();
         for &mark in own {
             for (place, terms) in mark.places_with_terms() {
@@ -93,7 +93,7 @@ pub fn held_by<'m>(own: &[&Mark], all: &'m [Mark]) -> Option<&'m Mark> {
 }
 
 /// The last run of the same job that has landed on this place, unless the change overwrites.
-pub fn landed_run<'m>(own: &Mark, place: Place<'_>, all: &'m [Mark]) -> Option<&'m Mark> {
+pub fn landed_run<'m>(own: &Mark, place: ChangedPlace<'_>, all: &'m [Mark]) -> Option<&'m Mark> {
     if own.overwrites {
         return None;
     }
@@ -102,7 +102,7 @@ pub fn landed_run<'m>(own: &Mark, place: Place<'_>, all: &'m [Mark]) -> Option<&
 }
 
 /// Whether this run has left the place as it was, because the place had a later value.
-pub fn has_skipped(run: &Mark, place: Place<'_>) -> bool {
+pub fn has_skipped(run: &Mark, place: ChangedPlace<'_>) -> bool {
     run.places_with_terms().any(|(own, terms)| terms.is_skipped && own.touches(place))
 }
 

@@ -6,7 +6,7 @@ use edits::{Action, Edit};
 use places::Places;
 
 use super::{Kept, found};
-use crate::decide::order::Place;
+use crate::decide::order::ChangedPlace;
 use crate::decide::render::{BaseFiles, Members, Rendered};
 use crate::ids::OperationId;
 use crate::request::place_of;
@@ -35,7 +35,7 @@ impl ValueChange {
     }
 
     fn of_edit(operation: &OperationId, path: &str, edit: &Edit, old: Kept, new: Kept) -> Self {
-        let key = Place(Some(edit)).key();
+        let key = ChangedPlace(Some(edit)).key();
         let place = place_of(edit.clone());
         if key.len() > KEY_BYTES_MAX {
             return Self::unknown(operation, path, String::new());

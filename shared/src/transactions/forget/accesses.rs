@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use super::rows::Found;
+use super::rows::Rewrites;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::ids::pair_key;
@@ -56,13 +56,13 @@ const RENAME_ACCESSES: &str = "/* forget.rename_accesses */ \
 const RENAME_ENTRY: &str = "/* forget.rename_entry */ UPDATE binding_history SET subject_id = ? WHERE id = ?";
 
 /// `after`: the index of the spelling, and the last target that is done.
-pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str>) -> Result<Found, StoreError> {
+pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str>) -> Result<Rewrites, StoreError> {
     let (number, target) = after.and_then(|after| after.split_once(' ')).unwrap_or(("0", ""));
     let number: usize = number.parse().unwrap_or_default();
-    let Some((name, pseudonym)) = person.spelled().get(number) else { return Ok(Found::default()) };
+    let Some((name, pseudonym)) = person.spelled().get(number) else { return Ok(Rewrites::default()) };
     let targets = tx.look_one::<(String, bool)>(FIND_ACCESSES, (name, target, name, target, ACCESSES)).await?;
     let more = (number + 1 < person.spelled().len()).then(|| format!("{} ", number + 1));
-    let Some((last, _)) = targets.last() else { return Ok(Found { after: more, ..Found::default() }) };
+    let Some((last, _)) = targets.last() else { return Ok(Rewrites { after: more, ..Rewrites::default() }) };
     let reads = vec![(FIND_REQUESTS, (name, target, last).into()), (FIND_HISTORY, (name, target, last).into())];
     let mut answers = tx.look(reads).await?.into_iter();
     let requests = typed::<(String, Option<u64>, u64, u64)>(FIND_REQUESTS, answers.next().unwrap_or_default())?;
@@ -88,5 +88,5 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
         ("request_path", requests.iter().map(|request| request.3).sum()),
     ];
     let after = if targets.len() < ACCESSES as usize { more } else { Some(format!("{number} {last}")) };
-    Ok(Found { rows: counts.into(), writes, after, ..Found::default() })
+    Ok(Rewrites { rows: counts.into(), writes, after, ..Rewrites::default() })
 }

@@ -5,7 +5,7 @@
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
-use super::rows::Found;
+use super::rows::Rewrites;
 use super::tables::next_window;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
@@ -50,15 +50,15 @@ struct ContentRow {
     has_ended: bool,
 }
 
-pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str>) -> Result<Found, StoreError> {
+pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str>) -> Result<Rewrites, StoreError> {
     let after = after.unwrap_or_default();
-    let Some(last) = next_window(tx, WINDOW_OF_CONTENTS, after).await? else { return Ok(Found::default()) };
+    let Some(last) = next_window(tx, WINDOW_OF_CONTENTS, after).await? else { return Ok(Rewrites::default()) };
     let [first, second, third] = person.patterns();
     let rows = tx.look_one::<ContentRow>(FIND_CONTENTS, (after, &last, first, second, third)).await?;
     let mut ended = Vec::new();
     let mut waiting = Vec::new();
     let mut paths = 0;
-    let mut found = Found { after: Some(last), ..Found::default() };
+    let mut found = Rewrites { after: Some(last), ..Rewrites::default() };
     for row in rows.into_iter().filter(|row| person.is_in(&row.content)) {
         if row.has_ended {
             ended.push(row.operation_id);

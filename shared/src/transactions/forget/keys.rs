@@ -4,7 +4,7 @@
 use mysql_async::Value;
 use mysql_async::prelude::FromRow;
 
-use super::rows::Found;
+use super::rows::Rewrites;
 use super::tables::next_window;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
@@ -45,9 +45,9 @@ struct KeyRow {
     payload_hash: Vec<u8>,
 }
 
-pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str>) -> Result<Found, StoreError> {
+pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str>) -> Result<Rewrites, StoreError> {
     let after = after.unwrap_or(FIRST);
-    let Some(last) = next_window(tx, WINDOW_OF_KEYS, after).await? else { return Ok(Found::default()) };
+    let Some(last) = next_window(tx, WINDOW_OF_KEYS, after).await? else { return Ok(Rewrites::default()) };
     let [first, second, third] = person.patterns();
     let renamed = format!("{}%", person.pseudonym());
     let rows = tx.look_one::<KeyRow>(FIND_KEYS, (after, &last, renamed, first, second, third)).await?;
@@ -74,5 +74,5 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     requesters.sort_by(|(one, _), (other, _)| one.cmp(other));
     let counts = [("operation", requesters.len() as u64), ("idempotency_record", keys.len() as u64 / 2)];
     let writes = requesters.into_iter().flat_map(|(_, rename)| rename).chain(keys).collect();
-    Ok(Found { rows: counts.into(), writes, after: Some(last), ..Found::default() })
+    Ok(Rewrites { rows: counts.into(), writes, after: Some(last), ..Rewrites::default() })
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
-use super::rows::Found;
+use super::rows::Rewrites;
 use super::tables::next_window;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
@@ -55,9 +55,9 @@ impl ProposalRow {
     }
 }
 
-pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str>) -> Result<Found, StoreError> {
+pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str>) -> Result<Rewrites, StoreError> {
     let after = after.unwrap_or_default();
-    let Some(last) = next_window(tx, WINDOW_OF_PROPOSALS, after).await? else { return Ok(Found::default()) };
+    let Some(last) = next_window(tx, WINDOW_OF_PROPOSALS, after).await? else { return Ok(Rewrites::default()) };
     // The proposals are read first: one that has ended by then gets no more decisions.
     let proposals = tx.look_one::<ProposalRow>(READ_PROPOSALS, (after, &last)).await?;
     let decisions = tx.look_one::<DecisionRow>(READ_DECISIONS, (after, &last)).await?;
@@ -69,11 +69,11 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
         proposals.iter().filter(|row| named_by_decision.contains(&row.proposal_id) || row.names(person)).collect();
     let ids: BTreeSet<&String> = named.iter().map(|row| &row.proposal_id).collect();
     let decided = decisions.iter().filter(|(proposal, ..)| ids.contains(proposal)).count();
-    let mut found = Found {
+    let mut found = Rewrites {
         rows: [("proposal", ids.len() as u64), ("decision", decided as u64)].into(),
         open_proposals: named.iter().filter(|row| row.is_open).map(|row| ProposalId::parse(&row.proposal_id)).collect::<Result<_, _>>()?,
         after: Some(last),
-        ..Found::default()
+        ..Rewrites::default()
     };
     if !ids.is_empty() && found.open_proposals.is_empty() {
         let ids = json!(ids).to_string();

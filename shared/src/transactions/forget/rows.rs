@@ -1,4 +1,4 @@
-//! Replaces the name in some rows. [`Place`] says where the next rows begin, so a history of any length is done in parts.
+//! Replaces the name in some rows. [`TablePosition`] says where the next rows begin, so a history of any length is done in parts.
 //!
 //! A row without the name does not change. So a part can be repeated, for example after a crash.
 //!
@@ -20,14 +20,14 @@ use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse};
 /// Parts before those of [`TABLES`], in their order. Proposals come first, so that no approval adds a request after its table is done.
 const PARTS: [&str; 4] = ["proposal", "binding", "idempotency_record", "operation_content"];
 
-/// A place in a table: the rows up to `after`, in the order of the table's key, are done.
+/// A position in a table: the rows up to `after`, in the order of the table's key, are done.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Place {
+pub struct TablePosition {
     part: usize,
     pub(super) after: Option<String>,
 }
 
-impl Place {
+impl TablePosition {
     /// Reads what [`std::fmt::Display`] writes: `TABLE` or `TABLE KEY`.
     pub fn parse(text: &str) -> Option<Self> {
         let (table, after) = text.split_once(' ').map_or((text, None), |(table, after)| (table, Some(after.to_owned())));
@@ -48,7 +48,7 @@ impl Place {
     }
 }
 
-impl std::fmt::Display for Place {
+impl std::fmt::Display for TablePosition {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let table = Self::names().nth(self.part).unwrap_or_default();
         match &self.after {
@@ -61,7 +61,7 @@ impl std::fmt::Display for Place {
 #[derive(Debug, Clone)]
 pub struct ForgetRows {
     pub person: Arc<Forgotten>,
-    pub place: Place,
+    pub place: TablePosition,
     /// Counts the rows and changes none.
     pub dry_run: bool,
 }
@@ -85,12 +85,12 @@ pub struct Part {
     pub kept: Vec<OperationId>,
     /// Open proposals with the name. If there are any, nothing was written: the caller ends them, and repeats this part.
     pub open_proposals: Vec<ProposalId>,
-    pub next: Option<Place>,
+    pub next: Option<TablePosition>,
 }
 
 /// The writes of a part, and the rows that they change.
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct Rewrites {
     pub rows: BTreeMap<&'static str, u64>,
     pub kept: Vec<OperationId>,
     pub open_proposals: Vec<ProposalId>,
@@ -154,15 +154,18 @@ mod tests {
 
     #[test]
     fn a_saved_position_is_read_back_unchanged() {
-        let mut place = Some(Place::default());
+        let mut place = Some(TablePosition::default());
         let mut count = 0;
         while let Some(here) = place {
             let within = here.next(Some("a key".to_owned())).expect("the same table");
-            assert_eq!((Place::parse(&here.to_string()), Place::parse(&within.to_string())), (Some(here.clone()), Some(within)));
+            assert_eq!(
+                (TablePosition::parse(&here.to_string()), TablePosition::parse(&within.to_string())),
+                (Some(here.clone()), Some(within))
+            );
             place = here.next(None);
             count += 1;
         }
         assert_eq!(count, PARTS.len() + TABLES.len());
-        assert_eq!(Place::parse("target x"), None);
+        assert_eq!(TablePosition::parse("target x"), None);
     }
 }

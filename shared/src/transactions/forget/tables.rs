@@ -3,7 +3,7 @@
 
 use mysql_async::{Params, Row, Value};
 
-use super::rows::Found;
+use super::rows::Rewrites;
 use crate::decide::forgotten::Forgotten;
 use crate::error::StoreError;
 use crate::packet::{Statement, guarded};
@@ -206,9 +206,9 @@ pub(super) async fn next_window(tx: &mut Tx<'_>, sql: &'static str, after: &str)
     Ok(tx.look_one::<Option<String>>(sql, (after,)).await?.pop().flatten())
 }
 
-pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, table: &Table, after: Option<&str>) -> Result<Found, StoreError> {
+pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, table: &Table, after: Option<&str>) -> Result<Rewrites, StoreError> {
     let after = after.unwrap_or(table.first);
-    let Some(last) = next_window(tx, table.window, after).await? else { return Ok(Found::default()) };
+    let Some(last) = next_window(tx, table.window, after).await? else { return Ok(Rewrites::default()) };
     let [first, second, third] = person.patterns();
     let rows = tx.look_one::<Row>(table.find, (after, &last, first, second, third)).await?;
     let writes: Vec<Statement> = rows
@@ -217,7 +217,7 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, table: &Table, aft
         .flat_map(|values| guarded(table.rewrite, Params::Positional(values)))
         .collect();
     let rows = [(table.name, writes.len() as u64 / 2)].into();
-    Ok(Found { rows, writes, after: Some(last), ..Found::default() })
+    Ok(Rewrites { rows, writes, after: Some(last), ..Rewrites::default() })
 }
 
 /// The row's values with the pseudonym; `None`: no column holds the name.

@@ -17,7 +17,7 @@ use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::begin_fail::BeginFail;
 use shared::transactions::claim::{Claim, ClaimOutcome};
 use shared::transactions::command::{Command, CommandOutcome};
-use shared::transactions::forget::rows::{ForgetRows, ForgetRowsOutcome, Place};
+use shared::transactions::forget::rows::{ForgetRows, ForgetRowsOutcome, TablePosition};
 use shared::transactions::forget::{EndForgetting, EndForgettingOutcome, Forget, forgotten};
 use shared::transactions::withdraw::{Withdraw, WithdrawOutcome};
 
@@ -350,7 +350,7 @@ async fn a_delayed_part_of_forget_does_not_change_new_rows() {
     let pseudonym = transaction.pseudonym();
     let _ = world.run(&transaction).await;
     let (person, _) = forgotten(&world.store(), &subject(ZARA), &pseudonym).await.expect("the names");
-    let part = ForgetRows { person: person.into(), place: Place::parse("binding").expect("a table"), dry_run: false };
+    let part = ForgetRows { person: person.into(), place: TablePosition::parse("binding").expect("a table"), dry_run: false };
     let pause = Pause::new("forget_rows", At::Statement(5));
     let store = world.store_probed(pause.clone());
     let late = part.clone();
@@ -378,7 +378,7 @@ async fn a_request_sent_during_forget_keeps_its_requester() {
     let transaction = begin();
     let _ = world.run(&transaction).await;
     let (person, _) = forgotten(&world.store(), &subject(ZARA), &transaction.pseudonym()).await.expect("the names");
-    let keys = ForgetRows { person: person.into(), place: Place::parse("idempotency_record").expect("a table"), dry_run: false };
+    let keys = ForgetRows { person: person.into(), place: TablePosition::parse("idempotency_record").expect("a table"), dry_run: false };
     let _ = world.run(&keys).await;
     let new = admitted(world, ZARA, "db", grant("carol", "db")).await;
     assert_eq!(order(&journey, "forget", json!({ "subject_id": ZARA, "after": "operation_content" })).await["outcome"], "done");
