@@ -105,8 +105,8 @@ pub(crate) fn insert(sql: &'static str, rows: impl IntoIterator<Item = Params>) 
             count = 0;
             bytes = 0;
         }
-        count = count + 1;
-        bytes = bytes + more;
+        count += 1;
+        bytes += more;
         values.extend(row);
     }
     if count > 0 {
@@ -129,7 +129,7 @@ pub(crate) fn text((sql, params): Statement) -> Result<String, StoreError> {
     if places == values.len() {
         return Ok(filled(sql, &values));
     }
-    let row = sql.rfind("VALUES (").filter(|_| sql.ends_with(')')).map(|at| sql.split_at(at + "VALUES ".len()));
+    let row = if sql.ends_with(')') { sql.rfind("VALUES (").map(|at| sql.split_at(at + "VALUES ".len())) } else { None };
     match row {
         Some((head, row)) if places > 0 && values.len().is_multiple_of(places) && !head.contains('?') && !values.is_empty() => {
             let rows: Vec<String> = values.chunks(places).map(|values| filled(row, values)).collect();

@@ -186,10 +186,13 @@ impl Haystack {
 
     /// Start and end of each occurrence of the word in the original text. No occurrence starts or ends inside a character.
     fn find(&self, word: &str) -> Vec<(usize, usize)> {
+        if word.is_empty() {
+            return Vec::new();
+        }
         let is_edge = |at: usize| at == 0 || self.at[at] != self.at[at - 1];
         let mut found = Vec::new();
         let mut from = 0;
-        while let Some(start) = self.folded[from..].find(word).map(|at| from + at).filter(|_| !word.is_empty()) {
+        while let Some(start) = self.folded[from..].find(word).map(|at| from + at) {
             let end = start + word.len();
             if is_edge(start) && is_edge(end) {
                 found.push((self.at[start], self.at[end]));

@@ -61,7 +61,9 @@ struct Heading {
 /// `members`: each with the paths that it changes. `lines_max`: most lines for the requester.
 pub fn findings(jobs: &[JobOutput], members: &[(OperationId, Vec<&str>)], lines_max: usize) -> Findings {
     let files = Files::new(members.iter().map(|(_, paths)| paths.as_slice()));
-    let of_job = |job: &JobOutput| errors(&files, &job.messages, true).into_iter().chain(errors(&files, &job.log, false)).collect();
+    let of_job = |job: &JobOutput| {
+        errors(&files, &job.messages, Source::Messages).into_iter().chain(errors(&files, &job.log, Source::Log)).collect()
+    };
     let found: Vec<Vec<Error>> = jobs.iter().map(of_job).collect();
     if members.len() == 1 {
         return Findings { named: Vec::new(), job: for_requester(jobs, &found, &files, lines_max) };
@@ -69,8 +71,11 @@ pub fn findings(jobs: &[JobOutput], members: &[(OperationId, Vec<&str>)], lines_
     let has_explicit = found.iter().flatten().any(|error| error.is_explicit);
     let named: Owners =
         found.into_iter().flatten().filter(|error| error.is_explicit == has_explicit).flat_map(|error| error.owners).collect();
-    let is_some = named.len() < members.len();
-    Findings { named: named.into_iter().filter(|_| is_some).map(|at| members[at].0.clone()).collect(), job: None }
+    // Errors that name all members single out none of them.
+    if named.len() >= members.len() {
+        return Findings { named: Vec::new(), job: None };
+    }
+    Findings { named: named.into_iter().map(|at| members[at].0.clone()).collect(), job: None }
 }
 
 /// The first errors about the request's files. If there are none, the last errors of a job: the request has failed alone, so it is
@@ -117,8 +122,16 @@ fn general_errors(files: &Files<'_>, job: &JobOutput) -> Vec<String> {
     if found.is_empty() { job.messages.lines().map(cleaned).filter(|line| may_show(line)).collect() } else { found }
 }
 
+/// The part of a job's output from which a text comes.
+#[derive(Clone, Copy)]
+enum Source {
+    /// Each line is an error.
+    Messages,
+    Log,
+}
+
 /// The errors about the members' files, in their order.
-fn errors(files: &Files<'_>, text: &str, is_each_line_an_error: bool) -> Vec<Error> {
+fn errors(files: &Files<'_>, text: &str, source: Source) -> Vec<Error> {
     let mut found = Vec::new();
     let mut heading = Heading::default();
     let mut follows_colon = false;
@@ -128,7 +141,11 @@ fn errors(files: &Files<'_>, text: &str, is_each_line_an_error: bool) -> Vec<Err
         }
         let owners = files.named_in(&line, &heading.owners);
         let is_command = line.starts_with(['$', '+']);
-        let tone = if is_each_line_an_error { Some(Tone::Error) } else { tone(&line).filter(|_| !is_command) };
+        let tone = match source {
+            Source::Messages => Some(Tone::Error),
+            Source::Log if is_command => None,
+            Source::Log => tone(&line),
+        };
         let is_error = tone == Some(Tone::Error);
         // Such as `apps/kiosk.yaml:4: the tag is too long`.
         let begins_with_file = line

@@ -110,7 +110,10 @@ pub fn undecided(batch: &BatchState) -> Next {
 }
 
 fn by_merge_attempt(batch: &BatchState, merge_request: &MergeRequestState, asked: FetchedFacts) -> Next {
-    let Some(age_s) = batch.merge_attempt_age_s.filter(|_| batch.status.is_active()) else { return by_status(batch, merge_request, asked) };
+    let age_s = match batch.merge_attempt_age_s {
+        Some(age_s) if batch.status.is_active() => age_s,
+        _ => return by_status(batch, merge_request, asked),
+    };
     // After a call to merge, the forge can call a merge request open or closed although its commit reaches the target branch.
     match (merge_request, asked.on_target) {
         (MergeRequestState::Unreachable, _) => Next::Wait,

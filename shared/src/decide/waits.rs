@@ -80,10 +80,19 @@ pub enum Wait<'s> {
 impl<'s> Wait<'s> {
     /// A request waits for the same as the batch in the slot, unless a pause or a freeze keeps it out of the next batch.
     pub fn of_request(situation: &'s Situation, revokes: bool) -> Self {
-        let paused = situation.paused.as_ref().filter(|paused| !(revokes && paused.except.is_some()));
-        let frozen = situation.frozen.as_ref().filter(|_| !revokes);
-        let stopped = paused.map(Self::Pause).or(frozen.map(Self::Freeze)).filter(|_| !situation.is_member);
-        stopped.or(situation.batch.as_ref().map(|(batch, _)| Self::of_batch(batch))).unwrap_or(Self::Round)
+        if !situation.is_member {
+            if let Some(paused) = &situation.paused
+                && !(revokes && paused.except.is_some())
+            {
+                return Self::Pause(paused);
+            }
+            if let Some(frozen) = &situation.frozen
+                && !revokes
+            {
+                return Self::Freeze(frozen);
+            }
+        }
+        situation.batch.as_ref().map_or(Self::Round, |(batch, _)| Self::of_batch(batch))
     }
 
     pub fn of_batch(batch: &ActiveBatch) -> Self {
@@ -141,7 +150,7 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             let pause_s = situation.pause_s.and_then(|seconds| u64::try_from(seconds).ok());
             let end = if pause_s.is_some() { "the pause ends by itself" } else { "until an operator resumes it" };
             // A freeze may last longer than the pause.
-            let freeze_s = situation.frozen.as_ref().filter(|_| !revokes).map_or(0, |frozen| frozen.left_s);
+            let freeze_s = if revokes { 0 } else { situation.frozen.as_ref().map_or(0, |frozen| frozen.left_s) };
             let who = if pause.reports_fault() { "Muster" } else { "an operator" };
             say(format!("{who} paused the partition; {end}"), after(pause_s.map(|seconds| seconds.max(freeze_s)))).with_pause(pause)
         }

@@ -165,7 +165,8 @@ impl<R: HotRow> Merge<'_, R> {
     fn only(&self) -> Option<&R::Operation> {
         match &self.operations {
             Operations::Drawn(group) if group.waiting() > 1 => None,
-            _ => self.drawn().first().filter(|_| self.drawn().len() == 1),
+            _ if self.drawn().len() == 1 => self.drawn().first(),
+            _ => None,
         }
     }
 

@@ -99,8 +99,12 @@ impl<'j> Body<'j> {
             body.priority = keep(fields.problems, whole).unwrap_or_default();
         }
         body.sequence = fields.whole("sequence", 0..=SEQUENCE_MAX);
-        let [sequence_of_place, hold, overwrite] = ["sequence_of_place", "hold", "overwrite"].map(|name| fields.flag(name));
-        body.order = OrderOptions { sequence_of_place, hold, overwrite, wait_in_turn: fields.flag("wait_in_turn") };
+        body.order = OrderOptions {
+            sequence_of_place: fields.flag("sequence_of_place"),
+            hold: fields.flag("hold"),
+            overwrite: fields.flag("overwrite"),
+            wait_in_turn: fields.flag("wait_in_turn"),
+        };
         body.duration_s = fields.whole("duration_s", 1..=Span::MAX.0);
         body.temporary = fields.flag("temporary");
         body.break_glass = fields.flag("break_glass");
@@ -119,7 +123,9 @@ impl<'j> Body<'j> {
             BodyChange { files: fields.list("files"), edits: fields.list("edits") }
         });
         // A member that could not be read has its own problem, and is not reported as missing.
-        body.change = body.change.filter(|_| fields.problems.len() == known);
+        if fields.problems.len() != known {
+            body.change = None;
+        }
         if body.action == Some(Action::Change) && fields.given("change").is_none() {
             fields.problems.push("change is missing; with the action \"change\", it names the files or edits".into());
         }

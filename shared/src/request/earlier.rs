@@ -20,11 +20,10 @@ impl Earlier {
     pub fn of(granted: &GrantChange, expires_at: Option<Moment>) -> Self {
         // The earlier grant is applied again over the later one, so its files get new bases then.
         let files = granted.writes.files.iter().map(|file| FileChange { base: None, ..file.clone() }).collect();
-        let earlier = expires_at
-            .filter(|_| granted.is_temporary)
-            .and_then(|end| granted.earlier_at(end).or(granted.by_hand()))
-            .cloned()
-            .map(Box::new);
+        let earlier = match expires_at {
+            Some(end) if granted.is_temporary => granted.earlier_at(end).or(granted.by_hand()).cloned().map(Box::new),
+            _ => None,
+        };
         let writes = Writes { files, edits: granted.writes.edits.clone() };
         let listed = granted.listed.clone();
         Self { granted: GrantChange { listed, is_temporary: earlier.is_some(), earlier, ..GrantChange::of(writes) }, expires_at }

@@ -105,7 +105,7 @@ pub struct OrderOptions {
     pub sequence_of_place: bool,
     /// Until it is released, only other holds can change its places.
     pub hold: bool,
-    /// It also lands over a commit of somebody else, and over a change that followed an earlier run of the same job.
+    /// It also lands over a commit that Muster did not make, and over a change that followed an earlier run of the same job.
     pub overwrite: bool,
     /// It is admitted although a later change of its places has not landed yet. It lands only if that change does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -157,7 +157,7 @@ impl Request {
         let is_endless = parsed.expires_at.as_ref().is_some_and(|text| text.trim().eq_ignore_ascii_case(NEVER));
         let has_end = parsed.expires_at.is_some() && !is_endless || parsed.duration_s.is_some();
         let end = if parsed.duration_s.is_some() { "duration_s" } else { "expires_at" };
-        let expires_at = parsed.expires_at.filter(|_| !is_endless).and_then(|text| keep(&mut problems, moment(&text)));
+        let expires_at = if is_endless { None } else { parsed.expires_at.and_then(|text| keep(&mut problems, moment(&text))) };
         let priority = u8::try_from(parsed.priority).ok().filter(|priority| *priority <= PRIORITY_MAX);
         if priority.is_none() {
             problems.push(format!("priority {} is outside the range 0 to {PRIORITY_MAX}", parsed.priority));
@@ -166,8 +166,10 @@ impl Request {
             problems.push(format!("approval_ref is longer than {APPROVAL_REF_MAX} characters or contains a control character"));
         }
         let writes = parsed.change.map(|change| check_change(&mut problems, change));
-        let mut edits = writes.iter().flat_map(|writes| &writes.edits).filter(|_| parsed.action != Some(Action::Change));
-        if let Some(FileEdit { path, .. }) = edits.find(|file| file.edit.is_only_for_changes()) {
+        let mut edits = writes.iter().flat_map(|writes| &writes.edits);
+        if parsed.action != Some(Action::Change)
+            && let Some(FileEdit { path, .. }) = edits.find(|file| file.edit.is_only_for_changes())
+        {
             problems.push(format!("the edit of {path:?} has a format, a selector or anchors that only the action \"change\" may use"));
         }
         if parsed.action == Some(Action::Change) {
@@ -189,20 +191,19 @@ impl Request {
         if is_temporary && !has_end && parsed.action != Some(Action::Change) {
             problems.push("temporary needs expires_at, the time at which the earlier state returns".into());
         }
-        let (Some(subject), Some(target), Some(action), Some(priority), true) =
-            (subject, target, parsed.action, priority, problems.is_empty())
-        else {
+        if !problems.is_empty() {
+            return Err(problems);
+        }
+        let (Some(subject), Some(target), Some(action), Some(priority)) = (subject, target, parsed.action, priority) else {
             return Err(problems);
         };
-        let attributes = parsed.attributes;
-        let approval_ref = parsed.approval_ref;
         let mut request = Self {
             subject,
             target,
             action,
             expires_at,
-            attributes,
-            approval_ref,
+            attributes: parsed.attributes,
+            approval_ref: parsed.approval_ref,
             change: writes.map(|writes| Change::of(action, writes)),
             priority,
             bytes,

@@ -102,9 +102,11 @@ impl Rule {
                 |subject: &Pattern| if subject.as_str() == SELF { "the caller's own access".to_owned() } else { subject.to_string() };
             return Some(Mismatch::Subject(format!("is only for {}", listed(self.subjects.iter().map(whom)))));
         }
-        let of_grant = || self.wrong_attributes(&request.attributes).or_else(|| self.wrong_end(asked));
-        let why = self.wrong_urgency(request).or_else(|| self.wrong_paths(request));
-        why.or_else(|| (request.action == Action::Grant).then(of_grant).flatten()).map(Mismatch::Content)
+        let mut why = self.wrong_urgency(request).or_else(|| self.wrong_paths(request));
+        if why.is_none() && request.action == Action::Grant {
+            why = self.wrong_attributes(&request.attributes).or_else(|| self.wrong_end(asked));
+        }
+        why.map(Mismatch::Content)
     }
 
     pub fn has_subject(&self, requester: Option<&SubjectId>, subject: &SubjectId, persons: &Persons) -> bool {

@@ -102,7 +102,11 @@ pub struct Clearance {
 impl Rule {
     /// The number of approvals that a grant or a change needs.
     pub fn needed(&self) -> u8 {
-        self.approvals.unwrap_or(u8::from(!self.approvers.is_empty() && !self.break_glass))
+        match self.approvals {
+            Some(approvals) => approvals,
+            None if self.approvers.is_empty() || self.break_glass => 0,
+            None => 1,
+        }
     }
 
     pub fn decide_within(&self) -> Span {

@@ -87,7 +87,9 @@ impl Store {
     async fn run_logged(&self, transaction: &dyn Transaction) -> Result<(), StoreError> {
         let started = Instant::now();
         let Run { ended, attempts, unanswered } = self.run_to_outcome(transaction, started + self.inner.transaction_limit).await;
-        let (transaction, outcome, elapsed_ms) = (transaction.name(), transaction.outcome_name(), started.elapsed().as_millis() as u64);
+        let outcome = transaction.outcome_name();
+        let transaction = transaction.name();
+        let elapsed_ms = started.elapsed().as_millis() as u64;
         if let Err(error) = &ended
             && !error.is_fault()
         {

@@ -124,7 +124,8 @@ impl Guarded for Adopt {
     type Outcome = AdoptOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<AdoptOutcome> {
-        if let Some(first) = self.accesses.first().filter(|_| tx.is_resumed())
+        if tx.is_resumed()
+            && let Some(first) = self.accesses.first()
             && !tx.look_one::<u8>(READ_OWN_REQUEST, (&first.operation,)).await?.is_empty()
         {
             // The COMMIT without an answer took effect.

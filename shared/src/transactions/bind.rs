@@ -48,8 +48,10 @@ impl Guarded for Bind {
         if bound.contains(&wanted) {
             return refuse(CommandOutcome::Already { state: json!(shown(wanted)) });
         }
-        for row in bound.iter().filter(|_| self.replaces) {
-            tx.write(END_READ_ACCOUNT, row.clone()).await?;
+        if self.replaces {
+            for row in &bound {
+                tx.write(END_READ_ACCOUNT, row.clone()).await?;
+            }
         }
         if let Inserted::Duplicate(_) = tx.insert_new(INSERT_NEW_ACCOUNT, wanted.clone()).await? {
             return rerun(CommandOutcome::Preempted);

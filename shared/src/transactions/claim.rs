@@ -125,7 +125,9 @@ impl Guarded for Claim {
         {
             return refuse(mine);
         }
-        if let Some(reason) = gate.pause.clone().filter(|_| !gate.spares_revokes) {
+        if !gate.spares_revokes
+            && let Some(reason) = gate.pause.clone()
+        {
             return refuse(ClaimOutcome::Paused { reason });
         }
         // From here on, a freeze is a pause that excepts revokes and some holds.

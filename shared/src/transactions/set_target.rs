@@ -133,7 +133,9 @@ impl SetTarget {
             Some((0,)) => {}
             Some(_) => return Ok(Some(TargetRefusal::PartitionClosed { partition: partition.clone() })),
         }
-        let moved_from = old.map(|now| now.partition.clone()).filter(|_| live > 0);
-        Ok(moved_from.map(|partition| TargetRefusal::StillLive { partition, live }))
+        match old {
+            Some(now) if live > 0 => Ok(Some(TargetRefusal::StillLive { partition: now.partition.clone(), live })),
+            _ => Ok(None),
+        }
     }
 }

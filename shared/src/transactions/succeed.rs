@@ -94,7 +94,8 @@ impl Succeed {
         }
         // A member without anything to change has a code that says so, even if the others changed files.
         let code = if member.idle.is_some() { Some(ALREADY_APPLIED) } else { self.code };
-        let evidence = match (code.filter(|_| member.idle.is_some() || mr_url.is_none()), member.action) {
+        let evidence = match (code, member.action) {
+            _ if member.idle.is_none() && mr_url.is_some() => mr_url,
             (Some(ALREADY_APPLIED), Action::Revoke) => Some(match member.idle.as_deref().unwrap_or_default() {
                 "" => "nothing to remove: the target branch already had the requested content".to_owned(),
                 place => format!("nothing to remove: the entry was not found in {place}. Check whether it has another name or place now"),

@@ -65,7 +65,7 @@ proptest! {
 #[test]
 fn many_errors_below_a_long_heading_cannot_fill_the_memory() {
     let log = format!("/{}/apps/values.yaml\n{}", "a".repeat(100_000), " not ok\n".repeat(20_000));
-    let found = errors(&Files::new([["apps/values.yaml"].as_slice()].into_iter()), &log, false);
+    let found = errors(&Files::new([["apps/values.yaml"].as_slice()].into_iter()), &log, Source::Log);
     assert_eq!(found.len(), ERRORS_MAX);
     assert!(found.iter().map(|error| error.text.len()).sum::<usize>() < log.len());
 }

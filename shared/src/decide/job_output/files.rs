@@ -34,11 +34,14 @@ impl<'p> Paths<'p> {
     fn owners(&self, word: &str) -> Owners {
         let word = word.replace('\\', "/");
         let written = word.trim_end_matches(['.', '/']).trim_start_matches("../").trim_start_matches("./").trim_start_matches('/');
+        if written.is_empty() {
+            return Owners::new();
+        }
         // `apps/values.yaml` is another file than `values.yaml`, but `/builds/deploy/values.yaml` may be the same.
         let is_same = |path: &str| {
             ends_with_segments(path, written) || (ends_with_segments(written, path) && (word.starts_with('/') || path.contains('/')))
         };
-        let known = self.0.get(last_segment(written)).filter(|_| !written.is_empty());
+        let known = self.0.get(last_segment(written));
         known.into_iter().flatten().filter(|(path, _)| is_same(path)).map(|(_, owner)| *owner).collect()
     }
 

@@ -36,7 +36,10 @@ fn obstructed(change: &Change, base: &BaseFiles) -> Option<Misfit> {
             Some(Kind::Folder) if !is_written => {}
             Some(kind) => return Some(taken(path, kind)),
         }
-        let above = paths::folders_above(path).filter(|_| is_written);
+        if !is_written {
+            continue;
+        }
+        let above = paths::folders_above(path);
         let blocked = above.filter_map(|folder| Some((folder, base.get(folder)?.kind))).find(|(_, kind)| *kind != Kind::Folder);
         if let Some((folder, kind)) = blocked {
             return Some((OBSTRUCTED, format!("{folder:?} is {} on the target branch, so nothing can be written below it", kind.name())));

@@ -79,7 +79,9 @@ fn parts_of(members: &[Member]) -> Vec<Vec<usize>> {
                 granted.clear();
             }
         }
-        granted.extend(access.filter(|_| request.action == Action::Grant));
+        if request.action == Action::Grant {
+            granted.extend(access);
+        }
     }
     parts
 }

@@ -30,7 +30,10 @@ pub(super) fn with_kept<'m>(mut members: Cow<'m, [Member]>, state: &StoredState)
 /// gets them too: the rules judge it with them, and the next request finds them in its change.
 fn kept_attributes(request: &Request, access: &Access, partition: &Partition) -> Option<Attributes> {
     let is_merged = partition.has_rules && partition.layout.listing.is_some() && request.change.is_none();
-    let mut kept = (is_merged || request.keeps_attributes()).then(|| partition.layout.attributes_of(&access.granted, request))?;
+    if !is_merged && !request.keeps_attributes() {
+        return None;
+    }
+    let mut kept = partition.layout.attributes_of(&access.granted, request);
     kept.extend(request.attributes.clone());
     Some(kept)
 }

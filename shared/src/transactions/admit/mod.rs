@@ -222,15 +222,9 @@ impl Guarded for Admit<'_> {
         if admitted.is_empty() && !state.proposals.has_writes() {
             return refuse(answers);
         }
-        match tx
-            .end(
-                [write::rows(&admitted, &state, write::Beside::default())?, lockouts::guards(&members, &state)]
-                    .into_iter()
-                    .flatten()
-                    .collect(),
-            )
-            .await?
-        {
+        let mut writes = write::rows(&admitted, &state, write::Beside::default())?;
+        writes.extend(lockouts::guards(&members, &state));
+        match tx.end(writes).await? {
             Ended::Committed => commit(answers),
             Ended::Duplicate(_) | Ended::GuardLost => {
                 let preempted = |(at, answer)| if state.known.contains_key(&at) { answer } else { AdmitOutcome::Preempted };

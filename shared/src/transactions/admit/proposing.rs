@@ -291,16 +291,21 @@ fn content_of(one: &Admitted<'_>, rule: &Rule, state: &StoredState) -> Content {
         grant.purpose = Some(Purpose::of(request.access()));
     }
     let mut asked = words::asked([&change]);
-    asked.extend(request.order.hold.then(|| "and a hold of these places, which stops other changes until it is released".to_owned()));
-    asked.extend(request.order.overwrite.then(|| "also over a later commit of somebody else".to_owned()));
+    if request.order.hold {
+        asked.push("and a hold of these places, which stops other changes until it is released".to_owned());
+    }
+    if request.order.overwrite {
+        asked.push("also over a later commit of somebody else".to_owned());
+    }
     let has_requirements = state.partitions.get(&one.partition).is_some_and(|partition| partition.layout.places().has_requirements());
     if has_requirements && change.has_entries() && !rule.requires.is_empty() {
         let targets = rule.requires.iter().map(Pattern::as_str).collect::<Vec<_>>().join(", ");
         asked.push(format!("and, without an end, each access that this target requires; the rule allows the targets {targets}"));
     }
+    // A duration starts at the last approval.
+    let expires_at = if request.duration_s.is_some() { None } else { request.expires_at };
     Content {
-        // A duration starts at the last approval.
-        request: Request { expires_at: request.expires_at.filter(|_| request.duration_s.is_none()), ..request.clone() },
+        request: Request { expires_at, ..request.clone() },
         asked,
         current,
         follows: one.from.as_ref().map(|access| access.operation.clone()),

@@ -70,7 +70,8 @@ impl<'a> Superseded<'a> {
 
     pub fn records(&self) -> Vec<Statement> {
         let row = |&(old, new, actor): &(&Mark, &OperationId, &Principal)| -> Params {
-            let [before, after] = [old.status, Some(OperationStatus::Closed)].map(|status| json!({ "status": status }).to_string());
+            let before = json!({ "status": old.status }).to_string();
+            let after = json!({ "status": OperationStatus::Closed }).to_string();
             let reason = format!("superseded by {new}");
             (format!("supersede:{}", old.operation_id), actor, reason, &old.partition_key, &old.operation_id, before, after).into()
         };

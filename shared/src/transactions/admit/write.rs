@@ -122,7 +122,7 @@ fn requests(admitted: &[Admitted<'_>], superseded: &Superseded<'_>, now: &str) -
         let operation = &member.operation;
         let request = &member.request;
         let bytes = change.bytes();
-        let grant_expires_at = request.expires_at.filter(|_| request.action == Action::Grant).map(Moment::to_sql);
+        let grant_expires_at = if request.action == Action::Grant { request.expires_at.map(Moment::to_sql) } else { None };
         let admitted_at = position.as_ref().map(|position| position.admitted_at.to_sql());
         let (waits_since, rank_at, minutes_ahead) = match position {
             Some(position) => (position.waits_since.to_sql(), position.rank_at.to_sql(), 0),
@@ -205,8 +205,8 @@ fn effects(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Effect> {
     let event = |one: &Admitted<'_>| {
         let request = &one.member.request;
         let admitted = one.published();
-        let rules =
-            state.rules.get(&one.partition).filter(|_| one.cleared.clearance.as_ref().is_some_and(|cleared| cleared.is_break_glass));
+        let is_break_glass = one.cleared.clearance.as_ref().is_some_and(|cleared| cleared.is_break_glass);
+        let rules = if is_break_glass { state.rules.get(&one.partition) } else { None };
         let emergency = rules.map(|set| Effect::publish_break_glass(&admitted, request, &set.rules.owners(&request.target)));
         std::iter::once(Effect::publish_request("request.admitted", &admitted)).chain(emergency)
     };

@@ -36,7 +36,10 @@ pub struct Content {
 impl Content {
     /// Whether the access ends earlier than it does now, if the request is approved at this time.
     pub fn shortens(&self, now: Moment) -> bool {
-        let end = self.request.end(now).filter(|_| !self.request.is_temporary);
+        if self.request.is_temporary {
+            return false;
+        }
+        let end = self.request.end(now);
         self.current.as_ref().zip(end).is_some_and(|(current, end)| current.expires_at.is_none_or(|present| end < present))
     }
 }

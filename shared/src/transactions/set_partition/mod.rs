@@ -159,9 +159,11 @@ impl Guarded for SetPartition {
         // A sibling may have had one of the folders, and still have requests for it.
         let has_same_folders =
             staying.is_some_and(|now| !now.settings.closed && now.settings.allowed_prefixes == settings.allowed_prefixes);
-        for sibling in siblings.iter().filter(|_| !has_same_folders && !settings.closed) {
-            if let Err(why) = folders::take(tx, &sibling.key, &self.partition, &settings.allowed_prefixes).await? {
-                return refuse(CommandOutcome::Refused(PartitionRefusal::Sibling(why)));
+        if !has_same_folders && !settings.closed {
+            for sibling in &siblings {
+                if let Err(why) = folders::take(tx, &sibling.key, &self.partition, &settings.allowed_prefixes).await? {
+                    return refuse(CommandOutcome::Refused(PartitionRefusal::Sibling(why)));
+                }
             }
         }
         let written = written(tx, &self.partition, &settings).await?;
@@ -206,7 +208,9 @@ impl SetPartition {
         }
         let own_rules = tx.exists(FIND_RULES, (&self.partition,)).await?;
         let branch_rules = if let Some(sibling) = siblings.first() { tx.exists(FIND_RULES, (&sibling.key,)).await? } else { own_rules };
-        if let Some(conflict) = settings.layout().conflict_with_rules().filter(|_| own_rules || branch_rules) {
+        if (own_rules || branch_rules)
+            && let Some(conflict) = settings.layout().conflict_with_rules()
+        {
             return Ok(Some(PartitionRefusal::Invalid(vec![conflict])));
         }
         let Some(now) = current.map(|now| &now.settings) else { return Ok(None) };

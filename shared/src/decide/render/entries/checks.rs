@@ -52,7 +52,10 @@ fn alters_access(places: &Places, change: &Change, base: &BaseFiles) -> Option<M
     };
     let differs = |(path, edits): (&str, Vec<edits::Edit>)| {
         let before = at(base, path).and_then(|file| file.text.as_ref()?.as_deref().ok());
-        let after = places.is_source(path, None).then(|| edits::apply(path, before, &[edits]).text)??;
+        if !places.is_source(path, None) {
+            return None;
+        }
+        let after = edits::apply(path, before, &[edits]).text?;
         (accesses(path, before) != accesses(path, Some(&after))).then(|| path.to_owned())
     };
     let whole = change.files().iter().find(|file| places.touches_access(&file.path, None)).map(|file| file.path.clone());
@@ -154,7 +157,8 @@ pub(super) fn contradicted(places: &Places, outcomes: &Outcomes<'_>, files: &Fil
                 .iter()
                 .any(|other| other.attributes.is_some() && crate::layout::folded(&other.access) == crate::layout::folded(&wish.access))
         };
-        let loser = outcomes.iter().find(adds_it).filter(|_| wish.attributes.is_none()).map_or(operation, |(grant, _)| grant);
+        let is_revoke = wish.attributes.is_none();
+        let loser = if is_revoke { outcomes.iter().find(adds_it).map_or(operation, |(grant, _)| grant) } else { operation };
         let reason = format!("another request of the same batch contradicts this one ({why}); send it again if you still want it");
         expelled.push(expel(loser, ("contradicted", reason)));
     }

@@ -114,11 +114,11 @@ impl AccessRow {
     /// The access without the facts of its grant.
     fn access(&self, now: &str) -> Result<Access, StoreError> {
         // The version of the last request, if that is a grant.
-        let grant = self.request_version.filter(|_| self.action == Some(Action::Grant));
+        let grant = if self.action == Some(Action::Grant) { self.request_version } else { None };
         let is_open = matches!(self.request_status, Some(OperationStatus::Waiting | OperationStatus::InBatch));
-        let waiting_row = self.row_id.filter(|_| !self.is_claimed);
+        let waiting_row = if self.is_claimed { None } else { self.row_id };
         let is_prolonging = self.is_prolonging(now)?;
-        let underway = grant.filter(|_| is_open).map(|version| Underway { version, waiting_row, is_prolonging });
+        let underway = if is_open { grant.map(|version| Underway { version, waiting_row, is_prolonging }) } else { None };
         let failed_grant = match (self.status, grant, self.row_id, self.partition_key.clone()) {
             (AccessStatus::Failed, Some(version), Some(row), Some(partition)) => Some(FailedGrant { version, row, partition }),
             _ => None,
@@ -151,7 +151,7 @@ impl GrantRow {
     /// `stored`: the status in the row of the access. A grant after an ended access does not depend on the old content.
     fn complete(&self, access: &mut Access, stored: AccessStatus, is_revoked: bool) -> Result<(), StoreError> {
         let needs_content = is_revoked || matches!(stored, AccessStatus::Applying | AccessStatus::Active | AccessStatus::Failed);
-        if let Some(content) = self.content.as_deref().filter(|_| needs_content) {
+        if needs_content && let Some(content) = self.content.as_deref() {
             access.granted = serde_json::from_str(content).map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?;
         }
         access.is_gone = self.is_gone;
