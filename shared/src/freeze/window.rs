@@ -49,24 +49,26 @@ impl Window {
     fn parse(text: &str) -> Result<Self, String> {
         use Word::{Day, Time, To};
         let wrong = |why: &str| format!("the freeze window {:?} {why}", cut(text));
-        let (first_day, last_day, begin, end, is_daily) = match words(text).map_err(|why| wrong(&why))?[..] {
-            [Day(day)] => (day, day, 0, DAY, false),
-            [Day(first), To, Day(last)] => (first, last, 0, DAY, false),
-            [Day(first), Time(begin), To, Day(last)] => (first, last, begin, DAY, false),
-            [Day(first), To, Day(last), Time(end)] => (first, last, 0, end, false),
-            [Day(first), Time(begin), To, Day(last), Time(end)] => (first, last, begin, end, false),
-            [Day(day), Time(begin), To, Time(end)] => (day, day, begin, end, true),
-            [Day(first), To, Day(last), Time(begin), To, Time(end)] => (first, last, begin, end, true),
-            [Time(begin), To, Time(end)] => (0, 6, begin, end, true),
+        let window = match words(text).map_err(|why| wrong(&why))?[..] {
+            [Day(day)] => Self { first_day: day, last_day: day, begin: 0, end: DAY, is_daily: false },
+            [Day(first), To, Day(last)] => Self { first_day: first, last_day: last, begin: 0, end: DAY, is_daily: false },
+            [Day(first), Time(begin), To, Day(last)] => Self { first_day: first, last_day: last, begin, end: DAY, is_daily: false },
+            [Day(first), To, Day(last), Time(end)] => Self { first_day: first, last_day: last, begin: 0, end, is_daily: false },
+            [Day(first), Time(begin), To, Day(last), Time(end)] => Self { first_day: first, last_day: last, begin, end, is_daily: false },
+            [Day(day), Time(begin), To, Time(end)] => Self { first_day: day, last_day: day, begin, end, is_daily: true },
+            [Day(first), To, Day(last), Time(begin), To, Time(end)] => {
+                Self { first_day: first, last_day: last, begin, end, is_daily: true }
+            }
+            [Time(begin), To, Time(end)] => Self { first_day: 0, last_day: 6, begin, end, is_daily: true },
             _ => return Err(wrong(&format!("has no known form; {FORMS}"))),
         };
-        if begin == DAY {
+        if window.begin == DAY {
             return Err(wrong("begins at 24:00; write 00:00 of the next day"));
         }
-        if is_daily && begin == end {
+        if window.is_daily && window.begin == window.end {
             return Err(wrong("begins and ends at the same time; write whole days without hours"));
         }
-        Ok(Self { first_day, last_day, begin, end, is_daily })
+        Ok(window)
     }
 
     fn is_whole_days(self) -> bool {

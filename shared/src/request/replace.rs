@@ -115,11 +115,11 @@ mod tests {
 
     #[test]
     fn an_entry_in_another_letter_case_is_the_same() {
-        let entry =
-            |name: &str, any_case: bool| json!({ "edits": [{ "path": "t.yaml", "at": ["members"], "add": name, "any_case": any_case }] });
-        assert!(is_same(&change(&entry("Ann", true)), &change(&entry("ann", true))));
-        assert!(is_same(&change(&entry("ann", false)), &change(&entry("ann", true))));
-        assert!(!is_same(&change(&entry("Ann", false)), &change(&entry("ann", false))));
+        let exact = |name: &str| json!({ "edits": [{ "path": "t.yaml", "at": ["members"], "add": name, "any_case": false }] });
+        let any_case = |name: &str| json!({ "edits": [{ "path": "t.yaml", "at": ["members"], "add": name, "any_case": true }] });
+        assert!(is_same(&change(&any_case("Ann")), &change(&any_case("ann"))));
+        assert!(is_same(&change(&exact("ann")), &change(&any_case("ann"))));
+        assert!(!is_same(&change(&exact("Ann")), &change(&exact("ann"))));
     }
 
     #[test]

@@ -4,10 +4,13 @@ use std::borrow::Cow;
 
 /// Accepts UTF-8, with or without a byte order mark, and UTF-16. The error says what the body seems to be.
 pub fn text_of(body: &[u8]) -> Result<Cow<'_, str>, String> {
-    if let Some(big_endian) = utf_16(body) {
-        let read = if big_endian { u16::from_be_bytes } else { u16::from_le_bytes };
-        let (transactions, rest) = body.as_chunks::<2>();
-        let text = char::decode_utf16(transactions.iter().map(|transaction| read(*transaction))).collect::<Result<String, _>>();
+    if let Some(order) = utf_16(body) {
+        let read = match order {
+            ByteOrder::BigEndian => u16::from_be_bytes,
+            ByteOrder::LittleEndian => u16::from_le_bytes,
+        };
+        let (units, rest) = body.as_chunks::<2>();
+        let text = char::decode_utf16(units.iter().map(|unit| read(*unit))).collect::<Result<String, _>>();
         return match text {
             Ok(text) if rest.is_empty() => Ok(Cow::Owned(text.trim_start_matches(MARK).to_owned())),
             _ => Err("the body begins as UTF-16, but the rest is not UTF-16; send JSON as UTF-8".into()),
@@ -21,14 +24,18 @@ pub fn text_of(body: &[u8]) -> Result<Cow<'_, str>, String> {
 
 const MARK: char = '\u{feff}';
 
-/// `Some(true)`: big-endian UTF-16. `Some(false)`: little-endian UTF-16. JSON begins with an ASCII character, so without a byte order mark
-/// one of the first two bytes is 0.
-fn utf_16(body: &[u8]) -> Option<bool> {
+enum ByteOrder {
+    BigEndian,
+    LittleEndian,
+}
+
+/// `None`: the body is not UTF-16. JSON begins with an ASCII character, so without a byte order mark one of the first two bytes is 0.
+fn utf_16(body: &[u8]) -> Option<ByteOrder> {
     match body {
-        [0xfe, 0xff, ..] => Some(true),
-        [0xff, 0xfe, ..] => Some(false),
-        [0, other, ..] if *other != 0 => Some(true),
-        [other, 0, ..] if *other != 0 => Some(false),
+        [0xfe, 0xff, ..] => Some(ByteOrder::BigEndian),
+        [0xff, 0xfe, ..] => Some(ByteOrder::LittleEndian),
+        [0, other, ..] if *other != 0 => Some(ByteOrder::BigEndian),
+        [other, 0, ..] if *other != 0 => Some(ByteOrder::LittleEndian),
         _ => None,
     }
 }

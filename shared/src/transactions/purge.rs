@@ -161,7 +161,7 @@ impl Guarded for Purge {
         let contents = contents_anywhere(tx).await?;
         let mut purged = dated(tx).await?;
         purged.add(&contents);
-        decide(purged, false)
+        if purged.total() == 0 { refuse(purged) } else { commit(purged) }
     }
 }
 

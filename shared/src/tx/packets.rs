@@ -32,6 +32,13 @@ impl Packet {
 type Refusal = (&'static str, MysqlError);
 type Sent = Result<Vec<StatementResult>, Refusal>;
 
+/// Whether COMMIT follows the statements of a packet.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum PacketEnd {
+    Commit,
+    StaysOpen,
+}
+
 impl Tx<'_> {
     /// Sends plain reads in one round trip, before BEGIN, and returns the rows of each. Each read sees the commits before it, so the reads
     /// may see different states.
@@ -58,7 +65,7 @@ impl Tx<'_> {
     }
 
     async fn answers(&mut self, packet: Packet, statements: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
-        let sent = self.send(packet, statements, false).await?;
+        let sent = self.send(packet, statements, PacketEnd::StaysOpen).await?;
         let answers = sent.map_err(|(sql, error)| self.fail(sql, error))?;
         Ok(answers.into_iter().map(|answer| answer.rows).collect())
     }
@@ -75,7 +82,8 @@ impl Tx<'_> {
     pub(crate) async fn end_with_answers(&mut self, last: Vec<Statement>) -> Result<(Ended, Vec<StatementResult>), StoreError> {
         let packet = self.open_packet();
         let commits = self.commits != Commits::Later;
-        let ended = self.send(packet, last, commits).await?;
+        let end = if commits { PacketEnd::Commit } else { PacketEnd::StaysOpen };
+        let ended = self.send(packet, last, end).await?;
         match ended {
             Ok(answers) => {
                 self.phase = if commits { Phase::Committed } else { Phase::Open };
@@ -108,9 +116,9 @@ impl Tx<'_> {
         Ok(())
     }
 
-    /// Sends the packet with these statements, and with COMMIT if `commits`. A part is sent earlier whenever the packet is full, or after each
-    /// statement if a test watches them.
-    async fn send(&mut self, mut packet: Packet, statements: Vec<Statement>, commits: bool) -> Result<Sent, StoreError> {
+    /// Sends the packet with these statements. A part is sent earlier whenever the packet is full, or after each statement if a test
+    /// watches them.
+    async fn send(&mut self, mut packet: Packet, statements: Vec<Statement>, end: PacketEnd) -> Result<Sent, StoreError> {
         self.check_open()?;
         let is_stepwise = self.probe.is_some_and(|probe| probe.is_stepwise());
         let mut answers = Vec::new();
@@ -131,7 +139,7 @@ impl Tx<'_> {
                 return Ok(Err(refusal));
             }
         }
-        if commits {
+        if end == PacketEnd::Commit {
             self.add_commit(&mut packet).await?;
         }
         let flushed = self.flush(&mut packet, &mut answers).await;

@@ -168,8 +168,8 @@ impl Mark {
         is_lower && self.shares_numbers_with(other)
     }
 
-    /// `has_landed`: an earlier run of this job has landed on the place.
-    pub(super) fn order_of(&self, other: &Self, has_landed: bool) -> Order {
+    /// Whether the other change is earlier or later than this one, by the numbers and then by the ages.
+    pub(super) fn order_of(&self, other: &Self) -> Order {
         if self.has_lower_number_than(other) {
             Order::Later
         } else if other.has_lower_number_than(self) {
@@ -178,10 +178,17 @@ impl Mark {
             if other.created_at > self.created_at { Order::Later } else { Order::SameJob }
         } else if (other.asked_at, other.created_at) < (self.asked_at, self.created_at) {
             Order::Earlier
-        } else if has_landed {
-            Order::AfterLanding
         } else {
             Order::Later
+        }
+    }
+
+    /// As [`Self::order_of`], if an earlier run of this job has landed on the place.
+    fn order_after_landing(&self, other: &Self) -> Order {
+        let is_by_age = !self.has_lower_number_than(other) && !self.is_same_job(other);
+        match self.order_of(other) {
+            Order::Later if is_by_age => Order::AfterLanding,
+            order => order,
         }
     }
 
@@ -198,7 +205,7 @@ impl Mark {
         let others: Vec<&Self> = all.iter().filter(is_there).collect();
         let has_landed = others.iter().any(|run| run.stage() == Stage::Landed && self.is_same_job(run));
         let meet = |other: &'m Self| {
-            let order = self.order_of(other, has_landed);
+            let order = if has_landed { self.order_after_landing(other) } else { self.order_of(other) };
             let is_held = other.is_hold_in_force() && !self.holds;
             Meeting { other, order, ruling: judge(Facts { kind: self.kind(), stage: other.stage(), order, is_held }) }
         };

@@ -161,7 +161,7 @@ pub struct Returns<'m> {
 pub fn returns<'m>(replaced: &[OperationId], all: &'m [Mark]) -> Returns<'m> {
     let changes = by_change(all);
     let is_later = |later: &[&Mark], own: &[&Mark]| {
-        let is_later_there = |own: &&Mark| later.iter().any(|mark| mark.sets(own) && own.order_of(mark, false) == Order::Later);
+        let is_later_there = |own: &&Mark| later.iter().any(|mark| mark.sets(own) && own.order_of(mark) == Order::Later);
         // A job that follows a hold would report success. So its value returns, and the round rejects it.
         (own[0].holds || !later[0].holds) && own.iter().all(is_later_there) && later[0].has_pair_of(own[0])
     };

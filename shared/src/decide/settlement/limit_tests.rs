@@ -1,6 +1,6 @@
 //! Checks the time limits against all combinations of facts.
 
-use super::tests::{ANSWERS, batch, merge_request_states};
+use super::tests::{ANSWERS, merge_request_states, running_batch};
 use super::*;
 
 /// Every result that the answers can lead to, with these answers. Each question can also stay without an answer.
@@ -33,7 +33,7 @@ fn running(overdue: Option<Overdue>) -> Vec<BatchState> {
         |batch| batch.infra_attempts = batch.infra_attempts_max - 1,
         |batch| batch.merge_attempt_age_s = Some(MERGE_UNCERTAIN_S),
     ];
-    let mut all = vec![BatchState { overdue, ..batch(BatchStatus::Running, false) }];
+    let mut all = vec![BatchState { overdue, ..running_batch() }];
     for change in changes {
         let mut changed = all.clone();
         changed.iter_mut().for_each(change);

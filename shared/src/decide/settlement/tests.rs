@@ -10,10 +10,14 @@ const STATES: [(BatchStatus, bool); 6] = [
 ];
 pub(super) const ANSWERS: [OnTarget; 4] = [OnTarget::Yes, OnTarget::No, OnTarget::OtherContent, OnTarget::Unknown];
 
-pub(super) fn batch(status: BatchStatus, failing: bool) -> BatchState {
+fn batch(status: BatchStatus, failing: bool) -> BatchState {
+    BatchState { status, failing, ..running_batch() }
+}
+
+pub(super) fn running_batch() -> BatchState {
     BatchState {
-        status,
-        failing,
+        status: BatchStatus::Running,
+        failing: false,
         infra_attempts: 0,
         infra_attempts_max: 5,
         sibling_merged: false,
@@ -126,7 +130,7 @@ fn a_batch_succeeds_only_if_its_commit_is_on_the_target() {
 
 #[test]
 fn a_failing_batch_ends_only_when_its_merge_request_is_final() {
-    let failing = batch(BatchStatus::Running, true);
+    let failing = BatchState { failing: true, ..running_batch() };
     for merge_request in merge_request_states() {
         let is_final = matches!(
             merge_request,
@@ -140,7 +144,7 @@ fn a_failing_batch_ends_only_when_its_merge_request_is_final() {
 
 #[test]
 fn only_a_close_by_a_person_rejects_the_requests() {
-    let running = batch(BatchStatus::Running, false);
+    let running = running_batch();
     let rejected = Next::BeginFail { cause: FailCause::Rejected, code: "closed_by_person" };
     assert_eq!(act(&running, &MergeRequestState::ClosedByPerson, OnTarget::No), rejected);
     let requeued = Next::BeginFail { cause: FailCause::Infrastructure, code: "closed_by_us" };
@@ -154,7 +158,7 @@ const CONVICT: Next = Next::BeginFail { cause: FailCause::Content, code: PIPELIN
 fn only_a_failed_script_on_a_green_target_convicts_a_request() {
     let said = |jobs, target| {
         let answers = FetchedFacts { on_target: Some(OnTarget::No), jobs: Some(jobs), target: Some(target), ..CONVICTED };
-        act_on(&batch(BatchStatus::Running, false), &FAILED, answers)
+        act_on(&running_batch(), &FAILED, answers)
     };
     let script = Jobs::Script { runs: 2 };
     assert_eq!(said(script, Target::Green), CONVICT);
@@ -165,13 +169,13 @@ fn only_a_failed_script_on_a_green_target_convicts_a_request() {
     assert_eq!(said(Jobs::Running, Target::Green), Next::Wait);
     let train = MergeRequestState::Opened { foreign_head: false, pipeline: Pipeline::FailedOnTrain, stuck: None };
     let dropped = Next::BeginFail { cause: FailCause::Infrastructure, code: "dropped_from_train" };
-    assert_eq!(act(&batch(BatchStatus::Running, false), &train, OnTarget::No), dropped);
+    assert_eq!(act(&running_batch(), &train, OnTarget::No), dropped);
 }
 
 #[test]
 fn a_single_request_gets_a_second_run_before_its_conviction() {
     let once = FetchedFacts { on_target: Some(OnTarget::No), jobs: Some(Jobs::Script { runs: 1 }), ..CONVICTED };
-    let one = batch(BatchStatus::Running, false);
+    let one = running_batch();
     assert_eq!(act_on(&one, &FAILED, once), Next::RunAgain);
     assert_eq!(act_on(&BatchState { job_retries: 0, ..one.clone() }, &FAILED, once), CONVICT);
     assert_eq!(act_on(&BatchState { members: 2, ..one }, &FAILED, once), CONVICT, "two are halved");
@@ -180,7 +184,7 @@ fn a_single_request_gets_a_second_run_before_its_conviction() {
 #[test]
 fn three_convictions_in_a_row_pause_the_partition() {
     let after = |before| FetchedFacts { on_target: Some(OnTarget::No), convicted_in_a_row: Some(before), ..CONVICTED };
-    let one = batch(BatchStatus::Running, false);
+    let one = running_batch();
     assert_eq!(act_on(&one, &FAILED, after(1)), CONVICT);
     assert_eq!(act_on(&one, &FAILED, after(2)), Next::HoldPartition);
     assert_eq!(act_on(&BatchState { members: 2, ..one }, &FAILED, after(2)), CONVICT, "two are halved");
@@ -188,13 +192,13 @@ fn three_convictions_in_a_row_pause_the_partition() {
 
 #[test]
 fn an_unblocked_batch_gets_a_new_pipeline_run() {
-    let unblocked = BatchState { unblocked: true, ..batch(BatchStatus::Running, false) };
+    let unblocked = BatchState { unblocked: true, ..running_batch() };
     assert_eq!(act(&unblocked, &FAILED, OnTarget::No), Next::RunAgain);
 }
 
 #[test]
 fn time_limits_stop_while_a_batch_waits_for_a_person() {
-    let overdue = BatchState { overdue: Some(Overdue::Total), ..batch(BatchStatus::Running, false) };
+    let overdue = BatchState { overdue: Some(Overdue::Total), ..running_batch() };
     let held = MergeRequestState::Opened { foreign_head: false, pipeline: Pipeline::Open, stuck: Some(Stuck::Person) };
     assert_eq!(act(&overdue, &held, OnTarget::No), Next::WaitForPeople);
 }
@@ -202,13 +206,13 @@ fn time_limits_stop_while_a_batch_waits_for_a_person() {
 #[test]
 fn a_deleted_branch_rejects_no_request() {
     let requeued = Next::BeginFail { cause: FailCause::Infrastructure, code: "branch_deleted" };
-    assert_eq!(act(&batch(BatchStatus::Running, false), &MergeRequestState::BranchDeleted, OnTarget::No), requeued);
+    assert_eq!(act(&running_batch(), &MergeRequestState::BranchDeleted, OnTarget::No), requeued);
 }
 
 #[test]
 fn infrastructure_failures_block_a_batch_after_the_limit() {
     let merge_request = MergeRequestState::Opened { foreign_head: false, pipeline: Pipeline::Open, stuck: Some(Stuck::Conflict) };
-    let last_but_one = BatchState { infra_attempts: 3, ..batch(BatchStatus::Running, false) };
+    let last_but_one = BatchState { infra_attempts: 3, ..running_batch() };
     assert_eq!(act(&last_but_one, &merge_request, OnTarget::No), Next::BeginFail { cause: FailCause::Infrastructure, code: "conflict" });
     let exhausted = BatchState { infra_attempts: 4, ..last_but_one };
     assert_eq!(act(&exhausted, &merge_request, OnTarget::No), Next::Block { code: "infra_attempts_exhausted" });
@@ -216,10 +220,10 @@ fn infrastructure_failures_block_a_batch_after_the_limit() {
 
 #[test]
 fn a_time_limit_blocks_a_locked_merge_instead_of_ending_it() {
-    let overdue = BatchState { overdue: Some(Overdue::NoProgress), ..batch(BatchStatus::Running, false) };
+    let overdue = BatchState { overdue: Some(Overdue::NoProgress), ..running_batch() };
     assert_eq!(act(&overdue, &MergeRequestState::Locked, OnTarget::No), Next::Block { code: "locked_past_deadline" });
     assert_eq!(act(&overdue, &MergeRequestState::Merged, OnTarget::No), Next::Block { code: "merged_not_on_target" });
-    assert_eq!(act(&batch(BatchStatus::Running, false), &MergeRequestState::Locked, OnTarget::No), Next::Wait);
+    assert_eq!(act(&running_batch(), &MergeRequestState::Locked, OnTarget::No), Next::Wait);
 }
 
 #[test]

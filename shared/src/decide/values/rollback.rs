@@ -41,9 +41,17 @@ struct Layer<'h> {
     origin: (BatchId, Option<&'h OperationId>),
 }
 
-fn put<'h>(stack: &mut Vec<Layer<'h>>, layer: Layer<'h>, may_return: bool) {
+/// What a value means if a layer below the top has it already.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Repeated {
+    /// The key returns to that layer, and the layers above it are removed.
+    Returns,
+    IsNewLayer,
+}
+
+fn put<'h>(stack: &mut Vec<Layer<'h>>, layer: Layer<'h>, repeated: Repeated) {
     match stack.iter().rposition(|below| below.value.is_known() && below.value == layer.value) {
-        Some(at) if may_return || at + 1 == stack.len() => stack.truncate(at + 1),
+        Some(at) if repeated == Repeated::Returns || at + 1 == stack.len() => stack.truncate(at + 1),
         _ => stack.push(layer),
     }
 }
@@ -52,8 +60,9 @@ fn put<'h>(stack: &mut Vec<Layer<'h>>, layer: Layer<'h>, may_return: bool) {
 fn stack<'h>(changes: &[&'h Landed]) -> Vec<Layer<'h>> {
     let mut stack = Vec::new();
     for change in changes.iter().rev() {
-        put(&mut stack, Layer { value: &change.old, origin: (change.batch_id, None) }, true);
-        put(&mut stack, Layer { value: &change.new, origin: (change.batch_id, Some(&change.operation_id)) }, change.is_hold);
+        put(&mut stack, Layer { value: &change.old, origin: (change.batch_id, None) }, Repeated::Returns);
+        let repeated = if change.is_hold { Repeated::Returns } else { Repeated::IsNewLayer };
+        put(&mut stack, Layer { value: &change.new, origin: (change.batch_id, Some(&change.operation_id)) }, repeated);
     }
     stack
 }

@@ -52,9 +52,17 @@ async fn pass(gate: &Semaphore) {
     }
 }
 
-fn row(is_broken: bool) -> Arc<Row> {
-    let [entered, lock, drawn, commit] = [(); 4].map(|()| Semaphore::new(0));
-    Arc::new(Row { entered, lock, drawn, commit, is_broken, groups: Mutex::default() })
+fn new_row() -> Row {
+    let closed = || Semaphore::new(0);
+    Row { entered: closed(), lock: closed(), drawn: closed(), commit: closed(), is_broken: false, groups: Mutex::default() }
+}
+
+fn row() -> Arc<Row> {
+    Arc::new(new_row())
+}
+
+fn broken_row() -> Arc<Row> {
+    Arc::new(Row { is_broken: true, ..new_row() })
 }
 
 fn groups(row: &Arc<Row>, group_max: usize, waiting_max: usize) -> Groups<OnRow> {
@@ -87,7 +95,7 @@ async fn verdict(handle: Submitted) -> Result<i64, String> {
 
 #[tokio::test]
 async fn operations_that_come_before_the_lock_join_the_group() {
-    let row = row(false);
+    let row = row();
     let groups = groups(&row, 10, 10);
     let mut all = vec![submitted(&groups, 1).await];
     pass(&row.entered).await;
@@ -106,7 +114,7 @@ async fn operations_that_come_before_the_lock_join_the_group() {
 
 #[tokio::test]
 async fn a_full_group_leaves_the_rest_in_order() {
-    let row = row(false);
+    let row = row();
     let groups = groups(&row, 2, 5);
     let mut all = Vec::new();
     for operation in 1..=5 {
@@ -123,7 +131,7 @@ async fn a_full_group_leaves_the_rest_in_order() {
 
 #[tokio::test]
 async fn a_cancelled_operation_is_applied_only_if_its_group_started() {
-    let row = row(false);
+    let row = row();
     let groups = groups(&row, 10, 10);
     let first = submitted(&groups, 1).await;
     let dropped = submitted(&groups, 2).await;
@@ -141,7 +149,7 @@ async fn a_cancelled_operation_is_applied_only_if_its_group_started() {
 
 #[tokio::test]
 async fn after_a_deadline_the_result_is_unknown_only_within_a_group() {
-    let row = row(false);
+    let row = row();
     let groups = groups(&row, 10, 10);
     assert!(matches!(groups.submit(1, Instant::now()).await, Err(Unanswered::TooLate)));
     row.lock.add_permits(1);
@@ -161,7 +169,7 @@ async fn after_a_deadline_the_result_is_unknown_only_within_a_group() {
 
 #[tokio::test]
 async fn a_panic_or_failure_affects_only_its_own_group() {
-    let row = row(false);
+    let row = row();
     let groups = groups(&row, 2, 10);
     let mut all = Vec::new();
     for operation in [1, PANICKING, FAILING, 4, 5] {
@@ -189,7 +197,7 @@ async fn a_panic_or_failure_affects_only_its_own_group() {
 
 #[tokio::test]
 async fn a_failure_before_the_group_starts_reaches_all_callers() {
-    let row = row(true);
+    let row = broken_row();
     let groups = groups(&row, 10, 10);
     let first = submitted(&groups, 1).await;
     let second = submitted(&groups, 2).await;
@@ -203,7 +211,7 @@ async fn a_failure_before_the_group_starts_reaches_all_callers() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn thousands_of_operations_each_get_their_own_result() {
     const OPERATIONS: i64 = 4_000;
-    let row = row(false);
+    let row = row();
     row.lock.add_permits(100_000);
     row.commit.add_permits(100_000);
     let groups = groups(&row, 16, 10_000);
@@ -244,7 +252,7 @@ async fn thousands_of_operations_each_get_their_own_result() {
 
 #[tokio::test]
 async fn a_caller_that_sends_again_at_once_joins_the_next_group() {
-    let row = row(false);
+    let row = row();
     row.lock.close();
     let groups = groups(&row, 10, 10);
     let its_groups = groups.clone();

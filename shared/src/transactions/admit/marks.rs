@@ -182,7 +182,7 @@ impl Marks {
         }
         let landed = Split::by_rulings(&own, &self.all, &[Ruling::Late]);
         if landed.verdict() != Verdict::Lands {
-            return Err(late(&landed, true));
+            return Err(late(&landed, LaterValues::Merged));
         }
         let proposed = Split::by_rulings(&own, &self.all, &[Ruling::BehindProposal]);
         let has_same_pair = proposed.overtaken.iter().any(|one| one.by.has_pair_of(one.own));
@@ -194,7 +194,7 @@ impl Marks {
         let underway = Split::by_rulings(&own, &self.all, &[Ruling::Late, Ruling::Behind]);
         let waits_in_turn = member.request.order.wait_in_turn || self.continued.is_some();
         if underway.verdict() == Verdict::Late {
-            return if waits_in_turn { Ok(()) } else { Err(late(&underway, false)) };
+            return if waits_in_turn { Ok(()) } else { Err(late(&underway, LaterValues::Underway)) };
         }
         // The round judges a job that has landed on all these places before.
         if underway.are_all_covered() && underway.free.iter().all(|(mark, place)| landed_run(mark, *place, &self.all).is_some()) {
@@ -262,8 +262,15 @@ impl Marks {
     }
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LaterValues {
+    Merged,
+    Underway,
+}
+
 /// The refusal of a change whose places have later values, or will have them.
-fn late(split: &Split<'_>, is_merged: bool) -> AdmitOutcome {
+fn late(split: &Split<'_>, later: LaterValues) -> AdmitOutcome {
+    let is_merged = later == LaterValues::Merged;
     let Some(newest) = split.overtaken.iter().max_by_key(|one| (one.ruling == Ruling::Behind, one.by.sequence)) else {
         return AdmitOutcome::Preempted;
     };
