@@ -19,11 +19,13 @@ const INSERT_ABSENT_BINDINGS: &str = sql!(
 /// The list `asked`, whose rows come from [`read_binding`], joined with the stored accesses.
 macro_rules! asked_bindings {
     () => {
-        "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target', \
-            operation_id {UUID} PATH '$.operation', expires_at VARCHAR(26) PATH '$.expires_at' ERROR ON ERROR, \
-            adopted {UUID} PATH '$.adopted', read_status TINYINT PATH '$.read_status', read_operation {UUID} PATH '$.read_operation', \
-            read_version BIGINT UNSIGNED PATH '$.read_version')) AS asked \
-        STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key"
+        concat!(
+            "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target', \
+                operation_id {UUID} PATH '$.operation', expires_at VARCHAR(26) PATH '$.expires_at' ERROR ON ERROR, \
+                adopted {UUID} PATH '$.adopted', read_status TINYINT PATH '$.read_status', read_operation {UUID} PATH '$.read_operation', \
+                read_version BIGINT UNSIGNED PATH '$.read_version')) AS asked ",
+            "STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key"
+        )
     };
 }
 pub(super) use asked_bindings;
