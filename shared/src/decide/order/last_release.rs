@@ -1,4 +1,5 @@
-//! Completes the marks of the changes that release 2a794981 has stored. They have no terms, and each run of a job has its own age and head.
+//! Completes the marks of the changes that release 2a794981 has stored. That release stored no [`Terms`]. It also gave a
+//! retried job a new age and head, although a retry keeps those of the first run.
 
 use super::{Mark, Terms};
 use crate::error::StoreError;

@@ -26,16 +26,16 @@ pub struct Mark {
     pub places: Option<Vec<Edit>>,
     #[mysql(json)]
     pub terms: Terms,
-    /// One for each place, or none. Only a proposal has them: those on the target branch at `head_sha`.
+    /// Only for a proposal: the value of each place on the target branch at `head_sha`. Empty if they are not stored.
     #[mysql(json)]
     pub old_values: Vec<Kept>,
-    /// One for each place, or none.
+    /// The value that the change gives to each place. Empty if they are not stored.
     #[mysql(json)]
     pub new_values: Vec<Kept>,
     /// Only if release 2a794981 has stored the change, and it has not ended: its content, from which `terms` are computed.
     pub content: Option<String>,
     pub sequence: Option<u64>,
-    /// The change has no number of its own. `sequence` is that of a job which it has replaced.
+    /// The change was sent without a number. If it has replaced the waiting build 5, its `sequence` is 5.
     pub is_inherited: bool,
     pub is_of_place: bool,
     pub holds: bool,
@@ -44,9 +44,11 @@ pub struct Mark {
     pub may_return: bool,
     pub base: Option<String>,
     pub blob_id: Option<String>,
-    /// The age of the change: the time of the first run of its job, or of its proposal.
+    /// The age of the change: when it was first sent. A retried job keeps the time of its first run, and an approved change that of its
+    /// proposal.
     pub asked_at: Moment,
-    /// The head of the target branch at that time. Later commits of others reject the change.
+    /// The head of the target branch at that time. If a later commit that Muster did not make changes a place, the round rejects
+    /// the change.
     pub head_sha: Option<String>,
     pub created_at: Moment,
     /// `None`: it is a proposal.
@@ -134,7 +136,7 @@ impl Mark {
         self.is_in_file_of(other) && other.each_place().all(|place| self.covers_place(place))
     }
 
-    /// As [`Self::covers`], but without the places that it has skipped.
+    /// As [`Self::covers`], but a place does not count if this change has skipped it.
     pub(super) fn sets(&self, other: &Self) -> bool {
         let is_set = |place| self.places_with_terms().any(|(own, terms)| !terms.is_skipped && own.covers(place));
         self.is_in_file_of(other) && other.each_place().all(is_set)
@@ -157,7 +159,8 @@ impl Mark {
         self.own_sequence().is_some() && self.own_sequence() == other.own_sequence() && self.shares_numbers_with(other)
     }
 
-    /// Whether the numbers alone show that the other change is later. A change that has replaced a job is later than that job.
+    /// Whether the numbers alone show that the other change is later. If a manual change replaced build 5, the next build must be 6 or
+    /// higher, or build 5 must use `overwrite`.
     pub(super) fn has_lower_number_than(&self, other: &Self) -> bool {
         let Some((own, theirs)) = self.own_sequence().zip(other.sequence) else { return false };
         let is_lower = match own.cmp(&theirs) {
@@ -183,7 +186,7 @@ impl Mark {
         }
     }
 
-    /// As [`Self::order_of`], if an earlier run of this job has landed on the place.
+    /// As [`Self::order_of`], for a retry of a job that has landed on the place.
     fn order_after_landing(&self, other: &Self) -> Order {
         let is_by_age = !self.has_lower_number_than(other) && !self.is_same_job(other);
         match self.order_of(other) {
@@ -198,7 +201,7 @@ impl Mark {
             if !self.is_in_file_of(other) || other.operation_id == self.operation_id {
                 return false;
             }
-            // On a place that a change has skipped, its number counts, and its age does not.
+            // If build 6 has skipped this place, it still refuses build 5 here. It has no effect on a change without a number.
             let is_numbered = self.own_sequence().is_some() && other.sequence.is_some() && self.shares_numbers_with(other);
             other.places_with_terms().any(|(theirs, terms)| theirs.touches(place) && (is_numbered || !terms.is_skipped))
         };
@@ -217,7 +220,7 @@ impl Mark {
         self.each_place().flat_map(|place| self.meetings_on(place, all)).collect()
     }
 
-    /// The earlier runs of its job. With `overwrite`, a job begins again.
+    /// The earlier changes of these places with the same number. With `overwrite`, the change counts as a first run, so there are none.
     fn earlier_runs<'m>(&self, all: &'m [Self]) -> Vec<&'m Self> {
         if self.overwrites || self.own_sequence().is_none() {
             return Vec::new();
@@ -225,13 +228,16 @@ impl Mark {
         all.iter().filter(|run| run.created_at < self.created_at && self.is_same_job(run) && self.touches(run)).collect()
     }
 
-    /// Whether the change did not fit its file. A later commit may then be the repair that its job needs.
+    /// Whether the change did not fit its file. A person may repair the file and retry the job, so that commit must not reject the
+    /// retry.
     fn is_misfit(&self) -> bool {
         self.status == Some(OperationStatus::Rejected) && self.code.as_deref() == Some("edit_refused")
     }
 
-    /// The age and the head that it takes from the first run of its job. Commits count from the first run since the job last landed. A
-    /// whole file has its base instead.
+    /// The age and the head of this change. A retry of build 5 is as old as the first run of build 5.
+    ///
+    /// The head is that of the first run after build 5 last landed. So a manual commit between two runs rejects the second one. A change of
+    /// a whole file keeps its own head, because its `base` detects such a commit.
     pub fn first_run(&self, all: &[Self]) -> (Moment, Option<String>) {
         let runs = self.earlier_runs(all);
         let asked_at = runs.iter().map(|run| run.asked_at).fold(self.asked_at, Moment::min);
@@ -241,7 +247,8 @@ impl Mark {
         (asked_at, first.unwrap_or(self).head_sha.clone())
     }
 
-    /// For a whole file: the last merged build of the same subject that started from the same content.
+    /// For a whole file: the last landed change of the same subject and target with the same `base`, and with this or a lower number.
+    /// If builds 5 and 6 both started from one content and build 5 has landed, this is build 5.
     pub fn older_build<'m>(&self, all: &'m [Self]) -> Option<&'m Self> {
         let is_older_build = |other: &&Self| {
             let has_older_number = other.own_sequence().is_some() && other.own_sequence() <= self.own_sequence();

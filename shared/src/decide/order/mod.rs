@@ -1,5 +1,13 @@
 //! The rules of order: what happens if a change meets another change on one place. [`judge`] decides, and docs/reference/ORDER.md is its table.
 //!
+//! The comments here use these words:
+//!
+//! - A *place* is what a change sets: a key such as `image.tag`, a list entry, or a whole file.
+//! - A *mark* is the stored record of one change in one file.
+//! - The *number* of a change is its `--sequence`, usually the number of a CI build.
+//! - A *job* is the CI job of one build. If it is retried, it sends the same number again. Each such change is a *run* of the job.
+//! - A change has *landed* if its request is merged.
+//!
 //! Each change has a [`Mark`] for each of its files. The other modules apply [`judge`] to all places of a change: [`verdict`] says whether
 //! it may land, [`replacing`] which changes it replaces, and [`retention`] which marks no rule needs any more.
 
@@ -16,9 +24,9 @@ pub use places::{ChangedPlace, Terms};
 
 /// Code of a change whose place is held, and of a batch that is withdrawn for a hold.
 pub const HELD: &str = "held";
-/// Code of a change if each of its places has its value or a later one.
+/// Code of a change that comes too late: each of its places already has the same value or a later one.
 pub const LATE_SEQUENCE: &str = "late_sequence";
-/// As [`LATE_SEQUENCE`], for a job that has landed before.
+/// As [`LATE_SEQUENCE`], if build 5 is retried after its first change has landed.
 pub const LANDED_BEFORE: &str = "landed_before";
 /// Code of a change if a part of it has a later value, and the rest cannot land alone.
 pub const PARTLY_LATE: &str = "partly_late";
@@ -55,11 +63,11 @@ pub enum Stage {
 pub enum Order {
     /// It has a lower number. If numbers do not decide, it was first sent earlier.
     Earlier,
-    /// It is an earlier run of the same job: it has the same number.
+    /// It has the same number, and was sent earlier: the judged change is a retry of its job.
     SameJob,
     /// It has a higher number. If numbers do not decide, it was first sent later.
     Later,
-    /// It was first sent later, but the judged job has landed on this place before.
+    /// It was first sent later, but the judged job had landed here. Build 5 landed, a person changed the key, and build 5 is retried.
     AfterLanding,
 }
 
@@ -94,7 +102,7 @@ pub enum Ruling {
     Closes,
     ReplacesProposal,
     EndsProposal,
-    /// The place keeps its value if that has changed since the job landed.
+    /// Build 5 has landed, and is retried. If the value has changed since the landing, the retry leaves it.
     RunsAgain,
 }
 
@@ -118,7 +126,7 @@ pub fn judge(facts: Facts) -> Ruling {
         (Proposal, Waiting | InBatch, Earlier | SameJob | AfterLanding) => Ruling::NoEffect,
         (Change, Waiting, Earlier | SameJob) | (Hold, Waiting, SameJob) => Ruling::Replaces,
         (Change, Waiting, AfterLanding) | (Change, InBatch, Earlier | SameJob | AfterLanding) => Ruling::Follows,
-        // A job would follow a hold that replaces it, and report success.
+        // A hold does not replace a waiting build. That build would take the hold for its successor, and report success.
         (Hold, Waiting, Earlier | AfterLanding) | (Hold, InBatch, Earlier | SameJob | AfterLanding) => Ruling::Overtakes,
 
         (Change, Failed, Earlier | SameJob) | (Hold, Failed, SameJob) => Ruling::Closes,

@@ -1,4 +1,4 @@
-//! The places of a change, and the terms on which it sets them.
+//! The places that a change sets, and its conditions for each, such as the value that it expects there.
 
 use edits::{Action, Edit, collide};
 use serde::{Deserialize, Serialize};

@@ -28,7 +28,8 @@ fn each_place<'m>(change: &[&'m Mark]) -> impl Iterator<Item = (&'m str, Changed
     change.iter().flat_map(|mark| mark.places_with_terms().map(|(place, terms)| (mark.path.as_str(), place, terms)))
 }
 
-/// Whether the new change alone has the result that both would have. So it expects nothing that the older one may write.
+/// Whether the new change alone has the result that both would have. That is not so if the older change sets `v2`, and the new one
+/// expects `v2`.
 fn has_same_result(new: &[&Mark], older: &[&Mark]) -> bool {
     let is_set = |(path, place, old): (&str, ChangedPlace<'_>, PlaceTerms)| {
         each_place(new).any(|(own_path, own, terms)| {
@@ -49,7 +50,8 @@ fn may_need(later: &[&Mark], older: &[&Mark]) -> bool {
     })
 }
 
-/// The rulings about each change that the new one meets. It replaces nothing on a place that it may skip.
+/// The rulings about each change that the new one meets. If a place has a still later value, the new change may skip the place, so it
+/// replaces nothing there.
 fn rulings<'m>(new: &[&Mark], all: &'m [Mark]) -> BTreeMap<&'m OperationId, Vec<Ruling>> {
     let mut rulings: BTreeMap<_, Vec<Ruling>> = BTreeMap::new();
     for meetings in new.iter().flat_map(|mark| mark.each_place().map(|place| mark.meetings_on(place, all))) {
@@ -73,7 +75,8 @@ pub struct Replaced<'m> {
     pub may_return: bool,
 }
 
-/// The requests of the same subject and target that the new change closes. A request stays if a later one that stays may need it.
+/// The requests of the same subject and target that the new change closes. An older request stays open if a later open request
+/// may depend on its result.
 pub fn requests<'m>(new: &[&Mark], all: &'m [Mark]) -> Vec<Replaced<'m>> {
     let rulings = rulings(new, all);
     if !rulings.values().flatten().any(|ruling| matches!(ruling, Ruling::Replaces | Ruling::Closes)) {
@@ -162,7 +165,7 @@ pub fn returns<'m>(replaced: &[OperationId], all: &'m [Mark]) -> Returns<'m> {
     let changes = by_change(all);
     let is_later = |later: &[&Mark], own: &[&Mark]| {
         let is_later_there = |own: &&Mark| later.iter().any(|mark| mark.sets(own) && own.order_of(mark) == Order::Later);
-        // A job that follows a hold would report success. So its value returns, and the round rejects it.
+        // A hold is no successor of a build, because the build would then report success. The value returns, and the round rejects it.
         (own[0].holds || !later[0].holds) && own.iter().all(is_later_there) && later[0].has_pair_of(own[0])
     };
     let mut returns = Returns::default();

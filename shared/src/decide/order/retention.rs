@@ -3,7 +3,7 @@
 use super::{Mark, Stage};
 use crate::state::OperationStatus;
 
-/// Of the changes of a place that have not landed and cannot be recovered, a file keeps this many.
+/// For each place, a file keeps this many marks of replaced changes, and this many of changes that ended without landing.
 pub const UNLANDED_MAX: usize = 50;
 
 /// `all`: the marks of its file.
@@ -16,7 +16,7 @@ pub fn is_obsolete(mark: &Mark, all: &[Mark]) -> bool {
         Stage::Failed => mark.is_old,
         // An operator can let it wait again.
         Stage::Ended if mark.status == Some(OperationStatus::Rejected) => mark.is_old,
-        // Only the next run of a job needs an ended run.
+        // Only a retry of the same job needs this mark: the retry takes its age and its head.
         Stage::Ended => {
             mark.is_old
                 || mark.own_sequence().is_none()
@@ -31,7 +31,8 @@ fn successors<'m>(mark: &'m Mark, all: &'m [Mark]) -> impl Iterator<Item = &'m M
     all.iter().filter(|later| later.created_at > mark.created_at && later.sets(mark))
 }
 
-/// Whether a later change has landed on all its places, and refuses all changes that this mark would refuse.
+/// Whether a later change has landed on all its places, and refuses all changes that this mark would refuse. For example, the mark of
+/// build 6 refuses build 4, so the mark of build 5 can go.
 fn is_overwritten(mark: &Mark, all: &[Mark]) -> bool {
     let has_its_number = |later: &Mark| {
         let has_same_scope = if mark.is_of_place { later.is_of_place } else { mark.has_pair_of(later) && !later.is_inherited };
@@ -42,13 +43,13 @@ fn is_overwritten(mark: &Mark, all: &[Mark]) -> bool {
         .any(|later| mark.sequence.is_none() || has_its_number(later))
 }
 
-/// Whether an older change of one of its places can still come back: by a round, an approval, an operator, or the next run of its job.
+/// Whether an older change of one of its places can still come back: by a round, an approval, an operator, or a retry of its job.
 fn has_older_unlanded(mark: &Mark, all: &[Mark]) -> bool {
     all.iter()
         .any(|older| older.asked_at < mark.asked_at && older.stage() != Stage::Landed && older.touches(mark) && !is_obsolete(older, all))
 }
 
-/// Whether a later run has stored the age and the head of this run.
+/// Whether a retry of the same job has copied the age and the head of this mark.
 fn has_later_run(mark: &Mark, all: &[Mark]) -> bool {
     successors(mark, all).any(|run| mark.is_same_job(run) && run.content.is_none() && run.asked_at <= mark.asked_at)
 }

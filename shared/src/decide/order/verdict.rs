@@ -7,7 +7,7 @@ use super::{ChangedPlace, Mark, Meeting, Order, Ruling, Stage};
 pub struct Overtaken<'m> {
     pub own: &'m Mark,
     pub place: ChangedPlace<'m>,
-    /// The later change. For a job that runs again: its run that has landed.
+    /// The later change. For a retried job: its earlier run that has landed.
     pub by: &'m Mark,
     pub ruling: Ruling,
     /// The later value is for the whole place. Otherwise the place has neither value.
@@ -92,7 +92,7 @@ pub fn held_by<'m>(own: &[&Mark], all: &'m [Mark]) -> Option<&'m Mark> {
     meetings.filter(|met| met.ruling == Ruling::Held).map(|met| met.other).max_by_key(|hold| hold.created_at)
 }
 
-/// The last run of the same job that has landed on this place, unless the change overwrites.
+/// For a retry of build 5: the last run of build 5 that has landed on this place. `None` if the retry uses `overwrite`.
 pub fn landed_run<'m>(own: &Mark, place: ChangedPlace<'_>, all: &'m [Mark]) -> Option<&'m Mark> {
     if own.overwrites {
         return None;

@@ -37,7 +37,7 @@ pub(super) struct Marks {
     returning: BTreeSet<OperationId>,
 }
 
-/// The earlier form of the only member. The member takes its age and its head.
+/// The proposal or the replaced request from which the only member comes. The member takes its age and its head.
 #[derive(Debug)]
 pub(super) enum Continued {
     Proposal { id: OperationId, opened_at: Moment },
@@ -68,7 +68,7 @@ impl Marks {
         Self { stored: all.len(), all, numbers, ..Self::default() }
     }
 
-    /// Ends the earlier form in the marks that were read, because the member takes its place.
+    /// Ends that proposal or replaced request in the marks that were read, because the member continues it.
     pub fn continue_from(&mut self, continued: Continued) {
         let (Continued::Proposal { id, .. } | Continued::Replaced { id }) = &continued;
         for mark in self.all.iter_mut().filter(|mark| mark.operation_id == *id) {
@@ -145,7 +145,8 @@ impl Marks {
         named.iter().zip(Terms::of(change.writes())).map(draft).collect()
     }
 
-    /// A change is as old as the first run of its job, its proposal, or the request whose value it sends again.
+    /// A retry of a job is as old as the first run. An approved change is as old as its proposal. A value that is sent again is as old as
+    /// the replaced request.
     fn take_age(&self, mark: &mut Mark) {
         let earlier = |id: &OperationId| self.all.iter().find(|earlier| earlier.operation_id == *id && earlier.path == mark.path);
         let earlier = match &self.continued {
@@ -196,7 +197,7 @@ impl Marks {
         if underway.verdict() == Verdict::Late {
             return if waits_in_turn { Ok(()) } else { Err(late(&underway, LaterValues::Underway)) };
         }
-        // The round judges a job that has landed on all these places before.
+        // A retry of a job that has landed on all these places is admitted. The round decides, because it can read the present values.
         if underway.are_all_covered() && underway.free.iter().all(|(mark, place)| landed_run(mark, *place, &self.all).is_some()) {
             return Ok(());
         }
@@ -223,7 +224,8 @@ impl Marks {
         self.all.extend(drafts);
     }
 
-    /// Adds the marks of an admitted change, and closes the requests that it replaces. Without a number, it inherits theirs.
+    /// Adds the marks of an admitted change, and closes the requests that it replaces. If a change without a number replaces build 5,
+    /// it inherits the number 5.
     pub fn add_request(&mut self, mut drafts: Vec<Mark>, member: &Member) -> Option<Position> {
         let replaced = if self.is_sent_again() { Vec::new() } else { replacing::requests(&Vec::from_iter(&drafts), &self.all) };
         let waiting = || replaced.iter().flat_map(|one| &one.marks).filter(|old| old.stage() == Stage::Waiting);

@@ -1,4 +1,4 @@
-//! Refuses a lower number of the same subject and target, also for other places. The builds of one subject are not mixed.
+//! Refuses a lower number of the same subject and target, also for other places. After build 6, build 5 must not set another key.
 //!
 //! It needs no guard. Two simultaneous changes of the same file meet in its marks, and the order of the others does not matter.
 
@@ -17,7 +17,7 @@ use crate::sql::sql;
 use crate::state::OperationStatus;
 use crate::tx::typed;
 
-/// The newest change of each pair that has a number, and waits, is in a batch or is merged.
+/// For each subject and target: the newest change with a number that waits, is in a batch or is merged.
 const READ_LAST_NUMBERS: &str = sql!(
     "/* admit.read_last_numbers */ \
     SELECT numbered.subject_id, numbered.target_key, numbered.operation_id, numbered.sequence, numbered.status, \

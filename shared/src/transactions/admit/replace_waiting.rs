@@ -17,7 +17,7 @@ use crate::read::marks::READ_MARKS_BESIDE;
 use crate::sql::sql;
 use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse};
 
-/// A change without a number inherits that of the job which it replaces.
+/// If a change without a number replaces build 5, it inherits the number 5.
 const INHERIT_NUMBERS: &str = sql!(
     "/* replace_waiting.inherit_numbers */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', path {FILE_PATH} PATH '$.path', \

@@ -16,7 +16,8 @@ const INSERT_NEXT_MARKS: &str = "/* admit.insert_next_marks */ \
         passes_freeze, overwrites, may_return, base, blob_id, asked_at, head_sha, new_values, began_as_hold) \
     VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
-/// A position is also free if another admission took it, and a later one has deleted that mark. The later mark shows that.
+/// The unique key alone misses one race: a second admission takes position 7, and a third takes 8 and deletes the mark at 7. So this guard
+/// also expects no mark behind the new ones.
 const EXPECT_LAST_MARKS: &str = sql!(
     "/* admit.expect_last_marks */ SELECT ",
     require!("COUNT(*) = ?"),
