@@ -7,6 +7,7 @@ mod earlier;
 mod entries;
 mod json;
 mod limits;
+mod parse;
 mod purpose;
 mod replace;
 mod stored;
@@ -18,10 +19,9 @@ mod writes;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::ids::{RequestKey, SubjectId, TargetKey};
+use crate::ids::{SubjectId, TargetKey};
 use crate::moment::{Moment, Span};
 use crate::state::Action;
-use body::{Body, check_change, keep};
 pub use body::{EDITS_MAX, FILES_MAX, check_reason};
 pub use change::{Change, GrantChange, RevokeChange, ValueChange};
 pub use earlier::Earlier;
@@ -47,8 +47,6 @@ pub const PRIORITY_MAX: u8 = 9;
 pub const OFFBOARD_REASON: &str = "muster offboard";
 /// Value of `expires_at` for an access without an end. It also removes an existing end.
 const NEVER: &str = "never";
-/// Longest `approval_ref`, in characters.
-const APPROVAL_REF_MAX: usize = 255;
 /// Longest `reason` of a request, and longest comment of a decision, in characters.
 pub const REASON_MAX: usize = 1_000;
 
@@ -112,117 +110,7 @@ pub struct OrderOptions {
     pub wait_in_turn: bool,
 }
 
-/// The idempotency key in a body, and the request or its problems.
-type Keyed = (Option<String>, Result<Request, Vec<String>>);
-
 impl Request {
-    /// Reads a body. The error lists everything that is wrong with it, one sentence each.
-    pub fn parse(body: &[u8]) -> Result<Self, Vec<String>> {
-        let (key, request) = Self::read(body)?;
-        if key.is_none() {
-            return request;
-        }
-        let misplaced = "idempotency_key is allowed only in the items of a batch; send it as the header Idempotency-Key".to_owned();
-        Err(std::iter::once(misplaced).chain(request.err().into_iter().flatten()).collect())
-    }
-
-    /// Reads an item of a batch: a body that holds its key.
-    pub fn parse_item(item: &[u8]) -> Result<(RequestKey, Self), Vec<String>> {
-        let (key, request) = Self::read(item)?;
-        let key = key.map_or_else(
-            || Err("idempotency_key is missing; choose a new one for each request, and send the same one when you repeat it".to_owned()),
-            |text| RequestKey::parse(text).map_err(|why| why.to_string()),
-        );
-        match (key, request) {
-            (Ok(key), Ok(request)) => Ok((key, request)),
-            (key, request) => Err(key.err().into_iter().chain(request.err().into_iter().flatten()).collect()),
-        }
-    }
-
-    /// Reads the idempotency key, which is not part of the request, and the request.
-    fn read(body: &[u8]) -> Result<Keyed, Vec<String>> {
-        let text = text_of(body).map_err(|why| vec![why])?;
-        if text.trim().is_empty() {
-            return Err(vec!["the body is empty; send a JSON object with subject_id, target_key and action".into()]);
-        }
-        let mut problems = Vec::new();
-        let mut parsed = Body::read(&text, &mut problems).map_err(|why| vec![why])?;
-        Ok((parsed.idempotency_key.take(), Self::check(parsed, problems, text.len())))
-    }
-
-    fn check(parsed: Body<'_>, mut problems: Vec<String>, bytes: usize) -> Result<Self, Vec<String>> {
-        problems.extend(parsed.problems_of_reason_and_end());
-        let subject = parsed.subject_id.and_then(|id| keep(&mut problems, SubjectId::parse(id).map_err(|why| why.to_string())));
-        let target = parsed.target_key.and_then(|key| keep(&mut problems, TargetKey::parse(key).map_err(|why| why.to_string())));
-        let is_endless = parsed.expires_at.as_ref().is_some_and(|text| text.trim().eq_ignore_ascii_case(NEVER));
-        let has_end = parsed.expires_at.is_some() && !is_endless || parsed.duration_s.is_some();
-        let end = if parsed.duration_s.is_some() { "duration_s" } else { "expires_at" };
-        let expires_at = if is_endless { None } else { parsed.expires_at.and_then(|text| keep(&mut problems, moment(&text))) };
-        let priority = u8::try_from(parsed.priority).ok().filter(|priority| *priority <= PRIORITY_MAX);
-        if priority.is_none() {
-            problems.push(format!("priority {} is outside the range 0 to {PRIORITY_MAX}", parsed.priority));
-        }
-        if parsed.approval_ref.as_ref().is_some_and(|text| text.chars().count() > APPROVAL_REF_MAX || text.chars().any(char::is_control)) {
-            problems.push(format!("approval_ref is longer than {APPROVAL_REF_MAX} characters or contains a control character"));
-        }
-        let writes = parsed.change.map(|change| check_change(&mut problems, change));
-        let mut edits = writes.iter().flat_map(|writes| &writes.edits);
-        if parsed.action != Some(Action::Change)
-            && let Some(FileEdit { path, .. }) = edits.find(|file| file.edit.is_only_for_changes())
-        {
-            problems.push(format!("the edit of {path:?} has a format, a selector or anchors that only the action \"change\" may use"));
-        }
-        if parsed.action == Some(Action::Change) {
-            let given = [(end, has_end), ("temporary", parsed.temporary), ("attributes", !parsed.attributes.is_empty())];
-            let unused = given.into_iter().filter(|(_, is_given)| *is_given);
-            problems.extend(unused.map(|(name, _)| format!("{name} is for a grant; a change has no access, so leave it out")));
-        } else if parsed.order != OrderOptions::default() && parsed.action.is_some() {
-            problems.push("hold, overwrite, sequence_of_place and wait_in_turn are only for the action \"change\"".into());
-        } else if parsed.sequence.is_some() && parsed.action.is_some() {
-            problems.push("sequence is only for the action \"change\"".into());
-        } else if expires_at.is_some() || parsed.duration_s.is_some() {
-            if parsed.action == Some(Action::Revoke) {
-                problems.push(format!("{end} is for a grant; a revoke takes effect when it is merged"));
-            } else if let Some(Err(why)) = writes.as_ref().map(undo::can_expire) {
-                problems.push(format!("{end} needs a change that Muster can undo at that time: {}", why.join("; ")));
-            }
-        }
-        let is_temporary = parsed.temporary;
-        if is_temporary && !has_end && parsed.action != Some(Action::Change) {
-            problems.push("temporary needs expires_at, the time at which the earlier state returns".into());
-        }
-        if !problems.is_empty() {
-            return Err(problems);
-        }
-        let (Some(subject), Some(target), Some(action), Some(priority)) = (subject, target, parsed.action, priority) else {
-            return Err(problems);
-        };
-        let mut request = Self {
-            subject,
-            target,
-            action,
-            expires_at,
-            attributes: parsed.attributes,
-            approval_ref: parsed.approval_ref,
-            change: writes.map(|writes| Change::of(action, writes)),
-            priority,
-            bytes,
-            is_endless,
-            is_temporary,
-            sequence: parsed.sequence,
-            order: parsed.order,
-            duration_s: parsed.duration_s,
-            reason: parsed.reason.map(Self::callers_reason),
-            is_break_glass: parsed.break_glass,
-            ordered_by: None,
-            asked: None,
-        };
-        if request.change.is_none() && action == Action::Grant {
-            request.bytes = limits::template_bytes(&request).map_err(|why| vec![why])?.max(bytes);
-        }
-        Ok(request)
-    }
-
     /// The revoke that Muster itself admits when a grant has expired.
     pub fn expiry_revoke(subject: SubjectId, target: TargetKey) -> Self {
         Self { action: Action::Revoke, ..Self::found(subject, target) }
@@ -361,14 +249,6 @@ impl Request {
         }
         file
     }
-}
-
-/// An empty text does not mean "never": an empty field of a form would otherwise give an access without an end.
-fn moment(text: &str) -> Result<Moment, String> {
-    if text.trim().is_empty() {
-        return Err("expires_at is empty; omit it for an access without an end, or send a time such as 2027-01-31T09:00:00Z".into());
-    }
-    Moment::parse(text).map_err(|why| format!("expires_at {why}"))
 }
 
 #[cfg(test)]
