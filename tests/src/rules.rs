@@ -48,7 +48,7 @@ pub fn ending(proposal: &ProposalId, ending: Ending) -> EndProposal {
 pub fn storing(yaml: &str, partition_version: u64, read_version: Option<u64>) -> StoreRules {
     let rules = Rules::parse(yaml).unwrap_or_else(|problems| panic!("{problems:#?}"));
     let snapshot = Some(Snapshot { commit_sha: "c".repeat(40), blob_id: blob_id(yaml), rules });
-    let command = Command::new("set_rules", principal(OPERATOR), "a test", false);
+    let command = Command::new("set_rules", principal(OPERATOR), "a test");
     StoreRules { partition: partition_key("default"), partition_version, read_version, snapshot, command }
 }
 

@@ -145,7 +145,7 @@ async fn pause_state(relay: &Relay, partition: &PartitionKey, pause: &Command) -
 /// All processes derive the same token, so the audit has one record for the pause.
 fn pause_command(partition: &PartitionKey, newest: &LostBatch) -> Command {
     let hash = Sha256::digest(format!("{partition} {}", newest.token.hex()));
-    let mut command = Command::new("pause", Principal::muster(), format!("{PAUSE_REASON} (newest: {})", newest.commit.id), false);
+    let mut command = Command::new("pause", Principal::muster(), format!("{PAUSE_REASON} (newest: {})", newest.commit.id));
     let length = command.token.len();
     command.token.copy_from_slice(&hash[..length]);
     command

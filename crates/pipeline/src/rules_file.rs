@@ -87,7 +87,7 @@ async fn replace(store: &Store, stored: &RulesFile, snapshot: Snapshot) -> Resul
         partition_version: stored.partition_version,
         read_version: Some(stored.version),
         snapshot: Some(snapshot),
-        command: Command::new("rules_changed", Principal::muster(), format!("{FILE} has changed on the target branch"), false),
+        command: Command::new("rules_changed", Principal::muster(), format!("{FILE} has changed on the target branch")),
     };
     Ok(if matches!(store.run(&transaction).await?, CommandOutcome::Done { .. }) { Refreshed::Replaced } else { Refreshed::ReadIsOld })
 }

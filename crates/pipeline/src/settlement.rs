@@ -251,10 +251,7 @@ pub(crate) async fn pause(store: &Store, batch: &Batch) -> Result<(), StoreError
 
 /// A command with the token of the batch. So the partition is paused only once for this batch, and a person can resume the rounds.
 fn once_for(batch: &Batch, action: &'static str, reason: &str) -> Command {
-    Command {
-        token: batch.token.0,
-        ..Command::new(action, Principal::muster(), reason.chars().take(REASON_MAX).collect::<String>(), false)
-    }
+    Command { token: batch.token.0, ..Command::new(action, Principal::muster(), reason.chars().take(REASON_MAX).collect::<String>()) }
 }
 
 async fn pause_rounds(store: &Store, batch: &Batch, command: Command) -> Result<(), StoreError> {

@@ -53,7 +53,7 @@ async fn link_claimed(store: &Store, identity: &mut Identity) -> Result<Option<S
     }
     let mut refused = Vec::new();
     for name in new_names {
-        let command = Command::new("link", identity.principal.clone(), "a claim of the sign-in", false);
+        let command = Command::new("link", identity.principal.clone(), "a claim of the sign-in");
         let command = Command { person: Some(person.clone()), ..command };
         let link = LinkNames { person: person.clone(), names: vec![name.clone()], source: LinkSource::Claim, command };
         if let CommandOutcome::Refused(_) = store.run(&link).await? {
@@ -79,7 +79,7 @@ async fn bound(store: &Store, identity: &Identity, account: &Account) -> Result<
         }
     }
     let (Standing::Unbound, Some(person)) = (found, &identity.person) else { return Ok(found) };
-    let command = Command { person: Some(person.clone()), ..Command::new("bind", identity.principal.clone(), "the first sign-in", false) };
+    let command = Command { person: Some(person.clone()), ..Command::new("bind", identity.principal.clone(), "the first sign-in") };
     // Another call may be faster, so the stored rows decide.
     let _ = store.run(&Bind { person: person.clone(), account: account.clone(), replaces: false, command }).await?;
     standing(store, account, Some(person)).await

@@ -135,7 +135,7 @@ impl Fields {
                 None
             }
         };
-        Some(Command { person, ..Command::new(action, actor?, reason?, dry_run) })
+        Some(Command { person, dry_run, ..Command::new(action, actor?, reason?) })
     }
 
     fn checked_reason(&mut self, reason: String) -> Option<String> {

@@ -268,7 +268,7 @@ async fn a_part_of_an_id_is_resolved_among_what_the_caller_may_see() {
     company.run("ann", "watch 000c", 4).await;
 
     // The link makes the only owner the subject of the proposal.
-    let command = Command::new("link", principal(OPERATOR), "one person", false);
+    let command = Command::new("link", principal(OPERATOR), "one person");
     let link = LinkNames { person: subject("bob@x.org"), names: vec![subject("ann@x.org")], source: LinkSource::Operator, command };
     let _ = company.journey.world.run(&link).await;
     has(&company.run("ann", "why 12345678", 0).await.out, &["No owner can approve it", "muster withdraw"]);

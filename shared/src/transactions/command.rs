@@ -66,14 +66,14 @@ const READ_RECORDED_COMMAND: &str =
     "/* command.read_recorded_command */ SELECT before_state, after_state FROM audit_record WHERE dedup_key = ?";
 
 impl Command {
-    pub fn new(action: &'static str, actor: Principal, reason: impl Into<String>, dry_run: bool) -> Self {
-        Self { action, actor, person: None, reason: reason.into(), dry_run, token: rand::random() }
+    pub fn new(action: &'static str, actor: Principal, reason: impl Into<String>) -> Self {
+        Self { action, actor, person: None, reason: reason.into(), dry_run: false, token: rand::random() }
     }
 
     /// Another command of the same operator, which this one causes.
     #[must_use]
     pub fn causing(&self, action: &'static str, reason: &str) -> Self {
-        Self { person: self.person.clone(), ..Self::new(action, self.actor.clone(), reason, self.dry_run) }
+        Self { person: self.person.clone(), dry_run: self.dry_run, ..Self::new(action, self.actor.clone(), reason) }
     }
 
     /// The operator's name for people: the person, or else the actor. The column `pause_by` takes only ASCII.

@@ -53,7 +53,7 @@ fn renamed(name: &str, address: &str) -> Identity {
 }
 
 fn locking(name: &str) -> SetLockout {
-    SetLockout { person: subject(name), is_locked: true, command: Command::new("lock_out", principal(OPERATOR), "left", false) }
+    SetLockout { person: subject(name), is_locked: true, command: Command::new("lock_out", principal(OPERATOR), "left") }
 }
 
 async fn me(api: &Api, who: &Identity) -> HttpAnswer {

@@ -118,7 +118,7 @@ async fn world() -> World {
         allowed_prefixes: Some(vec!["south/".to_owned()]),
         ..PartitionWish::default()
     };
-    let command = Command::new("set_partition", principal(OPERATOR), "a storm", false);
+    let command = Command::new("set_partition", principal(OPERATOR), "a storm");
     assert_eq!(world.run(&SetPartition { partition: partition_key(south), wish, command }).await.name(), "done");
     for partition in PARTITIONS {
         world = world.with_target(partition, partition, Some(1_000_000)).await;

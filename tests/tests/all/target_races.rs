@@ -11,7 +11,7 @@ use shared::{Guarded, Store};
 
 /// Starts counting seats.
 fn count_seats(capacity: u64) -> SetTarget {
-    let command = Command::new("set_target", principal(OPERATOR), "licences are short", false);
+    let command = Command::new("set_target", principal(OPERATOR), "licences are short");
     SetTarget { target: target("db"), partition: None, capacity: Some(Some(capacity)), closed: None, command }
 }
 

@@ -32,7 +32,7 @@ pub(super) async fn report(store: &Store, audit: &Command, partition: &Partition
 }
 
 pub(super) async fn is_accepted(store: &Store, batch: BatchId) -> Result<bool, StoreError> {
-    about(batch, ACCEPTED, &Command::new(ACCEPTED, Principal::muster(), "", true)).is_recorded(store).await
+    about(batch, ACCEPTED, &Command { dry_run: true, ..Command::new(ACCEPTED, Principal::muster(), "") }).is_recorded(store).await
 }
 
 /// Accepts the reported batches of the partition, and returns them. So no operator accepts a rewrite that no audit has shown.

@@ -279,7 +279,7 @@ impl Scene<'_> {
             _ => RecoverTo::Closed,
         };
         let actor = principal(OPERATOR);
-        let command = Command::new("recover", actor.clone(), "it landed, or it did not", false);
+        let command = Command::new("recover", actor.clone(), "it landed, or it did not");
         let subject = Subject::Operation(operation.clone());
         let _ = self.run(&Commanded { transaction: Recover { operation, version, to, actor }, subject, command }).await;
     }

@@ -18,12 +18,12 @@ use super::{ANN, BOB, CY, DANA, approve, ask, assert_refused, company, done, me,
 use crate::places::{finish, order};
 
 fn linking(name: &str, other: &str) -> LinkNames {
-    let command = Command::new("link", principal(OPERATOR), "a login", false);
+    let command = Command::new("link", principal(OPERATOR), "a login");
     LinkNames { person: subject(name), names: vec![subject(other)], source: LinkSource::Operator, command }
 }
 
 fn unlinking(name: &str) -> UnlinkName {
-    UnlinkName { name: subject(name), command: Command::new("unlink", principal(OPERATOR), "a mistake", false) }
+    UnlinkName { name: subject(name), command: Command::new("unlink", principal(OPERATOR), "a mistake") }
 }
 
 async fn link(world: &World, name: &str, other: &str) {

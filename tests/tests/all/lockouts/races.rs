@@ -57,7 +57,7 @@ async fn a_write_is_refused_if_the_lockout_comes_after_its_read() {
         assert_eq!(overtaken(&world, &admission(caller, subject, target)).await[0].name(), "not_allowed", "{caller} {subject} {target}");
     }
     let rounds = Rounds::Paused { until: None, spares_revokes: false };
-    let command = Command::new("pause", principal(DANA), "x", false);
+    let command = Command::new("pause", principal(DANA), "x");
     assert_eq!(overtaken(&world, &pause::Pause { partition: partition_key("default"), rounds, command }).await, CommandOutcome::Preempted);
     let transaction = &ending(&of_ann, Ending::Withdrawn);
     assert_eq!(overtaken(&world, &Called { transaction, caller: &person(DANA) }).await, None);
@@ -89,7 +89,7 @@ async fn of_two_operators_who_lock_each_other_out_one_remains() {
     let world = with_rules().await;
     for (name, is_locked) in [(BOB, true), (DANA, false)] {
         world.sql("DELETE FROM lockout", ()).await;
-        let of_dana = SetLockout { person: subject(name), is_locked, command: Command::new("lock_out", principal(DANA), "x", false) };
+        let of_dana = SetLockout { person: subject(name), is_locked, command: Command::new("lock_out", principal(DANA), "x") };
         let outcome = around(&world, &of_dana, "set_lockout.take_gate", world.run(&locking(DANA))).await.expect("an outcome");
         assert_eq!((outcome, world.count("lockout").await), (CommandOutcome::Refused(ActorLockedOut), 1));
     }

@@ -15,7 +15,7 @@ fn closing() -> SetPartition {
     SetPartition {
         partition: muster_tests::partition_key("default"),
         wish: PartitionWish { closed: Some(true), ..PartitionWish::default() },
-        command: Command::new("set_partition", principal("ann"), "why", false),
+        command: Command::new("set_partition", principal("ann"), "why"),
     }
 }
 

@@ -234,7 +234,7 @@ async fn the_reason_of_a_forget_action_must_not_name_the_person() {
 }
 
 fn ordered() -> Command {
-    Command::new("forget", Principal::muster(), "has left", false)
+    Command::new("forget", Principal::muster(), "has left")
 }
 
 fn begin() -> Forget {

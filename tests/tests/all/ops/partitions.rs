@@ -142,7 +142,7 @@ async fn a_folder_of_a_branch_can_have_only_one_partition() {
             project_id: Some(7),
             ..PartitionWish::default()
         },
-        command: Command::new("set_partition", principal("ann"), "why", false),
+        command: Command::new("set_partition", principal("ann"), "why"),
     };
     let CommandOutcome::Refused(refusal) = journey.world.run(&transaction).await else { panic!("not refused") };
     assert!(refusal.to_string().contains("the partition default"), "{refusal}");
@@ -165,7 +165,7 @@ async fn many_operators_create_the_same_partition_once() {
                     allowed_prefixes: Some(vec!["access/".into()]),
                     ..PartitionWish::default()
                 },
-                command: Command::new("set_partition", principal("ann"), "why", false),
+                command: Command::new("set_partition", principal("ann"), "why"),
             };
             store.run(&transaction).await.expect("an outcome").name()
         }));
@@ -220,7 +220,7 @@ async fn a_recreated_project_can_reuse_merge_request_numbers() {
     let changed = |project_id: u64| SetPartition {
         partition: muster_tests::partition_key("default"),
         wish: PartitionWish { project_id: Some(project_id), ..PartitionWish::default() },
-        command: Command::new("set_partition", principal("ann"), "why", false),
+        command: Command::new("set_partition", principal("ann"), "why"),
     };
     let first = world.claimed("round-1").await;
     assert_eq!(world.run(&record_merge_request(first, 1)).await, RecordMergeRequestOutcome::Recorded);
@@ -243,7 +243,7 @@ async fn a_partition_is_changed_once_after_a_lost_commit() {
         let transaction = SetPartition {
             partition: muster_tests::partition_key("default"),
             wish: PartitionWish { project_id: Some(9), ..PartitionWish::default() },
-            command: Command::new("set_partition", principal("ann"), "why", false),
+            command: Command::new("set_partition", principal("ann"), "why"),
         };
         let outcome = store.run(&transaction).await.expect("an outcome");
         assert_eq!(proxy.left(), 0, "the COMMIT was lost");

@@ -16,7 +16,7 @@ fn capacity(seats: Option<u64>) -> SetTarget {
         partition: None,
         capacity: Some(seats),
         closed: None,
-        command: Command::new("set_target", principal("ann"), "why", false),
+        command: Command::new("set_target", principal("ann"), "why"),
     }
 }
 

@@ -94,7 +94,7 @@ async fn an_access_under_a_linked_name_is_the_reviewers_own_also_if_the_link_com
         person: subject(name),
         names: vec![subject(other)],
         source: LinkSource::Operator,
-        command: Command::new("link", principal(OPERATOR), "a login", false),
+        command: Command::new("link", principal(OPERATOR), "a login"),
     };
     let keep = review(&company, "bob-gh", Keep).await;
     let of_bob = link("bob", "bob-gh");

@@ -194,12 +194,12 @@ async fn the_subject_of_a_change_is_forgotten_only_after_the_change_has_ended() 
     let of_last_release = "INSERT INTO change_pair (pair_key, last_admitted_at, open_changes) VALUES (?, CURRENT_TIMESTAMP(6), '[]')";
     world.sql(of_last_release, (shared::ids::pair_key("shop", "production"),)).await;
     world.sql("UPDATE outbox SET delivered_at = due_at", ()).await;
-    let command = Command::new("forget", principal(OPERATOR), "a test", false);
+    let command = Command::new("forget", principal(OPERATOR), "a test");
     let outcome = world.run(&Forget { subject: subject("shop"), goes_on: false, command }).await;
     assert!(matches!(&outcome, CommandOutcome::Refused(held) if held.to_string().contains(waiting.as_str())), "{outcome:?}");
     let _ = world.run(&withdraw(&world.admitted(tag("v2")).await)).await;
     world.sql("UPDATE outbox SET delivered_at = due_at", ()).await;
-    let command = Command::new("forget", principal(OPERATOR), "a test", false);
+    let command = Command::new("forget", principal(OPERATOR), "a test");
     let outcome = world.run(&Forget { subject: subject("shop"), goes_on: false, command }).await;
     assert!(matches!(&outcome, CommandOutcome::Refused(held) if held.to_string().contains(waiting.as_str())), "it may return: {outcome:?}");
     let _ = world.run(&withdraw(&waiting)).await;

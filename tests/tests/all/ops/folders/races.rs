@@ -15,11 +15,11 @@ fn owning(key: &str, prefixes: &[&str]) -> SetPartition {
     let target_branch = Some("main".into());
     let allowed_prefixes = Some(prefixes.iter().map(ToString::to_string).collect());
     let wish = PartitionWish { project, target_branch, allowed_prefixes, ..PartitionWish::default() };
-    SetPartition { partition: partition_key(key), wish, command: Command::new("set_partition", principal(OPERATOR), "a test", false) }
+    SetPartition { partition: partition_key(key), wish, command: Command::new("set_partition", principal(OPERATOR), "a test") }
 }
 
 pub(super) fn splitting(key: &str) -> SplitPartition {
-    let command = Command::new("split_partition", principal(OPERATOR), "a test", false);
+    let command = Command::new("split_partition", principal(OPERATOR), "a test");
     SplitPartition { partition: partition_key(key), from: partition_key("default"), folders: vec![format!("apps/{key}/")], command }
 }
 
