@@ -58,6 +58,13 @@ pub struct Chosen {
     pub is_full: bool,
 }
 
+/// Which requests a claim tries first. After a batch of suspects, the fresh requests have their turn.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Turn {
+    Suspects,
+    Fresh,
+}
+
 /// Takes candidates in order, up to the limits; the first one is always taken. Suspects and fresh requests take
 /// turns, so a bisection and the other requests do not delay each other.
 ///
@@ -66,20 +73,15 @@ pub struct Chosen {
 ///
 /// A candidate waits if it touches a path of an older candidate, taken or not, whatever their ranks are: a newer request is also merged
 /// later. Edits of one file can be in one batch unless they touch the same place.
-pub fn choose(
-    candidates: &[Candidate],
-    paths: &BTreeMap<OperationId, Vec<Touched>>,
-    limits: ClaimLimits,
-    last_was_suspects: bool,
-) -> Chosen {
+pub fn choose(candidates: &[Candidate], paths: &BTreeMap<OperationId, Vec<Touched>>, limits: ClaimLimits, turn: Turn) -> Chosen {
     // Requests that wait for the target branch go last, because any other request may repair it.
     if candidates.iter().any(|one| one.waits_for_target) {
-        let others = choose_among(candidates, paths, limits, last_was_suspects, |one| !one.waits_for_target);
+        let others = choose_among(candidates, paths, limits, turn, |one| !one.waits_for_target);
         if !others.members.is_empty() {
             return others;
         }
     }
-    choose_among(candidates, paths, limits, last_was_suspects, |_| true)
+    choose_among(candidates, paths, limits, turn, |_| true)
 }
 
 type Filter = fn(&Candidate) -> bool;
@@ -88,7 +90,7 @@ fn choose_among(
     candidates: &[Candidate],
     paths: &BTreeMap<OperationId, Vec<Touched>>,
     limits: ClaimLimits,
-    last_was_suspects: bool,
+    turn: Turn,
     may_go: Filter,
 ) -> Chosen {
     // An urgent revoke does not wait for a bisection, and is not claimed together with grants that may fail.
@@ -99,7 +101,10 @@ fn choose_among(
     }
     let oldest_suspect = candidates.iter().filter(|one| one.suspect.is_some() && may_go(one)).min_by_key(|one| one.admission());
     let suspects = oldest_suspect.and_then(|one| one.suspect).map(|suspect| suspect.of);
-    let turns = if last_was_suspects { [None, suspects] } else { [suspects, None] };
+    let turns = match turn {
+        Turn::Suspects => [suspects, None],
+        Turn::Fresh => [None, suspects],
+    };
     // The oldest candidate has no conflict, so one of the two turns takes it.
     let taken = turns.map(|kind| take(candidates, paths, limits, kind, may_go));
     taken.into_iter().find(|chosen| !chosen.members.is_empty()).unwrap_or_default()
@@ -220,7 +225,11 @@ mod tests {
 
     fn chosen(requests: &[(u64, &[&str])], max_requests: usize, max_bytes: u64) -> Vec<u64> {
         let (candidates, paths) = world(requests);
-        choose(&candidates, &paths, ClaimLimits { max_requests, max_bytes }, false).members.into_iter().map(|taken| taken.row).collect()
+        choose(&candidates, &paths, ClaimLimits { max_requests, max_bytes }, Turn::Suspects)
+            .members
+            .into_iter()
+            .map(|taken| taken.row)
+            .collect()
     }
 
     #[test]
@@ -246,7 +255,7 @@ mod tests {
     fn a_better_rank_does_not_overtake_an_older_request_with_its_path() {
         let (mut candidates, paths) = world(&[(1, &["p"]), (1, &["q"]), (1, &["p"]), (1, &["r"])]);
         candidates.reverse();
-        assert_eq!(rows(&choose(&candidates, &paths, WIDE, false)), [3, 1, 0]);
+        assert_eq!(rows(&choose(&candidates, &paths, WIDE, Turn::Suspects)), [3, 1, 0]);
         assert_eq!(rows(&choose(&candidates, &paths, ClaimLimits { max_requests: 2, ..WIDE }, false)), [3, 1]);
     }
 
@@ -265,7 +274,7 @@ mod tests {
         }
         let taken = |max_requests, candidates: &[Candidate]| {
             let limits = ClaimLimits { max_requests, max_bytes: 100 };
-            choose(candidates, &paths, limits, false).members.into_iter().map(|taken| taken.row).collect::<Vec<_>>()
+            choose(candidates, &paths, limits, Turn::Suspects).members.into_iter().map(|taken| taken.row).collect::<Vec<_>>()
         };
         // The last request waits for an older request with the same path, even if it is its caller's turn.
         assert_eq!((taken(2, &candidates), taken(3, &candidates), taken(6, &candidates)), (vec![0, 4], vec![0, 1, 4], vec![0, 1, 2, 3, 4]));
@@ -288,10 +297,10 @@ mod tests {
     #[test]
     fn suspects_of_one_batch_and_fresh_requests_take_turns() {
         let (candidates, paths) = mixed();
-        let suspects = choose(&candidates, &paths, WIDE, false);
+        let suspects = choose(&candidates, &paths, WIDE, Turn::Suspects);
         assert_eq!((rows(&suspects), suspects.suspect_of), (vec![1, 2], Some(7)));
         // Row 4 waits for an older suspect that touches the same path.
-        let fresh = choose(&candidates, &paths, WIDE, true);
+        let fresh = choose(&candidates, &paths, WIDE, Turn::Fresh);
         assert_eq!((rows(&fresh), fresh.suspect_of), (vec![0, 5], None));
     }
 
@@ -299,8 +308,8 @@ mod tests {
     fn revokes_of_a_failed_batch_go_first_and_alone() {
         let (mut candidates, paths) = mixed();
         candidates[2].is_urgent = true;
-        for last_was_suspects in [false, true] {
-            assert_eq!(rows(&choose(&candidates, &paths, WIDE, last_was_suspects)), [2]);
+        for turn in [false, true] {
+            assert_eq!(rows(&choose(&candidates, &paths, WIDE, turn)), [2]);
         }
     }
 
@@ -310,8 +319,8 @@ mod tests {
         candidates[0].waits_for_target = true;
         candidates[1].waits_for_target = true;
         candidates[1].is_urgent = true;
-        assert_eq!(rows(&choose(&candidates, &paths, WIDE, false)), [3]);
-        assert_eq!(rows(&choose(&candidates[..3], &paths, WIDE, false)), [1]);
+        assert_eq!(rows(&choose(&candidates, &paths, WIDE, Turn::Suspects)), [3]);
+        assert_eq!(rows(&choose(&candidates[..3], &paths, WIDE, Turn::Suspects)), [1]);
     }
 
     #[test]
@@ -323,8 +332,8 @@ mod tests {
                 let suspect = (!kind.is_multiple_of(3)).then_some(Suspect { of: kind as u64 % 3, peer_limit: 1 });
                 Candidate { suspect, is_urgent: kind >= 3, ..same_path[at].clone() }
             });
-            for last_was_suspects in [false, true] {
-                assert_eq!(choose(&candidates, &paths, WIDE, last_was_suspects).members.len(), 1, "{candidates:?}");
+            for turn in [Turn::Suspects, Turn::Fresh] {
+                assert_eq!(choose(&candidates, &paths, WIDE, turn).members.len(), 1, "{candidates:?}");
             }
         }
     }
@@ -333,16 +342,16 @@ mod tests {
     fn no_claim_takes_more_suspects_than_the_smallest_peer_limit() {
         let (mut candidates, paths) = mixed();
         candidates[2].suspect = Some(Suspect { of: 7, peer_limit: 1 });
-        assert_eq!(rows(&choose(&candidates, &paths, WIDE, false)), [1]);
+        assert_eq!(rows(&choose(&candidates, &paths, WIDE, Turn::Suspects)), [1]);
     }
 
     #[test]
     fn a_claim_ignores_turns_if_only_one_group_can_go() {
         let (candidates, paths) = mixed();
-        assert_eq!(rows(&choose(&candidates[1..3], &paths, WIDE, true)), [1, 2]);
-        assert_eq!(rows(&choose(&candidates[..1], &paths, WIDE, false)), [0]);
+        assert_eq!(rows(&choose(&candidates[1..3], &paths, WIDE, Turn::Fresh)), [1, 2]);
+        assert_eq!(rows(&choose(&candidates[..1], &paths, WIDE, Turn::Suspects)), [0]);
         let (mut blocked, paths) = world(&[(1, &["a"]), (1, &["a"])]);
         blocked[1].suspect = Some(Suspect { of: 7, peer_limit: 1 });
-        assert_eq!(rows(&choose(&blocked, &paths, WIDE, false)), [0], "the suspect waits for the older fresh request");
+        assert_eq!(rows(&choose(&blocked, &paths, WIDE, Turn::Suspects)), [0], "the suspect waits for the older fresh request");
     }
 }

@@ -1,6 +1,6 @@
 //! The requests that the next round of a partition would claim, whether or not it may run now.
 
-use crate::decide::claim_set::{ClaimLimits, choose};
+use crate::decide::claim_set::{ClaimLimits, Turn, choose};
 use crate::decide::words;
 use crate::error::StoreError;
 use crate::freeze::Frozen;
@@ -58,7 +58,7 @@ pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, Sto
     let mut plan = Plan { partition, holder, frozen, seen, passes };
     if plan.is_held_back() {
         // As in the claim: a bisection does not wait for fresh requests that are held back.
-        plan.seen.chosen = choose(&plan.seen.candidates, &plan.seen.touched, limits, false);
+        plan.seen.chosen = choose(&plan.seen.candidates, &plan.seen.touched, limits, Turn::Suspects);
     }
     Ok(Some(plan))
 }

@@ -7,7 +7,7 @@ use mysql_async::Params;
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
-use crate::decide::claim_set::{Candidate, Chosen, ClaimLimits, Suspect, choose};
+use crate::decide::claim_set::{Candidate, Chosen, ClaimLimits, Suspect, Turn, choose};
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey};
 use crate::outbox::LeaseToken;
@@ -272,12 +272,13 @@ pub(crate) async fn look<R: Rows + Send>(
     let earlier =
         rows.read::<(bool, Option<bool>, Option<usize>)>(READ_LAST_WAS_SUSPECTS, (partition, partition, batch).into()).await?.pop();
     let (last_was_suspects, may_be_red, reduced) = earlier.unwrap_or_default();
+    let turn = if last_was_suspects { Turn::Fresh } else { Turn::Suspects };
     let limits = ClaimLimits { max_requests: limits.max_requests.min(reduced.unwrap_or(usize::MAX)), ..limits };
     let holds = waiting_holds(rows, partition, claimable, may_be_red == Some(true)).await?;
     if !holds.is_empty() {
         let mut touched = BTreeMap::new();
         add_paths(rows, &holds, &mut touched).await?;
-        let chosen = choose(&holds, &touched, limits, last_was_suspects);
+        let chosen = choose(&holds, &touched, limits, turn);
         return Ok(Seen { candidates: holds, touched, chosen, limits, has_only_holds: true });
     }
     let mut window = (limits.max_requests * WINDOW_FACTOR).min(WINDOW_MAX);
@@ -293,7 +294,7 @@ pub(crate) async fn look<R: Rows + Send>(
         let changes: BTreeSet<u64> = read.iter().filter(|row| row.is_change).map(|row| row.id).collect();
         let candidates: Vec<Candidate> = read.into_iter().map(Candidate::from).collect();
         add_paths(rows, &candidates, &mut touched).await?;
-        let chosen = choose(&candidates, &touched, limits, last_was_suspects);
+        let chosen = choose(&candidates, &touched, limits, turn);
         let sets_value = |one: &Candidate| changes.contains(&one.row) || touched.get(&one.operation).is_some_and(|all| has_edits(all));
         // No rank is later than its admission. So an older request for the same place may be unread only if this holds.
         let may_overtake = |one: &Candidate| one.admitted_us > last_rank_us && sets_value(one);

@@ -7,7 +7,7 @@
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
-use crate::decide::claim_set::{Candidate, Chosen, ClaimLimits, choose};
+use crate::decide::claim_set::{Candidate, Chosen, ClaimLimits, Turn, choose};
 use crate::error::StoreError;
 use crate::freeze::Freeze;
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
@@ -189,7 +189,7 @@ impl Claim {
         let mut seen = look(tx, &self.partition, batch, ClaimLimits { max_requests, max_bytes: gate.max_bytes }, claimable).await?;
         if self.is_held_back(gate, &seen) {
             // It is the turn of the new requests, but they are held back. A bisection does not wait for them.
-            seen.chosen = choose(&seen.candidates, &seen.touched, seen.limits, false);
+            seen.chosen = choose(&seen.candidates, &seen.touched, seen.limits, Turn::Suspects);
         }
         Ok(seen)
     }

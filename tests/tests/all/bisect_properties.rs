@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, TestRunner};
 use shared::decide::bisect::{is_cleared, limit_of_rest, peer_limit};
-use shared::decide::claim_set::{Candidate, ClaimLimits, Suspect, choose};
+use shared::decide::claim_set::{Candidate, ClaimLimits, Suspect, Turn, choose};
 use shared::decide::job_output::Findings;
 use shared::ids::{ClaimToken, OperationId};
 use shared::state::FailCause;
@@ -57,7 +57,8 @@ fn land_with_errors(requests: u64, bad: &BTreeSet<u64>, names: impl Fn(u64, u64)
     let mut course = Course::default();
     let mut last_was_suspects = false;
     for batch in 1.. {
-        let chosen = choose(&waiting, &nothing_touched, limits, last_was_suspects);
+        let turn = if last_was_suspects { Turn::Fresh } else { Turn::Suspects };
+        let chosen = choose(&waiting, &nothing_touched, limits, turn);
         if chosen.members.is_empty() {
             assert!(waiting.is_empty(), "they wait, and none is claimed: {waiting:?}");
             return course;
