@@ -308,7 +308,7 @@ mod tests {
     fn revokes_of_a_failed_batch_go_first_and_alone() {
         let (mut candidates, paths) = mixed();
         candidates[2].is_urgent = true;
-        for turn in [false, true] {
+        for turn in [Turn::Suspects, Turn::Fresh] {
             assert_eq!(rows(&choose(&candidates, &paths, WIDE, turn)), [2]);
         }
     }
