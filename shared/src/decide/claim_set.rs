@@ -256,7 +256,7 @@ mod tests {
         let (mut candidates, paths) = world(&[(1, &["p"]), (1, &["q"]), (1, &["p"]), (1, &["r"])]);
         candidates.reverse();
         assert_eq!(rows(&choose(&candidates, &paths, WIDE, Turn::Suspects)), [3, 1, 0]);
-        assert_eq!(rows(&choose(&candidates, &paths, ClaimLimits { max_requests: 2, ..WIDE }, false)), [3, 1]);
+        assert_eq!(rows(&choose(&candidates, &paths, ClaimLimits { max_requests: 2, ..WIDE }, Turn::Suspects)), [3, 1]);
     }
 
     #[test]
