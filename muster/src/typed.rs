@@ -54,16 +54,19 @@ pub fn control_in(text: &str) -> Option<String> {
 
 fn trimmed_word(word: OsString) -> OsString {
     let Some(text) = word.to_str().map(trimmed) else { return word };
-    match pair(text).filter(|_| text.starts_with("--")) {
-        Some((option, value)) => format!("{option}={value}").into(),
-        None => text.into(),
+    match pair(text) {
+        Some((option, value)) if text.starts_with("--") => format!("{option}={value}").into(),
+        _ => text.into(),
     }
 }
 
 fn problem(command: &Command, matches: &ArgMatches) -> Option<String> {
     let here = command.get_arguments().find_map(|argument| {
         let id = argument.get_id().as_str();
-        let mut values = matches.try_get_raw(id).ok()?.filter(|_| matches.value_source(id) == Some(ValueSource::CommandLine))?;
+        let mut values = matches.try_get_raw(id).ok()??;
+        if matches.value_source(id) != Some(ValueSource::CommandLine) {
+            return None;
+        }
         let allowed: &[char] = if WITH_LINES.contains(&id) { &['\n', '\r', '\t'] } else { &[] };
         let found = values.find_map(|value| control_in(&value.to_string_lossy().replace(allowed, "")))?;
         Some(format!("the value for '{argument}' contains {found}; remove it"))

@@ -22,8 +22,9 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
     let (verdict, hash, comment) = parse(&unpacked(request, BODY_BYTES_MAX)?).map_err(problems::invalid)?;
     let sight = Sight::of(state, caller).await?;
     let proposal = proposals::seen(state, &sight, id).await?.row.proposal_id;
-    let Some(person) = caller.identity.person.clone().filter(|_| caller.identity.kind == Kind::SignedIn) else {
-        return Err(problems::refused("only a signed-in person can decide, and Muster knows no person behind this caller"));
+    let person = match &caller.identity.person {
+        Some(person) if caller.identity.kind == Kind::SignedIn => person.clone(),
+        _ => return Err(problems::refused("only a signed-in person can decide, and Muster knows no person behind this caller")),
     };
     let actor = caller.principal.clone();
     let terms = state.admissions.terms();
@@ -72,5 +73,8 @@ fn parse(body: &[u8]) -> Result<(OwnerVerdict, String, String), Vec<String>> {
         check_reason("comment", &comment).err(),
     ];
     let errors: Vec<String> = errors.into_iter().flatten().collect();
-    verdict.filter(|_| errors.is_empty()).map(|verdict| (verdict, hash, comment)).ok_or(errors)
+    match verdict {
+        Some(verdict) if errors.is_empty() => Ok((verdict, hash, comment)),
+        _ => Err(errors),
+    }
 }

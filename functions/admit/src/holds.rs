@@ -53,7 +53,10 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
     let sight = Sight::of(state, caller).await?;
     let mut holds = marks::holds(&state.store).await.map_err(|error| problems::store(&error))?;
     holds.retain(|hold| hold.operation_id.as_str() == id);
-    let first = holds.first().filter(|_| holds.iter().all(|hold| is_seen(&sight, hold))).ok_or_else(|| problems::not_found("such hold"))?;
+    let first = match holds.first() {
+        Some(first) if holds.iter().all(|hold| is_seen(&sight, hold)) => first,
+        _ => return Err(problems::not_found("such hold")),
+    };
     let may_hold = |hold: &Mark| {
         let has_subject = |rule: &Rule| rule.has_subject(sight.identity.person.as_ref(), &hold.subject_id, &sight.persons);
         may_change(&sight, hold, |rule| rule.hold && has_subject(rule))

@@ -166,7 +166,10 @@ impl<'c> Sight<'c> {
 
     /// Without a claim for persons, the principal is the name under which a caller has accesses. A job can influence its principal.
     fn principal_as_subject(&self) -> Option<SubjectId> {
-        SubjectId::parse(self.identity.principal.as_str()).ok().filter(|_| self.identity.kind != Kind::Job)
+        if self.identity.kind == Kind::Job {
+            return None;
+        }
+        SubjectId::parse(self.identity.principal.as_str()).ok()
     }
 
     /// [`Self::sees`] for a list; `None`: all. Rules name targets by patterns, so an owner's list must be about one target.

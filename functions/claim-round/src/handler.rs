@@ -152,8 +152,11 @@ async fn prepare(relay: &Relay, partition: &PartitionKey, stop_at: Instant) -> b
 
 fn tell(round: &Round) {
     tracing::info!(event = "round", partition = %round.partition, outcome = round.outcome.as_str(), batch = ?round.batch_id, members = round.members.len());
+    if round.outcome != "claimed" {
+        return;
+    }
     // From here on the logs follow the request by its batch.
-    for operation in round.members.iter().filter(|_| round.outcome == "claimed") {
+    for operation in &round.members {
         tracing::info!(event = "member", %operation, batch = round.batch_id.map(tracing::field::display));
     }
 }
@@ -171,8 +174,9 @@ async fn perform_overdue(relay: &Relay, trigger: Trigger, stop_at: Instant) -> R
 /// payload of a person or a program.
 fn read(event: Value) -> Result<Order, String> {
     if event.get("detail-type").is_some() {
-        let Some(detail) = event.get("detail").filter(|_| event["source"] == "muster") else {
-            return Ok(Order::scheduled());
+        let detail = match event.get("detail") {
+            Some(detail) if event["source"] == "muster" => detail,
+            _ => return Ok(Order::scheduled()),
         };
         let partition = serde_json::from_value(detail["partition"].clone())
             .map_err(|why| format!("the follow-up names no partition: {why}; no round was run"))?;

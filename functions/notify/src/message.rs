@@ -61,8 +61,11 @@ fn teams(summaries: &[Summary<'_>]) -> Value {
         }
         let url = summary.merge_request["url"].as_str()?;
         let (first, rest) = ForgeWords::of_url(url).merge_request.split_at(1);
-        let number = summary.merge_request["iid"].as_str().filter(|_| summaries.len() > 1).map(|iid| format!(" {iid}"));
-        Some(json!({ "type": "Action.OpenUrl", "title": first.to_uppercase() + rest + &number.unwrap_or_default(), "url": url }))
+        let number = match summary.merge_request["iid"].as_str() {
+            Some(iid) if summaries.len() > 1 => format!(" {iid}"),
+            _ => String::new(),
+        };
+        Some(json!({ "type": "Action.OpenUrl", "title": first.to_uppercase() + rest + &number, "url": url }))
     };
     json!({
         "type": "message",

@@ -114,8 +114,8 @@ fn summary<'e>(group: &[(usize, &'e Value)], escape: Escape, public_url: Option<
         }
     };
     let merge_request = events.iter().map(|event| &event["merge_request"]).find(|one| one["url"].is_string()).unwrap_or(&Value::Null);
-    let proposal = events[0]["proposal_id"].as_str().filter(|_| events.len() == 1);
-    let page = public_url.filter(|_| is_proposal(events[0]));
+    let proposal = if events.len() == 1 { events[0]["proposal_id"].as_str() } else { None };
+    let page = if is_proposal(events[0]) { public_url } else { None };
     let page = page.map(|url| proposal.map_or_else(|| format!("{url}/"), |id| format!("{url}/#/proposals/{id}")));
     if page.is_none() && field(events[0], "type") == "proposal.opened" {
         lines.insert(1, proposal.map_or_else(|| "List them: muster inbox".to_owned(), |id| format!("Decide: muster approve {id}")));

@@ -127,16 +127,22 @@ async fn finish_part(
     }
     vanished.extend(done.ending.end(relay, &scope.partition.key, &absent, command).await?);
     for access in vanished {
-        done.vanished += usize::from(record_gone(relay, access, command).await?);
+        if record_gone(relay, access, command).await? {
+            done.vanished += 1;
+        }
     }
     let with_access: BTreeSet<String> = branch.found.accesses.keys().map(|(_, target)| target.folded()).collect();
     let all: BTreeMap<String, &TargetKey> = branch.found.targets.iter().map(|target| (target.folded(), target)).collect();
     for (_, target) in all.into_iter().filter(|(folded, _)| !with_access.contains(folded) && !stored.contains_key(folded)) {
-        done.targets += usize::from(create_target(relay, scope, target, command).await?);
+        if create_target(relay, scope, target, command).await? {
+            done.targets += 1;
+        }
     }
     let found = branch.without_access().take(SHOWN_MAX - done.shown.len());
     done.shown.extend(found.map(|((subject, target), _)| AccessName::new(subject, target)));
-    done.adoption.adopted += if command.dry_run { branch.without_access().count() } else { 0 };
+    if command.dry_run {
+        done.adoption.adopted += branch.without_access().count();
+    }
     done.unreadable.extend(&branch.found.unreadable);
     Ok(())
 }

@@ -53,7 +53,9 @@ impl Adoption {
             let before = self.adopted;
             let mut found: Vec<(&Key, &Found)> = branch.without_access().collect();
             let held = (branch.found.accesses.len() - found.len()).saturating_sub(before - at_start);
-            found.retain(|_| !command.dry_run);
+            if command.dry_run {
+                found.clear();
+            }
             // A transaction then locks few targets.
             found.sort_by(|(one, _), (other, _)| one.1.cmp(&other.1));
             self.left = found.len();

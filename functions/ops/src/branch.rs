@@ -210,7 +210,7 @@ impl Reader<'_> {
 
     /// `None`: all parts are done.
     pub fn cursor(&self) -> Option<&Cursor> {
-        Some(&self.cursor).filter(|_| !self.is_finished)
+        if self.is_finished { None } else { Some(&self.cursor) }
     }
 
     /// A sentence for each place that matches nothing. It is known only after all targets were read.

@@ -164,7 +164,10 @@ impl Fields {
     /// The fields that the action needs, if the whole event was understood. Otherwise the action ends with all mistakes.
     pub fn checked<T>(self, needed: Option<T>) -> Answered<T> {
         let problems = self.end(Vec::new());
-        needed.filter(|_| problems.is_empty()).ok_or_else(|| Halt::Refused(OpsAnswer::malformed(problems)))
+        match needed {
+            Some(needed) if problems.is_empty() => Ok(needed),
+            _ => Err(Halt::Refused(OpsAnswer::malformed(problems))),
+        }
     }
 
     /// As [`Self::checked`], for an action that needs no field.

@@ -45,5 +45,5 @@ fn parsed<T>(fields: &mut Fields, name: &str, parse: impl FnOnce(&str) -> Result
 
 fn action(text: &str) -> Result<String, String> {
     let is_name = !text.is_empty() && text.chars().all(|letter| letter.is_ascii_lowercase() || letter == '_');
-    is_name.then(|| text.to_owned()).ok_or_else(|| "it is not the name of an action, such as admit or set_partition".to_owned())
+    if is_name { Ok(text.to_owned()) } else { Err("it is not the name of an action, such as admit or set_partition".to_owned()) }
 }

@@ -90,7 +90,9 @@ async fn attempt(
         CommandOutcome::Done { change, audit_id } => CommandOutcome::Done { change, audit_id },
         CommandOutcome::WouldDo { change } => CommandOutcome::WouldDo { change },
         CommandOutcome::Already { state } => {
-            if let Some(read_version) = read_version.filter(|_| !command.dry_run) {
+            if !command.dry_run
+                && let Some(read_version) = read_version
+            {
                 // If this read is old by now, a newer one has been stored.
                 store.run(&NoteRules { partition: key.clone(), read_version, problem: None }).await?;
             }

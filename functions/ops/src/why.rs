@@ -79,7 +79,9 @@ pub async fn why(relay: &Relay, mut fields: Fields) -> Answered {
         }
     };
     // Muster itself waits for named checks, and only the forge has their names.
-    if let Some(batch) = batch.filter(|_| why.code == Wait::Pipeline.operator_code() && !relay.forge.has_auto_merge())
+    if let Some(batch) = batch
+        && why.code == Wait::Pipeline.operator_code()
+        && !relay.forge.has_auto_merge()
         && let Some(note) = facts(relay, batch).await?.and_then(|facts| facts.pipeline_note)
     {
         why.reason += &format!("; {note}");

@@ -42,7 +42,8 @@ impl<T> Rows<T> {
         if self.page.len() == 0 {
             self.page = read.await?.into_iter();
         }
-        Ok(self.page.next().filter(|_| Instant::now() < self.stop_at))
+        let row = self.page.next();
+        Ok(if Instant::now() < self.stop_at { row } else { None })
     }
 
     pub fn note(&mut self, handled: Handled) {

@@ -41,7 +41,7 @@ impl Credentials {
         if let Some(command) = command {
             return Ok(Self::Printed(command.to_owned(), Mutex::new(Secret::new(printed(command).await?))));
         }
-        let job = || GitHubJob::find(url).filter(|_| !by_aws).map_or(Self::None, Self::GitHubJob);
+        let job = || if by_aws { Self::None } else { GitHubJob::find(url).map_or(Self::None, Self::GitHubJob) };
         let local = || Installation::token_for(url).map_or_else(job, |token| Self::Local(Mutex::new(Secret::new(token))));
         Ok(session.filter(SessionFile::exists).map_or_else(local, Self::Session))
     }

@@ -188,7 +188,9 @@ impl Client {
             request = request.json(&edits::AsWritten(body));
         }
         let mut request = request.build().map_err(|why| (Failure::new(Kind::Usage, format!("{url} cannot be called: {why}")), None))?;
-        if let Some(signer) = self.profile.signer.as_ref().filter(|_| token.is_none()) {
+        if token.is_none()
+            && let Some(signer) = &self.profile.signer
+        {
             signer.sign("execute-api", &mut request).await.map_err(|failure| (failure, None))?;
         }
         let again = call.is_repeatable().then_some(Duration::ZERO);

@@ -182,7 +182,9 @@ fn choose(connection: &Connection) -> Result<(Entry, Source), Failure> {
     if let (Some(url), None) = (&connection.url, &connection.profile) {
         return Ok((entry(url), Source::Given));
     }
-    if let Some(installation) = connection.profile.is_none().then(Installation::of_checkout).flatten() {
+    if connection.profile.is_none()
+        && let Some(installation) = Installation::of_checkout()
+    {
         let stopped = || Failure::new(Kind::Unavailable, "the Muster of this repository does not run").then(START);
         return Ok((entry(&installation.running().ok_or_else(stopped)?.0), Source::Checkout));
     }

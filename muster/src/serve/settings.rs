@@ -106,7 +106,7 @@ impl Sources {
     pub fn get(&self, name: &str) -> Option<String> {
         self.asked.borrow_mut().insert(name.to_lowercase());
         let is_ignored = self.ignored.iter().any(|start| name.starts_with(start));
-        let given = self.options.get(name).cloned().or_else(|| variable(name).filter(|_| !is_ignored));
+        let given = self.options.get(name).cloned().or_else(|| if is_ignored { None } else { variable(name) });
         given.or_else(|| self.file.values.get(&name.to_lowercase()).map(text_of)).filter(|value| !value.trim().is_empty())
     }
 

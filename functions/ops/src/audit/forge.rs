@@ -139,7 +139,8 @@ async fn open_ones(relay: &Relay, partition: &PartitionKey, seen: &mut Seen) -> 
             let facts = relay.forge.observe(&project, &branch, Some(iid)).await?;
             open.extend(facts.filter(|facts| facts.state == MrState::Opened).map(|facts| facts.iid));
         }
-        if open.len() > usize::from(is_active) {
+        let has_too_many = if is_active { open.len() > 1 } else { !open.is_empty() };
+        if has_too_many {
             for iid in open {
                 seen.found(Rule::OneOpen, batch, format!("{batch} {}{iid}", relay.forge.words().sign));
             }

@@ -59,7 +59,7 @@ impl<'t> Trial<'t> {
             batch_id: "trial".to_owned(),
         };
         // If Muster merges by itself, the trial waits for no check.
-        let required_checks = real.required_checks.clone().filter(|_| forge.has_auto_merge());
+        let required_checks = if forge.has_auto_merge() { real.required_checks.clone() } else { None };
         Self {
             forge,
             project: ProjectRef { target_branch: format!("{SCRATCH_ROOT}{name}-target"), required_checks, ..real.clone() },

@@ -121,7 +121,8 @@ async fn waiting(relay: &Relay, request: &RequestView) -> Result<Why, StoreError
 async fn next_round(store: &Store, request: &RequestView, plan: &Plan) -> Result<Why, StoreError> {
     let limits = &plan.partition.settings.limits;
     let since = Some(request.created_at.as_str());
-    let Some(oldest) = plan.seen.chosen.members.iter().max_by_key(|one| one.waited_s).filter(|_| plan.is_held_back()) else {
+    let oldest_held_back = if plan.is_held_back() { plan.seen.chosen.members.iter().max_by_key(|one| one.waited_s) } else { None };
+    let Some(oldest) = oldest_held_back else {
         let closed = plan.partition.closed_at.as_ref().map_or(String::new(), |at| {
             format!("; the partition was closed at {at} during the admission, but it still merges waiting requests")
         });

@@ -52,7 +52,7 @@ impl Reading {
             return Err("a part of the document's KIND/NAME is empty; check the variable that gives it".to_owned());
         }
         let document = selector.and_then(|selector| selector.parse().ok());
-        let named = selector.filter(|_| document.is_none()).map(str::to_owned);
+        let named = if document.is_none() { selector.map(str::to_owned) } else { None };
         let edit = Edit {
             at,
             action,

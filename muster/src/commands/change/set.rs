@@ -127,7 +127,9 @@ impl Set {
         let mut has_keys = false;
         for word in &self.words {
             let Some((at, action)) = operand(word)? else {
-                files.retain(|_| !has_keys);
+                if has_keys {
+                    files.clear();
+                }
                 files.push(word);
                 has_keys = false;
                 continue;
@@ -156,7 +158,7 @@ impl Set {
         {
             return Err(format!("a key and its value need = between them; write {key}={value}"));
         }
-        if let Some(last) = files.last().filter(|_| !has_keys) {
+        if !has_keys && let Some(last) = files.last() {
             return Err(format!("no key follows {last}; write KEY=TEXT, KEY:=JSON or KEY-, and .=TEXT for a file with one value"));
         }
         for typed in &self.was {

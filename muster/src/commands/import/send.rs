@@ -70,10 +70,10 @@ pub async fn all(client: &Client, rows: &mut [Row], screen: &Screen) -> Result<(
         let is_stuck = later.len() == results.len();
         open = again.into_iter().chain(later).chain(rest).collect();
         let mut now = format!("{} of {count} rows are sent", count - open.len());
-        match patience.filter(|_| is_stuck) {
-            Some((limit, why)) if progress_at.elapsed() > limit => return Err(Failure::new(Kind::Unavailable, why)),
-            Some((_, why)) => now = format!("{now}. The import waits, because Muster answers: {why}"),
-            None => progress_at = Instant::now(),
+        match patience {
+            Some((limit, why)) if is_stuck && progress_at.elapsed() > limit => return Err(Failure::new(Kind::Unavailable, why)),
+            Some((_, why)) if is_stuck => now = format!("{now}. The import waits, because Muster answers: {why}"),
+            _ => progress_at = Instant::now(),
         }
         if !open.is_empty() && (is_stuck || count > ROWS_AT_ONCE) && now != shown {
             screen.progress(&now);

@@ -65,7 +65,8 @@ pub fn gather(checkout: &Checkout) -> (Vec<List>, Evidence) {
         let has_persons = if is_named {
             known * 3 >= names.len().max(1) || lists.iter().flat_map(surroundings).any(|one| near.contains(&one))
         } else {
-            known > usize::from(!is_sibling) && known * 2 >= names.len().min(evidence.persons.len())
+            let known_min = if is_sibling { 1 } else { 2 };
+            known >= known_min && known * 2 >= names.len().min(evidence.persons.len())
                 || is_sibling && first.key.as_deref().is_some_and(words::is_role)
         };
         let why = match objection {
@@ -131,7 +132,9 @@ impl Evidence {
         let text = if extension == ".tsv" || lists::is_candidate(path) { checkout.text(path).unwrap_or_default() } else { String::new() };
         let lists = if text.is_empty() { Ok(Vec::new()) } else { lists::of(path, &text) };
         // Many files are no valid YAML, such as templates. Only a valid one that is too large is worth a note.
-        if let Some(why) = lists.as_ref().err().filter(|_| edits::documents_as_written(path, &text, None).is_ok()) {
+        if let Err(why) = &lists
+            && edits::documents_as_written(path, &text, None).is_ok()
+        {
             self.leave_out(&why.cause.to_string(), path);
         }
         let lists = lists.unwrap_or_default();
@@ -139,7 +142,10 @@ impl Evidence {
         let has_address = || text.split([',', ';', '\t', '"', '\r', '\n']).any(|cell| words::is_address(cell.trim()));
         if matches!(extension, ".csv" | ".tsv") && lists.iter().all(|list| !list.is_named && list.heading.is_none()) && has_address() {
             self.leave_out("a table with e-mail addresses; if its rows are accesses, write its place by hand", path);
-        } else if let ([start @ .., _], true) = (&folders[..], lists.is_empty() && words::is_address(&stem.replace("%40", "@"))) {
+        } else if let [start @ .., _] = &folders[..]
+            && lists.is_empty()
+            && words::is_address(&stem.replace("%40", "@"))
+        {
             let template = [start, &["{target_key}/{subject_id}"]].concat().join("/");
             self.leave_out(&format!("a file for each access needs no place; use --path-template '{template}{extension}'"), path);
         }
@@ -150,7 +156,7 @@ impl Evidence {
         let mut persons: BTreeSet<String> = BTreeSet::new();
         for list in all {
             let names = list.persons.iter().map(|name| folded(name));
-            let team = list.team.as_deref().filter(|_| list.is_named).map(folded);
+            let team = if list.is_named { list.team.as_deref().map(folded) } else { None };
             let own = list.names.last().map_or(split(&list.path).1, String::as_str);
             self.in_use.extend(list.has_rights.then(|| folded(own)));
             if list.is_map || words::is_permission(list.key.as_deref().unwrap_or(own)) {

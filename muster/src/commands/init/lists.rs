@@ -73,7 +73,13 @@ pub fn of(path: &str, text: &str) -> Result<Vec<List>, Refusal> {
     let format =
         named.unwrap_or_else(|| if documents(path, text, Some(Format::Yaml)).is_ok_and(is_map) { Format::Yaml } else { Format::Lines });
     let is_in_team = folders.iter().rev().nth(1).is_some_and(|above| words::is_groups(above));
-    let team = words::is_groups(folder).then_some(stem).or(is_in_team.then_some(folder)).map(str::to_owned);
+    let team = if words::is_groups(folder) {
+        Some(stem.to_owned())
+    } else if is_in_team {
+        Some(folder.to_owned())
+    } else {
+        None
+    };
     let root = List { path: path.to_owned(), format: named.is_none().then_some(format), team, ..List::default() };
     let is_named = words::is_people(stem) || words::is_people(folder) || words::is_groups(folder);
     let mut found = Vec::new();
@@ -93,7 +99,7 @@ pub fn of(path: &str, text: &str) -> Result<Vec<List>, Refusal> {
                 let names = if is_list { persons(&root, lines, is_named) } else { None };
                 found.extend(tables::statements(&root, &texts(lines)).or(names));
             }
-            Value::Array(items) if is_named && !items.iter().any(Value::is_object) => found.extend(persons(&root, items, true)),
+            Value::Array(items) if is_named && !items.iter().any(Value::is_object) => found.extend(persons(&root, items, is_named)),
             // The keys at the top of HCL are words of the language.
             _ if format == Format::Hcl => walk(&root, "", &document, &mut found),
             _ => walk(&root, stem, &document, &mut found),
@@ -197,7 +203,7 @@ fn walk_map(here: &List, word: &str, map: &Map<String, Value>, found: &mut Vec<L
 /// Whether the keys of a map are names of targets: several values have the same list, or all are lists of addresses.
 fn are_alike(map: &Map<String, Value>) -> bool {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for inner in map.iter().filter_map(|(key, value)| value.as_object().filter(|_| !words::is_targets(key))) {
+    for inner in map.iter().filter(|(key, _)| !words::is_targets(key)).filter_map(|(_, value)| value.as_object()) {
         let lists = inner.iter().filter(|(_, list)| list.is_array()).map(|(key, _)| if is_members(key) { "" } else { key.as_str() });
         lists.collect::<BTreeSet<_>>().into_iter().for_each(|key| *counts.entry(key).or_default() += 1);
     }
@@ -211,7 +217,8 @@ fn walk_list(here: &List, word: &str, items: &[Value], found: &mut Vec<List>) {
     let has_targets = words::is_targets(word);
     let before = found.len();
     for map in items.iter().filter_map(Value::as_object) {
-        match (person(map, is_named).filter(|_| !has_targets), text_key(map, &NAME_KEYS)) {
+        let named_person = if has_targets { None } else { person(map, is_named) };
+        match (named_person, text_key(map, &NAME_KEYS)) {
             (Some((key, name)), _) => {
                 found.extend(targets(&List { kind: Kind::Targets, is_named: true, ..here.then(json!({ key: PERSON })) }, name, map));
             }

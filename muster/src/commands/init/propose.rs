@@ -62,11 +62,13 @@ pub fn places(lists: Vec<List>, mut leavers: Vec<List>) -> Vec<Draft> {
             place.target = Some(format!("{}/{}", naming.target, if let [only] = others[..] { only } else { "{list}" }));
             places.push(place);
         }
-        for key in others.iter().filter(|_| *relation == Lists::AmongMembers) {
-            let mut place = place("", &[*key]);
-            place.role = Some((*key).to_owned());
-            place.requires = Some(naming.target.clone());
-            places.push(place);
+        if *relation == Lists::AmongMembers {
+            for key in &others {
+                let mut place = place("", &[*key]);
+                place.role = Some((*key).to_owned());
+                place.requires = Some(naming.target.clone());
+                places.push(place);
+            }
         }
         all.extend(places);
     }

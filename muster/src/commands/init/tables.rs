@@ -37,7 +37,9 @@ pub fn rows(here: &List, lines: &[String], is_named: bool) -> Vec<List> {
         let kind = if names.is_empty() { Kind::Persons } else { Kind::Targets };
         most(&persons, is_name).then(|| List { kind, names, forms, persons, ..table.clone() })
     };
-    rows[usize::from(heading.is_some())..].chunks(if target.is_some() { 1 } else { rows.len() }).filter_map(list).collect()
+    let entries = if heading.is_some() { &rows[1..] } else { &rows[..] };
+    let rows_per_list = if target.is_some() { 1 } else { rows.len() };
+    entries.chunks(rows_per_list).filter_map(list).collect()
 }
 
 /// Lines such as `username = ann; expiration = 2099-01-01`.

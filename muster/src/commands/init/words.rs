@@ -67,12 +67,13 @@ pub fn is_rights(name: &str) -> bool {
 
 /// The key or column that names a person: a login, or else an address. In a list of persons, `name` and `id` also count.
 pub fn person_key<'k>(keys: impl Iterator<Item = &'k str>, is_named: bool) -> Option<&'k str> {
-    let others = ["username", "userid", "githubid", "email", "mail", "emailaddress", "principal", "name", "id"];
+    let others = ["username", "userid", "githubid", "email", "mail", "emailaddress", "principal"];
+    let general: &[&str] = if is_named { &["name", "id"] } else { &[] };
     let rank = |key: &str| {
         let words = words(key);
         let login = LOGINS.split(' ').position(|login| words.last().is_some_and(|last| last == login) && words.len() <= 2);
-        let login = login.filter(|_| !ends_with(&words[0], NO_LOGINS));
-        let other = others[..others.len() - if is_named { 0 } else { 2 }].iter().position(|other| *other == words.concat());
+        let login = if login.is_some() && ends_with(&words[0], NO_LOGINS) { None } else { login };
+        let other = others.iter().chain(general).position(|other| *other == words.concat());
         Some((login.is_none(), !words.concat().starts_with("git"), login.or(other)?))
     };
     keys.filter_map(|key| Some((rank(key)?, key))).min().map(|(_, key)| key)

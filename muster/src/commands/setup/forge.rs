@@ -29,7 +29,7 @@ pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Op
     let given = given_url(options).or_else(|| stored("FORGE_URL"));
     // A token goes only to the address for which it was given.
     let is_same_forge = given == stored("FORGE_URL");
-    let stored = |name: &str| stored(name).filter(|_| is_same_forge);
+    let stored = |name: &str| if is_same_forge { stored(name) } else { None };
     // The forge can lie below a path. The last two names always belong to the project.
     let names: Vec<&str> = remote.path.split('/').collect();
     let below = |site: &String| Vec::from_iter((0..names.len() - 1).map(|count| [&[site.as_str()], &names[..count]].concat().join("/")));

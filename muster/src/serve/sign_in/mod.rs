@@ -154,8 +154,9 @@ pub(super) async fn warnings(store: &Store, provider: &Provider) -> Vec<String> 
     let open = all.into_iter().filter(|partition| partition.closed_at.is_none());
     let keys = open.map(|partition| partition.key).filter(|key| ruled.iter().all(|set| set.partition != *key));
     let groups = provider.operator_group.as_deref().into_iter().chain(ruled.iter().flat_map(|set| set.rules.groups()));
+    let of_groups = if provider.is_gitea { gitea_warnings(groups) } else { Vec::new() };
     keys.map(|key| format!("the partition {key} has no rules, so every person who signs in can grant any access. See `muster rules on`."))
-        .chain(gitea_warnings(groups.filter(|_| provider.is_gitea)))
+        .chain(of_groups)
         .collect()
 }
 

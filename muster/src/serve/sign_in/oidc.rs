@@ -113,7 +113,7 @@ impl Verifier {
     async fn key(&self, name: Option<&str>) -> Result<Jwk, Refusal> {
         let mut keys = self.keys.lock().await;
         let is_fresh = keys.given_at.is_some_and(|at| at.elapsed() < KEPT_FOR);
-        if let Some(key) = keys.set.as_ref().filter(|_| is_fresh).and_then(|set| pick(set, name)) {
+        if is_fresh && let Some(key) = keys.set.as_ref().and_then(|set| pick(set, name)) {
             return Ok(key);
         }
         if keys.set.is_none() || keys.asked_at.is_none_or(|at| at.elapsed() >= ASKED_AGAIN_AFTER) {
@@ -146,7 +146,11 @@ impl Verifier {
 fn pick(set: &JwkSet, name: Option<&str>) -> Option<Jwk> {
     let signs = |key: &&Jwk| !matches!(key.common.public_key_use, Some(PublicKeyUse::Encryption));
     let mut those = set.keys.iter().filter(signs).filter(|key| name.is_none() || key.common.key_id.as_deref() == name);
-    those.next().filter(|_| name.is_some() || those.next().is_none()).cloned()
+    let first = those.next()?;
+    if name.is_none() && those.next().is_some() {
+        return None;
+    }
+    Some(first.clone())
 }
 
 #[cfg(test)]
