@@ -29,9 +29,10 @@ export function accessState(access) {
 
 /** Gives up the caller's own access, or removes that of another person. @param {Access} access */
 export function revokeButton({ subject_id, target_key }) {
-  const [verb, what, whose] = isMe(subject_id)
-    ? ["Give up", target_key, "your access"]
-    : ["Remove", `${subject_id} from ${target_key}`, `the access of ${subject_id}`];
+  const isOwn = isMe(subject_id);
+  const verb = isOwn ? "Give up" : "Remove";
+  const what = isOwn ? target_key : `${subject_id} from ${target_key}`;
+  const whose = isOwn ? "your access" : `the access of ${subject_id}`;
   return button(`${verb}…`, { "aria-label": `${verb} ${what}` }, () => {
     const effect = element("p", {},
       `Muster removes ${whose} with its next merge. This needs no approval. Only a new request brings it back.`);

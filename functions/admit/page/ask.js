@@ -35,14 +35,20 @@ function approvalInWords(rule, subject) {
   return approversInWords(rule.approvals, others);
 }
 
+/** @param {Rule[]} usual the rules that are not for an emergency @returns {string} */
+function needOfApproval(usual) {
+  if (usual.length === 0) return "only in an emergency";
+  if (usual.every((rule) => rule.approvals > 0)) return "needs approval";
+  if (usual.some((rule) => rule.approvals > 0)) return "may need approval";
+  return "no approval";
+}
+
 /** @param {Offer} offer */
 export function offerRow(offer) {
   const usual = rulesOf(offer).filter((rule) => !rule.break_glass);
   const rules = usual.length > 0 ? usual : rulesOf(offer);
-  const needs = new Set(usual.map((rule) => rule.approvals > 0));
-  const approval = ["only in an emergency", needs.has(true) ? "needs approval" : "no approval", "may need approval"][needs.size];
   const roles = new Set(rules.flatMap((rule) => rolesInWords(rule).split(", ")));
-  return row(link(askAddress(offer.target_key), offer.target_key), [[...roles].join(", "), approval]);
+  return row(link(askAddress(offer.target_key), offer.target_key), [[...roles].join(", "), needOfApproval(usual)]);
 }
 
 /** @param {URLSearchParams} query */
@@ -190,7 +196,8 @@ function askForm(offer, current) {
 
   /** @param {Rule | undefined} rule */
   function showEnd(rule) {
-    const [own, left] = [ownAccess(), seconds()];
+    const own = ownAccess();
+    const left = seconds();
     const start = rule?.approvals && Number(length.value) ? "If it is approved now, it ends on " : "It ends on ";
     if (left > 0 && left < Infinity) outlook.append(" ", start, time(new Date(Date.now() + left * 1000).toISOString()) ?? "", ".");
     warning.hidden = !(own && left > 0 && lastsLongerThan(own, left) && !returnsAfterwards());

@@ -83,14 +83,14 @@ function editFacts({ path, at, ...others }) {
  * @param {string[]} lines the server's description
  */
 export function wholeChange({ edits = [], files = [] }, lines) {
-  const block = (/** @type {string} */ title, /** @type {string | false} */ text) =>
-    element("figure", {}, element("figcaption", {}, title), text !== false && element("pre", {}, escaped(text, HIDDEN)));
+  const block = (/** @type {string} */ title, /** @type {string | null} */ text) =>
+    element("figure", {}, element("figcaption", {}, title), text !== null && element("pre", {}, escaped(text, HIDDEN)));
   // A browser reads the number 1.10 as 1.1. The server's description has it as it will be written.
   const hasOnlyTexts = edits.every((edit) => typeof edit.set === "string");
   return [
     ...edits.map(editFacts),
     ...files.map((file) =>
-      (typeof file.content === "string" ? block(`New content of ${file.path}`, file.content) : block(`Deletes ${file.path}`, false))),
+      (typeof file.content === "string" ? block(`New content of ${file.path}`, file.content) : block(`Deletes ${file.path}`, null))),
     !hasOnlyTexts && changeList(lines),
   ];
 }

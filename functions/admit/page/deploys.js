@@ -103,7 +103,9 @@ function historyRow(entry, present) {
 
 /** @param {URLSearchParams} query */
 async function historyView(query) {
-  const [path, key, target] = ["path", "key", "target"].map((name) => query.get(name));
+  const path = query.get("path");
+  const key = query.get("key");
+  const target = query.get("target");
   const { present, changes, next_cursor } = await read("values/history", { path, key, target, cursor: query.get("cursor") });
   return screenOf(String(path), key && link(historyAddress({ path: String(path), target_key: target }), "All keys of the file"),
     panel("Now", null, rows(present.map(presentRow))),

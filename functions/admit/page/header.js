@@ -18,7 +18,7 @@ export const SIGNED_OUT = {
 export let me = SIGNED_OUT;
 
 const MENU = /** @type {HTMLElement} */ (document.getElementById("menu"));
-MENU.addEventListener("click", () => openMenu(MENU.getAttribute("aria-expanded") === "false"));
+MENU.addEventListener("click", () => setMenuOpen(MENU.getAttribute("aria-expanded") === "false"));
 
 /** @param {Me} caller */
 export function setMe(caller) {
@@ -57,7 +57,8 @@ function ownViews() {
  * @param {...(Part | Part[])} parts
  */
 export function fill(selector, ...parts) {
-  const [shown, made] = [document.querySelector(selector), element("div", {}, ...parts)];
+  const shown = document.querySelector(selector);
+  const made = element("div", {}, ...parts);
   if (shown && shown.innerHTML !== made.innerHTML) shown.replaceChildren(...made.childNodes);
 }
 
@@ -75,7 +76,7 @@ export function showPersons() {
 }
 
 /** A narrow screen shows the views and the account only while the menu is open. @param {boolean} isOpen */
-export function openMenu(isOpen) {
+export function setMenuOpen(isOpen) {
   MENU.setAttribute("aria-expanded", String(isOpen));
 }
 

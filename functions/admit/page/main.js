@@ -7,7 +7,7 @@ import { askView, offersView } from "muster/ask.js";
 import { deploysView } from "muster/deploys.js";
 import { element, link, screenOf } from "muster/elements.js";
 import { problem } from "muster/forms.js";
-import { fill, openMenu, setMe, showHeader, showPersons, SIGNED_OUT } from "muster/header.js";
+import { fill, setMenuOpen, setMe, showHeader, showPersons, SIGNED_OUT } from "muster/header.js";
 import { myRequestsView } from "muster/my_requests.js";
 import { overview } from "muster/overview.js";
 import { partitionView } from "muster/partitions.js";
@@ -138,7 +138,7 @@ addEventListener("hashchange", () => {
   const message = takeMessage();
   fill("#done", message && element("p", { class: "notice good" }, message));
   document.querySelector("dialog")?.close();
-  openMenu(false);
+  setMenuOpen(false);
   main.focus({ preventScroll: true });
   scrollTo(0, 0);
   shownAddress = null;
