@@ -15,7 +15,7 @@ use crate::screen::Screen;
 pub use adopt::{Adopt, adopt, adopt_all, adoption_verdict, show_unadopted};
 
 #[derive(Debug, Args)]
-pub struct Place {
+pub struct WhichAccesses {
     #[command(flatten)]
     which: WhichPartition,
     /// Check only this target
@@ -23,14 +23,14 @@ pub struct Place {
     target: Option<String>,
 }
 
-impl Place {
+impl WhichAccesses {
     fn order(self) -> orders::Adopt {
         orders::Adopt { partition: self.target.is_none().then(|| self.which.name()), target_key: self.target, ..orders::Adopt::default() }
     }
 }
 
-pub async fn drift(client: &Client, place: Place, screen: &Screen) -> Result<(), Failure> {
-    let orders::Adopt { partition, target_key, after, .. } = place.order();
+pub async fn drift(client: &Client, which: WhichAccesses, screen: &Screen) -> Result<(), Failure> {
+    let orders::Adopt { partition, target_key, after, .. } = which.order();
     let answered = all_parts(client, orders::Drift { partition, target_key, after }, None, screen).await?;
     answered.print(screen, |DriftAnswer { drift }, screen| {
         show_differing(drift.accesses, drift.differing.count, &drift.differing.accesses, screen);

@@ -11,7 +11,7 @@ use shared::state::{Action, OperationStatus};
 
 use super::ids::{Id, id_or_batch};
 use super::lists;
-use super::proposals::{self, Found};
+use super::proposals::{self, RequestOrProposal};
 use super::wording::{self, joined};
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
@@ -114,8 +114,8 @@ pub async fn show(client: &Client, show: &Show, screen: &Screen) -> Result<(), F
         }
     };
     match proposals::find(client, &id).await? {
-        Found::Proposal(proposal) => screen.answer(&proposal.json, |screen| proposals::show(&proposal, screen)),
-        Found::Request(request) => {
+        RequestOrProposal::Proposal(proposal) => screen.answer(&proposal.json, |screen| proposals::show(&proposal, screen)),
+        RequestOrProposal::Request(request) => {
             let commit = if screen.is_json() { None } else { merge_commit(client, &request).await };
             screen.answer(&request.json, |screen| show_request(&request, commit, screen));
         }

@@ -191,7 +191,7 @@ pub enum ClientCommand {
     /// Operators: record the accesses that people gave or removed by hand
     Adopt(branch::Adopt),
     /// Operators: compare the accesses with the target branch
-    Drift(branch::Place),
+    Drift(branch::WhichAccesses),
     /// Operators: lock a person out, and remove all their accesses
     Offboard(offboard::Offboard),
     /// Operators: let a person use Muster again after offboard
@@ -276,7 +276,7 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Reopen(on) => operate::reopen(&client, on, screen).await,
         ClientCommand::Recover(recover) => operate::recover(&client, recover, screen).await,
         ClientCommand::Adopt(adopt) => branch::adopt(&client, adopt, screen).await,
-        ClientCommand::Drift(place) => branch::drift(&client, place, screen).await,
+        ClientCommand::Drift(which) => branch::drift(&client, which, screen).await,
         ClientCommand::Offboard(offboard) => offboard::offboard(&client, offboard, screen).await,
         ClientCommand::Unlock(unlock) => operate::unlock(&client, unlock, screen).await,
         ClientCommand::Bind(bind) => operate::bind(&client, bind, screen).await,

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 
 use super::ids::whole_id;
 use super::outage::{read_again, until_ctrl_c};
-use super::proposals::{self, Found};
+use super::proposals::{self, RequestOrProposal};
 use super::{apply, lists, look, wording};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
@@ -90,8 +90,8 @@ async fn to_its_end(client: &Client, first_id: &str, goal: Goal, timeout: Option
     let mut may_return = false;
     loop {
         let request = match read_again(client, first_id, until, screen, || proposals::find(client, &id)).await? {
-            Found::Request(request) => request,
-            Found::Proposal(_) => {
+            RequestOrProposal::Request(request) => request,
+            RequestOrProposal::Proposal(_) => {
                 id = proposals::request_id(&proposals::wait(client, &id, until, screen).await?)?;
                 screen.progress(&format!("The proposal is APPROVED. Following its request {}.", screen.id(&id)));
                 continue;

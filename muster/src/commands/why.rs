@@ -12,7 +12,7 @@ use shared::answers::{WhyAbout, WhyAnswer, WhyQuestion};
 use shared::state::{BatchStatus, ProposalStatus};
 
 use super::ids::{Id, id_or_batch};
-use super::proposals::{self, Found};
+use super::proposals::{self, RequestOrProposal};
 use super::{apply, look, wording};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
@@ -47,11 +47,11 @@ async fn of_batch(client: &Client, number: &str, screen: &Screen) -> Result<(), 
 async fn of_request(client: &Client, id: &str, screen: &Screen) -> Result<(), Failure> {
     // On AWS, the API may not know the operator who can invoke the function. So its refusal is not final.
     let request = match proposals::find(client, id).await {
-        Ok(Found::Proposal(proposal)) => {
+        Ok(RequestOrProposal::Proposal(proposal)) => {
             screen.answer(&proposal.json, |screen| tell_proposal(&proposal, screen));
             return Ok(());
         }
-        Ok(Found::Request(request)) => Ok(request),
+        Ok(RequestOrProposal::Request(request)) => Ok(request),
         Err(failure) => Err(failure),
     };
     let id = request.as_ref().map_or(id, |request| &request.operation_id).to_owned();

@@ -6,7 +6,7 @@ use clap::Args;
 use shared::answers::ops::branch::{AccessName, AdoptAnswer, AdoptState, Adopted, Counted};
 use shared::answers::ops::{Outcome, orders};
 
-use super::{Place, all_read, list};
+use super::{WhichAccesses, all_read, list};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::commands::operate::is_confirmed;
@@ -22,7 +22,7 @@ const FEW: usize = 10;
 #[derive(Debug, Args)]
 pub struct Adopt {
     #[command(flatten)]
-    place: Place,
+    which: WhichAccesses,
     #[command(flatten)]
     signed: Signed,
     /// Do not ask before accesses end, even if they are more than 10 or a place matches nothing
@@ -30,8 +30,8 @@ pub struct Adopt {
     yes: bool,
 }
 
-pub async fn adopt(client: &Client, Adopt { place, signed, yes }: Adopt, screen: &Screen) -> Result<(), Failure> {
-    let order = place.order();
+pub async fn adopt(client: &Client, Adopt { which, signed, yes }: Adopt, screen: &Screen) -> Result<(), Failure> {
+    let order = which.order();
     let mut answered = adopt_all(client, &order, &signed, screen).await?;
     let absent = &answered.typed.more.absent;
     // If a place matches nothing, its files may have moved with all their accesses.

@@ -8,7 +8,7 @@ use serde_json::Value;
 use shared::answers::values::{FoundValue, GetValue, NoValue, RefusedValue};
 use shared::request::FileEdit;
 
-use super::operands::Place;
+use super::operands::FileAndKey;
 use super::wrong;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client, Connection};
@@ -22,7 +22,7 @@ const CHECK_LIMIT: Duration = Duration::from_secs(5);
 #[derive(Debug, Args)]
 pub struct Get {
     #[command(flatten)]
-    place: Place,
+    place: FileAndKey,
     /// Selects the repository and the branch, if Muster has several
     #[arg(long, env = "MUSTER_TARGET", default_value = "default")]
     target: String,

@@ -11,7 +11,7 @@ use super::assignment;
 use super::location::Location;
 
 #[derive(Debug, Args)]
-pub struct Place {
+pub struct FileAndKey {
     /// The file: from the current folder in a Git checkout, else from the root of the repository
     file: String,
     /// The key, such as image.tag or 'images[name=shop].newTag'; a dot for a file with one value
@@ -31,7 +31,7 @@ pub struct Reading {
     format: Option<Format>,
 }
 
-impl Place {
+impl FileAndKey {
     /// An edit that only names the place.
     pub fn edit(&self) -> Result<FileEdit, String> {
         self.reading.edit(&Location::current()?, &self.file, assignment::place(&self.key)?, Action::Unset)

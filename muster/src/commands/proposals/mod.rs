@@ -36,7 +36,7 @@ pub struct Inbox {
 }
 
 /// What an id names. An approved proposal stands for its request.
-pub enum Found {
+pub enum RequestOrProposal {
     Request(Box<Answer<RequestAnswer>>),
     Proposal(Box<Answer<ProposalAnswer>>),
 }
@@ -78,14 +78,14 @@ pub fn path(id: &str) -> String {
     format!("/proposals/{}", look::encoded(id))
 }
 
-pub async fn find(client: &Client, id: &str) -> Result<Found, Failure> {
+pub async fn find(client: &Client, id: &str) -> Result<RequestOrProposal, Failure> {
     let proposal = match look::request(client, id).await {
-        Ok(request) => return Ok(Found::Request(Box::new(request))),
+        Ok(request) => return Ok(RequestOrProposal::Request(Box::new(request))),
         Err(failure) => instead_of_request(client, id, failure).await?,
     };
     match &proposal.operation_id {
-        Some(id) => Ok(Found::Request(Box::new(look::request(client, id).await?))),
-        None => Ok(Found::Proposal(Box::new(proposal))),
+        Some(id) => Ok(RequestOrProposal::Request(Box::new(look::request(client, id).await?))),
+        None => Ok(RequestOrProposal::Proposal(Box::new(proposal))),
     }
 }
 

@@ -16,7 +16,7 @@ use crate::environment::variable;
 use crate::remote::Remote;
 use crate::typed::trimmed;
 
-pub struct Found {
+pub struct ChosenForge {
     client: Arc<dyn Forge>,
     pub project: String,
     url: String,
@@ -25,7 +25,7 @@ pub struct Found {
 }
 
 /// Options win over the stored settings, and those over the remote.
-pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Option<String>) -> Result<Found, Failure> {
+pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Option<String>) -> Result<ChosenForge, Failure> {
     let given = given_url(options).or_else(|| stored("FORGE_URL"));
     // A token goes only to the address for which it was given.
     let is_same_forge = given == stored("FORGE_URL");
@@ -67,7 +67,12 @@ pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Op
         None => kind.client(ForgeOptions::new(&url, &token)),
     };
     let settings = [("FORGE", kind.key().to_owned()), ("FORGE_URL", url.clone()), ("FORGE_TOKEN", token)].into_iter();
-    Ok(Found { client: client.map_err(wrong)?, project, url, settings: settings.chain(app_id.map(|id| ("FORGE_APP_ID", id))).collect() })
+    Ok(ChosenForge {
+        client: client.map_err(wrong)?,
+        project,
+        url,
+        settings: settings.chain(app_id.map(|id| ("FORGE_APP_ID", id))).collect(),
+    })
 }
 
 pub fn given_url(options: &Setup) -> Option<String> {
@@ -75,7 +80,7 @@ pub fn given_url(options: &Setup) -> Option<String> {
     Some(if url.contains("://") { url.to_owned() } else { format!("https://{url}") })
 }
 
-impl Found {
+impl ChosenForge {
     pub async fn preflight(&self, project: &ProjectRef) -> Result<Preflight, Failure> {
         self.client.preflight(project).await.map_err(|error| self.failure(error))
     }

@@ -8,7 +8,7 @@ use clap::Args;
 use serde_json::{Value, json};
 
 use super::folders::Checkout;
-use super::forge::Found;
+use super::forge::ChosenForge;
 use super::wrong;
 use crate::client::failure::Failure;
 use crate::commands::init::{self, Asking, Choice, PLACES_FILE};
@@ -45,7 +45,7 @@ pub struct Options {
 }
 
 impl Options {
-    pub fn project(&self, remote: &Remote, forge: &Found) -> Result<ProjectRef, Failure> {
+    pub fn project(&self, remote: &Remote, forge: &ChosenForge) -> Result<ProjectRef, Failure> {
         let branch = self.branch.clone().or_else(|| remote.branch());
         let branch = branch.ok_or_else(|| wrong("the checkout does not show the target branch; name it with --branch"))?;
         Ok(ProjectRef::new(self.project.as_ref().unwrap_or(&forge.project), None, branch))
@@ -71,7 +71,7 @@ pub struct Plan {
 }
 
 /// Checks the project on the forge, and prints the proposal. It changes nothing.
-pub async fn plan(options: &Options, remote: &Remote, forge: &Found, asking: Asking<'_>, screen: &Screen) -> Result<Plan, Failure> {
+pub async fn plan(options: &Options, remote: &Remote, forge: &ChosenForge, asking: Asking<'_>, screen: &Screen) -> Result<Plan, Failure> {
     let mut project = options.project(remote, forge)?;
     project.required_checks = (options.no_checks || !options.checks.is_empty()).then(|| options.checks.clone());
     let mut found = forge.preflight(&project).await?;
