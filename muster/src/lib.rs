@@ -26,7 +26,7 @@ use std::process::ExitCode;
 
 use client::failure::Kind;
 use commands::Command;
-use screen::Screen;
+use screen::{Output, Screen};
 
 /// Runs one command line, and returns the exit code.
 #[tokio::main]
@@ -38,7 +38,8 @@ pub async fn run(words: Vec<OsString>) -> ExitCode {
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
         }
     };
-    let screen = Screen::new(cli.json && !matches!(cli.command, Command::Setup(_)));
+    let output = if cli.json && !matches!(cli.command, Command::Setup(_)) { Output::Json } else { Output::Text };
+    let screen = Screen::new(output);
     let done = match cli.command {
         Command::Serve(options) => return exit_code(serve::run(options).await),
         Command::Migrate(options) => return exit_code(commands::migrate(options, &screen).await),

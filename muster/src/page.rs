@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use admit::page::Routes;
 use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
@@ -18,9 +19,9 @@ use crate::commands::access_table;
 use crate::interrupt::Interrupts;
 use crate::screen::tell;
 use crate::serve::http::{json as answer, refusal};
-use crate::serve::listen;
 use crate::serve::sign_in::SignIn;
 use crate::serve::sign_in::tokens::new_secret;
+use crate::serve::{Reach, listen};
 
 #[derive(Debug, clap::Args)]
 pub struct PageOptions {
@@ -46,13 +47,13 @@ pub async fn serve(connection: &Connection, client: Client, options: &PageOption
     let wrong = |why: anyhow::Error| Failure::new(Kind::Usage, format!("{why:#}"));
     client.call(Call::get("/status")).await?;
     let mut interrupts = Interrupts::catch().map_err(wrong)?;
-    let listener = listen(&options.listen, true).await.map_err(wrong)?;
+    let listener = listen(&options.listen, Reach::ThisMachine).await.map_err(wrong)?;
     let address = listener.local_addr().map_err(|why| wrong(why.into()))?;
     let root = format!("/{}", new_secret());
     tell(&format!("Open http://{address}{root}/\nThe page calls Muster with your credentials. Press Ctrl-C to stop it."));
     let page = Page { connection: connection.clone(), client: RwLock::new(Arc::new(client)), guard: SignIn::default(), root: root.clone() };
     let router = Router::new()
-        .route(&format!("{root}/"), get(async || admit::page::page(None, true)))
+        .route(&format!("{root}/"), get(async || admit::page::page(None, Routes::ApiAndOps)))
         .route(&format!("{root}/ops"), post(order))
         .route(&format!("{root}/{{*path}}"), get(forward).post(forward).delete(forward))
         .with_state(Arc::new(page));

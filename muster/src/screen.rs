@@ -14,6 +14,12 @@ use crate::environment::variable;
 /// Blanks between two columns on a terminal.
 const GAP: usize = 2;
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Output {
+    Text,
+    Json,
+}
+
 pub struct Screen {
     json: bool,
     is_terminal: bool,
@@ -21,7 +27,8 @@ pub struct Screen {
 }
 
 impl Screen {
-    pub fn new(json: bool) -> Self {
+    pub fn new(output: Output) -> Self {
+        let json = output == Output::Json;
         let is_terminal = std::io::stdout().is_terminal();
         Self { json, is_terminal, has_colour: is_terminal && variable("NO_COLOR").is_none() }
     }

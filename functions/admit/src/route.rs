@@ -60,7 +60,7 @@ pub(crate) async fn answer_to(state: &AdmitState, request: &Request) -> Answered
     let method = request.method();
     match find(method, path)? {
         // These contain no data, so every caller may read them.
-        (PAGE, _) => Ok(page::page(state.sign_in.as_ref(), false)),
+        (PAGE, _) => Ok(page::page(state.sign_in.as_ref(), page::Routes::ApiOnly)),
         (SIGN_IN, _) => sign_in::show(state.sign_in.as_ref()),
         (pattern, id) => {
             let caller = Caller::checked(state, request, method == Method::POST && pattern.starts_with("/requests")).await?;

@@ -27,7 +27,8 @@ pub use lambda::handle;
 /// The message of `webhook`. Unknown members are ignored, so that a later version may add some.
 #[derive(Debug, Deserialize)]
 struct StatusEvent {
-    v: u32,
+    #[serde(rename = "v")]
+    version: u32,
     project_id: u64,
     mr_iid: Option<u64>,
     #[serde(default)]
@@ -123,9 +124,9 @@ async fn is_active(relay: &Relay, batch: BatchId) -> Result<bool, StoreError> {
 
 async fn asked(relay: &Relay, hint: Hint<'_>) -> Result<Asked, StoreError> {
     let event = match serde_json::from_str::<StatusEvent>(hint.body) {
-        Ok(event) if event.v == 1 => event,
+        Ok(event) if event.version == 1 => event,
         Ok(event) => {
-            tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = ?hint.id, version = event.v);
+            tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = ?hint.id, version = event.version);
             return Ok(Asked::Nothing);
         }
         Err(why) => {

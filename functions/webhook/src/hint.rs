@@ -15,7 +15,8 @@ const DELIVERY_ID_MAX: usize = 255;
 
 #[derive(Debug, Serialize)]
 pub(crate) struct Hint<'e> {
-    v: u32,
+    #[serde(rename = "v")]
+    version: u32,
     project_id: u64,
     /// Absent from the event of a branch's pipeline, and from the status of a commit.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -39,7 +40,7 @@ impl<'e> Hint<'e> {
             BatchName::Token(token) => (None, Some(token.hex())),
         };
         Self {
-            v: VERSION,
+            version: VERSION,
             project_id: event.project_id,
             mr_iid: event.mr_iid,
             source_branch,

@@ -259,12 +259,15 @@ mod tests {
                 "muster|begin_fail|batch 7|eu",
             ),
         ] {
-            assert_eq!(row(&Record::deserialize(record).expect("a record"), &Screen::new(true))[1..5].join("|"), words);
+            assert_eq!(
+                row(&Record::deserialize(record).expect("a record"), &Screen::new(crate::screen::Output::Json))[1..5].join("|"),
+                words
+            );
         }
         let failed =
             json!({ "action": "begin_fail", "reason": "pipeline_failed: http://ci/1", "after": { "fail_code": "pipeline_failed" } });
         assert_eq!(
-            row(&Record::deserialize(failed).expect("a record"), &Screen::new(true))[5],
+            row(&Record::deserialize(failed).expect("a record"), &Screen::new(crate::screen::Output::Json))[5],
             "a job of the pipeline failed: http://ci/1"
         );
     }

@@ -115,7 +115,7 @@ fn unknown_name(subject: &str) -> String {
 async fn wait(client: &Client, revokes: &[Revoke], timeout: Option<Duration>, screen: &Screen) -> Result<Vec<Value>, Failure> {
     let ids: Vec<String> = revokes.iter().filter_map(|revoke| revoke.operation_id.clone()).collect();
     let started = Instant::now();
-    let mut retries = Retries::new(true);
+    let mut retries = Retries::of_reached_server();
     loop {
         match watch::all(client, &ids, timeout.map(|limit| limit.saturating_sub(started.elapsed())), screen).await {
             Ok(ended) => return Ok(ended.iter().map(|request| json!(request)).collect()),
@@ -127,7 +127,7 @@ async fn wait(client: &Client, revokes: &[Revoke], timeout: Option<Duration>, sc
 /// Each pass goes through all partitions, so one that cannot be read does not delay the revokes in the others.
 async fn order(client: &Client, subject: &str, signed: &Signed, screen: &Screen) -> Result<Answer<OffboardAnswer>, Failure> {
     let mut earlier = None;
-    let mut retries = Retries::new(true);
+    let mut retries = Retries::of_reached_server();
     loop {
         let mut sum = all_parts(client, orders::Offboard { subject_id: subject.to_owned(), after: None }, Some(signed), screen).await?;
         if let Some(earlier) = earlier.take() {

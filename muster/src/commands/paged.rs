@@ -18,6 +18,7 @@ use crate::screen::Screen;
 const PAUSES_MS: [u64; 12] = [100, 400, 1_000, 2_000, 4_000, 7_500, 10_000, 10_000, 10_000, 10_000, 10_000, 10_000];
 
 /// Counts the failed tries of a call.
+#[derive(Default)]
 pub struct Retries {
     made: usize,
     /// A call has reached the server. Without one, the address may be wrong.
@@ -25,8 +26,9 @@ pub struct Retries {
 }
 
 impl Retries {
-    pub fn new(has_reached: bool) -> Self {
-        Self { made: 0, has_reached }
+    /// For a server that an earlier call has reached.
+    pub fn of_reached_server() -> Self {
+        Self { made: 0, has_reached: true }
     }
 
     /// Waits for the next try. `false`: there is none.
@@ -74,7 +76,7 @@ pub async fn all_parts<O: InParts>(
     screen: &Screen,
 ) -> Result<Answer<O::Answer>, Failure> {
     let mut earlier = None;
-    let mut retries = Retries::new(false);
+    let mut retries = Retries::default();
     loop {
         let mut sum = match send(client, &order, signed).await {
             Ok(part) => part,

@@ -22,7 +22,9 @@ pub struct TokenOptions {
 
 pub fn token(options: &TokenOptions, screen: &Screen) -> Result<ExitCode> {
     let secret = new_secret();
-    let entry = Token::of(options.name.as_str(), &secret, options.operator).to_toml();
+    let name = options.name.as_str();
+    let token = if options.operator { Token::of_operator(name, &secret) } else { Token::of(name, &secret) };
+    let entry = token.to_toml();
     screen.answer(&json!({ "name": options.name, "token": secret, "operator": options.operator, "configuration": entry }), |screen| {
         eprintln!("This is the token. Muster does not show it again. The caller sets MUSTER_TOKEN to it:");
         screen.say(&secret);

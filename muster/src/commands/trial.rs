@@ -36,18 +36,19 @@ pub async fn doctor(client: &Client, options: Trial, screen: &Screen) -> Result<
 }
 
 async fn trial(client: &Client, partition: String, yes: bool, screen: &Screen) -> Result<(), Failure> {
-    let signed = |dry_run| Signed { reason: "trial by an operator".to_owned(), dry_run };
+    let signed = Signed { reason: "trial by an operator".to_owned(), dry_run: false };
     let mut wanted = orders::Trial { partition, part: None };
     if !yes {
+        let dry_run = Signed { reason: signed.reason.clone(), dry_run: true };
         agreed("this writes to scratch branches on the forge", async || {
-            let scratch = order(client, &wanted, &signed(true)).await?.typed.after.unwrap_or_default();
+            let scratch = order(client, &wanted, &dry_run).await?.typed.after.unwrap_or_default();
             Ok(format!("Make, merge and delete branches {} in {}, which can start its pipelines", scratch.branches, scratch.project))
         })
         .await?;
     }
     let mut checks = Vec::new();
     loop {
-        let part = order(client, &wanted, &signed(false)).await?.typed.more;
+        let part = order(client, &wanted, &signed).await?.typed.more;
         checks.extend(part.checks);
         wanted.part = part.next;
         if wanted.part.is_none() {

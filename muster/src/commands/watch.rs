@@ -294,7 +294,7 @@ mod tests {
     fn a_failed_request_ends_with_the_job_and_its_lines() {
         let job = json!({ "name": "lint", "url": "http://ci/7", "lines": ["a.yaml", "4:3 error"] });
         let request = serde_json::from_value(json!({ "status": "FAILED", "action": "change", "failed_job": job })).expect("a request");
-        let failure = not_merged(&request, &Screen::new(false));
+        let failure = not_merged(&request, &Screen::new(crate::screen::Output::Text));
         assert!(failure.message().contains("\nFailed job: lint (http://ci/7)\n  | a.yaml\n  | 4:3 error\n"), "{}", failure.message());
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use adapters::problem::{PROBLEM_JSON, Problem, ProblemType};
 use admit::AdmitState;
+use admit::page::Routes;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Path, Request, State};
@@ -93,7 +94,7 @@ async fn to_admit(State(handlers): State<Arc<Handlers>>, request: Request) -> An
 
 /// The page for people. It contains no data, so it needs no sign-in.
 async fn page(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
-    admit::page::with_persons(handlers.admit.sign_in.as_ref(), true, handlers.sign_in.persons()).map(Body::from)
+    admit::page::with_persons(handlers.admit.sign_in.as_ref(), Routes::ApiAndOps, handlers.sign_in.persons()).map(Body::from)
 }
 
 /// The program contains no data, so it needs no sign-in.
@@ -119,7 +120,7 @@ async fn order(State(handlers): State<Arc<Handlers>>, request: Request) -> Answe
 async fn health(State(handlers): State<Arc<Handlers>>) -> HttpAnswer {
     let mut question = adapters::Request::default();
     *question.uri_mut() = Uri::from_static("/status");
-    if let Ok(caller) = named(LOCAL_CALLER, false) {
+    if let Ok(caller) = named(LOCAL_CALLER) {
         question.extensions_mut().insert(Arc::new(caller));
     }
     let status = carried_through(async move { admit::respond(&handlers.admit, question).await }).await.status();

@@ -40,7 +40,7 @@ impl Installed {
         let token = new_secret();
         let mut database = None;
         let path = Some(installation.configuration()).filter(|path| path.exists());
-        let mut sources = Sources::new(given, path.as_deref()).map_err(wrong)?.installed(Token::of(OPERATOR, &token, true));
+        let mut sources = Sources::new(given, path.as_deref()).map_err(wrong)?.installed(Token::of_operator(OPERATOR, &token));
         if sources.get("DATABASE_URL").is_none() {
             keep_in(crate::home::cache()?);
             let prepare = async |url: &str| {

@@ -197,7 +197,8 @@ impl Server {
         schema(&settings).await?;
         let sign_in = SignIn::new(&settings, persons).context("cannot create the HTTP client for the token issuer")?;
         let is_open = sign_in.is_open() && sign_in.persons().is_empty();
-        let listener = listen(&settings.listen, sign_in.is_open()).await?;
+        let reach = if sign_in.is_open() { Reach::ThisMachine } else { Reach::AnyMachine };
+        let listener = listen(&settings.listen, reach).await?;
         let url = format!("http://{}", listener.local_addr()?);
 
         let (hint, hints) = mpsc::channel(WITHIN_MAX);
@@ -262,14 +263,22 @@ impl Server {
     }
 }
 
+/// Which machines may reach an address.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Reach {
+    /// For a server without sign-in.
+    ThisMachine,
+    AnyMachine,
+}
+
 /// # Errors
 /// If the address is wrong or in use, or if other machines could reach a server without sign-in.
-pub async fn listen(address: &str, is_open: bool) -> Result<TcpListener> {
+pub async fn listen(address: &str, reach: Reach) -> Result<TcpListener> {
     let places: Vec<_> = tokio::net::lookup_host(address)
         .await
         .map_err(|why| wrong(format!("--listen {address} is not of the form ADDRESS:PORT, such as 127.0.0.1:8080: {why}")))?
         .collect();
-    if is_open && !places.iter().all(|place| place.ip().is_loopback()) {
+    if reach == Reach::ThisMachine && !places.iter().all(|place| place.ip().is_loopback()) {
         return Err(wrong(format!(
             "other machines can reach {address}, but sign-in is not configured: set JWT_ISSUER and JWT_AUDIENCE, or add a token to the \
              configuration (`muster token NAME` makes one), or listen on 127.0.0.1"

@@ -210,7 +210,7 @@ impl Sources {
             problems
                 .push("METRICS_TOKEN is also an API token or the webhook's secret, so it can do more than read; give a new value".into());
         }
-        Some(Token::of("metrics", secret, false))
+        Some(Token::of("metrics", secret))
     }
 
     fn seconds(&self, name: &str, default: u64, problems: &mut Vec<String>) -> Duration {

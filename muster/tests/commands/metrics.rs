@@ -108,7 +108,7 @@ async fn the_token_of_a_scraper_reads_the_metrics_and_nothing_else() {
     let journey = Journey::new().await;
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("muster.toml");
-    std::fs::write(&file, Token::of("ci", CALLER, false).to_toml()).expect("it can be written");
+    std::fs::write(&file, Token::of("ci", CALLER).to_toml()).expect("it can be written");
     let file = file.to_str().expect("text");
     let server = Server::start(&journey, &[("MUSTER_CONFIG", file), ("METRICS_TOKEN", SCRAPER)]).await;
     for (token, status) in [(SCRAPER, 200), (CALLER, 200), ("another", 401), ("", 401)] {

@@ -13,12 +13,19 @@ pub enum Order {
     MonthFirst,
 }
 
+/// The zone of a time that names none. The heading of its column may give it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DefaultZone {
+    Unknown,
+    Utc,
+}
+
 const MONTHS: [&str; 12] =
     ["january", "february", "march", "april", "may", "june", "july", "august", "september", "october", "november", "december"];
 const ENDLESS: [&str; 5] = ["never", "permanent", "forever", "unlimited", "indefinite"];
 
-/// The value for `expires_at`. `is_utc`: the heading says that times without a zone are in UTC.
-pub fn end(text: &str, order: Option<Order>, is_utc: bool) -> Result<String, String> {
+/// The value for `expires_at`.
+pub fn end(text: &str, order: Option<Order>, default_zone: DefaultZone) -> Result<String, String> {
     if ENDLESS.contains(&text.to_lowercase().as_str()) {
         return Ok("never".to_owned());
     }
@@ -32,17 +39,21 @@ pub fn end(text: &str, order: Option<Order>, is_utc: bool) -> Result<String, Str
     let day = day(date, order).map_err(|why| format!("{text:?} {why}"))?;
     let exact = match clock.as_deref() {
         // A spreadsheet shows a day as its midnight.
-        Some("0:00" | "00:00" | "0:00:00" | "00:00:00" | "12:00AM" | "12:00:00AM") if !is_utc => day.to_string(),
-        Some(clock) => time(day, clock, is_utc).map_err(|why| format!("{text:?} {why}"))?,
+        Some("0:00" | "00:00" | "0:00:00" | "00:00:00" | "12:00AM" | "12:00:00AM") if default_zone == DefaultZone::Unknown => {
+            day.to_string()
+        }
+        Some(clock) => time(day, clock, default_zone).map_err(|why| format!("{text:?} {why}"))?,
         None => day.to_string(),
     };
     until(&exact)
 }
 
-fn time(day: Date, clock: &str, is_utc: bool) -> Result<String, &'static str> {
+fn time(day: Date, clock: &str, default_zone: DefaultZone) -> Result<String, &'static str> {
     let (clock, zone) = clock.split_at(clock.find(|one: char| !one.is_ascii_digit() && !":.".contains(one)).unwrap_or(clock.len()));
     let zone = match zone {
-        "" if !is_utc => return Err("has no time zone; add one such as Z or +01:00, or add (UTC) to the heading"),
+        "" if default_zone == DefaultZone::Unknown => {
+            return Err("has no time zone; add one such as Z or +01:00, or add (UTC) to the heading");
+        }
         "" | "UTC" => "Z",
         zone => zone,
     };
@@ -102,18 +113,18 @@ fn named_month(text: &str) -> Option<u8> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Order, end};
+    use super::{DefaultZone, Order, end};
 
     #[test]
     fn a_date_with_one_meaning_is_read_and_any_other_is_refused() {
         let texts = "2097-01-31|2097/1/31|20970131|31.01.2097|31/01/2097|1/31/2097|31-Jan-97|January 31st, 2097|2097-01-31 00:00:00|\
                      2097-02-01T00:00:00Z|2097-02-01 0:00 UTC";
         for text in texts.split('|') {
-            assert_eq!(end(text, None, false).as_deref(), Ok("2097-02-01T00:00:00Z"), "{text}");
+            assert_eq!(end(text, None, DefaultZone::Unknown).as_deref(), Ok("2097-02-01T00:00:00Z"), "{text}");
         }
-        assert_eq!(end("2097-02-01 00:00:00", None, true).as_deref(), Ok("2097-02-01T00:00:00Z"));
-        assert_eq!(end("03/04/2097", Some(Order::DayFirst), false).as_deref(), Ok("2097-04-04T00:00:00Z"));
-        assert_eq!(end("03/04/97", Some(Order::MonthFirst), false).as_deref(), Ok("2097-03-05T00:00:00Z"));
+        assert_eq!(end("2097-02-01 00:00:00", None, DefaultZone::Utc).as_deref(), Ok("2097-02-01T00:00:00Z"));
+        assert_eq!(end("03/04/2097", Some(Order::DayFirst), DefaultZone::Unknown).as_deref(), Ok("2097-04-04T00:00:00Z"));
+        assert_eq!(end("03/04/97", Some(Order::MonthFirst), DefaultZone::Unknown).as_deref(), Ok("2097-03-05T00:00:00Z"));
         for (text, cause) in [
             ("03/04/2097", "2097-04-03 or 2097-03-04"),
             ("28/01/31", "two digits"),
@@ -124,7 +135,7 @@ mod tests {
             ("30d", "duration"),
             ("2001-01-31", "has passed"),
         ] {
-            assert!(end(text, None, false).is_err_and(|why| why.contains(cause) && why.contains(text)), "{text}");
+            assert!(end(text, None, DefaultZone::Unknown).is_err_and(|why| why.contains(cause) && why.contains(text)), "{text}");
         }
     }
 }

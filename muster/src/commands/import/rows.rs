@@ -10,7 +10,7 @@ use shared::answers::admissions::NewRequest;
 use shared::answers::named::Named;
 use shared::request::{REASON_MAX, Request};
 
-use super::dates::{self, Order};
+use super::dates::{self, DefaultZone, Order};
 use super::headings::Column;
 use super::sheet::{Line, Sheet};
 use crate::commands::options;
@@ -137,7 +137,10 @@ fn take(row: &mut Row, column: &Column, heading: &str, cell: &str, order: Option
             row.action.ok_or_else(|| format!("{cell:?} is neither grant nor revoke"))?;
         }
         _ if NO_VALUE.contains(&cell.to_lowercase().as_str()) => return Ok(()),
-        Column::Until => row.expires_at = Some(dates::end(cell, order, heading.to_uppercase().contains("UTC"))?),
+        Column::Until => {
+            let zone = if heading.to_uppercase().contains("UTC") { DefaultZone::Utc } else { DefaultZone::Unknown };
+            row.expires_at = Some(dates::end(cell, order, zone)?);
+        }
         Column::Approval => row.body.approval_ref = Some(cell.to_owned()),
         Column::Reason => {
             row.body.reason = Some(cell.replace(char::is_control, " ").chars().take(REASON_MAX).collect::<String>());

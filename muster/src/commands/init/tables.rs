@@ -48,7 +48,7 @@ pub fn statements(here: &List, lines: &[String]) -> Option<List> {
     for (key, rest) in lines.iter().filter_map(|line| line.split_once('=')).map(|(key, rest)| (key.trim(), rest)) {
         let more = rest.find([';', ',']);
         let name = rest[..more.unwrap_or(rest.len())].trim();
-        if is_name(name) && key.chars().all(char::is_lowercase) && words::person_key([key].into_iter(), false).is_some() {
+        if is_name(name) && key.chars().all(char::is_lowercase) && words::is_person_key(key) {
             list.persons.push(name.to_owned());
             list.forms.push(json!(format!("{key}={PERSON}")));
             list.forms.extend(more.map(|at| json!(format!("{key}={PERSON}{}*", &rest[at..=at]))));

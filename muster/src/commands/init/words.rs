@@ -65,6 +65,12 @@ pub fn is_rights(name: &str) -> bool {
     ends_with(name, OTHER_TARGETS) || ends_with(name, "roles permission permissions privileges policies")
 }
 
+/// Whether this key names a person in any list.
+pub fn is_person_key(key: &str) -> bool {
+    let is_named = false;
+    person_key([key].into_iter(), is_named).is_some()
+}
+
 /// The key or column that names a person: a login, or else an address. In a list of persons, `name` and `id` also count.
 pub fn person_key<'k>(keys: impl Iterator<Item = &'k str>, is_named: bool) -> Option<&'k str> {
     let others = ["username", "userid", "githubid", "email", "mail", "emailaddress", "principal"];

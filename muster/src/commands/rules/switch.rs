@@ -38,10 +38,16 @@ pub struct Order {
     signed: Signed,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    On,
+    Off,
+}
+
 pub async fn run(client: &Client, switch: Switch, screen: &Screen) -> Result<(), Failure> {
     match switch {
-        Switch::On(wanted) => set(client, &wanted, true, screen).await,
-        Switch::Off(wanted) => set(client, &wanted, false, screen).await,
+        Switch::On(wanted) => set(client, &wanted, State::On, screen).await,
+        Switch::Off(wanted) => set(client, &wanted, State::Off, screen).await,
         Switch::Show { partition } => {
             let answered = ask(client, &orders::ListRules { partition: partition.clone() }).await?;
             answered.print(screen, |answer, screen| show(&answer.rule_sets, partition.as_deref(), screen));
@@ -50,7 +56,8 @@ pub async fn run(client: &Client, switch: Switch, screen: &Screen) -> Result<(),
     }
 }
 
-async fn set(client: &Client, Order { partition, signed }: &Order, on: bool, screen: &Screen) -> Result<(), Failure> {
+async fn set(client: &Client, Order { partition, signed }: &Order, state: State, screen: &Screen) -> Result<(), Failure> {
+    let on = state == State::On;
     order(client, &orders::SetRules { partition: partition.clone(), on: Some(on) }, signed).await?.print(screen, |answer, screen| {
         screen.say(&match &answer.after {
             Some(after) if on => {

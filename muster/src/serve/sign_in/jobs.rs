@@ -129,7 +129,7 @@ mod tests {
     #[test]
     fn an_entry_that_would_accept_strangers_is_refused() {
         let company = Issuer { url: "https://ci.example.com".into(), audiences: vec!["people".into()] };
-        let found = |entries: &[JobIssuer]| problems(entries, Some(&company), &[Token::of("job:old:x", "secret", false)]).join("\n");
+        let found = |entries: &[JobIssuer]| problems(entries, Some(&company), &[Token::of("job:old:x", "secret")]).join("\n");
         assert_eq!(found(&[entry(ENTRY)]), "");
         assert!(found(&[entry(ENTRY), entry(ENTRY)]).contains("another entry"));
         for (right, wrong, advice) in [

@@ -90,13 +90,16 @@ impl SignIn {
     pub async fn caller(&self, headers: &HeaderMap) -> Result<Identity, Problem> {
         if self.is_open() {
             refuse_foreign_pages(headers)?;
-            return if self.persons.is_empty() { named(LOCAL_CALLER, true) } else { self.sample_person(bearer(headers)) };
+            if self.persons.is_empty() {
+                return Ok(Identity { is_operator: true, ..named(LOCAL_CALLER)? });
+            }
+            return self.sample_person(bearer(headers));
         }
         let Some(token) = bearer(headers) else {
             return Err(not_signed_in("the header Authorization has no bearer token"));
         };
         if let Some(known) = tokens::find(&self.tokens, token) {
-            return Ok(Identity { kind: Kind::Token, ..named(&known.name, known.operator)? });
+            return Ok(Identity { kind: Kind::Token, is_operator: known.operator, ..named(&known.name)? });
         }
         if let Some(job) = self.job(token).await? {
             return Ok(job);
@@ -160,12 +163,12 @@ pub(super) async fn warnings(store: &Store, provider: &Provider) -> Vec<String> 
         .collect()
 }
 
-/// A caller that has only a name.
+/// A caller that has only a name, and is no operator.
 ///
 /// # Errors
 /// If the name is not valid.
-pub fn named(name: &str, is_operator: bool) -> Result<Identity, Problem> {
-    Ok(Identity::named(Principal::parse(name).map_err(|why| not_signed_in(&why.to_string()))?, is_operator))
+pub fn named(name: &str) -> Result<Identity, Problem> {
+    Ok(Identity::named(Principal::parse(name).map_err(|why| not_signed_in(&why.to_string()))?, false))
 }
 
 async fn verified(verifier: &Verifier, token: &str) -> Result<Claims, Problem> {
@@ -236,8 +239,7 @@ mod tests {
 
     #[tokio::test]
     async fn only_a_known_api_token_identifies_a_caller() {
-        let token = |name: &str, secret: &str, operator| Token::of(name, secret, operator);
-        let sign_in = SignIn { tokens: vec![token("ci", "secret-1", false), token("ana", "secret-2", true)], ..SignIn::default() };
+        let sign_in = SignIn { tokens: vec![Token::of("ci", "secret-1"), Token::of_operator("ana", "secret-2")], ..SignIn::default() };
         let with = |value: &'static str| headers(&[("authorization", value)]);
         let found = sign_in.caller(&with("Bearer secret-1")).await.unwrap();
         assert!(found.principal.as_str() == "ci" && !found.is_operator && matches!(found.kind, Kind::Token), "{found:?}");
@@ -253,7 +255,7 @@ mod tests {
         let persons = vec![Claims::from_iter([("sub".to_owned(), Value::from("bob"))])];
         let as_bob = headers(&[("host", "localhost"), ("authorization", "Bearer bob")]);
         assert_eq!(SignIn::default().caller(&as_bob).await.unwrap().name(), LOCAL_CALLER);
-        let with_tokens = SignIn { persons, tokens: vec![Token::of("ci", "secret", false)], ..SignIn::default() };
+        let with_tokens = SignIn { persons, tokens: vec![Token::of("ci", "secret")], ..SignIn::default() };
         assert_eq!(with_tokens.caller(&as_bob).await.unwrap_err().kind.status, 401);
     }
 }

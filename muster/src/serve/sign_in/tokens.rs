@@ -29,8 +29,13 @@ fn digest<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<[u8; 32],
 
 impl Token {
     /// The entry for a given secret.
-    pub fn of(name: &str, secret: &str, operator: bool) -> Self {
-        Self { name: name.to_owned(), sha256: Sha256::digest(secret).into(), operator }
+    pub fn of(name: &str, secret: &str) -> Self {
+        Self { name: name.to_owned(), sha256: Sha256::digest(secret).into(), operator: false }
+    }
+
+    /// As [`Self::of`], for an operator.
+    pub fn of_operator(name: &str, secret: &str) -> Self {
+        Self { operator: true, ..Self::of(name, secret) }
     }
 
     /// The entry's text for the configuration.
@@ -66,7 +71,7 @@ mod tests {
     #[test]
     fn the_configuration_accepts_a_printed_token_entry() {
         let secret = new_secret();
-        let text = Token::of("ci \"nightly\"", &secret, true).to_toml();
+        let text = Token::of_operator("ci \"nightly\"", &secret).to_toml();
         assert!(!text.contains(&secret));
         let file: File = toml::from_str(&text).unwrap();
         let found = find(&file.token, &secret).unwrap();
