@@ -71,19 +71,21 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         Ok(lockout) => lockout,
         Err(refusal) => return Ok(refusal),
     };
+    // The names do not change while the person is locked out.
     let names = names_of(&relay.store, &subject).await?;
     // Proposals end first. One that is approved meanwhile has become an access, which the revokes then find.
-    let ended = match command.dry_run {
-        true => Vec::new(),
-        false => end_obsolete(&relay.store, Obsolete::Offboarded(&subject), &command.actor, stop_at).await?,
+    let ended = if command.dry_run {
+        Vec::new()
+    } else {
+        end_obsolete(&relay.store, Obsolete::Offboarded(&subject), &command.actor, stop_at).await?
     };
     let mut report = Report::default();
     let mut next = None;
     let open: Vec<Partition> = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
     for partition in open.iter().filter(|partition| from.search.is_none() && partition.key.as_str() >= from.partition.as_str()) {
         let cursor = if partition.key.as_str() == from.partition { from.branch.clone() } else { Cursor::default() };
-        let scope = Scope { subject: Some(subject.clone()), ..Scope::of(partition.clone()) };
-        if let Some(branch) = read_branch(relay, &scope, cursor, &command, stop_at, &mut report).await? {
+        let scope = Scope::of(partition.clone());
+        if let Some(branch) = read_branch(relay, partition, &names, cursor, &command, stop_at, &mut report).await? {
             next = Some(Position { partition: scope.partition.key.to_string(), branch, search: None });
             break;
         }
@@ -130,17 +132,15 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
 /// Finds and adopts the entries of all names of the person. Returns where to continue, if the time is over.
 async fn read_branch(
     relay: &Relay,
-    scope: &Scope,
+    partition: &Partition,
+    names: &[SubjectId],
     mut cursor: Cursor,
     command: &Command,
     stop_at: Instant,
     report: &mut Report,
 ) -> Result<Option<Cursor>, StoreError> {
-    let subject = scope.subject.as_ref().ok_or_else(|| StoreError::corrupt("an offboarding without a person"))?;
-    // The names do not change while the person is locked out.
-    let names = names_of(&relay.store, subject).await?;
-    for (names_done, name) in names.into_iter().enumerate().skip(cursor.names_done) {
-        let of_name = Scope { subject: Some(name), ..Scope::of(scope.partition.clone()) };
+    for (names_done, name) in names.iter().enumerate().skip(cursor.names_done) {
+        let of_name = Scope { subject: Some(name.clone()), ..Scope::of(partition.clone()) };
         if let Some(mut next) = read_entries(relay, &of_name, std::mem::take(&mut cursor), command, stop_at, report).await? {
             next.names_done = names_done;
             return Ok(Some(next));
@@ -194,7 +194,9 @@ async fn read_entries(
 
 impl Report {
     fn refuse(&mut self, why: String, is_transient: bool) {
-        self.transient.extend(is_transient.then(|| why.clone()));
+        if is_transient {
+            self.transient.push(why.clone());
+        }
         self.refused.push(why);
     }
 
@@ -256,13 +258,13 @@ async fn revoke_all(
         report.requests.extend(others.iter().map(|access| listed_revoke(partition, access.target.as_str(), None)));
         return Ok(());
     }
-    let members: Vec<Member> = others.iter().map(|access| revoke(access, command, false)).collect::<Result<_, _>>()?;
+    let members: Vec<Member> = others.iter().map(|access| revoke(access, command, Removal::UndoGrant)).collect::<Result<_, _>>()?;
     for (access, answer) in others.iter().zip(admit_all(&relay.store, &members, Terms::STRICT_TARGETS).await) {
         let is_listed = report.entries.iter().any(|entry| entry.target_key == access.target.as_str());
         let answer = match answer {
             // Muster cannot undo the grant, but the layout finds the entries.
             Ok(AdmitOutcome::PathRefused { .. }) if is_listed => {
-                Ok(admit_one(&relay.store, revoke(access, command, true)?, Terms::STRICT_TARGETS).await?)
+                Ok(admit_one(&relay.store, revoke(access, command, Removal::ByPlaces)?, Terms::STRICT_TARGETS).await?)
             }
             other => other,
         };
@@ -298,13 +300,20 @@ fn listed_revoke(partition: &PartitionKey, target: &str, operation: Option<&Oper
     Revoke { operation_id: operation.map(OperationId::to_string), target_key: target.to_owned(), partition: partition.to_string() }
 }
 
-fn revoke(access: &Unended, command: &Command, by_places: bool) -> Result<Member, StoreError> {
+/// How a revoke finds what it removes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Removal {
+    UndoGrant,
+    ByPlaces,
+}
+
+fn revoke(access: &Unended, command: &Command, removal: Removal) -> Result<Member, StoreError> {
     let operation = OperationId::new();
     let reason = Some(Request::offboard_reason(&command.reason));
     let request = Request {
         ordered_by: command.person.clone(),
         reason,
-        ..Request::offboarding(access.subject.clone(), access.target.clone(), by_places)
+        ..Request::offboarding(access.subject.clone(), access.target.clone(), removal == Removal::ByPlaces)
     };
     Ok(Member {
         principal: command.actor.clone(),
