@@ -3,6 +3,8 @@
 //! For each partition it reads the branch, adopts the person's entries, and admits all revokes in one transaction, so that one round takes
 //! them. Then it searches the whole branches for the name. The same order, or its dry run, later shows what is left.
 
+mod entries;
+mod revokes;
 mod search;
 
 use std::collections::BTreeSet;
@@ -10,30 +12,25 @@ use std::time::Instant;
 
 use pipeline::forge::ForgeError;
 use pipeline::proposals::end_obsolete;
-use pipeline::relay::{EffectError, Relay};
+use pipeline::relay::Relay;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use shared::StoreError;
 use shared::answers::ops::persons::{Entry, OffboardState, Offboarded, Revoke};
 use shared::answers::ops::texts;
-use shared::ids::{OperationId, PartitionKey, RequestKey, SubjectId, TargetKey};
-use shared::read::accesses::{Unended, unended};
+use shared::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use shared::read::obsolete_proposals::Obsolete;
 use shared::read::partitions::{Partition, partitions};
 use shared::read::persons::names_of;
 use shared::read::spellings;
-use shared::request::Request;
-use shared::state::{Action, OperationStatus};
-use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_one};
-use shared::transactions::command::{Change, Command, CommandOutcome, Concerns};
+use shared::transactions::command::{Change, CommandOutcome, Concerns};
 use shared::transactions::record_command::RecordCommand;
-use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
 
-use crate::adoption::Adoption;
 use crate::answer::{Answered, OpsAnswer, Shown};
 use crate::branch::{self, Branch, Cursor, Scope};
 use crate::fields::Fields;
 use crate::rules;
+use entries::read_branch;
+use revokes::revoke_all;
 
 /// Where the next order continues.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -129,69 +126,6 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     }))
 }
 
-/// Finds and adopts the entries of all names of the person. Returns where to continue, if the time is over.
-async fn read_branch(
-    relay: &Relay,
-    partition: &Partition,
-    names: &[SubjectId],
-    mut cursor: Cursor,
-    command: &Command,
-    stop_at: Instant,
-    report: &mut Report,
-) -> Result<Option<Cursor>, StoreError> {
-    for (names_done, name) in names.iter().enumerate().skip(cursor.names_done) {
-        let of_name = Scope { subject: Some(name.clone()), ..Scope::of(partition.clone()) };
-        if let Some(mut next) = read_entries(relay, &of_name, std::mem::take(&mut cursor), command, stop_at, report).await? {
-            next.names_done = names_done;
-            return Ok(Some(next));
-        }
-    }
-    Ok(None)
-}
-
-/// As [`read_branch`], for one name.
-async fn read_entries(
-    relay: &Relay,
-    scope: &Scope,
-    cursor: Cursor,
-    command: &Command,
-    stop_at: Instant,
-    report: &mut Report,
-) -> Result<Option<Cursor>, StoreError> {
-    let key = &scope.partition.key;
-    let mut reader = scope.reader(cursor, Some(stop_at));
-    let mut adoption = Adoption::default();
-    reader.has_progressed = report.has_progressed;
-    loop {
-        match adoption.next_part(relay, &mut reader, command, stop_at).await {
-            Ok(Some(branch)) => {
-                report.add(key, &branch);
-                reader.pass(&branch);
-            }
-            Ok(None) => break,
-            Err(EffectError::Store(error)) => return Err(error),
-            // The work before may have taken the time for this call. The next order begins with it.
-            Err(EffectError::Forge(error)) if error.is_transient() && reader.has_progressed && Instant::now() > stop_at => break,
-            // The recorded accesses are revoked nevertheless.
-            Err(EffectError::Forge(error)) => {
-                report.refuse_branch(key, &error);
-                return Ok(None);
-            }
-        }
-    }
-    report.has_progressed = true;
-    report.refused.extend(adoption.refused.into_values());
-    if command.dry_run {
-        let recorded =
-            unended(&relay.store, scope.subject.as_ref().ok_or_else(|| StoreError::corrupt("an offboarding without a person"))?).await?;
-        let listed = report.entries.iter().filter(|entry| entry.partition == key.as_str()).map(|entry| entry.target_key.as_str());
-        let unrecorded: BTreeSet<&str> = listed.filter(|target| recorded.iter().all(|access| access.target.as_str() != *target)).collect();
-        let revokes = unrecorded.into_iter().map(|target| listed_revoke(key, target, None));
-        report.requests.extend(revokes.filter(|revoke| !report.requests.contains(revoke)).collect::<Vec<_>>());
-    }
-    Ok(reader.cursor().cloned())
-}
-
 impl Report {
     fn refuse(&mut self, why: String, is_transient: bool) {
         if is_transient {
@@ -218,109 +152,6 @@ impl Report {
     }
 }
 
-/// Makes sure that each recorded access of the person in this partition has a revoke under way.
-async fn revoke_all(
-    relay: &Relay,
-    partition: &PartitionKey,
-    subject: &SubjectId,
-    command: &Command,
-    report: &mut Report,
-) -> Result<(), StoreError> {
-    let mut accesses = unended(&relay.store, subject).await?;
-    accesses.retain(|access| access.partition == *partition && report.seen.insert((access.subject.clone(), access.target.clone())));
-    let has_revoke = |access: &Unended| {
-        access.action == Action::Revoke
-            && matches!(access.status, OperationStatus::Waiting | OperationStatus::InBatch | OperationStatus::Failed)
-    };
-    let (revoked, others): (Vec<Unended>, Vec<Unended>) = accesses.into_iter().partition(has_revoke);
-    let shown = |access: &Unended, operation: &OperationId| listed_revoke(partition, access.target.as_str(), Some(operation));
-    let known = report.requests.len();
-    for access in &revoked {
-        if access.status == OperationStatus::Failed && !command.dry_run {
-            let again = Recover {
-                operation: access.operation.clone(),
-                version: access.version,
-                to: RecoverTo::Waiting,
-                actor: command.actor.clone(),
-            };
-            if relay.store.run(&again).await? != RecoverOutcome::Recovered {
-                let target = &access.target;
-                let revoke = &access.operation;
-                report
-                    .refused
-                    .push(format!("{target}: its revoke has failed, and Muster cannot send it again now; see `muster why {revoke}`"));
-                continue;
-            }
-        }
-        report.requests.push(shown(access, &access.operation));
-    }
-    if command.dry_run {
-        report.requests.extend(others.iter().map(|access| listed_revoke(partition, access.target.as_str(), None)));
-        return Ok(());
-    }
-    let members: Vec<Member> = others.iter().map(|access| revoke(access, command, Removal::UndoGrant)).collect::<Result<_, _>>()?;
-    for (access, answer) in others.iter().zip(admit_all(&relay.store, &members, Terms::STRICT_TARGETS).await) {
-        let is_listed = report.entries.iter().any(|entry| entry.target_key == access.target.as_str());
-        let answer = match answer {
-            // Muster cannot undo the grant, but the layout finds the entries.
-            Ok(AdmitOutcome::PathRefused { .. }) if is_listed => {
-                Ok(admit_one(&relay.store, revoke(access, command, Removal::ByPlaces)?, Terms::STRICT_TARGETS).await?)
-            }
-            other => other,
-        };
-        match answer {
-            Ok(AdmitOutcome::Admitted(admission)) => report.requests.push(shown(access, &admission.operation)),
-            Ok(AdmitOutcome::PathRefused { problems }) => report.refused.push(format!("{}: {}", access.target, problems.join("; "))),
-            Ok(other) => {
-                let why = format!("{}: {}; run `muster offboard` again", access.target, why_refused(&other));
-                report.refuse(why, matches!(other, AdmitOutcome::Preempted));
-            }
-            Err(error) => report.refuse(format!("{}: {error}; run `muster offboard` again", access.target), error.is_fault()),
-        }
-    }
-    // If this call fails, the schedule starts the round.
-    if report.requests.len() > known
-        && let Err(error) = relay.outbound.start_round(partition).await
-    {
-        tracing::warn!(event = "round_not_started", %partition, error);
-    }
-    Ok(())
-}
-
-fn why_refused(outcome: &AdmitOutcome) -> &'static str {
-    match outcome {
-        AdmitOutcome::BindingHeld { .. } | AdmitOutcome::Preempted => "another request has changed the access at the same time",
-        AdmitOutcome::PartitionClosed { .. } => "its partition is closed",
-        AdmitOutcome::Unknown => "the database has not confirmed the revoke",
-        _ => "Muster has not accepted the revoke",
-    }
-}
-
 fn listed_revoke(partition: &PartitionKey, target: &str, operation: Option<&OperationId>) -> Revoke {
     Revoke { operation_id: operation.map(OperationId::to_string), target_key: target.to_owned(), partition: partition.to_string() }
-}
-
-/// How a revoke finds what it removes.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Removal {
-    UndoGrant,
-    ByPlaces,
-}
-
-fn revoke(access: &Unended, command: &Command, removal: Removal) -> Result<Member, StoreError> {
-    let operation = OperationId::new();
-    let reason = Some(Request::offboard_reason(&command.reason));
-    let request = Request {
-        ordered_by: command.person.clone(),
-        reason,
-        ..Request::offboarding(access.subject.clone(), access.target.clone(), removal == Removal::ByPlaces)
-    };
-    Ok(Member {
-        principal: command.actor.clone(),
-        key: RequestKey::parse(format!("offboard:{operation}"))?,
-        operation,
-        request,
-        is_operator: true,
-        caller: None,
-    })
 }

@@ -1,0 +1,116 @@
+//! The second step of `offboard` in a partition: admits a revoke for each recorded access of the person.
+
+use pipeline::relay::Relay;
+use shared::StoreError;
+use shared::ids::{OperationId, PartitionKey, RequestKey, SubjectId};
+use shared::read::accesses::{Unended, unended};
+use shared::request::Request;
+use shared::state::{Action, OperationStatus};
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_one};
+use shared::transactions::command::Command;
+use shared::transactions::recover::{Recover, RecoverOutcome, RecoverTo};
+
+use super::{Report, listed_revoke};
+
+/// Makes sure that each recorded access of the person in this partition has a revoke under way.
+pub(super) async fn revoke_all(
+    relay: &Relay,
+    partition: &PartitionKey,
+    subject: &SubjectId,
+    command: &Command,
+    report: &mut Report,
+) -> Result<(), StoreError> {
+    let mut accesses = unended(&relay.store, subject).await?;
+    accesses.retain(|access| access.partition == *partition && report.seen.insert((access.subject.clone(), access.target.clone())));
+    let has_revoke = |access: &Unended| {
+        access.action == Action::Revoke
+            && matches!(access.status, OperationStatus::Waiting | OperationStatus::InBatch | OperationStatus::Failed)
+    };
+    let (revoked, others): (Vec<Unended>, Vec<Unended>) = accesses.into_iter().partition(has_revoke);
+    let shown = |access: &Unended, operation: &OperationId| listed_revoke(partition, access.target.as_str(), Some(operation));
+    let known = report.requests.len();
+    for access in &revoked {
+        if access.status == OperationStatus::Failed && !command.dry_run {
+            let again = Recover {
+                operation: access.operation.clone(),
+                version: access.version,
+                to: RecoverTo::Waiting,
+                actor: command.actor.clone(),
+            };
+            if relay.store.run(&again).await? != RecoverOutcome::Recovered {
+                let target = &access.target;
+                let revoke = &access.operation;
+                report
+                    .refused
+                    .push(format!("{target}: its revoke has failed, and Muster cannot send it again now; see `muster why {revoke}`"));
+                continue;
+            }
+        }
+        report.requests.push(shown(access, &access.operation));
+    }
+    if command.dry_run {
+        report.requests.extend(others.iter().map(|access| listed_revoke(partition, access.target.as_str(), None)));
+        return Ok(());
+    }
+    let members: Vec<Member> = others.iter().map(|access| revoke(access, command, Removal::UndoGrant)).collect::<Result<_, _>>()?;
+    for (access, answer) in others.iter().zip(admit_all(&relay.store, &members, Terms::STRICT_TARGETS).await) {
+        let is_listed = report.entries.iter().any(|entry| entry.target_key == access.target.as_str());
+        let answer = match answer {
+            // Muster cannot undo the grant, but the layout finds the entries.
+            Ok(AdmitOutcome::PathRefused { .. }) if is_listed => {
+                Ok(admit_one(&relay.store, revoke(access, command, Removal::ByPlaces)?, Terms::STRICT_TARGETS).await?)
+            }
+            other => other,
+        };
+        match answer {
+            Ok(AdmitOutcome::Admitted(admission)) => report.requests.push(shown(access, &admission.operation)),
+            Ok(AdmitOutcome::PathRefused { problems }) => report.refused.push(format!("{}: {}", access.target, problems.join("; "))),
+            Ok(other) => {
+                let why = format!("{}: {}; run `muster offboard` again", access.target, why_refused(&other));
+                report.refuse(why, matches!(other, AdmitOutcome::Preempted));
+            }
+            Err(error) => report.refuse(format!("{}: {error}; run `muster offboard` again", access.target), error.is_fault()),
+        }
+    }
+    // If this call fails, the schedule starts the round.
+    if report.requests.len() > known
+        && let Err(error) = relay.outbound.start_round(partition).await
+    {
+        tracing::warn!(event = "round_not_started", %partition, error);
+    }
+    Ok(())
+}
+
+fn why_refused(outcome: &AdmitOutcome) -> &'static str {
+    match outcome {
+        AdmitOutcome::BindingHeld { .. } | AdmitOutcome::Preempted => "another request has changed the access at the same time",
+        AdmitOutcome::PartitionClosed { .. } => "its partition is closed",
+        AdmitOutcome::Unknown => "the database has not confirmed the revoke",
+        _ => "Muster has not accepted the revoke",
+    }
+}
+
+/// How a revoke finds what it removes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Removal {
+    UndoGrant,
+    ByPlaces,
+}
+
+fn revoke(access: &Unended, command: &Command, removal: Removal) -> Result<Member, StoreError> {
+    let operation = OperationId::new();
+    let reason = Some(Request::offboard_reason(&command.reason));
+    let request = Request {
+        ordered_by: command.person.clone(),
+        reason,
+        ..Request::offboarding(access.subject.clone(), access.target.clone(), removal == Removal::ByPlaces)
+    };
+    Ok(Member {
+        principal: command.actor.clone(),
+        key: RequestKey::parse(format!("offboard:{operation}"))?,
+        operation,
+        request,
+        is_operator: true,
+        caller: None,
+    })
+}
