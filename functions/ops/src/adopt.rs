@@ -110,13 +110,14 @@ async fn finish_part(
     done: &mut Done,
 ) -> Result<(), EffectError> {
     let compared = differing::of_part(relay, scope, stored, branch).await?;
-    // An unreadable file may hide an entry.
-    let is_hidden = |access: &Access| {
+    // `Difference::Hidden` covers only a grant by the layout that has no entry. A grant's own edit, or a changed entry, can also lie
+    // in an unreadable file.
+    let wrote_unreadable_file = |access: &Access| {
         access.granted.undo.iter().any(|file| branch.found.unreadable.iter().any(|sentence| sentence.starts_with(&file.path)))
     };
     let mut absent = Vec::new();
     let mut vanished = Vec::new();
-    for (access, difference) in compared.differing.iter().filter(|(access, _)| !is_hidden(access)) {
+    for (access, difference) in compared.differing.iter().filter(|(access, _)| !wrote_unreadable_file(access)) {
         match difference {
             _ if is_absent(access, difference, branch) => absent.push(access),
             Difference::Gone | Difference::Rewritten => vanished.push(access),
