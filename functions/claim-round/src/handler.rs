@@ -3,32 +3,26 @@
 //! Every outcome is an answer. After an error the caller would retry, and a round must not be retried.
 
 mod asked;
+mod order;
+mod round;
 
 use std::time::{Duration, Instant};
 
 use pipeline::relay::Relay;
-use pipeline::settlement::{Progress, settle};
 use pipeline::side_by_side::{FutureExt, side_by_side};
 use serde::Serialize;
 use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
-use shared::answers::ops::orders::Round as Manual;
-use shared::answers::ops::rounds::{MergeRequest, Round};
-use shared::ids::{BatchId, OperationId, PartitionKey, Principal};
-use shared::read::freeze::prospect;
-use shared::read::installation::token_suffix;
-use shared::read::waiting::{Prospect, open_partitions};
-use shared::read::{batch, turns};
+use shared::answers::ops::rounds::Round;
+use shared::ids::PartitionKey;
+use shared::read::turns;
+use shared::read::waiting::open_partitions;
 use shared::state::Trigger;
-use shared::transactions::claim::{Claim, ClaimOutcome};
 
 use asked::AskedRounds;
+pub use order::Order;
 
-/// If the gate is locked, the claim is tried again for this long before the answer is `contended`.
-const CONTENDED_FOR: Duration = Duration::from_secs(2);
-/// A new merge request can rarely be armed at once, so arming is tried again for this long.
-const ARMING_PATIENCE: Duration = Duration::from_secs(10);
 /// Most time for a backlog of events; the next round or sweep continues.
 const EVENTS_LIMIT: Duration = Duration::from_secs(10);
 
@@ -44,28 +38,10 @@ fn unavailable(partition: &PartitionKey, error: &StoreError) -> Round {
     Round { error: Some(error.to_string()), ..Round::new(partition, "unavailable") }
 }
 
-/// Why rounds start, and in which partitions.
-pub struct Order {
-    trigger: Trigger,
-    manual: Manual,
-    /// A request asked for this round. Other follow-up rounds start because a batch has ended.
-    was_asked: bool,
-}
-
-impl Order {
-    pub fn scheduled() -> Self {
-        Self { trigger: Trigger::Scheduled, manual: Manual::default(), was_asked: false }
-    }
-
-    pub fn follow_up(partition: PartitionKey) -> Self {
-        Self { trigger: Trigger::FollowUp, manual: Manual { partition: Some(partition), ..Manual::default() }, was_asked: false }
-    }
-}
-
 /// Runs a round in the partitions that `event` names.
 pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<RoundsReport, lambda_runtime::Error>> {
     Box::pin(async move {
-        Ok(match read(event) {
+        Ok(match order::read(event) {
             Ok(order) => run_rounds(relay, order, stop_at).await,
             Err(problem) => RoundsReport { rounds: Vec::new(), problems: vec![problem] },
         })
@@ -116,7 +92,7 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
             if !order.manual.dry_run && prepared != Some(&partition) {
                 prepare(&relay.within(until), &partition, until).await;
             }
-            let round = run(&relay.within(until), &partition, order, until).await;
+            let round = round::run(&relay.within(until), &partition, order, until).await;
             let round = round.unwrap_or_else(|error| unavailable(&partition, &error));
             tell(&round);
             // The round has noted the head for its own members. This is for changes whose own invocation was lost.
@@ -168,144 +144,4 @@ async fn perform_overdue(relay: &Relay, trigger: Trigger, stop_at: Instant) -> R
         relay.drive_all(stop_at).await?;
     }
     relay.publish_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await.map(drop)
-}
-
-/// A schedule sends an event with `detail-type`, and so does our relay for a follow-up round. Everything else is the
-/// payload of a person or a program.
-fn read(event: Value) -> Result<Order, String> {
-    if event.get("detail-type").is_some() {
-        let detail = match event.get("detail") {
-            Some(detail) if event["source"] == "muster" => detail,
-            _ => return Ok(Order::scheduled()),
-        };
-        let partition = serde_json::from_value(detail["partition"].clone())
-            .map_err(|why| format!("the follow-up names no partition: {why}; no round was run"))?;
-        return Ok(Order { was_asked: detail["asked"] == true, ..Order::follow_up(partition) });
-    }
-    let manual = if event.is_null() { Ok(Manual::default()) } else { serde_json::from_value::<Manual>(event) };
-    let manual = manual.map_err(|why| {
-        format!("the payload is not one of {{}}, null or {{\"partition\",\"max_requests\",\"requested_by\",\"dry_run\"}}: {why}; no round was run")
-    })?;
-    if manual.max_requests == Some(0) {
-        return Err("max_requests is 0; leave it out, or give at least 1; no round was run".into());
-    }
-    Ok(Order { trigger: Trigger::Manual, manual, was_asked: false })
-}
-
-async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, stop_at: Instant) -> Result<Round, StoreError> {
-    // The first read takes no lock. An idle round ends here, so it does not take the slot only to free it again.
-    let mut met = prospect(&relay.store, partition, order.manual.max_requests).await?;
-    if let Prospect::SlotOccupied { batch, others_wait: true } = met
-        && !order.manual.dry_run
-        && order.trigger != Trigger::FollowUp
-        && has_ended(relay, batch, stop_at).await?
-    {
-        met = prospect(&relay.store, partition, order.manual.max_requests).await?;
-    }
-    match met {
-        Prospect::UnknownPartition => return Ok(Round::new(partition, "unknown_partition")),
-        Prospect::Paused { reason } => return Ok(Round { reason: Some(reason), ..Round::new(partition, "paused") }),
-        Prospect::SlotOccupied { batch, .. } => return occupied(relay, partition, batch).await,
-        Prospect::NothingToClaim => return Ok(Round::new(partition, "nothing_to_claim")),
-        Prospect::Claimable { members } if order.manual.dry_run => return Ok(Round { members, ..Round::new(partition, "would_claim") }),
-        Prospect::Claimable { .. } => {}
-    }
-    if let Some(reason) = reason_to_wait(relay, partition, order.trigger).await?
-        && relay.waiting_holds(partition).await?.is_empty()
-    {
-        return Ok(Round { reason: Some(reason), ..Round::new(partition, ClaimOutcome::HeldBack.name()) });
-    }
-    match claim(relay, partition, order).await? {
-        ClaimOutcome::Claimed { batch, members } => opened(relay, Round::new(partition, "claimed"), batch, members, stop_at).await,
-        ClaimOutcome::AlreadyClaimed { batch, members } => {
-            opened(relay, Round::new(partition, "already_claimed"), batch, members, stop_at).await
-        }
-        ClaimOutcome::SlotOccupied { batch } => occupied(relay, partition, batch).await,
-        ClaimOutcome::Paused { reason } => Ok(Round { reason: Some(reason), ..Round::new(partition, "paused") }),
-        other @ (ClaimOutcome::NothingToClaim
-        | ClaimOutcome::HeldBack
-        | ClaimOutcome::Contended
-        | ClaimOutcome::UnknownPartition
-        | ClaimOutcome::Preempted) => Ok(Round::new(partition, other.name())),
-    }
-}
-
-/// Why a round waits although it could claim requests. A hold does not wait for these reasons.
-async fn reason_to_wait(relay: &Relay, partition: &PartitionKey, trigger: Trigger) -> Result<Option<String>, StoreError> {
-    if let Some(reason) = relay.budget_forbids(trigger).await? {
-        return Ok(Some(reason));
-    }
-    let ahead = turns::ahead_of(&relay.store, partition).await?;
-    Ok(ahead
-        .map(|sibling| format!("it is the turn of the partition {sibling}, because merges into the same branch have outdated its batch")))
-}
-
-/// Settles the batch in the slot if its merge request has ended, because the webhook may not have arrived yet.
-async fn has_ended(relay: &Relay, batch: BatchId, stop_at: Instant) -> Result<bool, StoreError> {
-    let progress = settle(relay, batch, Duration::ZERO, stop_at).await?;
-    Ok(matches!(progress, Progress::Succeeded | Progress::Failed | Progress::Ended))
-}
-
-async fn claim(relay: &Relay, partition: &PartitionKey, order: &Order) -> Result<ClaimOutcome, StoreError> {
-    let caller = order.manual.requested_by.clone().map_or_else(|| Principal::parse(order.trigger.name()), Ok);
-    let transaction = Claim {
-        partition: partition.clone(),
-        token: token_suffix(&relay.store).await?.new_token(),
-        max_requests: order.manual.max_requests,
-        trigger: order.trigger,
-        requested_by: caller?,
-    };
-    let patient_until = Instant::now() + CONTENDED_FOR;
-    loop {
-        let outcome = match relay.store.run(&transaction).await {
-            Err(StoreError::LockWait) => ClaimOutcome::Contended,
-            outcome => outcome?,
-        };
-        if outcome != ClaimOutcome::Contended || Instant::now() >= patient_until {
-            return Ok(outcome);
-        }
-        tokio::time::sleep(Duration::from_millis(rand::random_range(10..100))).await;
-    }
-}
-
-async fn occupied(relay: &Relay, partition: &PartitionKey, batch: BatchId) -> Result<Round, StoreError> {
-    let merge_request = merge_request(relay, batch).await?;
-    Ok(Round { batch_id: Some(batch), merge_request, ..Round::new(partition, "slot_occupied") })
-}
-
-/// Performs the effects of the claim. If one fails, it stays in the outbox, and the sweep performs it.
-async fn opened(relay: &Relay, round: Round, batch: BatchId, members: Vec<OperationId>, stop_at: Instant) -> Result<Round, StoreError> {
-    let error = relay.drive_batch(batch, ARMING_PATIENCE, stop_at).await.err().map(|error| error.to_string());
-    let merge_request = merge_request(relay, batch).await.unwrap_or_default();
-    Ok(Round { batch_id: Some(batch), members, merge_request, error, ..round })
-}
-
-async fn merge_request(relay: &Relay, batch: BatchId) -> Result<Option<MergeRequest>, StoreError> {
-    let stored = batch::find(&relay.store, batch).await?;
-    Ok(stored.and_then(|stored| Some(MergeRequest { iid: stored.mr_iid?.to_string(), url: stored.mr_url? })))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn every_payload_starts_a_round_or_is_refused() {
-        let trigger = |event: Value| read(event).map(|order| order.trigger);
-        assert_eq!(trigger(json!(null)), Ok(Trigger::Manual));
-        assert_eq!(trigger(json!({})), Ok(Trigger::Manual));
-        assert_eq!(trigger(json!({"partition": "a", "max_requests": 3, "requested_by": "ops", "dry_run": true})), Ok(Trigger::Manual));
-        assert_eq!(trigger(json!({"source": "aws.scheduler", "detail-type": "Scheduled Event"})), Ok(Trigger::Scheduled));
-        for bad in [
-            json!({"partition": ""}),
-            json!({"partitions": "a"}),
-            json!({"max_requests": -1}),
-            json!({"max_requests": 0}),
-            json!([1]),
-            json!("x"),
-        ] {
-            assert!(read(bad.clone()).is_err(), "{bad}");
-        }
-    }
 }
