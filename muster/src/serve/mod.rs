@@ -7,6 +7,7 @@ mod download;
 mod forge_token;
 pub mod http;
 mod installed;
+mod listener;
 pub(crate) mod metrics;
 mod operate;
 mod outbound;
@@ -28,7 +29,6 @@ use adapters::rounds::Rounds;
 use admit::AdmitState;
 use anyhow::{Context, Result, bail};
 use notify::Notifier;
-use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use webhook::WebhookState;
 
@@ -43,6 +43,7 @@ use forge_token::CurrentForge;
 use http::Handlers;
 pub(crate) use installed::Installed;
 use installed::Upgrade;
+pub use listener::{Reach, listen};
 use outbound::Within;
 use settings::{Settings, Sources};
 use sign_in::SignIn;
@@ -261,32 +262,6 @@ impl Server {
         }
         adapters::telemetry::flush();
     }
-}
-
-/// Which machines may reach an address.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Reach {
-    /// For a server without sign-in.
-    ThisMachine,
-    AnyMachine,
-}
-
-/// # Errors
-/// If the address is wrong or in use, or if other machines could reach a server without sign-in.
-pub async fn listen(address: &str, reach: Reach) -> Result<TcpListener> {
-    let places: Vec<_> = tokio::net::lookup_host(address)
-        .await
-        .map_err(|why| wrong(format!("--listen {address} is not of the form ADDRESS:PORT, such as 127.0.0.1:8080: {why}")))?
-        .collect();
-    if reach == Reach::ThisMachine && !places.iter().all(|place| place.ip().is_loopback()) {
-        return Err(wrong(format!(
-            "other machines can reach {address}, but sign-in is not configured: set JWT_ISSUER and JWT_AUDIENCE, or add a token to the \
-             configuration (`muster token NAME` makes one), or listen on 127.0.0.1"
-        )));
-    }
-    TcpListener::bind(places.as_slice()).await.with_context(|| {
-        format!("cannot listen on {address}: another program may use it; give another address with --listen, or port 0 for a free port")
-    })
 }
 
 /// A newer schema is accepted: this version continues to work with it.
