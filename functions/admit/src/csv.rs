@@ -102,7 +102,9 @@ fn harmless(text: &str) -> String {
         }
         may_begin = matches!(letter, ',' | ';' | '|' | '"') || may_begin && letter == ' ';
         written.push(letter);
-        written.extend((letter == '"').then_some('"'));
+        if letter == '"' {
+            written.push('"');
+        }
     }
     written
 }

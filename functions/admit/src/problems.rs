@@ -76,7 +76,9 @@ const ERROR_CHARS: usize = 500;
 pub(crate) fn invalid(errors: Vec<String>) -> Problem {
     let more = errors.len().saturating_sub(ERRORS_MAX);
     let mut errors: Vec<String> = errors.into_iter().take(ERRORS_MAX).map(clipped).collect();
-    errors.extend((more > 0).then(|| format!("and there are {more} more reasons")));
+    if more > 0 {
+        errors.push(format!("and there are {more} more reasons"));
+    }
     let detail = format!("nothing was done, because {}; correct it and send it again", errors.join("; "));
     INVALID_REQUEST.because(detail).with("errors", errors)
 }

@@ -91,7 +91,9 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     if transaction.wish.apply_checks.is_some() {
         warnings.extend(never_used(&settings.apply_checks, &settings.allowed_prefixes));
     }
-    warnings.extend((is_shared && is_strict).then(|| DOES_NOT_PAY.to_owned()));
+    if is_shared && is_strict {
+        warnings.push(DOES_NOT_PAY.to_owned());
+    }
     let answer = OpsAnswer::from_outcome(outcome, |refusal| match refusal {
         PartitionRefusal::Invalid(problems) => OpsAnswer::malformed(problems),
         PartitionRefusal::Sibling(_) | PartitionRefusal::BatchActive { .. } | PartitionRefusal::StillInUse(_) => {

@@ -44,7 +44,9 @@ pub async fn split(relay: &Relay, mut fields: Fields) -> Answered {
         if kind.is_none() && path.contains(['*', '?', '[', '{']) {
             return Err(Halt::refused(format!("{path:?} is a pattern, but a partition has only plain folders and files; name each one")));
         }
-        warnings.extend(kind.is_none().then(|| format!("{} has no file in {path}/ yet; check its spelling", project.target_branch)));
+        if kind.is_none() {
+            warnings.push(format!("{} has no file in {path}/ yet; check its spelling", project.target_branch));
+        }
         folders.push(if kind == Some(Kind::File) { path.clone() } else { format!("{path}/") });
     }
     let outcome = relay.store.run(&SplitPartition { partition: key, from, folders, command }).await?;

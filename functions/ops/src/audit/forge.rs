@@ -181,7 +181,9 @@ async fn settled(relay: &Relay, batch: &Batch, one: &Landed, seen: &mut Seen) ->
         (false, Containment::OtherContent { .. }) => {}
         (true, Containment::No | Containment::OtherContent { .. }) | (false, Containment::Yes { .. }) => {
             seen.found(Rule::OnTarget, batch.id, batch.id.to_string());
-            seen.rewritten.extend(one.on_target.then(|| (batch.id, batch.partition.clone())));
+            if one.on_target {
+                seen.rewritten.insert(batch.id, batch.partition.clone());
+            }
         }
     }
     Ok(())

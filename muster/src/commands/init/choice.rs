@@ -152,7 +152,9 @@ fn described(found: &Matches) -> String {
     }
     lines.extend(notes.iter().map(|sentence| format!("note: {sentence}")));
     lines.extend(unreadable.iter().take(SHOWN_MAX).map(|sentence| format!("not read: {sentence}")));
-    lines.extend((unreadable.len() > SHOWN_MAX).then(|| format!("not read: {} more; --json lists all", unreadable.len() - SHOWN_MAX)));
+    if unreadable.len() > SHOWN_MAX {
+        lines.push(format!("not read: {} more; --json lists all", unreadable.len() - SHOWN_MAX));
+    }
     lines.extend(doubts.iter().map(|sentence| format!("doubt: {sentence}")));
     format!("{}\n  {}\n", place.yaml(), lines.join("\n  "))
 }

@@ -138,7 +138,9 @@ impl Evidence {
             self.leave_out(&why.cause.to_string(), path);
         }
         let lists = lists.unwrap_or_default();
-        self.deployments.extend(words::is_deployment(stem, &text).then(|| path.to_owned()));
+        if words::is_deployment(stem, &text) {
+            self.deployments.insert(path.to_owned());
+        }
         let has_address = || text.split([',', ';', '\t', '"', '\r', '\n']).any(|cell| words::is_address(cell.trim()));
         if matches!(extension, ".csv" | ".tsv") && lists.iter().all(|list| !list.is_named && list.heading.is_none()) && has_address() {
             self.leave_out("a table with e-mail addresses; if its rows are accesses, write its place by hand", path);
@@ -158,7 +160,9 @@ impl Evidence {
             let names = list.persons.iter().map(|name| folded(name));
             let team = if list.is_named { list.team.as_deref().map(folded) } else { None };
             let own = list.names.last().map_or(split(&list.path).1, String::as_str);
-            self.in_use.extend(list.has_rights.then(|| folded(own)));
+            if list.has_rights {
+                self.in_use.insert(folded(own));
+            }
             if list.is_map || words::is_permission(list.key.as_deref().unwrap_or(own)) {
                 self.in_use.extend(names.clone());
             }

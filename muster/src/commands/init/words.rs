@@ -33,7 +33,9 @@ fn words(name: &str) -> Vec<String> {
     let name = name.replace("GitHub", "Github").replace("GitLab", "Gitlab");
     let mut spaced = String::new();
     for (letter, before) in name.chars().zip(std::iter::once(' ').chain(name.chars())) {
-        spaced.extend((letter.is_uppercase() && before.is_lowercase()).then_some(' '));
+        if letter.is_uppercase() && before.is_lowercase() {
+            spaced.push(' ');
+        }
         spaced.extend(letter.to_lowercase());
     }
     spaced.split(|one: char| !one.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_owned).collect()
