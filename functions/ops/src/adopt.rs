@@ -110,13 +110,14 @@ async fn finish_part(
     done: &mut Done,
 ) -> Result<(), EffectError> {
     let compared = differing::of_part(relay, scope, stored, branch).await?;
-    // An unreadable file may hide an entry.
-    let is_hidden = |access: &Access| {
+    // `Difference::Hidden` covers only a grant by the layout that has no entry. A grant's own edit, or a changed entry, can also lie
+    // in an unreadable file.
+    let wrote_unreadable_file = |access: &Access| {
         access.granted.undo.iter().any(|file| branch.found.unreadable.iter().any(|sentence| sentence.starts_with(&file.path)))
     };
     let mut absent = Vec::new();
     let mut vanished = Vec::new();
-    for (access, difference) in compared.differing.iter().filter(|(access, _)| !is_hidden(access)) {
+    for (access, difference) in compared.differing.iter().filter(|(access, _)| !wrote_unreadable_file(access)) {
         match difference {
             _ if is_absent(access, difference, branch) => absent.push(access),
             Difference::Gone | Difference::Rewritten => vanished.push(access),
@@ -127,16 +128,22 @@ async fn finish_part(
     }
     vanished.extend(done.ending.end(relay, &scope.partition.key, &absent, command).await?);
     for access in vanished {
-        done.vanished += usize::from(record_gone(relay, access, command).await?);
+        if record_gone(relay, access, command).await? {
+            done.vanished += 1;
+        }
     }
     let with_access: BTreeSet<String> = branch.found.accesses.keys().map(|(_, target)| target.folded()).collect();
     let all: BTreeMap<String, &TargetKey> = branch.found.targets.iter().map(|target| (target.folded(), target)).collect();
     for (_, target) in all.into_iter().filter(|(folded, _)| !with_access.contains(folded) && !stored.contains_key(folded)) {
-        done.targets += usize::from(create_target(relay, scope, target, command).await?);
+        if create_target(relay, scope, target, command).await? {
+            done.targets += 1;
+        }
     }
     let found = branch.without_access().take(SHOWN_MAX - done.shown.len());
     done.shown.extend(found.map(|((subject, target), _)| AccessName::new(subject, target)));
-    done.adoption.adopted += if command.dry_run { branch.without_access().count() } else { 0 };
+    if command.dry_run {
+        done.adoption.adopted += branch.without_access().count();
+    }
     done.unreadable.extend(&branch.found.unreadable);
     Ok(())
 }

@@ -139,7 +139,8 @@ async fn open_ones(relay: &Relay, partition: &PartitionKey, seen: &mut Seen) -> 
             let facts = relay.forge.observe(&project, &branch, Some(iid)).await?;
             open.extend(facts.filter(|facts| facts.state == MrState::Opened).map(|facts| facts.iid));
         }
-        if open.len() > usize::from(is_active) {
+        let has_too_many = if is_active { open.len() > 1 } else { !open.is_empty() };
+        if has_too_many {
             for iid in open {
                 seen.found(Rule::OneOpen, batch, format!("{batch} {}{iid}", relay.forge.words().sign));
             }
@@ -180,7 +181,9 @@ async fn settled(relay: &Relay, batch: &Batch, one: &Landed, seen: &mut Seen) ->
         (false, Containment::OtherContent { .. }) => {}
         (true, Containment::No | Containment::OtherContent { .. }) | (false, Containment::Yes { .. }) => {
             seen.found(Rule::OnTarget, batch.id, batch.id.to_string());
-            seen.rewritten.extend(one.on_target.then(|| (batch.id, batch.partition.clone())));
+            if one.on_target {
+                seen.rewritten.insert(batch.id, batch.partition.clone());
+            }
         }
     }
     Ok(())

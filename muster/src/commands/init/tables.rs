@@ -37,7 +37,9 @@ pub fn rows(here: &List, lines: &[String], is_named: bool) -> Vec<List> {
         let kind = if names.is_empty() { Kind::Persons } else { Kind::Targets };
         most(&persons, is_name).then(|| List { kind, names, forms, persons, ..table.clone() })
     };
-    rows[usize::from(heading.is_some())..].chunks(if target.is_some() { 1 } else { rows.len() }).filter_map(list).collect()
+    let entries = if heading.is_some() { &rows[1..] } else { &rows[..] };
+    let rows_per_list = if target.is_some() { 1 } else { rows.len() };
+    entries.chunks(rows_per_list).filter_map(list).collect()
 }
 
 /// Lines such as `username = ann; expiration = 2099-01-01`.
@@ -46,7 +48,7 @@ pub fn statements(here: &List, lines: &[String]) -> Option<List> {
     for (key, rest) in lines.iter().filter_map(|line| line.split_once('=')).map(|(key, rest)| (key.trim(), rest)) {
         let more = rest.find([';', ',']);
         let name = rest[..more.unwrap_or(rest.len())].trim();
-        if is_name(name) && key.chars().all(char::is_lowercase) && words::person_key([key].into_iter(), false).is_some() {
+        if is_name(name) && key.chars().all(char::is_lowercase) && words::is_person_key(key) {
             list.persons.push(name.to_owned());
             list.forms.push(json!(format!("{key}={PERSON}")));
             list.forms.extend(more.map(|at| json!(format!("{key}={PERSON}{}*", &rest[at..=at]))));

@@ -33,7 +33,9 @@ fn words(name: &str) -> Vec<String> {
     let name = name.replace("GitHub", "Github").replace("GitLab", "Gitlab");
     let mut spaced = String::new();
     for (letter, before) in name.chars().zip(std::iter::once(' ').chain(name.chars())) {
-        spaced.extend((letter.is_uppercase() && before.is_lowercase()).then_some(' '));
+        if letter.is_uppercase() && before.is_lowercase() {
+            spaced.push(' ');
+        }
         spaced.extend(letter.to_lowercase());
     }
     spaced.split(|one: char| !one.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_owned).collect()
@@ -65,14 +67,21 @@ pub fn is_rights(name: &str) -> bool {
     ends_with(name, OTHER_TARGETS) || ends_with(name, "roles permission permissions privileges policies")
 }
 
+/// Whether this key names a person in any list.
+pub fn is_person_key(key: &str) -> bool {
+    let is_named = false;
+    person_key([key].into_iter(), is_named).is_some()
+}
+
 /// The key or column that names a person: a login, or else an address. In a list of persons, `name` and `id` also count.
 pub fn person_key<'k>(keys: impl Iterator<Item = &'k str>, is_named: bool) -> Option<&'k str> {
-    let others = ["username", "userid", "githubid", "email", "mail", "emailaddress", "principal", "name", "id"];
+    let others = ["username", "userid", "githubid", "email", "mail", "emailaddress", "principal"];
+    let general: &[&str] = if is_named { &["name", "id"] } else { &[] };
     let rank = |key: &str| {
         let words = words(key);
         let login = LOGINS.split(' ').position(|login| words.last().is_some_and(|last| last == login) && words.len() <= 2);
-        let login = login.filter(|_| !ends_with(&words[0], NO_LOGINS));
-        let other = others[..others.len() - if is_named { 0 } else { 2 }].iter().position(|other| *other == words.concat());
+        let login = if login.is_some() && ends_with(&words[0], NO_LOGINS) { None } else { login };
+        let other = others.iter().chain(general).position(|other| *other == words.concat());
         Some((login.is_none(), !words.concat().starts_with("git"), login.or(other)?))
     };
     keys.filter_map(|key| Some((rank(key)?, key))).min().map(|(_, key)| key)
