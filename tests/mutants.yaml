@@ -3602,7 +3602,7 @@
 - id: R-edits-undo-create
   what: "a revoke makes the TOML tables again that went with what its grant took away"
   file: crates/edits/src/change.rs
-  text: "around.may_vanish && matches!(edit.action, Action::Remove { .. } | Action::Unset)"
+  text: "around.may_vanish && removes"
   replacement: "false"
   killers: [shared_files::undoing::a_revoke_restores_a_toml_table_that_the_grant_removed]
 

@@ -43,7 +43,7 @@ pub(crate) fn body(change: &mut Change<'_>, id: Id, added: &[Group]) -> Result<(
     };
     let first = entries.iter().find(|entry| !entry.gone && !is_table(change, entry));
     for group in added {
-        let next = first.filter(|_| group.after.is_none());
+        let next = if group.after.is_none() { first } else { None };
         let beside = next.or(group.after.map(|at| &entries[at]).filter(|entry| !is_table(change, entry))).unwrap_or(last);
         let at = next.map_or(source.next_line(beside.end), |next| change.above(next));
         let text = lines(change, &group.entries, &source.text[source.line_start(beside.start)..beside.start]);

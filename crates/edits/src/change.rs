@@ -32,14 +32,17 @@ pub(crate) fn change(tree: &mut Tree, index: &mut Index, document: usize, edit: 
     if around.read_only && !back.is_empty() {
         return Err(Cause::NotWritable { reason: "a document inside a text can be changed only in a YAML block text with \"|\"".into() });
     }
-    if let (Some((list, at)), false) = (around.item, back.is_empty()) {
+    if let Some((list, at)) = around.item
+        && !back.is_empty()
+    {
         index.changed_item(tree, list, at);
     }
     let document = (tree.documents.len() > 1).then_some(document);
     let at = way_back(tree, edit, around.item);
+    let removes = matches!(edit.action, Action::Remove { .. } | Action::Unset);
     // The removed entry may have been the last one that named the tables around it.
-    let create = around.may_vanish && matches!(edit.action, Action::Remove { .. } | Action::Unset);
-    let order = edit.order.filter(|_| matches!(edit.action, Action::Remove { .. } | Action::Unset));
+    let create = around.may_vanish && removes;
+    let order = if removes { edit.order } else { None };
     let inverse = |(action, was)| Edit { at: at.clone(), action, was, document, named: None, create, order, ..*edit };
     Ok(back.into_iter().map(inverse).collect())
 }
@@ -160,7 +163,7 @@ fn remove(tree: &mut Tree, index: &mut Index, spot: Spot, value: &Value, by: Opt
     let identity = identity(value, by);
     let name = identity.as_object().filter(|pairs| pairs.len() == 1).and_then(|pairs| pairs.values().next()).unwrap_or(&identity);
     let name = name.as_str().map_or_else(|| name.to_string(), str::to_owned);
-    if let (true, Slot::Value { map, index: at }) = (is_block, slot) {
+    if is_block && let Slot::Value { map, index: at } = slot {
         if fits(tree, list, &identity) {
             back.push((Action::Add { value: value_of(tree, list), by: by.map(str::to_owned) }, None));
             tree.remove(map, at, name);

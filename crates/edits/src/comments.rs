@@ -23,7 +23,10 @@ fn comment_before(source: &Source<'_>, end: usize) -> Option<usize> {
     if line.starts_with('#') && source.comments != Comments::Json || slashes && line.starts_with("//") {
         return Some(start);
     }
-    let open = (slashes && line.ends_with("*/")).then(|| source.text[..end].rfind("/*")).flatten()?;
+    if !slashes || !line.ends_with("*/") {
+        return None;
+    }
+    let open = source.text[..end].rfind("/*")?;
     source.starts_line(open).then(|| source.line_start(open))
 }
 

@@ -16,7 +16,10 @@ use crate::{Action, Edit, Step};
 /// the entry: then the order of the edits counts, and a revoke could confuse their inverses.
 pub(crate) fn again(edits: &[Edit], removed_at: usize) -> Option<usize> {
     let removal = &edits[removed_at];
-    let (_, _, pairs) = entry(removal).filter(|_| matches!(removal.action, Action::Remove { .. }))?;
+    if !matches!(removal.action, Action::Remove { .. }) {
+        return None;
+    }
+    let (_, _, pairs) = entry(removal)?;
     let mut touching = edits.iter().enumerate().filter(|(at, edit)| *at != removed_at && collide(edit, removal));
     let (Some((at, edit)), None) = (touching.next(), touching.next()) else { return None };
     // A removal that gives only the name means the whole entry.

@@ -16,7 +16,7 @@ const LEVELS_MAX: usize = 255;
 /// # Errors
 /// If the file cannot be read, exceeds a limit, or has something that JSON cannot express.
 pub fn settings(text: &str, format: Format) -> Result<Value, Cause> {
-    let as_json = (format == Format::Yaml).then(|| syntax::read(Format::Json, text).ok()).flatten();
+    let as_json = if format == Format::Yaml { syntax::read(Format::Json, text).ok() } else { None };
     let tree = as_json.map_or_else(|| syntax::read(format, text), Ok)?;
     within_limits(&tree, &tree.documents)?;
     let value = if let [root] = tree.documents[..] { merged(&tree, root) } else { Err("it has more than one document".to_owned()) };
@@ -30,15 +30,18 @@ pub(crate) fn expanded(tree: &Tree, id: Id) -> Result<Value, Cause> {
 
 /// Counts the values that the aliases stand for, and stops at the first limit.
 pub(crate) fn within_limits(tree: &Tree, roots: &[Id]) -> Result<(), Cause> {
-    let mut open: Vec<(Id, usize)> = roots.iter().filter(|_| !tree.aliased.is_empty()).map(|root| (*root, 0)).collect();
+    if tree.aliased.is_empty() {
+        return Ok(());
+    }
+    let mut open: Vec<(Id, usize)> = roots.iter().map(|root| (*root, 0)).collect();
     let mut values = 0;
     let mut bytes = 0;
     while let Some((id, level)) = open.pop() {
         let repeated = if let Kind::Alias(anchor) = &tree.nodes[id].kind { tree.anchors.get(anchor) } else { None };
         let inner = tree.items(id).iter().chain(repeated).chain(tree.pairs(id).iter().flat_map(|pair| [&pair.key, &pair.value]));
         open.extend(inner.map(|inner| (*inner, level + 1)));
-        values = values + 1;
-        bytes = bytes + tree.text(id).map_or(0, str::len);
+        values += 1;
+        bytes += tree.text(id).map_or(0, str::len);
         if values + open.len() > VALUES_MAX || bytes > BYTES_MAX || level > LEVELS_MAX {
             let reason =
                 format!("with its aliases replaced, it has more than {VALUES_MAX} values, {BYTES_MAX} bytes or {LEVELS_MAX} levels");

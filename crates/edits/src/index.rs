@@ -54,7 +54,7 @@ impl Index {
 
     /// The existing items of a list that have these pairs.
     pub fn holders(&mut self, tree: &Tree, list: Id, pairs: &Map<String, Value>) -> Vec<usize> {
-        let word = word_of_pairs(pairs).filter(|_| crate::parts::beginning(pairs).is_none());
+        let word = if crate::parts::beginning(pairs).is_none() { word_of_pairs(pairs) } else { None };
         self.candidates(tree, list, word).into_iter().filter(|at| holds_pairs(tree, tree.items(list)[*at], pairs)).collect()
     }
 

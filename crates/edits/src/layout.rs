@@ -57,7 +57,10 @@ pub(crate) fn key_quotes(change: &Change<'_>, new: New) -> Shape {
 fn separator<'t>(change: &Change<'t>, new: New) -> &'t str {
     let source = change.source;
     let format = change.dialect.format;
-    let copied = new.beside.filter(|_| format != Format::Yaml).and_then(|beside| {
+    let copied = new.beside.and_then(|beside| {
+        if format == Format::Yaml {
+            return None;
+        }
         let place = change.place(beside.value);
         let sign = source.spaces_before(place.start).checked_sub(1).filter(|at| matches!(source.byte(*at), Some(b':' | b'=')))?;
         let text = &source.text[source.spaces_before(sign)..place.start];
@@ -96,7 +99,10 @@ fn copied<'t>(change: &Change<'t>, model: Id) -> Option<Spacing<'t>> {
     let tree = change.tree;
     let source = change.source;
     let place = change.place(model);
-    let first = old_entry(tree, model, 0).filter(|_| place.shape == Shape::Brackets)?;
+    if place.shape != Shape::Brackets {
+        return None;
+    }
+    let first = old_entry(tree, model, 0)?;
     let last = (0..tree.count(model)).rev().find_map(|at| old_entry(tree, model, at))?;
     let comma_behind = |value: Id| Some(source.skip(change.place(value).end)).filter(|at| source.byte(*at) == Some(b','));
     let start = change.place(first.key).mark;

@@ -70,7 +70,7 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
                 [] if !edit.create => return Err(missing()),
                 [] => {
                     let item = crate::values::plant(tree, &pairs.clone().into(), &keys_in_use(tree, id));
-                    let by = pairs.keys().next().filter(|_| pairs.len() == 1).map(String::as_str);
+                    let by = if pairs.len() == 1 { pairs.keys().next().map(String::as_str) } else { None };
                     push_item(tree, index, id, item, by, edit.order.filter(|order| *order == Order::Append).unwrap_or(Order::Kept));
                     Slot::Item { list: id, index: tree.items(id).len() - 1 }
                 }

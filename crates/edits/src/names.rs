@@ -34,7 +34,7 @@ pub fn is_same_entry(a: &Edit, b: &Edit) -> bool {
     let any_case = a.any_case || b.any_case;
     let plain = |edit: &Edit| {
         let mut edit = Edit { any_case: false, order: None, anchors: false, ..edit.clone() };
-        if let (true, Action::Add { value, by } | Action::Remove { value, by }) = (any_case, &mut edit.action) {
+        if any_case && let Action::Add { value, by } | Action::Remove { value, by } = &mut edit.action {
             let name = match by {
                 Some(key) => value.get_mut(key.as_str()),
                 None => Some(value),

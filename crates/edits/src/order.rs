@@ -102,7 +102,10 @@ struct Names<'t> {
 impl<'t> Names<'t> {
     fn at(&self, at: usize) -> Option<Name<'t>> {
         let entry = self.tree.entry(self.id, at)?.key;
-        name(self.tree, entry, self.by, self.rule).filter(|_| !self.tree.nodes[entry].gone && self.tree.heading != Some(entry))
+        if self.tree.nodes[entry].gone || self.tree.heading == Some(entry) {
+            return None;
+        }
+        name(self.tree, entry, self.by, self.rule)
     }
 
     fn named<'p>(&self, positions: impl Iterator<Item = &'p usize>) -> impl Iterator<Item = (usize, Name<'t>)> {

@@ -22,7 +22,7 @@ pub(crate) fn split(at: &[Step]) -> (&[Step], Option<&str>) {
 
 /// The beginning by which this step selects a text in a list.
 pub(crate) fn beginning(pairs: &Map<String, Value>) -> Option<&str> {
-    pairs.get("^").filter(|_| pairs.len() == 1)?.as_str()
+    if pairs.len() == 1 { pairs.get("^")?.as_str() } else { None }
 }
 
 pub(crate) fn is_in_text(at: &[Step]) -> bool {

@@ -240,7 +240,10 @@ impl Open {
 
     /// Changes an entry that the member removes and adds again. `None`: both edits must be applied, one after the other.
     fn exchange(&mut self, removal: &Edit, addition: &Edit) -> Option<Vec<Edit>> {
-        let document = documents::choose(&mut self.tree, removal).ok()?.filter(|_| self.exists)?;
+        let document = documents::choose(&mut self.tree, removal).ok()??;
+        if !self.exists {
+            return None;
+        }
         exchange(&mut self.tree, &mut self.index, document, removal, addition)
     }
 }

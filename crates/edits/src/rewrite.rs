@@ -39,8 +39,10 @@ pub(crate) struct Change<'t> {
     pub dialect: Dialect,
     pub splice: Splice,
     pub namesakes: OnceCell<Namesakes<'t>>,
-    /// Indentation of the first list and of the first map below a key.
-    pub yaml_steps: [OnceCell<Option<usize>>; 2],
+    /// Indentation of the first list below a key.
+    pub yaml_list_step: OnceCell<Option<usize>>,
+    /// Indentation of the first map below a key.
+    pub yaml_map_step: OnceCell<Option<usize>>,
     indent_step: OnceCell<&'t str>,
 }
 
@@ -69,8 +71,16 @@ pub(crate) struct Entry {
 
 /// Writes all changes of the tree.
 pub(crate) fn rewrite(tree: &Tree, source: &Source<'_>, writer: &dyn Writer) -> Result<String, Cause> {
-    let (namesakes, yaml_steps, indent_step) = Default::default();
-    let mut change = Change { tree, source, dialect: writer.dialect(), splice: Splice::default(), namesakes, yaml_steps, indent_step };
+    let mut change = Change {
+        tree,
+        source,
+        dialect: writer.dialect(),
+        splice: Splice::default(),
+        namesakes: OnceCell::new(),
+        yaml_list_step: OnceCell::new(),
+        yaml_map_step: OnceCell::new(),
+        indent_step: OnceCell::new(),
+    };
     for root in &tree.documents {
         change.visit(writer, None, *root)?;
     }
@@ -123,7 +133,7 @@ impl<'t> Change<'t> {
             let end = self.place(entry.value).end;
             let gone = self.tree.nodes[entry.key].gone;
             let floor = std::mem::replace(&mut before, end);
-            let name = gone.then(|| self.tree.removed_as.get(&entry.key)).flatten();
+            let name = if gone { self.tree.removed_as.get(&entry.key) } else { None };
             let top = name.and_then(|name| comments::naming(self.source, start, floor, name)).unwrap_or(start);
             Entry { key: entry.key, value: entry.value, floor, top, start, end, gone }
         })

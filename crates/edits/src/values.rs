@@ -50,7 +50,7 @@ pub(crate) fn value_of(tree: &Tree, id: Id) -> Value {
 
 /// The pairs of an object. `None` also for an object that stands for a number as it is written.
 pub(crate) fn as_map(value: &Value) -> Option<&Map<String, Value>> {
-    value.as_object().filter(|_| written(value).is_none())
+    if written(value).is_none() { value.as_object() } else { None }
 }
 
 /// Whether a node matches `wanted`: an object matches a map that contains its pairs. A text matches every value that

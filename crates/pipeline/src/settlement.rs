@@ -223,7 +223,10 @@ async fn may_be_decided(relay: &Relay, before: &Batch) -> Result<bool, StoreErro
 
 /// Checks the merge request of a batch that is on the target branch of a forge without auto-merge.
 async fn check_landed(forge: &dyn Forge, batch: &Batch, facts: Option<&MrFacts>) {
-    let Some(facts) = facts.filter(|_| !forge.has_auto_merge()) else { return };
+    let Some(facts) = facts else { return };
+    if forge.has_auto_merge() {
+        return;
+    }
     if facts.state == MrState::Merged && batch.head_sha.is_some() && facts.head_sha != batch.head_sha {
         // A person, or a person's auto-merge, has merged more than our commit.
         tracing::error!(event = "alarm", alarm = "foreign_head", batch = %batch.id, head_sha = facts.head_sha, url = facts.url);

@@ -95,9 +95,10 @@ impl<'s> Survey<'s> {
                 break;
             }
         }
-        let files_left = rest.map(|(_, some)| some.len()).sum();
+        let files_left: usize = rest.map(|(_, some)| some.len()).sum();
         let own = self.read(project.at(forge, &self.commit), files).await?;
-        let range = (after.map(str::to_owned), last.filter(|_| files_left > 0));
+        let until = if files_left > 0 { last } else { None };
+        let range = (after.map(str::to_owned), until);
         Ok(Part::of(self.places, own, &self.shared, range, files_left))
     }
 

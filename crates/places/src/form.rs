@@ -69,7 +69,8 @@ impl Form {
     /// The key that alone identifies an object of this form in its list.
     pub fn by(&self) -> Option<&str> {
         let mut ids = self.pairs().iter().filter(|(_, form)| form.has_id());
-        ids.next().filter(|_| ids.next().is_none()).map(|(key, _)| key.as_str())
+        let (key, _) = ids.next()?;
+        if ids.next().is_none() { Some(key.as_str()) } else { None }
     }
 
     /// How much the form demands. An item that fits several forms has the one that demands most.
@@ -95,27 +96,26 @@ impl Form {
 
     /// All ways to read `value` that agree with `marks`.
     pub fn matches(&self, value: &Value, marks: &Marks, mode: Mode<'_>) -> Vec<Marks> {
-        let only_if = |fits: bool| if fits { vec![marks.clone()] } else { Vec::new() };
+        let unchanged = || vec![marks.clone()];
+        let only_if = |fits: bool| if fits { unchanged() } else { Vec::new() };
         let whole = self.whole_attribute().filter(|capture| capture.choices.is_empty());
         match (self, value, whole) {
-            (Self::Any, ..) => only_if(true),
+            (Self::Any, ..) => unchanged(),
             // An attribute that comes through an alias is unknown. The entry still counts.
             _ if is_alias(value) => only_if(self.captures().next().is_some() && !self.has_id()),
-            (_, Value::Null, Some(_)) => only_if(true),
+            (_, Value::Null, Some(_)) => unchanged(),
             (_, _, Some(capture)) => bound(marks, &capture.name, value).into_iter().collect(),
             (Self::Text(text), ..) => scalar(value).map(|value| text.matches(&value, marks, mode)).unwrap_or_default(),
-            (Self::Object(wanted), Value::Object(pairs), _) => {
-                wanted.iter().fold(only_if(true), |found, (key, form)| match pairs.get(key) {
-                    Some(value) => found.iter().flat_map(|marks| form.matches(value, marks, mode)).collect(),
-                    None if pairs.contains_key(MERGE) && form.whole_attribute().is_some() => found,
-                    None => Vec::new(),
-                })
-            }
+            (Self::Object(wanted), Value::Object(pairs), _) => wanted.iter().fold(unchanged(), |found, (key, form)| match pairs.get(key) {
+                Some(value) => found.iter().flat_map(|marks| form.matches(value, marks, mode)).collect(),
+                None if pairs.contains_key(MERGE) && form.whole_attribute().is_some() => found,
+                None => Vec::new(),
+            }),
             (Self::Object(wanted), Value::Null, _) => only_if(wanted.is_empty()),
             (Self::List(forms), Value::Array(items), _) if forms.len() == items.len() => forms
                 .iter()
                 .zip(items)
-                .fold(only_if(true), |found, (form, item)| found.iter().flat_map(|marks| form.matches(item, marks, mode)).collect()),
+                .fold(unchanged(), |found, (form, item)| found.iter().flat_map(|marks| form.matches(item, marks, mode)).collect()),
             (Self::Fixed(fixed), ..) => only_if(is_same(fixed, value)),
             _ => Vec::new(),
         }

@@ -113,11 +113,11 @@ fn spaced(literal: &str, neighbour: &str, separators: &str) -> String {
     if !literal.contains(|c| separators.contains(c) && neighbour.contains(c)) {
         return if neighbour.contains('\t') { literal.replace(' ', "\t") } else { literal.to_owned() };
     }
-    let spaced = |next: char| match neighbour.split_once(next).filter(|_| separators.contains(next)) {
-        Some((before, behind)) => {
+    let spaced = |next: char| match neighbour.split_once(next) {
+        Some((before, behind)) if separators.contains(next) => {
             format!("{}{next}{}", &before[before.trim_end().len()..], &behind[..behind.len() - behind.trim_start().len()])
         }
-        None => next.to_string(),
+        _ => next.to_string(),
     };
     tight(literal, separators).chars().map(spaced).collect()
 }

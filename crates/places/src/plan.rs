@@ -118,7 +118,7 @@ impl Survey<'_> {
             if let Some(found) = self.with_dependents(&wish.access).values().flatten().next() {
                 return Err(format!("{} still has an entry of {:?}", shown(&found.node), found.access.subject));
             }
-            let obstacle = self.obstacle(&wish.access, true).filter(|_| !wish.skips_unreadable);
+            let obstacle = if wish.skips_unreadable { None } else { self.obstacle(&wish.access, true) };
             return obstacle.map_or(Ok(()), |problem| Err(hidden(&problem.sentence, &wish.access)));
         };
         self.has_grant(&wish.access, attributes)

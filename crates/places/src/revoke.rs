@@ -25,7 +25,9 @@ impl Survey<'_> {
         let going = self.with_dependents(&wish.access);
         self.check_is_read(access)?;
         let obstacle = self.obstacle(access, true).or_else(|| self.dependent_obstacle(access));
-        if let Some(problem) = obstacle.filter(|_| !wish.skips_unreadable || going.is_empty()) {
+        if let Some(problem) = obstacle
+            && (!wish.skips_unreadable || going.is_empty())
+        {
             return Err(hidden(&problem.sentence, access));
         }
         let mut plan = Plan { reads: BTreeSet::from([folded(&access.target), PERSON.to_owned()]), ..Plan::default() };
@@ -101,10 +103,13 @@ impl Survey<'_> {
         let mut counted = BTreeSet::new();
         for found in removed.iter().filter(|found| counted.insert((container(&found.node, found.node.at.len()), found.position))) {
             let place = self.place(found);
+            if place.shape == Shape::File {
+                continue;
+            }
             let node = &found.node;
             let person = place.steps_to_person(node).unwrap_or(node.at.len());
             let mut outermost = None;
-            for steps in (0..=node.at.len()).rev().filter(|_| place.shape != Shape::File) {
+            for steps in (0..=node.at.len()).rev() {
                 let key = container(node, steps);
                 let before = earlier.growth.get(&key).copied().unwrap_or_default();
                 let growth = plan.growth.entry(key).or_default();

@@ -241,7 +241,10 @@ impl Walk<'_> {
     /// HCL gives an expression as its text. A name has quotes in the file.
     fn is_expression(&self, form: &Form, item: &Value) -> bool {
         let is_embedded = self.node.at.iter().any(|step| matches!(step, Step::Key(key) if key == YAML));
-        let Some(quoted) = self.quoted.as_ref().filter(|_| !is_embedded) else { return false };
+        if is_embedded {
+            return false;
+        }
+        let Some(quoted) = &self.quoted else { return false };
         match item {
             Value::String(text) => text.contains("${") || !quoted.contains(text.as_str()),
             _ => form.pairs().iter().any(|(key, form)| form.has_id() && item.get(key).is_some_and(|name| self.is_expression(form, name))),

@@ -101,8 +101,11 @@ impl Places {
 
     fn closure(&self, access: &Access, next: impl Fn(&Place, &Marks) -> Vec<Scope>) -> Vec<Scope> {
         let mut scopes = self.scopes_of(access);
+        if !self.has_requirements() {
+            return scopes;
+        }
         let mut done = 0;
-        while let Some((place, marks)) = scopes.get(done).filter(|_| self.has_requirements()) {
+        while let Some((place, marks)) = scopes.get(done) {
             for scope in next(&self.all[*place], marks) {
                 if !scopes.contains(&scope) {
                     scopes.push(scope);

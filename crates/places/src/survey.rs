@@ -80,7 +80,9 @@ impl<'s> Survey<'s> {
             self.dependents.entry(subject.clone()).or_default().entry(required).or_default().push(found);
         }
         let entries = self.entries.entry((subject.clone(), target)).or_default();
-        *self.counts.entry(subject).or_default() += usize::from(entries.is_empty());
+        if entries.is_empty() {
+            *self.counts.entry(subject).or_default() += 1;
+        }
         entries.push(found);
     }
 

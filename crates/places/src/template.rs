@@ -56,7 +56,7 @@ fn marked(text: &str, has_attributes: bool) -> Text {
     let mut rest = text;
     while let Some(next) = rest.chars().next() {
         let id = [SUBJECT, TARGET].into_iter().find_map(|id| Some((id, rest.strip_prefix(id)?)));
-        let attribute = rest.strip_prefix(ATTRIBUTE).filter(|_| has_attributes).and_then(|rest| rest.split_once('}'));
+        let attribute = if has_attributes { rest.strip_prefix(ATTRIBUTE).and_then(|rest| rest.split_once('}')) } else { None };
         if let Some((name, behind)) = id.or(attribute) {
             parts.push(Part::Capture(Capture { name: name.to_owned(), is_id: id.is_some(), ..Capture::default() }));
             rest = behind;

@@ -58,11 +58,11 @@ impl Mutant {
     }
 
     fn problem(&self) -> Option<String> {
-        let places = usize::from(self.statement.is_some()) + usize::from(self.file.is_some());
+        let has_one_site = self.statement.is_some() != self.file.is_some();
         let kind = if self.statement.is_some() { 'S' } else { 'R' };
         let wrong = [
-            (places != 1, "give either its statement or its file"),
-            (places == 1 && !self.id.starts_with(kind), "ids begin with S for SQL and R for Rust"),
+            (!has_one_site, "give either its statement or its file"),
+            (has_one_site && !self.id.starts_with(kind), "ids begin with S for SQL and R for Rust"),
             (self.text.is_empty() || self.text == self.replacement, "its replacement changes nothing"),
             (self.killers.is_empty() == self.equivalent.is_none(), "give either its killers or why it is equivalent"),
             (self.what.is_empty(), "say what it takes away"),

@@ -49,7 +49,10 @@ impl Reading<'_> {
 
     /// Chooses between the two names of a setting. The problem quotes no value, because it may be a token.
     fn name_in_use(&mut self, forge: ForgeKind, general: &'static str, of_gitlab: &'static str) -> &'static str {
-        match (self.optional(general), self.optional(of_gitlab).filter(|_| forge == ForgeKind::GitLab)) {
+        if forge != ForgeKind::GitLab {
+            return general;
+        }
+        match (self.optional(general), self.optional(of_gitlab)) {
             (None, Some(_)) => of_gitlab,
             (Some(one), Some(other)) if one.trim_end_matches('/') != other.trim_end_matches('/') => {
                 self.refuse(format!("{general} and {of_gitlab} name the same setting, but have different values; remove one of them"));

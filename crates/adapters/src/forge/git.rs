@@ -65,9 +65,11 @@ pub(super) async fn target_contains_or_names(git: &impl Git, carried: &Carried) 
 
 pub(super) async fn newest_commits(git: &impl Git, start: &str) -> ForgeResult<Vec<Commit>> {
     let (mut all, mut page) = git.commits_since(start, None).await?;
-    while let Some(query) = page.filter(|_| all.len() < LISTED_MAX) {
+    while let Some(query) = page
+        && all.len() < LISTED_MAX
+    {
         let (more, next) = git.commits_since(start, Some(&query)).await?;
-        page = next.filter(|_| !more.is_empty());
+        page = if more.is_empty() { None } else { next };
         all.extend(more);
     }
     Ok(all)

@@ -87,12 +87,13 @@ fn lines(text: &str) -> Vec<Line> {
     while at <= bytes.len() {
         at = match &bytes[at..] {
             [] | [b'\n', ..] => {
-                lines.push(Line { equals: line.equals.filter(|_| depth == 0), ..line });
+                let equals = if depth == 0 { line.equals } else { None };
+                lines.push(Line { equals, ..line });
                 line = Line { start: at + 1, ..Line::default() };
                 at + 1
             }
             [b'#', ..] | [b'/', b'/', ..] => {
-                line.comment = Some(at).filter(|_| !text[line.start..at].trim().is_empty());
+                line.comment = if text[line.start..at].trim().is_empty() { None } else { Some(at) };
                 line_stop(at)
             }
             [b'/', b'*', ..] => text[at + 2..].find("*/").map_or(text.len(), |end| at + end + 4),

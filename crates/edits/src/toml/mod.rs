@@ -85,7 +85,7 @@ fn put_tables(change: &mut Change<'_>, id: Id, entries: &[Entry], header: impl F
     let gap = if entries.len() == 1 || source.follows_blank_line(change.above(last)) { source.line_end } else { "" };
     let first = entries.iter().find(|entry| !entry.gone);
     for group in change.added(id) {
-        let next = first.filter(|_| group.after.is_none());
+        let next = if group.after.is_none() { first } else { None };
         let beside = next.or(group.after.map(|at| &entries[at])).unwrap_or(last);
         let key = old_entry(change.tree, beside.value, 0).map_or(beside.start, |pair| change.place(pair.key).mark);
         for new in group.entries {

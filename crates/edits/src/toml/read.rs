@@ -48,7 +48,7 @@ impl Reader<'_> {
         pairs.sort_by_key(|(key, _)| self.tree.nodes[*key].place.map(|place| place.mark));
         let end = pairs.iter().map(|(_, value)| self.end(*value)).max();
         let pairs = pairs.into_iter().map(|(key, value)| Pair { key, value }).collect();
-        let own = table.span().filter(|_| !table.is_implicit() && !table.is_dotted());
+        let own = if table.is_implicit() || table.is_dotted() { None } else { table.span() };
         let place = match own {
             Some(span) => {
                 let after = span.start + self.text[span.start..].find('\n').unwrap_or(self.text.len() - span.start);

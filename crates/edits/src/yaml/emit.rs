@@ -68,12 +68,16 @@ fn step(change: &Change<'_>, new: New) -> usize {
     let is_map = |id: Id| matches!(tree.nodes[id].kind, Kind::Map(_));
     let column = |id: Id| change.place(id).mark - change.source.line_start(change.place(id).mark);
     let of = |id: Id| {
-        let first = old_entry(tree, id, 0).filter(|_| change.place(id).shape == Shape::Lines && is_map(id) == is_map(new.value))?;
+        let first = old_entry(tree, id, 0)?;
+        if change.place(id).shape != Shape::Lines || is_map(id) != is_map(new.value) {
+            return None;
+        }
         column(first.key).checked_sub(column(id))
     };
     let in_file = || {
         let first = || (0..tree.nodes.len()).flat_map(|id| tree.pairs(id)).find_map(|pair| of(pair.value));
-        *change.yaml_steps[usize::from(is_map(new.value))].get_or_init(first)
+        let step = if is_map(new.value) { &change.yaml_map_step } else { &change.yaml_list_step };
+        *step.get_or_init(first)
     };
     new.model.and_then(of).or_else(in_file).unwrap_or(USUAL_STEP)
 }

@@ -36,7 +36,8 @@ impl Case {
         if !refusals.is_empty() && together {
             assert_eq!(applied.text.as_deref(), Some(self.file.as_str()), "{}: a refusal changed the file", self.name);
         }
-        (refusals.is_empty().then_some(applied.text).flatten(), refusals.join("; "))
+        let text = if refusals.is_empty() { applied.text } else { None };
+        (text, refusals.join("; "))
     }
 }
 

@@ -27,7 +27,10 @@ fn rank(list: &[String], name: &str) -> usize {
 
 /// What the list should hold after a member.
 fn follow(list: &mut Vec<String>, (changes, impossible): &Member) {
-    for (adds, name) in changes.iter().filter(|_| !impossible) {
+    if *impossible {
+        return;
+    }
+    for (adds, name) in changes {
         match adds {
             true if !list.iter().any(|known| known == name) => list.insert(rank(list, name), (*name).to_owned()),
             true => {}

@@ -240,7 +240,7 @@ proptest! {
             if format == Format::Toml && matches!(outcome, Err(Refusal { cause: Cause::NotWritable { .. }, .. })) {
                 continue;
             }
-            let next = follow(&expected, &edit.at, edit).filter(|_| !changes_selector(edit));
+            let next = if changes_selector(edit) { None } else { follow(&expected, &edit.at, edit) };
             prop_assert_eq!(outcome.is_ok(), next.is_some(), "{:?} on {}: {:?}\n{}", edit, expected, outcome, text);
             if let (Ok(result), Some(next)) = (outcome, &next) {
                 prop_assert_eq!(result.changed, *next != expected, "{:?} on {}", edit, expected);

@@ -30,7 +30,10 @@ fn proposal_of(event: &Delivery) -> Option<ProposalId> {
 
 /// The request that an approved proposal became.
 fn request_of(event: &Delivery) -> Option<OperationId> {
-    OperationId::parse(event.payload["operation_id"].as_str().filter(|_| event.payload["type"] == "proposal.approved")?).ok()
+    if event.payload["type"] != "proposal.approved" {
+        return None;
+    }
+    OperationId::parse(event.payload["operation_id"].as_str()?).ok()
 }
 
 impl Approvals {

@@ -73,7 +73,7 @@ fn body(event: &Delivery, request: Option<&RequestNow>, batch: Option<&BatchNow>
         (None, None) => ("", None, None, None),
     };
     // If the state has changed since, the stored reason belongs to the new state.
-    let reason = reason.filter(|_| body.get("status") == Some(&json!(now)) && WITH_REASON.contains(&now));
+    let reason = if body.get("status") == Some(&json!(now)) && WITH_REASON.contains(&now) { reason } else { None };
     let merge_request = batch.and_then(|batch| batch.merge_request.as_ref());
     let merge_request = merge_request.map(|one| match &one.url {
         Some(url) => json!({ "iid": one.iid, "url": url }),

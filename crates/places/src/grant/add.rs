@@ -107,7 +107,8 @@ impl<'s> Survey<'s> {
         if let Some(first @ (offer, node)) = found.first() {
             let twin = found.iter().find(|other| rank(other) == rank(first) && !std::ptr::eq(other.1, *node));
             let next_is_person = offer.place.at.get(node.ends.len()).is_some_and(|way| way.has(SUBJECT));
-            return match twin.filter(|_| !node.is_list && !next_is_person) {
+            let twin = if node.is_list || next_is_person { None } else { twin };
+            return match twin {
                 Some(_) if offer.place.template.is_some() => Ok(Some((offer, Node { document: None, ..(*node).clone() }))),
                 Some((_, twin)) => Err(format!(
                     "the target {:?} has no list yet, and {} is not its only possible location: {} is another; add an empty list by hand",

@@ -34,8 +34,10 @@ impl Survey<'_> {
             }
             _ if is_in_place && found.key.is_none() && place.template.is_none() => {
                 let names = Form::Object(form.pairs().iter().filter(|(_, form)| form.captures().all(|one| one.is_id)).cloned().collect());
-                let names = Some(names.pairs_of(&found.item)).filter(|_| names.has_id());
-                let Some(names) = names else { return replace(plan, found, offer, new, marks) };
+                if !names.has_id() {
+                    return replace(plan, found, offer, new, marks);
+                }
+                let names = names.pairs_of(&found.item);
                 set(plan, place, node, node.at.iter().cloned().chain([Step::Item(names)]).collect(), form, Some(&found.item), &new);
             }
             // With `by`, the editor changes only the values that differ.

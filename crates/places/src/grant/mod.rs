@@ -45,7 +45,7 @@ impl<'s> Survey<'s> {
         if keeps_role && wanted.is_empty() && !entries.iter().any(|found| has_unwanted(found)) {
             return Ok(Compared { wanted, keeper: entries.first().copied(), others: Vec::new() });
         }
-        if let Some(role) = self.attributes(entries).filter(|_| keeps_role).and_then(|mut now| now.remove(ROLE)) {
+        if keeps_role && let Some(role) = self.attributes(entries).and_then(|mut now| now.remove(ROLE)) {
             wanted.insert(ROLE.to_owned(), role);
         }
         let has_role = |found: &Found| match (found.attributes.get(ROLE), wanted.get(ROLE)) {

@@ -81,7 +81,7 @@ impl Parser {
         let anchors = of.anchors;
         let mut place = Place { purpose, at, has_own_path: false, target, format, order, anchors, ..files };
         if let Some(pattern) = self.string(members, "path") {
-            let format = of.format.filter(|_| Format::of(pattern).is_none());
+            let format = if Format::of(pattern).is_none() { of.format } else { None };
             place = Place { pattern: pattern.to_owned(), path: self.path(pattern), has_own_path: true, format, ..place };
             if place.path.has_wildcard() || place.at.iter().any(Way::has_wildcard) || place.format_of(pattern).is_none() {
                 self.refuse(format!("the path of {member:?} must show the format, and neither it nor its \"at\" can have a wildcard"));

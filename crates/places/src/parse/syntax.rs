@@ -91,7 +91,7 @@ impl Parser {
         let mut parts = Vec::new();
         let mut rest = text;
         while let Some(next) = rest.chars().next() {
-            let stars = rest.strip_prefix("**").filter(|_| is_path);
+            let stars = if is_path { rest.strip_prefix("**") } else { None };
             rest = &rest[next.len_utf8()..];
             match (next, stars) {
                 (_, Some(behind)) => {

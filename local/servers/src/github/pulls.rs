@@ -73,8 +73,10 @@ impl World {
             (None, None) => "OPEN",
         };
         let reviews: Vec<Value> = pull.reviews.iter().map(|state| json!({ "state": state })).collect();
-        let closes: Vec<Value> =
-            pull.closed_by.iter().filter(|_| !self.hides_closes).map(|login| json!({ "actor": { "login": login } })).collect();
+        let closes: Vec<Value> = match &pull.closed_by {
+            Some(login) if !self.hides_closes => vec![json!({ "actor": { "login": login } })],
+            _ => Vec::new(),
+        };
         let tested = pull.queue_commit.as_ref().map(|oid| json!({ "oid": oid }));
         let removals: Vec<Value> = pull
             .removal

@@ -144,7 +144,7 @@ impl World {
             });
         };
         // GitHub does not count a read of the rate limit.
-        self.calls_left = left + u32::from(call.path == "rate_limit");
+        self.calls_left = if call.path == "rate_limit" { left + 1 } else { left };
         self.follow_branches().await?;
         match route {
             _ if call.is_graphql() => Ok((200, self.graphql(call).await?)),

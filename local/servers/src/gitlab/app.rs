@@ -115,7 +115,7 @@ impl App {
             let world = self.world();
             world.merge_requests.get(&iid).and_then(|found| {
                 let ready = found.state == MrState::Opened && world.detailed_status(found) == "mergeable";
-                found.auto_merge.clone().filter(|_| ready)
+                if ready { found.auto_merge.clone() } else { None }
             })
         };
         let is_dropped = ready.is_some() && take(&mut self.world().knobs.train_drops);

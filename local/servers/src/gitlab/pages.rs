@@ -173,7 +173,9 @@ fn pipeline(app: &App, id: u64) -> Option<String> {
     for run in &found.failed_runs {
         let _ = write!(body, "<p>Job {} failed: {}.</p>", run.id, escaped(&run.reason));
     }
-    if let Some(log) = found.log.as_ref().filter(|_| !found.failed_runs.is_empty()) {
+    if let Some(log) = &found.log
+        && !found.failed_runs.is_empty()
+    {
         let _ = write!(body, "<pre>{}</pre>", escaped(log));
     }
     Some(page(&format!("Pipeline {id}"), &body))

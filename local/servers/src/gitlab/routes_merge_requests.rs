@@ -31,8 +31,10 @@ pub(crate) async fn create(call: Call) -> ApiResult {
         return Err(ApiError::message(StatusCode::FORBIDDEN, "403 Forbidden"));
     }
     let _gate = app.gate.lock().await;
-    let head = app.repo.branch(&source).await?.filter(|_| is_visible(app, &source));
-    let head = head.ok_or_else(|| ApiError::field("source_branch", "does not exist"))?;
+    let head = match app.repo.branch(&source).await? {
+        Some(head) if is_visible(app, &source) => head,
+        _ => return Err(ApiError::field("source_branch", "does not exist")),
+    };
     let target_head = app.repo.branch(&target).await?.ok_or_else(|| ApiError::field("target_branch", "does not exist"))?;
     refuse_second(app, &source, &target, 0)?;
     let iid = {

@@ -136,7 +136,7 @@ pub(crate) async fn bridges(call: Call) -> ApiResult<Response> {
         let world = app.world();
         let found = world.pipelines.get(&id).ok_or_else(|| ApiError::not_found(""))?;
         let is_wanted = scope.is_empty() || scope.iter().any(|wanted| wanted == found.status.name());
-        let child = found.child.filter(|_| is_wanted).and_then(|child| world.pipelines.get(&child));
+        let child = if is_wanted { found.child.and_then(|child| world.pipelines.get(&child)) } else { None };
         let view = |child| {
             json!({
                 "id": id * 100 + 98, "name": "trigger", "stage": "test", "status": found.status.name(), "ref": found.reference(),

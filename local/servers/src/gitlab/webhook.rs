@@ -107,7 +107,10 @@ impl App {
     }
 
     fn queue(&self, world: &mut World, event: &'static str, action: &str, body: &Value) {
-        let Some(mut hook) = world.webhook.clone().filter(|_| world.knobs.webhook_status == HookStatus::Executable) else { return };
+        if world.knobs.webhook_status != HookStatus::Executable {
+            return;
+        }
+        let Some(mut hook) = world.webhook.clone() else { return };
         let sending = world.chaos.webhook();
         if take(&mut world.knobs.webhooks_dropped) || sending == Sending::Dropped {
             return;

@@ -45,7 +45,7 @@ impl Status {
             "error" => CheckState::Broken,
             _ => CheckState::Underway,
         };
-        let url = Url::parse(base).and_then(|base| base.join(&self.target_url)).ok().filter(|_| !self.target_url.is_empty());
+        let url = if self.target_url.is_empty() { None } else { Url::parse(base).and_then(|base| base.join(&self.target_url)).ok() };
         let job = workflow_of(&self.context).map(|workflow| Job { workflow, started: self.id, ended: self.id, run_state: RunState::Other });
         Check {
             name: self.context,

@@ -82,9 +82,15 @@ impl Repository<'_> {
 
 /// The new commit, if its parent is the start.
 fn made(reply: &Reply, plan: &CommitPlan) -> Option<String> {
-    let answer: Value = reply.parse().ok().filter(|_| reply.is_success())?;
+    if !reply.is_success() {
+        return None;
+    }
+    let answer: Value = reply.parse().ok()?;
     let commit = &answer["commit"];
-    commit["sha"].as_str().filter(|_| commit["parents"][0]["sha"] == plan.start_sha).map(str::to_owned)
+    if commit["parents"][0]["sha"] != plan.start_sha {
+        return None;
+    }
+    commit["sha"].as_str().map(str::to_owned)
 }
 
 /// Why there is no branch. The content is the cause only if Gitea names one of our files, or the size.

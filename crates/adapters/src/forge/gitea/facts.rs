@@ -106,7 +106,7 @@ impl Repository<'_> {
             if is_open { self.mergeability(&pull, &target).await? } else { (Mergeability::Waiting, None, false) };
         let events = if is_open || is_closed { self.timeline(&pull).await? } else { Vec::new() };
         let last = |kinds: &[&str]| events.iter().rfind(|event| kinds.contains(&event.kind.as_str()));
-        let closer = last(&["close"]).filter(|_| is_closed).and_then(|event| event.user.clone());
+        let closer = if is_closed { last(&["close"]).and_then(|event| event.user.clone()) } else { None };
         Ok(Some(MrFacts {
             state,
             armed: is_open && last(&[AUTO_MERGE_SET, "pull_cancel_scheduled_merge"]).is_some_and(|event| event.kind == AUTO_MERGE_SET),

@@ -29,9 +29,9 @@ impl Repository<'_> {
         let checks = self.checks(commit, &self.target().await?.required_checks()).await?;
         let mut all = Vec::new();
         for check in checks.failed().take(JOBS_MAX) {
-            let job = match check.url.as_deref().and_then(place).filter(|_| check.job.is_some()) {
-                Some(place) => self.job_at(commit, place).await,
-                None => None,
+            let job = match check.url.as_deref().and_then(place) {
+                Some(place) if check.job.is_some() => self.job_at(commit, place).await,
+                _ => None,
             };
             let log = match job {
                 Some(id) => self.gitea.client.log(&self.route(&format!("actions/jobs/{id}/logs"))).await,

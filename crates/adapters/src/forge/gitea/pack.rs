@@ -125,6 +125,17 @@ fn number<'b>(bytes: &mut &'b [u8]) -> Option<&'b [u8]> {
     bytes.split_off(..=bytes.iter().position(|byte| *byte < 0x80)?)
 }
 
+/// Takes a number of up to four bytes, the lowest first. Each bit of `present` stands for one byte. An absent byte is zero.
+fn sparse_number(bytes: &mut &[u8], present: u8) -> Option<usize> {
+    let mut number = 0;
+    for position in 0..4 {
+        if (present >> position) & 1 == 1 {
+            number |= usize::from(*bytes.split_off_first()?) << (position * 8);
+        }
+    }
+    Some(number)
+}
+
 /// Applies a delta: two sizes, and then steps that each insert new bytes or copy a range of the base.
 fn patched(base: &[u8], mut delta: &[u8], most: usize) -> Option<Vec<u8>> {
     number(&mut delta).and(number(&mut delta))?;
@@ -134,11 +145,12 @@ fn patched(base: &[u8], mut delta: &[u8], most: usize) -> Option<Vec<u8>> {
             delta.split_off(..usize::from(step))?
         } else {
             // Four bits say which bytes of the start follow, and three bits which bytes of the length.
-            let mut range = [0_usize; 2];
-            for bit in (0..7).filter(|bit| (step >> bit) & 1 == 1) {
-                range[bit / 4] |= usize::from(*delta.split_off_first()?) << (bit % 4 * 8);
-            }
-            base.get(range[0]..)?.get(..if range[1] == 0 { 0x10000 } else { range[1] })?
+            let start = sparse_number(&mut delta, step & 0x0f)?;
+            let length = match sparse_number(&mut delta, (step >> 4) & 0x07)? {
+                0 => 0x10000,
+                length => length,
+            };
+            base.get(start..)?.get(..length)?
         };
         if content.len() + piece.len() > most {
             return None;

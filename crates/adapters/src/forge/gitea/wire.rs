@@ -81,7 +81,7 @@ pub(super) struct Verification {
 impl Branch {
     /// The patterns that the branch's protection names.
     fn named_checks(&self) -> &[String] {
-        self.status_check_contexts.as_deref().filter(|_| self.enable_status_check).unwrap_or_default()
+        if self.enable_status_check { self.status_check_contexts.as_deref().unwrap_or_default() } else { &[] }
     }
 
     /// Whether nobody has said which checks must pass. A protection that enables the status check needs at least one.

@@ -113,7 +113,7 @@ impl GitHub {
         let body = json!({ "query": query, "variables": variables });
         let order = Order { call, method: Method::POST, path: self.roots.graphql.to_owned(), body: Some(&body) };
         let read = |received: Received| {
-            let graph = serde_json::from_slice::<Graph>(&received.body).ok().filter(|_| received.status == 200);
+            let graph = if received.status == 200 { serde_json::from_slice::<Graph>(&received.body).ok() } else { None };
             let has = |is: fn(&GraphError) -> bool| graph.iter().flat_map(|graph| &graph.errors).any(is);
             if has(|error| error.kind.starts_with("RATE_LIMIT") || says(&error.message, &["submitted too quickly"])) {
                 return Err(self.limits.refusal(&received.headers));

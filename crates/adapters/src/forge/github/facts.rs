@@ -108,7 +108,7 @@ impl Pull {
 
     /// The commit whose checks decide: the head, or the commit that the merge queue has tested and dropped.
     pub fn tested_commit(&self) -> &str {
-        let removal = self.removals.nodes.last().filter(|_| self.queue() == Queue::Dropped);
+        let removal = if self.queue() == Queue::Dropped { self.removals.nodes.last() } else { None };
         removal.and_then(|removal| removal.before_commit.as_ref()).map_or(&self.head_ref_oid, |commit| &commit.oid)
     }
 
@@ -183,7 +183,7 @@ impl Repository<'_> {
             Queue::Outside | Queue::RemovedByPerson => (of_checks, checks.note()),
         };
         let has_reviews = pull.reviews.iter().any(|page| !page.nodes.is_empty());
-        let close = pull.closes.nodes.last().filter(|_| state == MrState::Closed);
+        let close = if state == MrState::Closed { pull.closes.nodes.last() } else { None };
         Ok(MrFacts {
             iid: pull.number,
             // The timeline can show a close later than the state does. Until then it is unknown who closed it.
@@ -206,7 +206,7 @@ impl Repository<'_> {
             mergeability,
             approvals,
             is_reviewed: has_reviews || rules.approvals > 0 || pull.review_decision.is_some(),
-            merge_commit_sha: pull.merge_commit.filter(|_| state == MrState::Merged).map(|commit| commit.oid),
+            merge_commit_sha: if state == MrState::Merged { pull.merge_commit.map(|commit| commit.oid) } else { None },
             squash_commit_sha: None,
             merge_error: None,
         })

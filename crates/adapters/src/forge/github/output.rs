@@ -38,9 +38,9 @@ impl Repository<'_> {
                 .filter(|node| node["context"] == check.name || (node["name"] == check.name && node["conclusion"] == "FAILURE"));
             let node = same.max_by_key(|node| node["databaseId"].as_u64()).unwrap_or(&Value::Null);
             // A job of Actions has the id of its check run. Other Apps have no log, but may write a summary.
-            let log = match node["databaseId"].as_u64().filter(|_| check.run.is_some()) {
-                Some(job) => self.log(job).await?,
-                None => text(&node["summary"]).to_owned(),
+            let log = match node["databaseId"].as_u64() {
+                Some(job) if check.run.is_some() => self.log(job).await?,
+                _ => text(&node["summary"]).to_owned(),
             };
             all.push(JobOutput { name: check.name.clone(), url: check.url.clone(), messages: messages(node), log });
         }

@@ -68,10 +68,10 @@ impl Repository<'_> {
 
         let classic = &branch["protection"]["required_status_checks"];
         let has_classic_checks = classic["enforcement_level"] != "off" && items(&classic["contexts"]).next().is_some();
-        let of_protection = items(&classic["contexts"]).filter(|_| has_classic_checks);
+        let of_protection: Vec<&Value> = if has_classic_checks { items(&classic["contexts"]).collect() } else { Vec::new() };
         let of_rulesets =
             of_kind("required_status_checks").flat_map(|one| items(&one["required_status_checks"])).map(|one| &one["context"]);
-        let of_forge = of_protection.chain(of_rulesets).filter_map(Value::as_str).map(str::to_owned);
+        let of_forge = of_protection.into_iter().chain(of_rulesets).filter_map(Value::as_str).map(str::to_owned);
         let checks = of_forge.chain(self.project.named_checks().iter().cloned()).collect();
 
         let protection = settings.protection();

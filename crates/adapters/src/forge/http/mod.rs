@@ -50,8 +50,10 @@ pub(crate) struct Api {
 impl Api {
     /// The value of the token's header. No debug text shows it.
     pub fn token_value(&self, token: &str) -> Result<HeaderValue, BadForgeOptions> {
-        let value = HeaderValue::from_str(&format!("{}{token}", self.token_prefix)).ok().filter(|_| !token.is_empty());
-        let mut value = value.ok_or(BadForgeOptions::Token)?;
+        if token.is_empty() {
+            return Err(BadForgeOptions::Token);
+        }
+        let mut value = HeaderValue::from_str(&format!("{}{token}", self.token_prefix)).map_err(|_| BadForgeOptions::Token)?;
         value.set_sensitive(true);
         Ok(value)
     }

@@ -47,12 +47,14 @@ impl Client {
         let asking = async {
             let body = order.body.map(|body| json(order.call, body)).transpose()?;
             let is_read = order.method == Method::GET;
-            let known = self.tagged.get(&order.path).filter(|_| is_read);
+            let known = if is_read { self.tagged.get(&order.path) } else { None };
             headers.extend(known.as_ref().and_then(|known| known.headers.get(ETAG)).map(|tag| (IF_NONE_MATCH, tag.clone())));
             let mut response = self.send_to(order.call, order.method.clone(), &order.path, headers, body).await?;
             let Some(body) = body_of(self.call_timeout, &mut response).await? else { return Ok(None) };
             let received = Received { status: response.status().as_u16(), headers: response.headers().clone(), body };
-            if let Some(mut known) = known.filter(|_| received.status == 304) {
+            if let Some(mut known) = known
+                && received.status == 304
+            {
                 known.headers.extend(received.headers);
                 return read(known).map(Some);
             }
