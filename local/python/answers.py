@@ -41,7 +41,8 @@ class Checked:
 
     def answer(self, response: requests.Response, *_args: object, **_kwargs: object) -> None:
         """A hook of the library requests. It gets every answer that a client receives."""
-        method, path = response.request.method, urllib.parse.urlsplit(response.url).path
+        method = response.request.method
+        path = urllib.parse.urlsplit(response.url).path
         where = f"{method} {path} {response.status_code}"
         if response.status_code == 204 or not response.content:
             return

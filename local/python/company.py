@@ -12,7 +12,9 @@ from playwright.sync_api import Browser, Locator, Page, expect
 
 import chromium
 
-EMPLOYEE, OWNER, OPERATOR = "ann", "bob", "olga"
+EMPLOYEE = "ann"
+OWNER = "bob"
+OPERATOR = "olga"
 REPOSITORY = "/repos/acme/access"
 CHECK = "ci/files"
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))

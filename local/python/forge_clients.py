@@ -143,7 +143,8 @@ def by_python_gitlab(url: str) -> None:
     must("merges it after its pipeline has passed", merged.merge_commit_sha == project.branches.get("main").commit["id"])
     base = project.repository_merge_base([commit.id, "main"])
     must("finds the commit on the target branch by its merge base", base["id"] == commit.id, base)
-    ours, theirs = "access/a.json", "README.md"
+    ours = "access/a.json"
+    theirs = "README.md"
     found = blobs_of(forge, merged.merge_commit_sha, [ours, "access/none.json", theirs])
     must("returns the blobs of a commit, and omits missing paths", sorted(found) == sorted([ours, theirs]), found)
     must("gives a blob the same id as Git", found[ours] == blob_id("{}\n"), found)

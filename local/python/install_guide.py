@@ -54,7 +54,9 @@ def built_programs() -> pathlib.Path:
 
 class Installation:
     def __init__(self, folder: pathlib.Path, address: str, company: Company) -> None:
-        self.folder, self.address, self.company = folder, address, company
+        self.folder = folder
+        self.address = address
+        self.company = company
         self.url = f"http://{address}"
         self.checkout = folder / "access"
         self.log = folder / "serve.log"
@@ -105,7 +107,8 @@ class Installation:
         """Runs commands as in one terminal: later commands get the variables that these export."""
         exported = self.folder / "variables"
         words = ["bash", "-exc", f"{commands}\nenv -0 > '{exported}'"]
-        pipe, both = subprocess.PIPE, subprocess.STDOUT
+        pipe = subprocess.PIPE
+        both = subprocess.STDOUT
         shell = subprocess.Popen(
             words, cwd=self.checkout, env=self.variables, stdin=subprocess.DEVNULL, stdout=pipe, stderr=both, text=True
         )

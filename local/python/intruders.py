@@ -11,7 +11,8 @@ from playwright.sync_api import Browser
 from company import Company, Person, call
 from install_guide import ROOT, Installation, wait_for
 
-DANA, MALLORY = "dana@example.com", "mallory@example.com"
+DANA = "dana@example.com"
+MALLORY = "mallory@example.com"
 RULES = """
 rules:
   - name: billing
@@ -35,7 +36,10 @@ class Account:
     """A new user of Gitea, after `muster login`."""
 
     def __init__(self, browser: Browser, installation: Installation, name: str) -> None:
-        self.name, self.company, self.url, self.home = name, installation.company, installation.url, installation.folder / name
+        self.name = name
+        self.company = installation.company
+        self.url = installation.url
+        self.home = installation.folder / name
         self.variables = installation.variables | {"MUSTER_PROFILES": str(self.home / "profiles.toml")}
         account = {"username": name, "email": f"{name}@example.com", "password": self.company.password, "must_change_password": False}
         self.company.api("POST", "/admin/users", account)
@@ -78,7 +82,9 @@ class Intruders:
     proposal: str
 
     def __init__(self, browser: Browser, company: Company, installation: Installation) -> None:
-        self.browser, self.company, self.installation = browser, company, installation
+        self.browser = browser
+        self.company = company
+        self.installation = installation
 
     def an_own_organization_gives_no_right(self) -> None:
         installation = self.installation
@@ -99,7 +105,8 @@ class Intruders:
             assert re.findall(r"can join the group (\S+)", printed) == ["on-call"], printed
 
     def an_offboarded_owner_can_do_nothing(self) -> None:
-        dana, mallory = self.dana, self.mallory
+        dana = self.dana
+        mallory = self.mallory
         asked = {"action": "grant", "subject_id": MALLORY, "target_key": "billing-db"}
         status, answer = call("POST", f"{mallory.url}/requests", mallory.token(), asked)
         assert status == 202, answer

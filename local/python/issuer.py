@@ -23,7 +23,8 @@ class Issuer:
     """Runs until this process ends."""
 
     def __init__(self, audience: str, scope: str) -> None:
-        self.audience, self.scope = audience, scope
+        self.audience = audience
+        self.scope = scope
         self.key = rsa.generate_private_key(public_exponent=65537, key_size=2048)
         public = self.key.public_key().public_numbers()
         known = {"kty": "RSA", "kid": "one", "use": "sig", "alg": "RS256", "n": number(public.n), "e": number(public.e)}

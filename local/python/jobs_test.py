@@ -40,7 +40,8 @@ class Site:
     """A repository on Gitea with its Muster, and the repository of an application."""
 
     def __init__(self, muster: str, home: pathlib.Path) -> None:
-        self.muster, self.home = muster, home
+        self.muster = muster
+        self.home = home
         self.gitea = json.loads(os.environ["TEST_GITEA"])
         self.variables = {"PATH": os.environ["PATH"], "HOME": str(home), "MUSTER_CACHE": str(ROOT / ".muster")}
         (home / ".gitconfig").write_text("[user]\nname = ann\nemail = ann@example.com\n[init]\ndefaultBranch = main\n")
@@ -75,7 +76,8 @@ class Site:
             return json.load(answer)
 
     def attempt(self, folder: pathlib.Path, *words: str) -> tuple[int, str]:
-        pipe, both = subprocess.PIPE, subprocess.STDOUT
+        pipe = subprocess.PIPE
+        both = subprocess.STDOUT
         done = subprocess.run(words, cwd=folder, env=self.variables, stdin=subprocess.DEVNULL, stdout=pipe, stderr=both, text=True)
         return done.returncode, done.stdout
 

@@ -20,7 +20,9 @@ DAY_S = 86_400
 
 class Story:
     def __init__(self, browser: Browser, url: str, tokens: dict[str, str]) -> None:
-        self.browser, self.url, self.tokens = browser, url, tokens
+        self.browser = browser
+        self.url = url
+        self.tokens = tokens
         self.page, errors = chromium.new_page(browser, url)
         self.errors = [errors]
 
@@ -56,7 +58,8 @@ class Story:
     def an_extension_does_not_shorten_unless_the_person_chooses_so(self) -> None:
         page = self.open("ann", "accesses")
         page.get_by_role("link", name="Extend prod-db").click()
-        length, form = page.get_by_label("How long"), page.locator("form")
+        length = page.get_by_label("How long")
+        form = page.locator("form")
         expect(length).to_have_value(str(90 * DAY_S))
         expect(form).to_contain_text(re.compile(r"If it is approved now, it ends on \d"))
         expect(form).not_to_contain_text("shortens")

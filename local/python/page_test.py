@@ -188,7 +188,9 @@ def rolls_back_releases_and_holds(page: Page) -> None:
     expect(cart.get_by_role("link")).to_have_text(["v13", "v12"])
     look(page, "deploys")
     cart.get_by_role("link", name="v12").click()
-    now, history, dialog = page.get_by_role("region", name="Now"), page.get_by_role("region", name="History"), page.get_by_role("dialog")
+    now = page.get_by_role("region", name="Now")
+    history = page.get_by_role("region", name="History")
+    dialog = page.get_by_role("dialog")
     expect(history.get_by_role("link")).to_have_text(["v11 → v12", "v10 → v11"])
     now.get_by_role("button", name="Roll back").click()
     expect(dialog).to_contain_text("v12 → v11")
@@ -214,7 +216,8 @@ def rolls_back_releases_and_holds(page: Page) -> None:
 
 def finds_a_person(page: Page) -> None:
     """Ann's access to the wiki is adopted. It is among her accesses, and is no request."""
-    navigation, main = page.get_by_role("navigation"), page.locator("main")
+    navigation = page.get_by_role("navigation")
+    main = page.locator("main")
     navigation.get_by_role("link", name="Who has access").click()
     expect(main.get_by_role("listitem")).to_have_text(
         [

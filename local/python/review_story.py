@@ -12,7 +12,8 @@ from company import REPOSITORY, Company, Person
 from install_guide import DATABASE, sql, wait_for
 
 TARGET = "payroll"
-BOB, ROLES = "bob@example.com", {"bob": "reader", "dee": "reader", "eli": "admin", "fay": "reader"}
+BOB = "bob@example.com"
+ROLES = {"bob": "reader", "dee": "reader", "eli": "admin", "fay": "reader"}
 
 
 def review_a_target(company: Company, bob: Person, olga: Person) -> None:

@@ -20,7 +20,8 @@ from install_guide import DATABASE, Installation, free_address, sql, wait_for
 from intruders import Intruders
 from review_story import review_a_target
 
-ANN, BOB = f"{EMPLOYEE}@example.com", f"{OWNER}@example.com"
+ANN = f"{EMPLOYEE}@example.com"
+BOB = f"{OWNER}@example.com"
 ENTRY = "access/billing-db/ann%40example.com.json"
 TICKET = "https://tickets.example.com/FIN-2041"
 DESK = "room-4711"
@@ -30,7 +31,8 @@ REFUSAL = re.compile("Failed to load resource: the server responded with a statu
 
 class Story:
     def __init__(self, browser: Browser, company: Company, installation: Installation) -> None:
-        self.company, self.installation = company, installation
+        self.company = company
+        self.installation = installation
         self.ann, self.bob, self.olga = (Person(browser, installation.url) for _ in range(3))
         self.proposal_url = ""
         self.intruders = Intruders(browser, company, installation)
@@ -63,7 +65,8 @@ class Story:
         wait_for("the new rules apply", lambda: len(self.ann.api("GET", "/offers")[1]["offers"]) == 3)
 
     def the_employee_asks_by_keyboard(self) -> None:
-        ann, keyboard = self.ann, self.ann.page.keyboard
+        ann = self.ann
+        keyboard = self.ann.page.keyboard
         ann.visit("Ask for access")
         expect(ann.link("wiki")).to_be_visible()
         expect(ann.link("prod-root")).to_have_count(0)
@@ -168,7 +171,8 @@ class Story:
         expect(bob.heading).to_contain_text("withdrawn")
 
     def an_owner_cannot_approve_a_request_for_his_login(self) -> None:
-        bob, login = self.bob, "bob-gh"
+        bob = self.bob
+        login = "bob-gh"
         # The operator asks, so only the link tells Muster that the subject is the owner.
         self.installation.run(f"muster grant {login} deploy-keys --role user")
         [proposal] = bob.api("GET", "/proposals?view=inbox")[1]["proposals"]
@@ -186,7 +190,8 @@ class Story:
         expect(bob.heading).to_contain_text("withdrawn")
 
     def the_operator_denies_an_extension(self) -> None:
-        ann, olga = self.ann, self.olga
+        ann = self.ann
+        olga = self.olga
         for _ in range(2):
             ann.visit("My accesses")
             look(ann.page, "my accesses")

@@ -221,8 +221,14 @@ impl From<Edit> for Members {
             anchors,
         };
         match action {
-            Action::Add { value, by } => (members.add, members.by) = (Some(value), by),
-            Action::Remove { value, by } => (members.remove, members.by) = (Some(value), by),
+            Action::Add { value, by } => {
+                members.add = Some(value);
+                members.by = by;
+            }
+            Action::Remove { value, by } => {
+                members.remove = Some(value);
+                members.by = by;
+            }
             Action::Set(value) => members.set = Some(value),
             Action::Unset => members.unset = Some(true),
         }

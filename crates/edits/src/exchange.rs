@@ -60,7 +60,8 @@ pub(crate) fn exchange(tree: &mut Tree, index: &mut Index, document: usize, remo
         return None;
     }
     // The name keeps the spelling that it has in the file.
-    let [mut old, mut new] = [old.clone(), new.clone()];
+    let mut old = old.clone();
+    let mut new = new.clone();
     old.remove(key);
     new.remove(key);
     let at = [&removal.at[..], &[Step::Item(name.clone())]].concat();

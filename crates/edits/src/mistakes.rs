@@ -95,7 +95,8 @@ impl Place<'_> {
 
     /// `last` is the last node on the way that exists, and `left` are the steps behind it.
     fn missing_key(&self, last: Id, left: &[Step]) -> Option<String> {
-        let (Step::Key(key), found) = (left.first()?, &self.at[..self.at.len() - left.len()]) else { return None };
+        let Step::Key(key) = left.first()? else { return None };
+        let found = &self.at[..self.at.len() - left.len()];
         if matches!(&self.tree.nodes[last].kind, Kind::Text(text) if !text.is_empty()) && matches!(self.edit.action, Action::Set(_)) {
             let text = describe::place(found);
             return Some(format!("{text} is a text; a part of it is {text}.|tag, {text}.|ref or {text}.|yaml.KEY"));

@@ -65,7 +65,8 @@ impl Orders {
             Order::Kept => &[Rule::Caseless, Rule::Bytes],
         };
         tree.keep_sequence(id);
-        let (tree, sequence) = (&*tree, tree.nodes[id].sequence.as_deref()?);
+        let tree = &*tree;
+        let sequence = tree.nodes[id].sequence.as_deref()?;
         let mut lists = rules.iter().map(|rule| Names { tree, id, sequence, by, rule: *rule });
         let names = lists.find(|names| order != Order::Kept || self.is_sorted(names))?;
         Some(names.best_rank(&name(tree, new, by, names.rule)?))

@@ -100,7 +100,7 @@ impl Places {
                     plan.growth.into_iter().for_each(|(list, by)| *growth.entry(list).or_default() += by);
                     closed.extend(plan.closes);
                     person.is_granted = is_granted;
-                    person.ended = person.ended + plan.ended;
+                    person.ended += plan.ended;
                     person.reads.extend(plan.reads.into_iter().filter(|target| !target.is_empty()));
                     person.writes.extend(plan.writes);
                     wave.plans.insert(number, Ok(plan.outcome));

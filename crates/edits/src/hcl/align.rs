@@ -113,7 +113,10 @@ fn lines(text: &str) -> Vec<Line> {
             [b'=' | b'!' | b'<' | b'>', b'=', ..] | [b'=', b'>', ..] => at + 2,
             [byte, ..] => {
                 match byte {
-                    b'=' if line.equals.is_none() => (line.equals, depth) = (Some(at), 0),
+                    b'=' if line.equals.is_none() => {
+                        line.equals = Some(at);
+                        depth = 0;
+                    }
                     b'[' | b'{' | b'(' => depth += 1,
                     b']' | b'}' | b')' => depth -= 1,
                     _ => {}

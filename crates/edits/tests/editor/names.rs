@@ -66,7 +66,8 @@ fn an_object_with_the_right_values_is_found_among_two_spellings() {
 
 /// Removes an entry and adds it again, after the file's other edits.
 fn changed(text: &str, old: &Value, new: &Value) -> String {
-    let [old, new] = [edit(json!({ "remove": old, "by": "user" })), edit(json!({ "add": new, "by": "user" }))];
+    let old = edit(json!({ "remove": old, "by": "user" }));
+    let new = edit(json!({ "add": new, "by": "user" }));
     edited(text, &[[old, new].concat()])
 }
 
@@ -138,7 +139,9 @@ fn an_edit_that_spells_the_name_differently_touches_the_same_entry() {
 fn a_map_inside_an_entry_keeps_the_keys_that_the_request_does_not_name() {
     let file = |role: &str, perms: &str| format!("all: &all {{repo: admin}}\nmembers:\n  - {{user: ann, role: {role}, perms: {perms}}}\n");
     let ann = |role: &str, perms: &Value| json!({ "user": "ann", "role": role, "perms": perms });
-    let [read, admin, ci] = [json!({ "repo": "read" }), json!({ "repo": "admin" }), json!({ "ci": "run" })];
+    let read = json!({ "repo": "read" });
+    let admin = json!({ "repo": "admin" });
+    let ci = json!({ "ci": "run" });
     for (before, old, new, after) in [
         ("{repo: read, wiki: write}", &read, &read, "{repo: read, wiki: write}"),
         ("{repo: admin, wiki: write}", &admin, &read, "{repo: read, wiki: write}"),

@@ -13,7 +13,10 @@ use crate::settlement::RUN_AGAIN;
 impl Relay {
     /// The batch was read just before. So a runner that was frozen until its batch was settled arms nothing.
     pub(super) async fn arm(&self, batch: Batch, seen: Option<&MrFacts>) -> Effected {
-        let (true, Some(iid), Some(head_sha)) = (batch.may_proceed(), batch.mr_iid, batch.head_sha.as_deref()) else {
+        if !batch.may_proceed() {
+            return Ok(Performed::Done);
+        }
+        let (Some(iid), Some(head_sha)) = (batch.mr_iid, batch.head_sha.as_deref()) else {
             return Ok(Performed::Done);
         };
         if self.gives_way(&batch.partition, batch.id).await? {

@@ -44,7 +44,11 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
             Next::AskHead if asked.head.is_none() => {
                 let Some(head_sha) = observed.facts.as_ref().and_then(|facts| facts.head_sha.as_deref()) else { return Ok(unknown(batch)) };
                 match Box::pin(head::compare(relay, batch, head_sha)).await {
-                    Ok(compared) => (asked.head, start_sha, said) = (Some(compared.head), compared.start_sha, compared.said),
+                    Ok(compared) => {
+                        asked.head = Some(compared.head);
+                        start_sha = compared.start_sha;
+                        said = compared.said;
+                    }
                     Err(EffectError::Forge(error)) => return Ok(unanswered(&error, batch)),
                     Err(EffectError::Store(error)) => return Err(error),
                 }

@@ -176,7 +176,10 @@ impl World {
         match field {
             "closePullRequest" => pull.closed_by = Some(BOT.to_owned()),
             "disablePullRequestAutoMerge" => pull.is_armed = false,
-            "dequeuePullRequest" => (pull.is_queued, pull.removal) = (false, Some((BOT, "manual"))),
+            "dequeuePullRequest" => {
+                pull.is_queued = false;
+                pull.removal = Some((BOT, "manual"));
+            }
             "enqueuePullRequest" if input["expectedHeadOid"] != pull.head => return Ok(Err("The expected head is not the head")),
             "enqueuePullRequest" if !is_clean => return Ok(Err("Required status checks have not passed")),
             "enqueuePullRequest" => pull.is_queued = true,

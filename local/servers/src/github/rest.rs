@@ -113,7 +113,7 @@ impl World {
                 // A skipped job keeps its result until the jobs that it needs have ended.
                 for (_, check) in jobs.iter_mut().filter(|(_, check)| check.result != Some("SKIPPED")) {
                     check.result = None;
-                    check.attempt = check.attempt + 1;
+                    check.attempt += 1;
                 }
                 (201, json!({}))
             }

@@ -47,7 +47,10 @@ impl StandIn {
     pub fn stop_clock(&self) {
         self.app.stepping.is_on.store(true, Ordering::SeqCst);
         self.app.repo.remembered.begin();
-        self.set_knobs(|knobs| (knobs.check_step_ms, knobs.pipeline_appears_ms) = (0, 0));
+        self.set_knobs(|knobs| {
+            knobs.check_step_ms = 0;
+            knobs.pipeline_appears_ms = 0;
+        });
     }
 
     /// Does all that time would do: ends the pipelines as planned, and performs the armed merges.
